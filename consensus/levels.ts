@@ -28,7 +28,7 @@ export interface HeldBack {
 }
 export interface LevelState {
   readonly inForce: number;
-  /** The next level that this build supports; null if the newest is in force. */
+  /** The level that comes into force next; null if the newest is in force. */
   readonly next: number | null;
   readonly heldBackBy: readonly HeldBack[];
   /** Since when no member holds the next level back; null if one does, or if there is no next level. */
@@ -50,6 +50,8 @@ export class Levels {
   private readonly startedAt: Millis;
   private checkedAt: Millis = Number.NEGATIVE_INFINITY;
   private readySince: Millis | null = null;
+  /** The level that `readySince` is about. A second upgrade within the day starts the day again. */
+  private onTrial = NEWEST_LEVEL;
   /** This leader founded the cluster with no member of an earlier release, so no trial period is needed. */
   private founds = false;
 
@@ -78,9 +80,10 @@ export class Levels {
    */
   ready(): number | null {
     const { ledger, bootstrap: document } = this.deps;
-    const next = ledger.level + 1;
-    if (next > NEWEST_LEVEL) return null;
-    const needed = levelNeeded({ type: "configure", baseRevision: 0, document, by: "", note: "" }) >= next;
+    if (ledger.level >= NEWEST_LEVEL) return null;
+    const next = this.next();
+    const needed =
+      levelNeeded({ type: "configure", baseRevision: 0, document, by: "", note: "" }) > ledger.level;
     const joinsLater = ({ node, speaks }: HeldBack): boolean =>
       needed && speaks === null && document.nodes.some(({ name, voter }) => name === node && !voter);
     return this.heldBackBy(next).every(joinsLater) ? next : null;
@@ -113,11 +116,12 @@ export class Levels {
     const tooOld = this.heldBackBy(level).filter(({ speaks }) => speaks !== null);
     if (level >= NEWEST_LEVEL)
       return { inForce: level, next: null, heldBackBy: [], readySince: null, tooOld };
-    const older = this.heldBackBy(level + 1);
+    const next = this.next();
+    const older = this.heldBackBy(next);
     const away = this.away(now).filter(({ node }) => !older.some((each) => each.node === node));
     const heldBackBy = [...older, ...away];
     const readySince = heldBackBy.length === 0 ? (this.readySince ?? now) : null;
-    return { inForce: level, next: level + 1, heldBackBy, readySince, tooOld };
+    return { inForce: level, next, heldBackBy, readySince, tooOld };
   }
 
   /** Returns the command that raises the level, when this node leads and the time has come. */
@@ -125,13 +129,22 @@ export class Levels {
     const { core, ledger } = this.deps;
     if (ledger.level >= NEWEST_LEVEL || now - this.checkedAt < CHECK_INTERVAL_MS) return null;
     this.checkedAt = now;
-    const to = ledger.level + 1;
+    const to = this.next();
+    if (to !== this.onTrial) this.readySince = null;
+    this.onTrial = to;
     this.readySince = this.heldBackBy(to, this.coming()).length > 0 ? null : (this.readySince ?? now);
     const caughtUp = ledger.applied === core.commit && ledger.appliedTerm === core.term;
     if (core.role !== "leader" || this.readySince === null || !caughtUp) return null;
     if (ledger.document === null) return null; // The first document brings its own level.
     const trialPassed = now - this.readySince >= TRIAL_MS && this.away(now).length === 0;
     return this.founds || trialPassed ? { type: "raise-level", to, by: "" } : null;
+  }
+
+  /** The newest level that all members share, so that an upgrade across several releases is one step. */
+  private next(): number {
+    const older = this.heldBackBy(NEWEST_LEVEL).flatMap(({ speaks }) => speaks ?? []);
+    const shared = Math.min(NEWEST_LEVEL, ...older);
+    return shared > this.deps.ledger.level ? shared : NEWEST_LEVEL;
   }
 
   /**
