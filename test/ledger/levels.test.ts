@@ -45,5 +45,5 @@ test("a snapshot records the level in force, except level 1, which the first rel
 test("a snapshot of a level that this build does not speak is refused, and says what to install", async () => {
   const world = new World();
   world.ledger.level = NEWEST_LEVEL + 1;
-  await assert.rejects(read(bytesOf(world.ledger)), /level 3.*speaks levels up to 2: install the version/);
+  await assert.rejects(read(bytesOf(world.ledger)), /level 4.*speaks levels up to 3: install the version/);
 });

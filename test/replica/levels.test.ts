@@ -49,7 +49,7 @@ test("a member of the first release keeps the cluster at its level, and is named
   await group.live(5_000);
   assert.deepEqual(levels(group), [FIRST_LEVEL, FIRST_LEVEL, FIRST_LEVEL]);
   const state = group.at("a").replica.levelState(group.now);
-  assert.equal(state.next, FIRST_LEVEL + 1);
+  assert.equal(state.next, NEWEST_LEVEL);
   assert.deepEqual(
     state.heldBackBy.map(({ node, speaks }) => ({ node, speaks })),
     [{ node: "b", speaks: FIRST_LEVEL }],
@@ -64,7 +64,7 @@ test("a level comes into force a day after every member speaks it, not before", 
   assert.deepEqual(levels(group), [FIRST_LEVEL, FIRST_LEVEL, FIRST_LEVEL]);
   assert.notEqual(group.at("a").replica.levelState(group.now).readySince, null);
   group.now += TRIAL_MS;
-  await group.until("the next level is in force", () => levels(group).every((l) => l === FIRST_LEVEL + 1));
+  await group.until("the next level is in force", () => levels(group).every((l) => l === NEWEST_LEVEL));
 });
 
 test("a member downgraded to the first release holds the next level back from its start", async () => {
@@ -240,4 +240,25 @@ test("a new cluster with a check is founded while a member that does not vote is
   group.speak(NEWEST_LEVEL);
   await group.until("there is a document", () => group.leader.replica.ledger.document !== null);
   assert.equal(group.leader.replica.ledger.level, NEWEST_LEVEL);
+});
+
+test("the next level is the one that all members share, and a second upgrade starts a new day", async () => {
+  const group = await inheritedCluster();
+  const older = NAMES.find((name) => name !== group.leader.replica.self)!;
+  group.speak(2, [older]);
+  group.speak(
+    NEWEST_LEVEL,
+    NAMES.filter((name) => name !== older),
+  );
+  await group.live(3_000);
+  const first = group.leader.replica.levelState(group.now);
+  assert.deepEqual([first.next, first.heldBackBy], [2, []]);
+  const upgradedAt = group.now;
+  await group.stop(older);
+  await group.start(older);
+  group.speak(NEWEST_LEVEL);
+  await group.live(3_000);
+  const second = group.leader.replica.levelState(group.now);
+  assert.equal(second.next, NEWEST_LEVEL);
+  assert.ok(second.readySince !== null && second.readySince >= upgradedAt);
 });
