@@ -44,7 +44,7 @@ const PACKAGES = [
 /** Of the kernel's modules, with all that they need. */
 const MODULES = new RegExp(
   "^kernel/(lib|crypto|arch/x86/crypto|fs/(ext4|overlayfs)|net/(8021q|bridge|netfilter|ipv4|ipv6)|" +
-    "drivers/(virtio|watchdog/softdog|net/(bonding|dummy|virtio_net|veth|macvlan)|" +
+    "drivers/(virtio|watchdog/(softdog|i6300esb)|net/(bonding|dummy|virtio_net|veth|macvlan)|" +
     "block/virtio_blk|char/virtio_console))[/.]",
 );
 /** What the first program needs before it sees a disk. */
