@@ -53,7 +53,8 @@ const ROOMS: readonly {
   },
   { name: "guard", files: /^network\/(guard|port)\.ts$/, pure: true, may: ["core"] },
   { name: "kernel", files: /^network\/kernel\//, pure: false, may: ["core", "guard"] },
-  { name: "network", files: /^network\//, pure: false, may: ["core", "guard", "kernel"] },
+  { name: "standby", files: /^network\/standby\/[^/]+\.ts$/, pure: true, may: ["core", "guard"] },
+  { name: "network", files: /^network\//, pure: false, may: ["core", "guard", "kernel", "standby"] },
   { name: "placement", files: /^services\/placement\//, pure: true, may: ["core", "ledger", "consensus"] },
   {
     name: "edges",
@@ -80,6 +81,12 @@ const ROOMS: readonly {
   // The peer streams share the gRPC framing. It stays in client/ because its path is released.
   { name: "frames", files: /^client\/frames\.ts$/, pure: true, may: [] },
   { name: "client", files: /^client\//, pure: false, may: ["api", "identity", "frames"] },
+  {
+    name: "net",
+    files: /^cli\/net\//,
+    pure: false,
+    may: ["cli", "api", "client", "configuration", "identity", "guard", "kernel", "network", "standby"],
+  },
   { name: "cli", files: /^cli\//, pure: false, may: ["api", "client", "configuration", "identity"] },
   { name: "examples", files: /^examples\//, pure: false, may: ["client"] },
   { name: "daemon", files: /^daemon\//, pure: false, may: ["*"] },
@@ -87,7 +94,7 @@ const ROOMS: readonly {
   { name: "test", files: /^test\//, pure: false, may: ["*"] },
 ];
 /** Rooms that nobody but tests and benchmarks may import. */
-const TOP = new Set(["daemon", "cli", "test", "bench"]);
+const TOP = new Set(["daemon", "cli", "net", "test", "bench"]);
 const FORBIDDEN_IN_PURE: readonly [RegExp, string][] = [
   [/\bDate\b/, "a wall clock"],
   [/\bperformance\b/, "a clock"],
