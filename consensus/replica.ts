@@ -303,6 +303,7 @@ export class Replica {
       case "kept":
         this.requests.receive(from, envelope, now);
         return;
+      case "call":
       case "counters":
       case "let-go":
         return;

@@ -72,6 +72,14 @@ export type Envelope =
   | ({ readonly type: "let-go" } & Handoff)
   /** Drop counters, for status only. The daemon takes them before the replica does. */
   | { readonly type: "counters"; readonly counters: readonly Counter[] }
+  /** A question to another daemon, or its answer (transport/calls.ts). The replica ignores it. */
+  | {
+      readonly type: "call";
+      readonly kind: "question" | "answer" | "failure";
+      readonly id: number;
+      readonly topic: string;
+      readonly body: string;
+    }
   /**
    * Asks a pair's leader for an eligibility certificate. `log` is the sender's last durable entry (R2, R3).
    */

@@ -3,6 +3,7 @@ import type { Logger } from "pino";
 import type { Millis, NodeId } from "../consensus/core/types.ts";
 import type { Replica } from "../consensus/replica.ts";
 import type { Store } from "../consensus/store/port.ts";
+import type { PeerCalls } from "../consensus/transport/calls.ts";
 import type { Dropped } from "../consensus/transport/dropcounters.ts";
 import type { HeartbeatSocket, PeerStreams } from "../consensus/transport/port.ts";
 import type { Envelope } from "../consensus/types.ts";
@@ -31,6 +32,8 @@ export interface NodeParts {
   /** The alarm that rings for ticks. */
   readonly createAlarm: (ring: () => void) => Alarm;
   readonly streams: PeerStreams;
+  /** Questions to other daemons. */
+  readonly calls?: PeerCalls;
   readonly heartbeats: HeartbeatSocket;
   /** Dropped and refused traffic, by port. Absent if nothing is counted. */
   readonly dropCounters?: () => readonly { readonly where: string; readonly dropped: readonly Dropped[] }[];

@@ -10,6 +10,7 @@ import {
 import { token } from "../consensus/ledger/types.ts";
 import type { AgeReport } from "../consensus/sessions/types.ts";
 import type { Envelope } from "../consensus/types.ts";
+import { callFromWire, callToWire } from "./calls.ts";
 import { commandFromWire, commandToWire } from "./commands.ts";
 import { countersFromWire, countersToWire } from "./counters.ts";
 import { decodeEntry, encodeEntry } from "./entries.ts";
@@ -114,6 +115,8 @@ function envelopeToWire(envelope: Envelope): leasehold.v1.PeerEnvelope.$Properti
     }
     case "counters":
       return countersToWire(envelope);
+    case "call":
+      return { call: callToWire(envelope) };
     case "snapshot-chunk":
       return { snapshotChunk: snapshotChunkToWire(envelope) };
     case "snapshot-answer":
@@ -162,6 +165,8 @@ function envelopeFromWire(wire: leasehold.v1.PeerEnvelope): Envelope {
     }
     case "counters":
       return countersFromWire(body(wire.counters));
+    case "call":
+      return callFromWire(body(wire.call));
     case "snapshotChunk":
       return snapshotChunkFromWire(body(wire.snapshotChunk));
     case "snapshotAnswer":

@@ -196,6 +196,7 @@ function nodeParts(deps: StartDeps, opened: Opened): NodeParts {
     tickGapMax: Math.min(1.25 * timing.heartbeat, timing.electionMin / 2),
     createAlarm,
     streams,
+    calls: transports.calls,
     heartbeats,
     devices: () => deviceWatch.facts(),
     dropCounters: () => [

@@ -11,6 +11,7 @@ import type { Replica } from "../../consensus/replica.ts";
 import { createReplica } from "../../consensus/replica.ts";
 import { openStore } from "../../consensus/store/open.ts";
 import { countOf } from "../../consensus/store/records.ts";
+import { PeerCalls } from "../../consensus/transport/calls.ts";
 import { DropCounters } from "../../consensus/transport/dropcounters.ts";
 import { openHeartbeats } from "../../consensus/transport/heartbeats.ts";
 import { openPeerStreams } from "../../consensus/transport/streams.ts";
@@ -18,6 +19,7 @@ import { streamTimingOf } from "../../consensus/transport/timing.ts";
 import { messageOf } from "../../errors.ts";
 import { openSerialLine } from "../../fencing/edges/serial.ts";
 import type { Identity } from "../../identity/identity.ts";
+import { Keyring } from "../../identity/keyring.ts";
 import { createAddresses } from "../../network/addresses.ts";
 import { createAnnouncer } from "../../network/announce.ts";
 import type { KernelGate } from "../../network/gate.ts";
@@ -188,6 +190,12 @@ export async function openTransports(deps: StartDeps, { document, incarnation }:
     ...(serial === null ? {} : { serial }),
   });
   const peerCounters = new PeerCounters();
+  const keyring = new Keyring(identity.heartbeatKeys);
+  const calls: PeerCalls = new PeerCalls({
+    self,
+    send: (to, envelope) => streams.send(to, envelope),
+    level: () => loop.ledger().level,
+  });
   const streams = await openPeerStreams({
     self,
     cluster: document.cluster,
@@ -202,6 +210,7 @@ export async function openTransports(deps: StartDeps, { document, incarnation }:
     onSpoke: (from, spoken) => loop.toReplica({ type: "spoke", from, spoken }),
     onEnvelope: (from, envelope) => {
       if (envelope.type === "counters") peerCounters.take(from, envelope, bootNow());
+      else if (envelope.type === "call") calls.receive(from, envelope);
       else if (envelope.type === "let-go") loop.onHandoff(from, envelope);
       else loop.toReplica({ type: "envelope", from, envelope });
     },
@@ -209,7 +218,7 @@ export async function openTransports(deps: StartDeps, { document, incarnation }:
     now: bootNow,
   });
   const apiDrops = new DropCounters([...REFUSALS, "unread"], note, bootNow);
-  return { ownAddresses, serial, callers, heartbeats, streams, peerCounters, apiDrops };
+  return { ownAddresses, serial, callers, heartbeats, streams, calls, keyring, peerCounters, apiDrops };
 }
 
 export async function openApi(

@@ -9403,8 +9403,11 @@ export namespace leasehold {
             /** PeerEnvelope letGo. */
             letGo: (leasehold.v1.PeerLetGo|null);
 
+            /** PeerEnvelope call. */
+            call: (leasehold.v1.PeerCall|null);
+
             /** PeerEnvelope body. */
-            body?: ("raft"|"propose"|"proposed"|"snapshotChunk"|"snapshotAnswer"|"keepAlive"|"kept"|"question"|"certificate"|"counters"|"letGo");
+            body?: ("raft"|"propose"|"proposed"|"snapshotChunk"|"snapshotAnswer"|"keepAlive"|"kept"|"question"|"certificate"|"counters"|"letGo"|"call");
 
             /**
              * Creates a new PeerEnvelope instance using the specified properties.
@@ -9492,8 +9495,11 @@ export namespace leasehold {
                 /** PeerEnvelope letGo */
                 letGo?: (leasehold.v1.PeerLetGo.$Properties|null);
 
+                /** PeerEnvelope call */
+                call?: (leasehold.v1.PeerCall.$Properties|null);
+
                 /** PeerEnvelope body */
-                body?: ("raft"|"propose"|"proposed"|"snapshotChunk"|"snapshotAnswer"|"keepAlive"|"kept"|"question"|"certificate"|"counters"|"letGo");
+                body?: ("raft"|"propose"|"proposed"|"snapshotChunk"|"snapshotAnswer"|"keepAlive"|"kept"|"question"|"certificate"|"counters"|"letGo"|"call");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -9512,9 +9518,10 @@ export namespace leasehold {
               certificate?: leasehold.v1.PeerCertificate.$Shape|null;
               counters?: leasehold.v1.PeerCounters.$Shape|null;
               letGo?: leasehold.v1.PeerLetGo.$Shape|null;
+              call?: leasehold.v1.PeerCall.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ body?: undefined; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null }|{ body?: "raft"; raft: leasehold.v1.PeerRaft.$Shape; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null }|{ body?: "propose"; raft?: null; propose: leasehold.v1.PeerPropose.$Shape; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null }|{ body?: "proposed"; raft?: null; propose?: null; proposed: leasehold.v1.PeerProposed.$Shape; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null }|{ body?: "snapshotChunk"; raft?: null; propose?: null; proposed?: null; snapshotChunk: leasehold.v1.PeerSnapshotChunk.$Shape; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null }|{ body?: "snapshotAnswer"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer: leasehold.v1.PeerSnapshotAnswer.$Shape; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null }|{ body?: "keepAlive"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive: leasehold.v1.PeerKeepAlive.$Shape; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null }|{ body?: "kept"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept: leasehold.v1.PeerKept.$Shape; question?: null; certificate?: null; counters?: null; letGo?: null }|{ body?: "question"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question: leasehold.v1.PeerQuestionAsked.$Shape; certificate?: null; counters?: null; letGo?: null }|{ body?: "certificate"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate: leasehold.v1.PeerCertificate.$Shape; counters?: null; letGo?: null }|{ body?: "counters"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters: leasehold.v1.PeerCounters.$Shape; letGo?: null }|{ body?: "letGo"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo: leasehold.v1.PeerLetGo.$Shape })
+              ({ body?: undefined; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null; call?: null }|{ body?: "raft"; raft: leasehold.v1.PeerRaft.$Shape; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null; call?: null }|{ body?: "propose"; raft?: null; propose: leasehold.v1.PeerPropose.$Shape; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null; call?: null }|{ body?: "proposed"; raft?: null; propose?: null; proposed: leasehold.v1.PeerProposed.$Shape; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null; call?: null }|{ body?: "snapshotChunk"; raft?: null; propose?: null; proposed?: null; snapshotChunk: leasehold.v1.PeerSnapshotChunk.$Shape; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null; call?: null }|{ body?: "snapshotAnswer"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer: leasehold.v1.PeerSnapshotAnswer.$Shape; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null; call?: null }|{ body?: "keepAlive"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive: leasehold.v1.PeerKeepAlive.$Shape; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null; call?: null }|{ body?: "kept"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept: leasehold.v1.PeerKept.$Shape; question?: null; certificate?: null; counters?: null; letGo?: null; call?: null }|{ body?: "question"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question: leasehold.v1.PeerQuestionAsked.$Shape; certificate?: null; counters?: null; letGo?: null; call?: null }|{ body?: "certificate"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate: leasehold.v1.PeerCertificate.$Shape; counters?: null; letGo?: null; call?: null }|{ body?: "counters"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters: leasehold.v1.PeerCounters.$Shape; letGo?: null; call?: null }|{ body?: "letGo"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo: leasehold.v1.PeerLetGo.$Shape; call?: null }|{ body?: "call"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null; call: leasehold.v1.PeerCall.$Shape })
             );
         }
 
@@ -13248,6 +13255,126 @@ export namespace leasehold {
 
             /** Shape of a PeerEcho. */
             type $Shape = leasehold.v1.PeerEcho.$Properties;
+        }
+
+        /**
+         * Properties of a PeerCall.
+         * @deprecated Use leasehold.v1.PeerCall.$Properties instead.
+         */
+        interface IPeerCall extends leasehold.v1.PeerCall.$Properties {
+        }
+
+        /** Represents a PeerCall. */
+        class PeerCall {
+
+            /**
+             * Constructs a new PeerCall.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: leasehold.v1.PeerCall.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** PeerCall kind. */
+            kind: leasehold.v1.PeerCallKind;
+
+            /** PeerCall id. */
+            id: Long;
+
+            /** PeerCall topic. */
+            topic: string;
+
+            /** PeerCall body. */
+            body: string;
+
+            /**
+             * Creates a new PeerCall instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns PeerCall instance
+             */
+            static create(properties: leasehold.v1.PeerCall.$Shape): leasehold.v1.PeerCall & leasehold.v1.PeerCall.$Shape;
+            static create(properties?: leasehold.v1.PeerCall.$Properties): leasehold.v1.PeerCall;
+
+            /**
+             * Encodes the specified PeerCall message. Does not implicitly {@link leasehold.v1.PeerCall.verify|verify} messages.
+             * @param message PeerCall message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: leasehold.v1.PeerCall.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a PeerCall message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {leasehold.v1.PeerCall & leasehold.v1.PeerCall.$Shape} PeerCall
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): leasehold.v1.PeerCall & leasehold.v1.PeerCall.$Shape;
+
+            /**
+             * Creates a PeerCall message from a plain object. Also converts values to their respective internal types.
+             * @param object Plain object
+             * @returns PeerCall
+             */
+            static fromObject(object: { [k: string]: any }): leasehold.v1.PeerCall;
+
+            /**
+             * Creates a plain object from a PeerCall message. Also converts values to other types if specified.
+             * @param message PeerCall
+             * @param [options] Conversion options
+             * @returns Plain object
+             */
+            static toObject(message: leasehold.v1.PeerCall, options?: $protobuf.IConversionOptions): { [k: string]: any };
+
+            /**
+             * Converts this PeerCall to JSON.
+             * @returns JSON object
+             */
+            toJSON(): { [k: string]: any };
+        }
+
+        namespace PeerCall {
+
+            /** Properties of a PeerCall. */
+            interface $Properties {
+
+                /** PeerCall kind */
+                kind?: leasehold.v1.PeerCallKind;
+
+                /** PeerCall id */
+                id?: Long;
+
+                /** PeerCall topic */
+                topic?: string;
+
+                /** PeerCall body */
+                body?: string;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PeerCall. */
+            type $Shape = leasehold.v1.PeerCall.$Properties;
+        }
+
+        /** PeerCallKind enum. */
+        enum PeerCallKind {
+
+            /** PEER_CALL_KIND_UNSPECIFIED value */
+            PEER_CALL_KIND_UNSPECIFIED = 0,
+
+            /** PEER_CALL_KIND_QUESTION value */
+            PEER_CALL_KIND_QUESTION = 1,
+
+            /** PEER_CALL_KIND_ANSWER value */
+            PEER_CALL_KIND_ANSWER = 2,
+
+            /** PEER_CALL_KIND_FAILURE value */
+            PEER_CALL_KIND_FAILURE = 3
         }
     }
 }

@@ -27681,7 +27681,8 @@ export const leasehold = $root.leasehold = (() => {
              * @property {leasehold.v1.PeerCertificate.$Properties|null} [certificate] PeerEnvelope certificate
              * @property {leasehold.v1.PeerCounters.$Properties|null} [counters] PeerEnvelope counters
              * @property {leasehold.v1.PeerLetGo.$Properties|null} [letGo] PeerEnvelope letGo
-             * @property {"raft"|"propose"|"proposed"|"snapshotChunk"|"snapshotAnswer"|"keepAlive"|"kept"|"question"|"certificate"|"counters"|"letGo"} [body] PeerEnvelope body
+             * @property {leasehold.v1.PeerCall.$Properties|null} [call] PeerEnvelope call
+             * @property {"raft"|"propose"|"proposed"|"snapshotChunk"|"snapshotAnswer"|"keepAlive"|"kept"|"question"|"certificate"|"counters"|"letGo"|"call"} [body] PeerEnvelope body
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -27707,9 +27708,10 @@ export const leasehold = $root.leasehold = (() => {
              *   certificate?: leasehold.v1.PeerCertificate.$Shape|null;
              *   counters?: leasehold.v1.PeerCounters.$Shape|null;
              *   letGo?: leasehold.v1.PeerLetGo.$Shape|null;
+             *   call?: leasehold.v1.PeerCall.$Shape|null;
              *   $unknowns?: Array.<Uint8Array>;
              * } & (
-             *   ({ body?: undefined; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null }|{ body?: "raft"; raft: leasehold.v1.PeerRaft.$Shape; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null }|{ body?: "propose"; raft?: null; propose: leasehold.v1.PeerPropose.$Shape; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null }|{ body?: "proposed"; raft?: null; propose?: null; proposed: leasehold.v1.PeerProposed.$Shape; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null }|{ body?: "snapshotChunk"; raft?: null; propose?: null; proposed?: null; snapshotChunk: leasehold.v1.PeerSnapshotChunk.$Shape; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null }|{ body?: "snapshotAnswer"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer: leasehold.v1.PeerSnapshotAnswer.$Shape; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null }|{ body?: "keepAlive"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive: leasehold.v1.PeerKeepAlive.$Shape; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null }|{ body?: "kept"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept: leasehold.v1.PeerKept.$Shape; question?: null; certificate?: null; counters?: null; letGo?: null }|{ body?: "question"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question: leasehold.v1.PeerQuestionAsked.$Shape; certificate?: null; counters?: null; letGo?: null }|{ body?: "certificate"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate: leasehold.v1.PeerCertificate.$Shape; counters?: null; letGo?: null }|{ body?: "counters"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters: leasehold.v1.PeerCounters.$Shape; letGo?: null }|{ body?: "letGo"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo: leasehold.v1.PeerLetGo.$Shape })
+             *   ({ body?: undefined; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null; call?: null }|{ body?: "raft"; raft: leasehold.v1.PeerRaft.$Shape; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null; call?: null }|{ body?: "propose"; raft?: null; propose: leasehold.v1.PeerPropose.$Shape; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null; call?: null }|{ body?: "proposed"; raft?: null; propose?: null; proposed: leasehold.v1.PeerProposed.$Shape; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null; call?: null }|{ body?: "snapshotChunk"; raft?: null; propose?: null; proposed?: null; snapshotChunk: leasehold.v1.PeerSnapshotChunk.$Shape; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null; call?: null }|{ body?: "snapshotAnswer"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer: leasehold.v1.PeerSnapshotAnswer.$Shape; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null; call?: null }|{ body?: "keepAlive"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive: leasehold.v1.PeerKeepAlive.$Shape; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null; call?: null }|{ body?: "kept"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept: leasehold.v1.PeerKept.$Shape; question?: null; certificate?: null; counters?: null; letGo?: null; call?: null }|{ body?: "question"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question: leasehold.v1.PeerQuestionAsked.$Shape; certificate?: null; counters?: null; letGo?: null; call?: null }|{ body?: "certificate"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate: leasehold.v1.PeerCertificate.$Shape; counters?: null; letGo?: null; call?: null }|{ body?: "counters"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters: leasehold.v1.PeerCounters.$Shape; letGo?: null; call?: null }|{ body?: "letGo"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo: leasehold.v1.PeerLetGo.$Shape; call?: null }|{ body?: "call"; raft?: null; propose?: null; proposed?: null; snapshotChunk?: null; snapshotAnswer?: null; keepAlive?: null; kept?: null; question?: null; certificate?: null; counters?: null; letGo?: null; call: leasehold.v1.PeerCall.$Shape })
              * )} leasehold.v1.PeerEnvelope.$Shape
              */
 
@@ -27816,17 +27818,25 @@ export const leasehold = $root.leasehold = (() => {
              */
             PeerEnvelope.prototype.letGo = null;
 
+            /**
+             * PeerEnvelope call.
+             * @member {leasehold.v1.PeerCall|null} call
+             * @memberof leasehold.v1.PeerEnvelope
+             * @instance
+             */
+            PeerEnvelope.prototype.call = null;
+
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
 
             /**
              * PeerEnvelope body.
-             * @member {"raft"|"propose"|"proposed"|"snapshotChunk"|"snapshotAnswer"|"keepAlive"|"kept"|"question"|"certificate"|"counters"|"letGo"|undefined} body
+             * @member {"raft"|"propose"|"proposed"|"snapshotChunk"|"snapshotAnswer"|"keepAlive"|"kept"|"question"|"certificate"|"counters"|"letGo"|"call"|undefined} body
              * @memberof leasehold.v1.PeerEnvelope
              * @instance
              */
             $Object.defineProperty(PeerEnvelope.prototype, "body", {
-                get: $util.oneOfGetter($oneOfFields = ["raft", "propose", "proposed", "snapshotChunk", "snapshotAnswer", "keepAlive", "kept", "question", "certificate", "counters", "letGo"]),
+                get: $util.oneOfGetter($oneOfFields = ["raft", "propose", "proposed", "snapshotChunk", "snapshotAnswer", "keepAlive", "kept", "question", "certificate", "counters", "letGo", "call"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -27884,6 +27894,8 @@ export const leasehold = $root.leasehold = (() => {
                     $root.leasehold.v1.PeerCounters.encode(message.counters, writer.uint32(/* id 10, wireType 2 =*/82).fork(), _depth + 1).ldelim();
                 if (message.letGo != null && $Object.hasOwnProperty.call(message, "letGo"))
                     $root.leasehold.v1.PeerLetGo.encode(message.letGo, writer.uint32(/* id 11, wireType 2 =*/90).fork(), _depth + 1).ldelim();
+                if (message.call != null && $Object.hasOwnProperty.call(message, "call"))
+                    $root.leasehold.v1.PeerCall.encode(message.call, writer.uint32(/* id 20, wireType 2 =*/162).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -28005,6 +28017,13 @@ export const leasehold = $root.leasehold = (() => {
                             message.body = "letGo";
                             continue;
                         }
+                    case 20: {
+                            if (wireType !== 2)
+                                break;
+                            message.call = $root.leasehold.v1.PeerCall.decode(reader, reader.size(), $undefined, _depth + 1, message.call);
+                            message.body = "call";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -28095,6 +28114,11 @@ export const leasehold = $root.leasehold = (() => {
                         throw $TypeError(".leasehold.v1.PeerEnvelope.letGo: object expected");
                     message.letGo = $root.leasehold.v1.PeerLetGo.fromObject(object.letGo, _depth + 1);
                 }
+                if (object.call != null) {
+                    if (!$util.isObject(object.call))
+                        throw $TypeError(".leasehold.v1.PeerEnvelope.call: object expected");
+                    message.call = $root.leasehold.v1.PeerCall.fromObject(object.call, _depth + 1);
+                }
                 return message;
             };
 
@@ -28169,6 +28193,11 @@ export const leasehold = $root.leasehold = (() => {
                     object.letGo = $root.leasehold.v1.PeerLetGo.toObject(message.letGo, options, _depth + 1);
                     if (options.oneofs)
                         object.body = "letGo";
+                }
+                if (message.call != null && $Object.hasOwnProperty.call(message, "call")) {
+                    object.call = $root.leasehold.v1.PeerCall.toObject(message.call, options, _depth + 1);
+                    if (options.oneofs)
+                        object.body = "call";
                 }
                 return object;
             };
@@ -39657,6 +39686,349 @@ export const leasehold = $root.leasehold = (() => {
             };
 
             return PeerEcho;
+        })();
+
+        v1.PeerCall = (function() {
+
+            /**
+             * Properties of a PeerCall.
+             * @typedef {Object} leasehold.v1.PeerCall.$Properties
+             * @property {leasehold.v1.PeerCallKind} [kind] PeerCall kind
+             * @property {Long} [id] PeerCall id
+             * @property {string} [topic] PeerCall topic
+             * @property {string} [body] PeerCall body
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a PeerCall.
+             * @memberof leasehold.v1
+             * @interface IPeerCall
+             * @augments leasehold.v1.PeerCall.$Properties
+             * @deprecated Use leasehold.v1.PeerCall.$Properties instead.
+             */
+
+            /**
+             * Shape of a PeerCall.
+             * @typedef {leasehold.v1.PeerCall.$Properties} leasehold.v1.PeerCall.$Shape
+             */
+
+            /**
+             * Constructs a new PeerCall.
+             * @memberof leasehold.v1
+             * @classdesc Represents a PeerCall.
+             * @constructor
+             * @param {leasehold.v1.PeerCall.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const PeerCall = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * PeerCall kind.
+             * @member {leasehold.v1.PeerCallKind} kind
+             * @memberof leasehold.v1.PeerCall
+             * @instance
+             */
+            PeerCall.prototype.kind = 0;
+
+            /**
+             * PeerCall id.
+             * @member {Long} id
+             * @memberof leasehold.v1.PeerCall
+             * @instance
+             */
+            PeerCall.prototype.id = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+            /**
+             * PeerCall topic.
+             * @member {string} topic
+             * @memberof leasehold.v1.PeerCall
+             * @instance
+             */
+            PeerCall.prototype.topic = "";
+
+            /**
+             * PeerCall body.
+             * @member {string} body
+             * @memberof leasehold.v1.PeerCall
+             * @instance
+             */
+            PeerCall.prototype.body = "";
+
+            /**
+             * Creates a new PeerCall instance using the specified properties.
+             * @function create
+             * @memberof leasehold.v1.PeerCall
+             * @static
+             * @param {leasehold.v1.PeerCall.$Properties=} [properties] Properties to set
+             * @returns {leasehold.v1.PeerCall} PeerCall instance
+             * @type {{
+             *   (properties: leasehold.v1.PeerCall.$Shape): leasehold.v1.PeerCall & leasehold.v1.PeerCall.$Shape;
+             *   (properties?: leasehold.v1.PeerCall.$Properties): leasehold.v1.PeerCall;
+             * }}
+             */
+            PeerCall.create = function(properties) {
+                return new PeerCall(properties);
+            };
+
+            /**
+             * Encodes the specified PeerCall message. Does not implicitly {@link leasehold.v1.PeerCall.verify|verify} messages.
+             * @function encode
+             * @memberof leasehold.v1.PeerCall
+             * @static
+             * @param {leasehold.v1.PeerCall.$Properties} message PeerCall message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            PeerCall.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.kind != null && $Object.hasOwnProperty.call(message, "kind") && message.kind !== 0)
+                    writer.uint32(/* id 1, wireType 0 =*/8).int32(message.kind);
+                if (message.id != null && $Object.hasOwnProperty.call(message, "id") && (typeof message.id === "object" ? message.id.low || message.id.high : message.id !== 0))
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.id);
+                if (message.topic != null && $Object.hasOwnProperty.call(message, "topic") && message.topic !== "")
+                    writer.uint32(/* id 3, wireType 2 =*/26).string(message.topic);
+                if (message.body != null && $Object.hasOwnProperty.call(message, "body") && message.body !== "")
+                    writer.uint32(/* id 4, wireType 2 =*/34).string(message.body);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a PeerCall message from the specified reader or buffer.
+             * @function decode
+             * @memberof leasehold.v1.PeerCall
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {leasehold.v1.PeerCall & leasehold.v1.PeerCall.$Shape} PeerCall
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            PeerCall.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.leasehold.v1.PeerCall();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.int32())
+                                message.kind = value;
+                            else
+                                delete message.kind;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.id = value;
+                            else
+                                delete message.id;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.topic = value;
+                            else
+                                delete message.topic;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.body = value;
+                            else
+                                delete message.body;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Creates a PeerCall message from a plain object. Also converts values to their respective internal types.
+             * @function fromObject
+             * @memberof leasehold.v1.PeerCall
+             * @static
+             * @param {Object.<string,*>} object Plain object
+             * @returns {leasehold.v1.PeerCall} PeerCall
+             */
+            PeerCall.fromObject = function (object, _depth) {
+                if (object instanceof $root.leasehold.v1.PeerCall)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".leasehold.v1.PeerCall: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.leasehold.v1.PeerCall();
+                if (object.kind !== 0 && (typeof object.kind !== "string" || $root.leasehold.v1.PeerCallKind[object.kind] !== 0))
+                    switch (object.kind) {
+                    case "PEER_CALL_KIND_UNSPECIFIED":
+                    case 0:
+                        message.kind = 0;
+                        break;
+                    case "PEER_CALL_KIND_QUESTION":
+                    case 1:
+                        message.kind = 1;
+                        break;
+                    case "PEER_CALL_KIND_ANSWER":
+                    case 2:
+                        message.kind = 2;
+                        break;
+                    case "PEER_CALL_KIND_FAILURE":
+                    case 3:
+                        message.kind = 3;
+                        break;
+                    default:
+                        if (typeof object.kind === "number" && (object.kind | 0) === object.kind)
+                            message.kind = object.kind;
+                    }
+                if (object.id != null)
+                    if (typeof object.id === "object" ? object.id.low || object.id.high : $Number(object.id) !== 0)
+                        if ($util.Long)
+                            message.id = $util.Long.fromValue(object.id, true);
+                        else if (typeof object.id === "string")
+                            message.id = $parseInt(object.id, 10);
+                        else if (typeof object.id === "number")
+                            message.id = object.id;
+                        else if (typeof object.id === "object")
+                            message.id = new $util.LongBits(object.id.low >>> 0, object.id.high >>> 0).toNumber(true);
+                if (object.topic != null)
+                    if (typeof object.topic !== "string" || object.topic.length)
+                        message.topic = $String(object.topic);
+                if (object.body != null)
+                    if (typeof object.body !== "string" || object.body.length)
+                        message.body = $String(object.body);
+                return message;
+            };
+
+            /**
+             * Creates a plain object from a PeerCall message. Also converts values to other types if specified.
+             * @function toObject
+             * @memberof leasehold.v1.PeerCall
+             * @static
+             * @param {leasehold.v1.PeerCall} message PeerCall
+             * @param {$protobuf.IConversionOptions} [options] Conversion options
+             * @returns {Object.<string,*>} Plain object
+             */
+            PeerCall.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    object.kind = options.enums === $String ? "PEER_CALL_KIND_UNSPECIFIED" : 0;
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.id = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.id = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                    object.topic = "";
+                    object.body = "";
+                }
+                if (message.kind != null && $Object.hasOwnProperty.call(message, "kind"))
+                    object.kind = options.enums === $String ? $root.leasehold.v1.PeerCallKind[message.kind] === $undefined ? message.kind : $root.leasehold.v1.PeerCallKind[message.kind] : message.kind;
+                if (message.id != null && $Object.hasOwnProperty.call(message, "id"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.id = typeof message.id === "number" ? $BigInt(message.id) : $util.Long.fromBits(message.id.low >>> 0, message.id.high >>> 0, true).toBigInt();
+                    else if (typeof message.id === "number")
+                        object.id = options.longs === $String ? $String(message.id) : message.id;
+                    else
+                        object.id = options.longs === $String ? $util.Long.prototype.toString.call(message.id) : options.longs === $Number ? new $util.LongBits(message.id.low >>> 0, message.id.high >>> 0).toNumber(true) : message.id;
+                if (message.topic != null && $Object.hasOwnProperty.call(message, "topic"))
+                    object.topic = message.topic;
+                if (message.body != null && $Object.hasOwnProperty.call(message, "body"))
+                    object.body = message.body;
+                return object;
+            };
+
+            /**
+             * Converts this PeerCall to JSON.
+             * @function toJSON
+             * @memberof leasehold.v1.PeerCall
+             * @instance
+             * @returns {Object.<string,*>} JSON object
+             */
+            PeerCall.prototype.toJSON = function() {
+                return PeerCall.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return PeerCall;
+        })();
+
+        /**
+         * PeerCallKind enum.
+         * @name leasehold.v1.PeerCallKind
+         * @enum {number}
+         * @property {number} PEER_CALL_KIND_UNSPECIFIED=0 PEER_CALL_KIND_UNSPECIFIED value
+         * @property {number} PEER_CALL_KIND_QUESTION=1 PEER_CALL_KIND_QUESTION value
+         * @property {number} PEER_CALL_KIND_ANSWER=2 PEER_CALL_KIND_ANSWER value
+         * @property {number} PEER_CALL_KIND_FAILURE=3 PEER_CALL_KIND_FAILURE value
+         */
+        v1.PeerCallKind = (function() {
+            const valuesById = $Object.create(null), values = $Object.create(valuesById);
+            values[valuesById[0] = "PEER_CALL_KIND_UNSPECIFIED"] = 0;
+            values[valuesById[1] = "PEER_CALL_KIND_QUESTION"] = 1;
+            values[valuesById[2] = "PEER_CALL_KIND_ANSWER"] = 2;
+            values[valuesById[3] = "PEER_CALL_KIND_FAILURE"] = 3;
+            return values;
         })();
 
         return v1;
