@@ -1,6 +1,5 @@
 /** The command `leaseholdd`: parses the options, then checks, recovers or starts the node. */
 import { mkdirSync, writeFileSync } from "node:fs";
-import { Command } from "commander";
 import { prepareReflection } from "../api/reflection.ts";
 import { clearExitReason, writeExitReason } from "../configuration/exitreason.ts";
 import { type NodeFile, type NodeSettings, readNode, readSettings } from "../configuration/node.ts";
@@ -10,6 +9,7 @@ import { LeaseholdError, messageOf } from "../errors.ts";
 import { pidFile, runningDaemon, runtimeFilesIn, withdraw } from "./machine/withdraw.ts";
 import { openLog } from "./process/log.ts";
 import { LogSink } from "./process/logsink.ts";
+import { daemonProgram, type Options } from "./process/options.ts";
 import { connectServiceManager } from "./process/servicemanager.ts";
 import { listenToSignals } from "./process/signals.ts";
 import { inherit } from "./restart/inherited.ts";
@@ -18,15 +18,6 @@ import { assemble } from "./start/assemble.ts";
 import { forgetFailedStarts, managersFolder, noteFailedStart, standStill } from "./start/backoff.ts";
 import { ownIdentity, type Preflight, preflight, rootProblem } from "./start/preflight.ts";
 
-interface Options {
-  readonly config: string;
-  readonly check?: boolean;
-  readonly survey?: boolean;
-  readonly recover?: boolean;
-  readonly lost?: readonly string[];
-  readonly by: string;
-}
-
 /** In a restart in place the previous process still serves, so its addresses are not leftovers. */
 const takesOver = isNextProcess();
 /** The service manager's folder. Null if a person or the previous process started this one: no backoff. */
@@ -34,18 +25,7 @@ const managerFolder = takesOver ? null : managersFolder(process.env);
 let withdrawAddresses = (): void => {};
 
 async function main(): Promise<void> {
-  const program = new Command("leaseholdd")
-    .description("Leasehold's node daemon")
-    .version(`leaseholdd ${version()}`)
-    .requiredOption("-c, --config <file>", "this node's file")
-    .option("--check", "check the configuration and this machine, and exit")
-    .option("--withdraw", "remove the addresses that an exited daemon of this node has left, and exit")
-    .option("--survey", "print a summary of this node's store as JSON, and exit")
-    .option("--recover", "write a forced recovery, and exit (used by `leasehold recover`)")
-    .option("--lost <name...>", "with --recover: the nodes that are given up")
-    .option("--by <who>", "with --recover: the operator's name", "somebody")
-    .parse();
-  const options = program.opts<Options>();
+  const options = daemonProgram().parse().opts<Options>();
   const runtimeFiles = runtimeFilesIn(options.config);
   const starts = !(options.survey === true || options.recover === true || options.check === true);
   if (starts) {

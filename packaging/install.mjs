@@ -16,19 +16,21 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 
-const USAGE = `usage: node packaging/install.mjs [--root DIR] [--remove]
+const USAGE = `usage: node packaging/install.mjs [--root DIR] [--node PATH] [--remove]
 Installs this checkout on this machine: the program in /usr/lib/leasehold, two commands in /usr/bin,
 the systemd unit, and the documentation in /usr/share/doc/leasehold.
   --root DIR   below DIR instead of / (for an image or a test)
+  --node PATH  the Node.js that the commands use, instead of this one
   --remove     takes all of it away again; /etc/leasehold and /var/lib/leasehold stay`;
 
 const source = join(dirname(fileURLToPath(import.meta.url)), "..");
-const { root, remove: removes } = optionsGiven();
+const { root, node, remove: removes } = optionsGiven();
 
 /** Exits on a bad argument, before anything is changed. */
 function optionsGiven() {
   const options = {
     root: { type: "string", default: "/" },
+    node: { type: "string", default: process.execPath },
     remove: { type: "boolean", default: false },
     help: { type: "boolean", short: "h", default: false },
   };
@@ -110,7 +112,7 @@ function install() {
   mkdirSync(join(root, "usr/bin"), { recursive: true });
   for (const [name, main] of Object.entries(commands)) {
     const file = join(root, "usr/bin", name);
-    writeFileSync(file, `#!/bin/sh\nexec ${process.execPath} /usr/lib/leasehold/${main} "$@"\n`);
+    writeFileSync(file, `#!/bin/sh\nexec ${node} /usr/lib/leasehold/${main} "$@"\n`);
     chmodSync(file, 0o755);
   }
   mkdirSync(dirname(unit), { recursive: true });
@@ -121,6 +123,10 @@ function install() {
   mkdirSync(join(root, "etc/leasehold"), { recursive: true, mode: 0o755 });
 }
 
+if (existsSync(join(program, "LICENSE.node"))) {
+  console.error("install: the Debian package is installed here; use apt to upgrade or remove it");
+  process.exit(1);
+}
 if (removes) remove();
 else install();
 tellSystemd();

@@ -90,10 +90,11 @@ const ROOMS: readonly {
   { name: "cli", files: /^cli\//, pure: false, may: ["api", "client", "configuration", "identity"] },
   { name: "examples", files: /^examples\//, pure: false, may: ["client"] },
   { name: "daemon", files: /^daemon\//, pure: false, may: ["*"] },
+  { name: "packaging", files: /^packaging\//, pure: false, may: ["*"] },
   { name: "bench", files: /^bench\//, pure: false, may: ["*"] },
   { name: "test", files: /^test\//, pure: false, may: ["*"] },
 ];
-/** Rooms that nobody but tests and benchmarks may import. */
+/** Rooms that nobody but tests, benchmarks and packaging may import. */
 const TOP = new Set(["daemon", "cli", "net", "test", "bench"]);
 const FORBIDDEN_IN_PURE: readonly [RegExp, string][] = [
   [/\bDate\b/, "a wall clock"],

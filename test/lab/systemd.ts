@@ -17,7 +17,7 @@ const BOOT = `
 set -e
 mount -t tmpfs tmpfs "$1"
 mkdir "$1/up" "$1/work" "$1/tree"
-mount -t overlay overlay -o "lowerdir=/,upperdir=$1/up,workdir=$1/work" "$1/tree"
+mount -t overlay overlay -o "lowerdir=$4,upperdir=$1/up,workdir=$1/work" "$1/tree"
 rm -f "$1/tree/etc/machine-id"
 : > "$1/tree/etc/machine-id"
 exec 3<&0
@@ -44,6 +44,8 @@ done
 const PATIENCE_MS = 120_000;
 
 export interface SystemdMachine {
+  /** Of its first process, as this machine numbers it. It names the network namespace. */
+  readonly pid: number;
   /** Runs a program inside. */
   tryRun(command: readonly string[]): Promise<Ran>;
   run(command: readonly string[]): Promise<string>;
@@ -55,11 +57,16 @@ export interface SystemdMachine {
   off(): Promise<void>;
 }
 
-/** Boots one; `readable`: a folder of this machine that it sees at the same place. Throws when it does not come up. */
-export async function bootSystemd(readable: string): Promise<SystemdMachine> {
+let booted = 0;
+
+/**
+ * Boots one from the files in `system`. `readable`: a folder of this machine that it sees at the same place. Throws
+ * when it does not come up.
+ */
+export async function bootSystemd(readable: string, system = "/"): Promise<SystemdMachine> {
   const folder = mkdtempSync(join(tmpdir(), "leasehold-systemd-"));
-  const name = `lh${process.pid}`;
-  const argv = ["-m", "--propagation", "private", "sh", "-c", BOOT, "boot", folder, readable, name];
+  const name = `lh${process.pid}n${++booted}`;
+  const argv = ["-m", "--propagation", "private", "sh", "-c", BOOT, "boot", folder, readable, name, system];
   const host = spawn("unshare", argv, { stdio: ["pipe", "ignore", "pipe"] });
   const ended = new Promise<void>((resolve) => {
     host.once("exit", () => resolve());
@@ -88,6 +95,7 @@ export async function bootSystemd(readable: string): Promise<SystemdMachine> {
     await wait(100);
   }
   return {
+    pid: init,
     tryRun: (command) => tryRun(within(command), { timeoutMs: PATIENCE_MS }),
     run: (command) => run(within(command), { timeoutMs: PATIENCE_MS }),
     spawn: (command) =>

@@ -27,7 +27,7 @@ test("a level is raised once, and never lowered", () => {
     assert.equal(event?.type === "refused" && event.code, "duplicate");
   }
   assert.equal(levelOf(world.ledger), NEWEST_LEVEL);
-  assert.match(world.ledger.history.at(-1)?.text ?? "", /^Level 2 is in force, by root on alpha/);
+  assert.match(world.ledger.history.at(-1)?.text ?? "", /^Level 3 is in force, by root on alpha/);
 });
 
 test("a snapshot records the level in force, except level 1, which the first release must read", async () => {
