@@ -1,6 +1,6 @@
 /**
  * `npm test`: the check, every test, the simulator, and a search for what they left behind. Tests that need real
- * interfaces run after the others, folder by folder.
+ * interfaces run folder by folder. They mostly wait, and the simulations use the processor time that they leave.
  */
 import { spawn } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
@@ -18,11 +18,25 @@ const root = dirname(built);
 /** Folders whose tests make namespaces, cgroups and raw sockets. */
 const ALONE = ["network", "services", "lab", "untrusted", "e2e", "upgrade", "edges", "chaos"];
 
+/** Folders whose tests run on a simulated clock, and so do not mind waiting for a processor. */
+const SIMULATED = [
+  "core",
+  "guard",
+  "holder",
+  "ledger",
+  "model",
+  "placement",
+  "proto",
+  "replica",
+  "sessions",
+  "sim",
+];
+
 /** The limit for one test and for one file. It is long enough for a heavily loaded machine. */
 const HANGS_MS = 1_200_000;
 
-/** Files that run at once. These assert no timing, and two at a time keep the run under 25 minutes. */
-const BESIDE: Readonly<Record<string, number>> = { e2e: 2 };
+/** Files that run at once. These assert no timing, and three at a time keep the run under 25 minutes. */
+const BESIDE: Readonly<Record<string, number>> = { e2e: 3 };
 
 /** They run the last release, which is built from this repository's history: a shallow clone does not have it. */
 const BESIDE_RELEASED = ["upgrade/upgrade.test.js", "sim/mixed.test.js"];
@@ -51,24 +65,40 @@ function testFiles(folder: string): string[] {
   });
 }
 
-/** Runs a program with its output passed through; resolves with its status and everything it said. */
-function show(command: readonly string[]): Promise<{ readonly status: number; readonly output: string }> {
+/**
+ * Runs a program and shows its output; resolves with its status and everything it said. In the background it gets
+ * only idle processor time, and its output is shown in one piece at its end.
+ */
+function show(
+  title: string,
+  command: readonly string[],
+  background: boolean,
+): Promise<{ readonly status: number; readonly output: string }> {
   return new Promise((resolve) => {
-    const child = spawn(command[0]!, command.slice(1), { stdio: ["ignore", "pipe", "inherit"], cwd: root });
+    const [program, ...args] = background ? ["chrt", "--idle", "0", ...command] : command;
+    const child = spawn(program!, args, { stdio: ["ignore", "pipe", "inherit"], cwd: root });
     let output = "";
     child.stdout.setEncoding("utf8").on("data", (text: string) => {
       output += text;
-      process.stdout.write(text);
     });
+    if (background) child.on("close", () => process.stdout.write(heading(title) + output));
+    else {
+      process.stdout.write(heading(title));
+      child.stdout.pipe(process.stdout);
+    }
     child.on("error", () => resolve({ status: 128, output }));
     child.on("close", (status) => resolve({ status: status ?? 128, output }));
   });
 }
 
-async function nodeTests(name: string, files: readonly string[], concurrency: number): Promise<Outcome> {
+async function nodeTests(
+  name: string,
+  files: readonly string[],
+  concurrency: number,
+  background = false,
+): Promise<Outcome> {
   if (files.length === 0) return { name, passed: 0, failed: 0 };
-  heading(`${name}: ${files.length} files`);
-  const ran = await show([
+  const command = [
     process.execPath,
     "--test",
     "--test-reporter=spec",
@@ -76,7 +106,8 @@ async function nodeTests(name: string, files: readonly string[], concurrency: nu
     `--test-timeout=${HANGS_MS}`,
     `--test-concurrency=${concurrency}`,
     ...files.toSorted(),
-  ]);
+  ];
+  const ran = await show(`${name}: ${files.length} files`, command, background);
   const count = (label: string): number =>
     Number(new RegExp(`^\\S* ?${label} (\\d+)$`, "m").exec(ran.output)?.[1] ?? 0);
   const failed = count("fail") + count("cancelled");
@@ -93,10 +124,18 @@ async function timed(work: Promise<Outcome>): Promise<Outcome> {
   return { ...outcome, seconds: Math.round((performance.now() - began) / 1000) };
 }
 
-async function step(name: string, command: readonly string[]): Promise<Outcome> {
-  heading(name);
-  const ran = await show(command);
+async function step(name: string, command: readonly string[], background = false): Promise<Outcome> {
+  const ran = await show(name, command, background);
   return { name, passed: ran.status === 0 ? 1 : 0, failed: ran.status === 0 ? 0 : 1 };
+}
+
+async function simulations(files: readonly string[]): Promise<Outcome[]> {
+  const simulator = [process.execPath, join(built, "test/sim/main.js")];
+  return [
+    await timed(nodeTests("tests on a simulated clock", files, 2, true)),
+    await timed(step("simulator: 36 seeds, and 4 fresh ones", [...simulator, ...seeds(24)], true)),
+    await timed(step("simulator: two nodes", [...simulator, "--profile", "two-nodes", ...seeds(73)], true)),
+  ];
 }
 
 /** Debian's own kernel, where this machine can run it. */
@@ -126,9 +165,7 @@ async function leftovers(): Promise<Outcome> {
   return { name: "nothing left behind", passed: left.length === 0 ? 1 : 0, failed: left.length };
 }
 
-function heading(text: string): void {
-  process.stdout.write(`\n── ${text}\n`);
-}
+const heading = (text: string): string => `\n── ${text}\n`;
 
 if (process.getuid?.() !== 0) {
   process.stderr.write(
@@ -150,32 +187,19 @@ if (unbuildable !== null)
 const files = testFiles(join(built, "test")).filter(
   (file) => unbuildable === null || !BESIDE_RELEASED.includes(relative(join(built, "test"), file)),
 );
-const alone = files.filter((file) => ALONE.includes(relative(join(built, "test"), file).split("/")[0]!));
-outcomes.push(
-  await timed(
-    nodeTests(
-      "pure tests",
-      files.filter((file) => !alone.includes(file)),
-      2,
-    ),
-  ),
-);
-for (const room of ALONE) {
-  const own = alone.filter((file) => relative(join(built, "test"), file).startsWith(`${room}/`));
-  outcomes.push(await timed(nodeTests(`tests on real interfaces: ${room}`, own, BESIDE[room] ?? 1)));
-}
-const simulator = join(built, "test/sim/main.js");
-if (existsSync(simulator)) {
-  outcomes.push(
-    await timed(step("simulator: 36 seeds, and 4 fresh ones", [process.execPath, simulator, ...seeds(24)])),
-  );
-  const pair = ["--profile", "two-nodes", ...seeds(73)];
-  outcomes.push(await timed(step("simulator: two nodes", [process.execPath, simulator, ...pair])));
+const folderOf = (file: string): string => relative(join(built, "test"), file).split("/")[0]!;
+const simulated = simulations(files.filter((file) => SIMULATED.includes(folderOf(file))));
+const others = files.filter((file) => ![...ALONE, ...SIMULATED].includes(folderOf(file)));
+outcomes.push(await timed(nodeTests("tests on files and sockets", others, 2)));
+for (const folder of ALONE) {
+  const own = files.filter((file) => folderOf(file) === folder);
+  outcomes.push(await timed(nodeTests(`tests on real interfaces: ${folder}`, own, BESIDE[folder] ?? 1)));
 }
 outcomes.push(await timed(virtualMachine()));
+outcomes.push(...(await simulated));
 outcomes.push(await leftovers());
 
-heading("summary");
+process.stdout.write(heading("summary"));
 for (const { name, passed, failed, seconds } of outcomes) {
   const time = seconds === undefined ? "" : `, ${seconds} s`;
   process.stdout.write(`${name}: ${passed} passed, ${failed} failed${time}\n`);
