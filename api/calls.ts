@@ -13,6 +13,7 @@ import {
 import { LeaseholdError } from "../errors.ts";
 import type { LoopBudget } from "./loopbudget.ts";
 import type { Method } from "./methods.ts";
+import type { Subscription } from "./port.ts";
 import { invalid } from "./validation.ts";
 
 /** A request is small; only a document may be large. */
@@ -106,7 +107,7 @@ export interface Outflow<Reply> {
 export function streaming<Request, Reply>(
   context: CallContext,
   method: Method<Request, Reply>,
-  begin: (request: Request, out: Outflow<Reply>) => () => void,
+  begin: (request: Request, out: Outflow<Reply>) => Subscription,
   unreadMax = UNREAD_MAX,
 ) {
   return (call: ServerWritableStream<Buffer, Buffer>): void => {
@@ -219,7 +220,8 @@ function openStream<Request, Reply>(
   return {
     out,
     isOver: () => over,
-    whenOver: (how: () => void): void => {
+    whenOver: (how: Subscription): void => {
+      void how.failed?.then(out.fail);
       if (over) how();
       else stop = how;
     },

@@ -12,7 +12,7 @@ import {
 import type { LogFeed } from "./logfeed.ts";
 import type { GroupWish, NodeWish, Progress } from "./messages.ts";
 import { CLUSTER, type Method } from "./methods.ts";
-import type { ClusterView, OperatorRequest } from "./port.ts";
+import type { ClusterView, OperatorRequest, Remote } from "./port.ts";
 import type { StatusFeed } from "./statusfeed.ts";
 import { checkName, checkRevision, checkText, invalid } from "./validation.ts";
 
@@ -23,7 +23,12 @@ export const CLUSTER_DEFINITION = Object.fromEntries(
   Object.entries(CLUSTER).map(([name, method]) => [name, asBytes(method as Method<unknown, unknown>)]),
 );
 
-export function clusterService(context: CallContext, view: ClusterView, feed: StatusFeed, logs: LogFeed) {
+export function clusterService(
+  context: CallContext,
+  view: Remote<ClusterView>,
+  feed: StatusFeed,
+  logs: LogFeed,
+) {
   const operation = <Request>(
     method: Method<Request, Progress>,
     toRequest: (request: Request) => OperatorRequest,
@@ -47,10 +52,7 @@ export function clusterService(context: CallContext, view: ClusterView, feed: St
     });
 
   return {
-    status: unary(context, CLUSTER.status, async () => {
-      await view.inquire?.();
-      return feed.now();
-    }),
+    status: unary(context, CLUSTER.status, () => feed.inquire()),
     log: unary(context, CLUSTER.log, ({ newest }) => logs.newest(newest)),
     watchStatus: streaming(context, CLUSTER.watchStatus, (_, out) =>
       feed.join(out as unknown as Outflow<Buffer>),

@@ -6,7 +6,8 @@ import { service } from "grpc-health-check";
 import { LeaseholdError } from "../errors.ts";
 import { asBytes, type CallContext, streaming, unary } from "./calls.ts";
 import type { Method } from "./methods.ts";
-import type { ClusterView } from "./port.ts";
+import type { ClusterView, Remote } from "./port.ts";
+import type { StatusFeed } from "./statusfeed.ts";
 import { checkName } from "./validation.ts";
 
 interface HealthRequest {
@@ -30,11 +31,11 @@ export const HEALTH_DEFINITION = {
   list: asBytes(methods.List),
 };
 
-export function healthService(context: CallContext, view: ClusterView) {
-  const healthOf = (name: string): HealthReply => {
+export function healthService(context: CallContext, view: Remote<ClusterView>, feed: StatusFeed) {
+  const healthOf = async (name: string): Promise<HealthReply> => {
     const group = /^group\/(.+)$/.exec(name)?.[1];
     if (name !== "" && group === undefined) return { status: "SERVICE_UNKNOWN" };
-    switch (view.serving(group ?? null)) {
+    switch (await view.serving(group ?? null)) {
       case "serving":
         return { status: "SERVING" };
       case "not-serving":
@@ -44,9 +45,9 @@ export function healthService(context: CallContext, view: ClusterView) {
     }
   };
   return {
-    check: unary(context, methods.Check, (request) => {
+    check: unary(context, methods.Check, async (request) => {
       const name = checkName(request.service, "the service", true);
-      const answer = healthOf(name);
+      const answer = await healthOf(name);
       if (answer.status === "SERVICE_UNKNOWN") {
         throw new LeaseholdError("not-found", `${name} is not known here; expected "" or "group/NAME"`);
       }
@@ -55,11 +56,16 @@ export function healthService(context: CallContext, view: ClusterView) {
     watch: streaming(context, methods.Watch, (request, out) => {
       const name = checkName(request.service, "the service", true);
       let last: HealthReply["status"] | null = null;
+      let asking = false;
       const sendIfChanged = (): void => {
-        const answer = healthOf(name);
-        if (answer.status === last || out.unread > 0) return;
-        last = answer.status;
-        out.send(answer);
+        if (asking) return;
+        asking = true;
+        healthOf(name).then((answer) => {
+          asking = false;
+          if (answer.status === last || out.unread > 0) return;
+          last = answer.status;
+          out.send(answer);
+        }, out.fail);
       };
       const stop = view.onChange(sendIfChanged);
       const timer = setInterval(sendIfChanged, POLL_MS);
@@ -69,15 +75,16 @@ export function healthService(context: CallContext, view: ClusterView) {
         clearInterval(timer);
       };
     }),
-    list: unary(context, methods.List, () => {
-      const names = ["", ...view.status().groups.map((group) => `group/${group.name}`)];
+    list: unary(context, methods.List, async () => {
+      const names = ["", ...(await feed.groups()).map((group) => `group/${group}`)];
       if (names.length > LIST_MAX) {
         throw new LeaseholdError(
           "busy",
           `${names.length} services exist; call Check for each, because List returns at most ${LIST_MAX}`,
         );
       }
-      return { statuses: Object.fromEntries(names.map((name) => [name, healthOf(name)])) };
+      const statuses = await Promise.all(names.map(async (name) => [name, await healthOf(name)] as const));
+      return { statuses: Object.fromEntries(statuses) };
     }),
   };
 }

@@ -1,6 +1,6 @@
 /**
- * Admits client input in pieces, so that no load on the API can starve heartbeats. After each turn of work,
- * the API pauses for twice that turn's cost. The client that has cost least goes next.
+ * Admits client input in pieces, so that no client can starve the others. The client that has cost least goes
+ * next.
  *
  * The cost is measured over the whole turn of the event loop, because a call is handled and answered only
  * after its bytes were read.
@@ -13,17 +13,6 @@ export interface InflowOptions {
   /** True while earlier input is still queued. No piece is admitted then. */
   readonly isBusy?: () => boolean;
   readonly now?: () => number;
-  /**
-   * Milliseconds of CPU that this process has used. Elapsed time would charge clients for other processes,
-   * and stall the API on a busy machine. Defaults to `now` if that is given.
-   */
-  readonly worked?: () => number;
-}
-
-/** Counts all threads and can exceed the elapsed time. The caller takes the smaller of the two. */
-function processorTime(): number {
-  const { user, system } = process.cpuUsage();
-  return (user + system) / 1000;
 }
 
 /** `cost` is the piece's share of its turn, in milliseconds. */
@@ -38,11 +27,7 @@ interface Client {
   cost: number;
 }
 
-/** Milliseconds of rest for each of work. */
-const REST = 2;
-/** A shorter pause is not worth a timer. A longer one would keep a busy node from answering. */
-const REST_MIN_MS = 2;
-const REST_MAX_MS = 40;
+const BUSY_PAUSE_MS = 1;
 /** The costs of all clients are reset at this interval. */
 const WINDOW_MS = 1000;
 const nothing: Settled = () => {};
@@ -52,8 +37,6 @@ export class Inflow {
   /** Clients with queued pieces, or with a cost in the current window. */
   readonly #clients = new Map<string, Client>();
   #waiting = 0;
-  #debt = 0;
-  #settledAt = Number.NEGATIVE_INFINITY;
   #windowEnds = Number.NEGATIVE_INFINITY;
   #next: { readonly cancel: () => void } | null = null;
   #closed = false;
@@ -64,7 +47,6 @@ export class Inflow {
       budgetMs: 1,
       isBusy: () => false,
       now: () => performance.now(),
-      worked: options.now ?? processorTime,
       ...options,
     };
   }
@@ -92,25 +74,18 @@ export class Inflow {
 
   #schedule(): void {
     if (this.#next !== null || this.#waiting === 0 || this.#closed) return;
-    // Idle time counts towards the pause.
-    const idle = this.#options.now() - this.#settledAt;
-    this.#debt = Math.max(0, this.#debt - idle / REST);
-    this.#settledAt = this.#options.now();
-    const rest = Math.min(REST_MAX_MS, this.#debt * REST);
-    if (rest < REST_MIN_MS) {
+    if (!this.#options.isBusy()) {
       const soon = setImmediate(() => this.#turn());
       this.#next = { cancel: () => clearImmediate(soon) };
     } else {
-      const later = setTimeout(() => this.#turn(), rest);
+      const later = setTimeout(() => this.#turn(), BUSY_PAUSE_MS);
       this.#next = { cancel: () => clearTimeout(later) };
-      this.#debt = 0;
     }
   }
 
   #turn(): void {
-    const { piecesMax, budgetMs, isBusy, now, worked } = this.#options;
+    const { piecesMax, budgetMs, isBusy, now } = this.#options;
     const began = now();
-    const workedBefore = worked();
     if (began >= this.#windowEnds) this.#forget(began);
     const served: { readonly client: Client; readonly piece: Piece }[] = [];
     while (served.length < piecesMax && !isBusy()) {
@@ -122,20 +97,13 @@ export class Inflow {
       piece.job();
       if (now() - began >= budgetMs) break;
     }
-    const round = setImmediate(() => this.#settle(began, workedBefore, served));
+    const round = setImmediate(() => this.#settle(began, served));
     this.#next = { cancel: () => clearImmediate(round) };
   }
 
-  #settle(
-    began: number,
-    workedBefore: number,
-    served: readonly { readonly client: Client; readonly piece: Piece }[],
-  ): void {
+  #settle(began: number, served: readonly { readonly client: Client; readonly piece: Piece }[]): void {
     this.#next = null;
-    const { now, worked } = this.#options;
-    this.#settledAt = now();
-    const cost = Math.min(this.#settledAt - began, worked() - workedBefore);
-    this.#debt += cost;
+    const cost = this.#options.now() - began;
     const share = cost / Math.max(1, served.length);
     for (const { client, piece } of served) {
       client.cost += share;

@@ -17,7 +17,7 @@ export interface ListenersOptions {
   readonly tls: { readonly ca: string; readonly certificate: string; readonly key: string };
   /** `client` is the same for all connections of one certificate or one local process. */
   readonly onConnection: (socket: Socket, client: string) => void;
-  readonly processBehind: (descriptor: number) => number | null;
+  readonly processBehind: (descriptor: number) => number | null | Promise<number | null>;
   readonly note: (text: string) => void;
   /** Called for every refused connection. Clients control the rate, so any logging must be rate-limited. */
   readonly onRefused: (reason: Refusal, from: string, why: string) => void;
@@ -55,7 +55,10 @@ export class Listeners {
     rmSync(socket, { force: true });
     const greet = requirePreface({
       ...LOCAL,
-      onGreeted: (connection) => this.#options.onConnection(connection, this.#localName(connection)),
+      onGreeted: async (connection) => {
+        const name = await this.#localName(connection);
+        if (!connection.destroyed) this.#options.onConnection(connection, name);
+      },
       onRefused: (reason, why) => this.#options.onRefused(reason, "this machine", why),
     });
     const local = createNetServer((connection) => {
@@ -134,9 +137,9 @@ export class Listeners {
   }
 
   /** A connection from an unknown process counts as a separate client. */
-  #localName(connection: Socket): string {
+  async #localName(connection: Socket): Promise<string> {
     const descriptor = (connection as unknown as { readonly _handle?: { readonly fd?: number } })._handle?.fd;
-    const pid = descriptor === undefined ? null : this.#options.processBehind(descriptor);
+    const pid = descriptor === undefined ? null : await this.#options.processBehind(descriptor);
     this.#localConnections += 1;
     return pid === null
       ? `connection ${this.#localConnections} of this machine`

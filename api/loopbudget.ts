@@ -1,7 +1,4 @@
-/**
- * Limits the API to a few milliseconds in each turn of the event loop. Heartbeats use the same loop and must
- * not wait for a client.
- */
+/** Limits a queue of jobs to a few milliseconds in each turn, so that the loop also serves its sockets. */
 
 export interface LoopBudgetOptions {
   /** Work of one turn, milliseconds; the job that exceeds it is finished. */

@@ -4,6 +4,9 @@
  *
  * A method that takes a callback returns a function that unsubscribes it. Unsubscribing does not cancel an
  * operation.
+ *
+ * The methods run in the engine and are called from the API thread. Arguments, results and reports are
+ * therefore plain data, and a callback or a signal is the last argument.
  */
 import type {
   AcquireReply,
@@ -35,6 +38,17 @@ export type OperatorRequest = { readonly requestId: string; readonly by: string 
   | { readonly type: "stop" | "start"; readonly group: string }
   | { readonly type: "maintain"; readonly group: string | null; readonly on: boolean }
 );
+
+/** Unsubscribes. `failed` resolves if the method has thrown in another thread. */
+export type Subscription = (() => void) & { readonly failed?: Promise<Error> };
+
+/** An object that may live in another thread, so that every result may come later. */
+export type Remote<Methods> = { readonly [Name in keyof Methods]: RemoteMethod<Methods[Name]> };
+type RemoteMethod<Method> = Method extends (...args: infer Args) => infer Result
+  ? (
+      ...args: Args
+    ) => [Result] extends [(() => void) | Promise<unknown>] ? Result : Result | Promise<Awaited<Result>>
+  : never;
 
 export type Serving = "serving" | "not-serving" | "unknown";
 

@@ -1,25 +1,51 @@
 /** grpc.reflection: tools such as grpcurl learn the services from the .proto files that ship with the daemon. */
+import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { Server } from "@grpc/grpc-js";
-import { loadSync } from "@grpc/proto-loader";
-import { ReflectionService } from "@grpc/reflection";
-import { protoPath as healthProto } from "grpc-health-check";
+import type { handleBidiStreamingCall, MethodDefinition, Server } from "@grpc/grpc-js";
 
 const PROTO = join(dirname(fileURLToPath(import.meta.url)), "../proto");
+const METHOD = "ServerReflectionInfo";
 
-export interface Reflection {
-  addTo(server: Server): void;
+type Handler = handleBidiStreamingCall<unknown, unknown>;
+type Loaded = Map<string, MethodDefinition<unknown, unknown> & { readonly handler: Handler }>;
+
+/** The service loads with its first call, because it costs megabytes and few nodes are ever asked. */
+export function addReflection(server: Server): void {
+  let loaded: Loaded | null = null;
+  for (const version of ["v1", "v1alpha"]) {
+    const path = `/grpc.reflection.${version}.ServerReflection/${METHOD}`;
+    const method = () => {
+      loaded ??= load();
+      return loaded.get(path)!;
+    };
+    const handler: Handler = (call) => method().handler(call);
+    server.register(
+      path,
+      handler,
+      (reply) => method().responseSerialize(reply),
+      (bytes) => method().requestDeserialize(bytes),
+      "bidi",
+    );
+  }
 }
 
-/** Reading the .proto files blocks for about 100 ms. Call this before heartbeats start. */
-export function prepareReflection(): Reflection {
-  const loaded = loadSync([join(PROTO, "leasehold/v1/api.proto"), healthProto], {
-    includeDirs: [PROTO, dirname(healthProto)],
+function load(): Loaded {
+  const require = createRequire(import.meta.url);
+  const { loadSync }: typeof import("@grpc/proto-loader") = require("@grpc/proto-loader");
+  const { ReflectionService }: typeof import("@grpc/reflection") = require("@grpc/reflection");
+  const { protoPath }: typeof import("grpc-health-check") = require("grpc-health-check");
+  const files = loadSync([join(PROTO, "leasehold/v1/api.proto"), protoPath], {
+    includeDirs: [PROTO, dirname(protoPath)],
     keepCase: true,
   });
-  const service = new ReflectionService(loaded, {
-    services: ["leasehold.v1.Cluster", "leasehold.v1.Leases", "grpc.health.v1.Health"],
+  const services = ["leasehold.v1.Cluster", "leasehold.v1.Leases", "grpc.health.v1.Health"];
+  const loaded: Loaded = new Map();
+  new ReflectionService(files, { services }).addToServer({
+    addService: (definition, handlers) => {
+      const method = definition[METHOD]!;
+      loaded.set(method.path, { ...method, handler: handlers[METHOD] as Handler });
+    },
   });
-  return { addTo: (server) => service.addToServer(server) };
+  return loaded;
 }

@@ -1,4 +1,4 @@
-/** Serves the node's gRPC services, within limits that protect the event loop from clients. */
+/** Serves the node's gRPC services, within limits that protect clients from each other. */
 import type { Socket } from "node:net";
 import { Server, ServerCredentials, type UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { Refusal } from "../admission/tlslistener.ts";
@@ -12,14 +12,14 @@ import { LEASES_DEFINITION, leasesService } from "./leases.ts";
 import { Listeners } from "./listeners.ts";
 import { LogFeed } from "./logfeed.ts";
 import { LoopBudget } from "./loopbudget.ts";
-import type { ClusterView, LeaseView } from "./port.ts";
-import { prepareReflection, type Reflection } from "./reflection.ts";
+import type { ClusterView, LeaseView, Remote } from "./port.ts";
+import { addReflection } from "./reflection.ts";
 import { boundRequests } from "./requestlimits.ts";
 import { StatusFeed } from "./statusfeed.ts";
 import { Throttle } from "./throttle.ts";
 
 export interface ApiOptions {
-  readonly view: ClusterView;
+  readonly view: Remote<ClusterView>;
   readonly leases: LeaseView;
   readonly socket: string;
   /** TCP addresses and port, and what mutual TLS needs (PEM). */
@@ -30,12 +30,12 @@ export interface ApiOptions {
   /** Called when a client is refused, or cut off for unread replies. It is not rate-limited. */
   readonly onRefused?: (reason: Refusal | "unread", from: string, why: string) => void;
   /** Returns the client's process id for a Unix-socket descriptor, or null if it is unknown. */
-  readonly processBehind?: (descriptor: number) => number | null;
+  readonly processBehind?: (descriptor: number) => number | null | Promise<number | null>;
   readonly limits?: Omit<ClientLimits, "onUnread">;
   /** How long a client may stop reading before its connection is closed. */
   readonly unreadMs?: number;
-  /** A caller with a deadline prepares this in advance. */
-  readonly reflection?: Reflection;
+  /** True while the engine is behind. No input is read then. */
+  readonly isBusy?: () => boolean;
 }
 export interface Api {
   close(): Promise<void>;
@@ -78,13 +78,15 @@ export async function serveApi(options: ApiOptions): Promise<Api> {
   );
   server.addService(
     HEALTH_DEFINITION,
-    healthService(context, options.view) as unknown as UntypedServiceImplementation,
+    healthService(context, options.view, feed) as unknown as UntypedServiceImplementation,
   );
-  (options.reflection ?? prepareReflection()).addTo(server);
+  addReflection(server);
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
   const connections = new Set<Socket>();
   let onLastClosed = (): void => {};
-  const inflow = new Inflow({ isBusy: () => context.turns.waiting > BACKLOG_MAX });
+  const inflow = new Inflow({
+    isBusy: () => context.turns.waiting > BACKLOG_MAX || options.isBusy?.() === true,
+  });
   const listeners = new Listeners({
     ...options,
     processBehind: options.processBehind ?? (() => null),

@@ -1,19 +1,18 @@
 /**
- * Builds and encodes the status once for all clients. A slow watcher skips to the newest status. A watcher
+ * Fetches and encodes the status once for all clients. A slow watcher skips to the newest status. A watcher
  * that stops reading is dropped.
  */
 import { LeaseholdError } from "../errors.ts";
+import { Cached } from "./cached.ts";
 import type { Outflow } from "./calls.ts";
 import { CLUSTER } from "./methods.ts";
-import type { ClusterView } from "./port.ts";
+import type { ClusterView, Remote } from "./port.ts";
 
 /** Changes within one period are sent as one status. */
 const PERIOD_MS = 100;
 const WATCHERS_MAX = 256;
 /** How long a status is reused if nothing changes. */
 const FRESH_MS = 20;
-/** The budget for building statuses in each period. When it is spent, clients get the previous status. */
-const SHARE_MS = 30;
 
 const atOnce = (job: () => void): boolean => {
   job();
@@ -27,45 +26,42 @@ interface Watcher {
 }
 
 export class StatusFeed {
-  readonly #view: ClusterView;
+  readonly #view: Remote<ClusterView>;
   readonly #unreadMs: number;
   readonly #run: (job: () => void) => boolean;
   readonly #watchers = new Set<Watcher>();
-  #cached: { readonly bytes: Buffer; readonly at: number } | null = null;
-  #changedSince = false;
-  /** Milliseconds of the budget spent in this period. */
-  #spent = 0;
-  #periodEnds = 0;
+  readonly #status: Cached<{ readonly bytes: Buffer; readonly groups: readonly string[] }>;
+  readonly #inquiry: Cached<void>;
   #timer: NodeJS.Timeout | null = null;
-  readonly #stop: () => void;
+  #stop = (): void => {};
 
   /**
    * `unreadMs` is how long a watcher may stop reading. `run` queues a job, or returns false if the queue is
    * full. Each send is a job, because a change may go to hundreds of watchers.
    */
-  constructor(view: ClusterView, unreadMs = 10_000, run = atOnce) {
+  constructor(view: Remote<ClusterView>, unreadMs = 10_000, run = atOnce) {
     this.#view = view;
     this.#unreadMs = unreadMs;
     this.#run = run;
-    this.#stop = view.onChange(() => this.#changed());
+    const fetch = async () => {
+      const status = await view.status();
+      return {
+        bytes: CLUSTER.status.responseSerialize(status),
+        groups: status.groups.map(({ name }) => name),
+      };
+    };
+    this.#status = new Cached(view, fetch, FRESH_MS);
+    this.#inquiry = new Cached(view, async () => view.inquire?.(), FRESH_MS);
   }
 
-  /** The status now, encoded. */
-  now(): Buffer {
-    const at = performance.now();
-    if (at >= this.#periodEnds) {
-      this.#periodEnds = at + PERIOD_MS;
-      this.#spent = 0;
-    }
-    if (this.#cached !== null) {
-      if (this.#spent >= SHARE_MS) return this.#cached.bytes;
-      if (!this.#changedSince && at - this.#cached.at < FRESH_MS) return this.#cached.bytes;
-    }
-    this.#changedSince = false;
-    const bytes = CLUSTER.status.responseSerialize(this.#view.status());
-    this.#cached = { bytes, at };
-    this.#spent += performance.now() - at;
-    return bytes;
+  /** The encoded status, after the peers were asked for their parts. */
+  async inquire(): Promise<Buffer> {
+    await this.#inquiry.get();
+    return (await this.#status.get()).bytes;
+  }
+
+  async groups(): Promise<readonly string[]> {
+    return (await this.#status.get()).groups;
   }
 
   /** Sends a status at once and after changes. Returns a function that unsubscribes. */
@@ -74,22 +70,20 @@ export class StatusFeed {
       throw new LeaseholdError("busy", `${WATCHERS_MAX} clients watch this node already; ask another one`);
     }
     const watcher: Watcher = { out, behindSince: null };
+    if (this.#watchers.size === 0) this.#stop = this.#view.onChange(() => this.#scheduleBroadcast());
     this.#watchers.add(watcher);
     this.#send(watcher);
     return () => {
-      this.#watchers.delete(watcher);
+      if (this.#watchers.delete(watcher) && this.#watchers.size === 0) this.#stop();
     };
   }
 
   close(): void {
     this.#stop();
+    this.#status.forget();
+    this.#inquiry.forget();
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
-  }
-
-  #changed(): void {
-    this.#changedSince = true;
-    if (this.#watchers.size > 0) this.#scheduleBroadcast();
   }
 
   #scheduleBroadcast(): void {
@@ -110,7 +104,7 @@ export class StatusFeed {
   #send(watcher: Watcher): void {
     if (watcher.out.unread === 0) {
       watcher.behindSince = null;
-      watcher.out.send(this.now());
+      this.#status.get().then(({ bytes }) => watcher.out.send(bytes), watcher.out.fail);
       return;
     }
     const at = performance.now();

@@ -7,12 +7,12 @@ import { Duplex } from "node:stream";
 import type { Inflow } from "./inflow.ts";
 
 /** A slice grows while its bytes are cheap to handle, as in a large document, and shrinks otherwise. */
-const SLICE_BYTES_MIN = 32;
-const SLICE_BYTES_FIRST = 256;
+const SLICE_BYTES_MIN = 256;
+const SLICE_BYTES_FIRST = 1024;
 const SLICE_BYTES_MAX = 16_384;
 /** The costs of a slice at which the next one is doubled or halved. */
-const CHEAP_MS = 0.5;
-const COSTLY_MS = 2;
+const CHEAP_MS = 4;
+const COSTLY_MS = 10;
 /** How long the client has to close its side after the server has closed. */
 const CLOSE_TIMEOUT_MS = 1000;
 

@@ -1,11 +1,11 @@
 /** The command `leaseholdd`: parses the options, then checks, recovers or starts the node. */
 import { mkdirSync, writeFileSync } from "node:fs";
-import { prepareReflection } from "../api/reflection.ts";
 import { clearExitReason, writeExitReason } from "../configuration/exitreason.ts";
 import { type NodeFile, type NodeSettings, readNode, readSettings } from "../configuration/node.ts";
 import { noteVersion } from "../configuration/running.ts";
 import { version } from "../configuration/version.ts";
 import { LeaseholdError, messageOf } from "../errors.ts";
+import { ApiThread } from "./api/thread.ts";
 import { pidFile, runningDaemon, runtimeFilesIn, withdraw } from "./machine/withdraw.ts";
 import { openLog } from "./process/log.ts";
 import { LogSink } from "./process/logsink.ts";
@@ -98,7 +98,8 @@ async function run(file: NodeFile): Promise<void> {
   const logSink = new LogSink(file.log.file);
   const log = openLog(file.node, file.log.file, file.log.level, file.log.format, logSink);
   const followSignals = listenToSignals({ log, takesOver, reopenLog: () => logSink.reopen() });
-  const reflection = prepareReflection();
+  const apiThread = new ApiThread();
+  if (takesOver) await apiThread.calls.ready();
   // All checks without side effects have passed, so the previous process may hand over.
   const inheritance = takesOver ? await inherit(file) : null;
   if (inheritance !== null) {
@@ -109,7 +110,7 @@ async function run(file: NodeFile): Promise<void> {
   // If another daemon runs, the store's lock will refuse this one. The pid file must keep naming the other.
   if (inheritance !== null || runningDaemon(file.runtime) === null)
     writeFileSync(pidFile(file.runtime), `${process.pid}\n`);
-  const parts = [file, identity, log, manager, inheritance?.state ?? null, reflection, logSink] as const;
+  const parts = [file, identity, log, manager, inheritance?.state ?? null, apiThread, logSink] as const;
   const started = await assemble(...parts).catch((error: unknown) => {
     // Another daemon of this node runs, and the exit reason would be mistaken for its own.
     const twice = error instanceof LeaseholdError && error.code === "store-locked";

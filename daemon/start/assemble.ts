@@ -1,7 +1,6 @@
 /** Starts a node: opens its parts in order, and connects them to the event loop. */
 import { join } from "node:path";
 import type { Logger } from "pino";
-import type { Reflection } from "../../api/reflection.ts";
 import { writeExitReason } from "../../configuration/exitreason.ts";
 import type { NodeFile } from "../../configuration/node.ts";
 import { version } from "../../configuration/version.ts";
@@ -25,6 +24,7 @@ import { openWatch } from "../../network/watch.ts";
 import { encodeEnvelopes } from "../../proto/codec.ts";
 import { createHolder } from "../../services/holder.ts";
 import type { HandedOver } from "../../services/types.ts";
+import type { ApiThread } from "../api/thread.ts";
 import { EventLoop } from "../loop.ts";
 import type { OpenCondition } from "../machine/condition.ts";
 import { openClockWatch, openCondition } from "../machine/condition.ts";
@@ -68,7 +68,7 @@ export async function assemble(
   log: Logger,
   manager: ServiceManager,
   inherited: Inheritance | null,
-  reflection: Reflection,
+  apiThread: ApiThread,
   logSink: { readonly trouble: string | null },
 ): Promise<Started> {
   const self = file.node;
@@ -105,12 +105,12 @@ export async function assemble(
   const guard = await initializeHolder(deps, opened, takeHandover);
   const watchers = await startWatchers(deps, opened, parts);
   // A handover has a deadline, so the loop starts before the API. Otherwise the API opens first, so that
-  // opening it delays no heartbeat.
+  // a daemon whose port is taken never holds a group.
   if (inherited !== null) {
     loop.start();
     await awaitAdoption(loop, replica);
   }
-  const api = await openApi(deps, parts, machine, transports, reflection);
+  const api = await openApi(deps, parts, machine, transports, apiThread);
   if (inherited === null) loop.start();
   const permit = { isThere: () => hasPermit(file.secrets), useUp: () => useUpPermit(file.secrets) };
   listenIfAlone(replica, transports.heartbeats, loop, permit, note, bootNow);

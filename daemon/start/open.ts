@@ -3,8 +3,6 @@ import { randomInt } from "node:crypto";
 import { join } from "node:path";
 import type { Logger } from "pino";
 import { REFUSALS } from "../../admission/tlslistener.ts";
-import type { Reflection } from "../../api/reflection.ts";
-import { serveApi } from "../../api/server.ts";
 import { interfaceFor, type NodeFile } from "../../configuration/node.ts";
 import { incarnation as incarnationOf } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
@@ -32,6 +30,8 @@ import { createCheckRunner } from "../../services/agents/checkrunner.ts";
 import { neighboursOf } from "../../services/neighbours.ts";
 import { createPlanner } from "../../services/placement/planner.ts";
 import { createRunner } from "../../services/runner.ts";
+import type { EngineObjects } from "../api/port.ts";
+import type { ApiThread } from "../api/thread.ts";
 import type { EventLoop } from "../loop.ts";
 import { Machine } from "../machine/actions.ts";
 import { openOwnAddresses, recorded, recordIn } from "../machine/ownedaddresses.ts";
@@ -41,7 +41,7 @@ import { Deferred } from "../operations/deferred.ts";
 import type { NodeParts } from "../parts.ts";
 import { Callers } from "../peers.ts";
 import type { Inheritance } from "../restart/nextprocess.ts";
-import { askOverApi } from "../status/holders.ts";
+import type { AskGroups } from "../status/holders.ts";
 import { PeerCounters } from "../status/peercounters.ts";
 import { openAudit } from "../storage/audit.ts";
 import { COMPACTION } from "../storage/snapshots.ts";
@@ -226,21 +226,18 @@ export async function openApi(
   parts: NodeParts,
   { actions }: MachineParts,
   { ownAddresses, apiDrops }: Transports,
-  reflection: Reflection,
+  apiThread: ApiThread,
 ) {
   const { ports } = file.cluster;
   const { replica, self } = parts;
-  const otherApis = askOverApi(identity.tls);
+  const ask: AskGroups = (target) => apiThread.calls.askGroups(target);
   const warnings = file.guard === "off" ? [GUARD_OFF] : [];
   const askOwners: AskOwners = (ips) => actions.ownersOf(ips, neighboursOf(replica.ledger, self));
   const proposer = new Deferred(loop, (error) =>
     log.error(`the API had an internal error: ${error instanceof Error ? error.stack : String(error)}`),
   );
-  const view = new NodeView({ loop, proposer, parts, ports, warnings, ask: otherApis.ask, askOwners });
-  const api = await serveApi({
-    view,
-    reflection,
-    leases: view.leases,
+  const view = new NodeView({ loop, proposer, parts, ports, warnings, ask, askOwners });
+  const daemon: EngineObjects["daemon"] = {
     note: (text) => note("warn", text),
     onRefused: (reason, from, why) =>
       apiDrops.record(
@@ -253,15 +250,16 @@ export async function openApi(
         from,
       ),
     processBehind,
+  };
+  await apiThread.open({ view, leases: view.leases, daemon }, () => ({
     socket: join(file.runtime, "api.sock"),
     addresses: ownAddresses,
     port: ports.api,
     tls: { ca: identity.tls.ca, certificate: identity.tls.cert, key: identity.tls.key },
-  });
+  }));
   const close = async (): Promise<void> => {
     view.close();
-    otherApis.close();
-    await api.close();
+    await apiThread.close();
   };
   return { view, close };
 }

@@ -3,10 +3,7 @@
  * shows a status asks over the holder's API, and only on demand.
  */
 import type { StatusReply } from "../../api/messages.ts";
-import { CLUSTER } from "../../api/methods.ts";
-import { type Credentials, Wire } from "../../client/wire.ts";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
-import { LeaseholdError } from "../../errors.ts";
 import type { NodeParts } from "../parts.ts";
 
 type Groups = StatusReply["groups"];
@@ -16,10 +13,6 @@ export type Part = Pick<Groups[number]["parts"][number], "state" | "check">;
 /** A fresh answer is reused. A stale one is hidden, because members may have failed since. */
 const FRESH_MS: Millis = 1_000;
 const STALE_MS: Millis = 5_000;
-/** Short, because an operator is waiting for the rest of the status. */
-const TIMEOUT_MS: Millis = 500;
-/** A connection is closed after this time without use. */
-const IDLE_MS: Millis = 15_000;
 
 /** Asks one node at one target for its groups. Rejects when it does not answer in time. */
 export type AskGroups = (target: string) => Promise<Groups>;
@@ -103,44 +96,3 @@ export class Holders {
 
 const partsIn = (groups: Groups | null): string =>
   JSON.stringify(groups?.map(({ name, holder, parts }) => [name, holder, parts]) ?? null);
-
-/**
- * Takes the first message of `watchStatus`. A plain `status` would make the other node ask in turn, and two
- * holders would ask each other for ever.
- */
-export function askOverApi(credentials: Credentials): { readonly ask: AskGroups; close(): void } {
-  const wires = new Map<string, { readonly wire: Wire; timer: NodeJS.Timeout }>();
-  const leave = (target: string): void => {
-    wires.get(target)?.wire.close();
-    wires.delete(target);
-  };
-  const wireTo = (target: string): Wire => {
-    const known = wires.get(target);
-    if (known !== undefined) clearTimeout(known.timer);
-    const wire = known?.wire ?? new Wire(target, credentials);
-    wires.set(target, { wire, timer: setTimeout(() => leave(target), IDLE_MS).unref() });
-    return wire;
-  };
-  return {
-    ask: (target) =>
-      new Promise((resolve, reject) => {
-        const call = wireTo(target).converse(
-          CLUSTER.watchStatus,
-          ({ groups }) => {
-            resolve(groups);
-            call.cancel();
-          },
-          (error) => reject(error ?? new LeaseholdError("unavailable", `${target} said nothing`)),
-          { timeoutMs: TIMEOUT_MS },
-        );
-        call.send({});
-        call.end();
-      }),
-    close: () => {
-      for (const [target, { timer }] of wires) {
-        clearTimeout(timer);
-        leave(target);
-      }
-    },
-  };
-}

@@ -31,33 +31,6 @@ test("the cheapest client goes next: a hundred pieces of one do not delay three 
   inflow.close();
 });
 
-test("for each turn of work the loop has twice that for everything else", async () => {
-  let clock = 0;
-  const inflow = new Inflow({ piecesMax: 4, budgetMs: 1, now: () => clock });
-  const at: number[] = [];
-  const all = new Promise<void>((resolve) => {
-    for (let i = 0; i < 20; i++) {
-      inflow.run("one", () => {
-        at.push(clock);
-        clock += 10;
-        if (at.length === 20) resolve();
-      });
-    }
-  });
-  // The clock of the test is the loop's: it goes on while nothing is let in.
-  const real = performance.now();
-  let last = real;
-  const ticking = setInterval(() => {
-    clock += performance.now() - last;
-    last = performance.now();
-  }, 1);
-  await all;
-  clearInterval(ticking);
-  const rested = at.at(-1)! - 19 * 10;
-  assert.ok(rested >= 19 * 10, `${rested} ms of rest for 190 ms of work`);
-  inflow.close();
-});
-
 test("no input is admitted while earlier input is queued", async () => {
   let busy = true;
   const inflow = new Inflow({ isBusy: () => busy });

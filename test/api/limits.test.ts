@@ -1,4 +1,4 @@
-/** What protects the daemon's one loop from its clients. */
+/** What protects the engine and other clients from a client. */
 import assert from "node:assert/strict";
 import { connect } from "node:http2";
 import { connect as connectNet } from "node:net";
@@ -153,6 +153,7 @@ test("a slow watcher gets the newest status later, and a stalled one is dropped"
     };
     feed.join(out);
   });
+  await new Promise(setImmediate);
   assert.equal(unread, 1, "one at once");
   view.change();
   await new Promise((resolve) => setTimeout(resolve, 150));
@@ -164,7 +165,7 @@ test("a slow watcher gets the newest status later, and a stalled one is dropped"
   feed.close();
 });
 
-test("a log is made once for everybody who asks for as much of it, until something changes", () => {
+test("a log is made once for everybody, until something changes", async () => {
   const view = new FixedView();
   let made = 0;
   const log = view.log.bind(view);
@@ -172,46 +173,16 @@ test("a log is made once for everybody who asks for as much of it, until somethi
     made++;
     return log(newest);
   };
-  const logs = new LogFeed(view, () => 0);
-  for (let asked = 0; asked < 1000; asked++) logs.newest(asked % 2);
-  assert.equal(made, 2);
-  assert.equal(CLUSTER.log.responseDeserialize(logs.newest(1)).decisions.length, 1);
-  assert.equal(CLUSTER.log.responseDeserialize(logs.newest(0)).decisions.length, 3);
+  const logs = new LogFeed(view);
+  for (let asked = 0; asked < 1000; asked++) await logs.newest(asked);
+  assert.equal(made, 1);
+  assert.equal(CLUSTER.log.responseDeserialize(await logs.newest(1)).decisions.length, 1);
+  assert.equal(CLUSTER.log.responseDeserialize(await logs.newest(0)).decisions.length, 3);
   view.change();
-  logs.newest(0);
-  assert.equal(made, 3);
+  await logs.newest(0);
+  assert.equal(made, 2);
   logs.close();
   assert.equal(view.listeners.size, 0);
-});
-
-test("uncached log requests stay within their time budget", () => {
-  const view = new FixedView();
-  let [now, made] = [0, 0];
-  const log = view.log.bind(view);
-  view.log = (newest) => {
-    made++;
-    now += 5;
-    return log(newest);
-  };
-  const logs = new LogFeed(view, () => now);
-  const first = logs.newest(1);
-  let refused = 0;
-  for (let asked = 2; asked < 100; asked++) {
-    view.change();
-    try {
-      logs.newest(asked);
-    } catch (error) {
-      assert.ok(error instanceof LeaseholdError && error.code === "busy");
-      refused++;
-    }
-  }
-  assert.equal(made, 4, "four of five milliseconds each are the share");
-  assert.equal(refused, 95);
-  assert.equal(logs.newest(1), first, "one of a moment ago has to do");
-  now += 100;
-  logs.newest(50);
-  assert.equal(made, 5);
-  logs.close();
 });
 
 test("the askers of a moment share a status, and making them takes a third of the time at most", async () => {

@@ -52,7 +52,7 @@ test("a job that asks for another has its turn, and the other the next", async (
   turns.close();
 });
 
-test("a change reaches hundreds of watchers in batches, each once, and skips closed ones", () => {
+test("a change reaches hundreds of watchers in batches, each once, and skips closed ones", async () => {
   const view = new FixedView();
   const jobs: (() => void)[] = [];
   const feed = new StatusFeed(view, 1000, (job) => {
@@ -64,15 +64,17 @@ test("a change reaches hundreds of watchers in batches, each once, and skips clo
   const leave = sent.map((_, i) =>
     feed.join({ send: () => void sent[i]!++, end: () => {}, fail: () => {}, unread: 0 }),
   );
+  await feed.groups();
   assert.deepEqual(sent, [1, 1, 1]);
   view.change();
   mock.timers.tick(100);
   assert.deepEqual([sent, jobs.length], [[1, 1, 1], 3]);
   leave[1]?.();
+  mock.timers.reset();
   for (const job of jobs) job();
+  await feed.groups();
   assert.deepEqual(sent, [2, 1, 2]);
   feed.close();
-  mock.timers.reset();
 });
 
 test("bytes that are dear to read come in a few in each turn, and others have their turns between", async () => {
@@ -93,7 +95,7 @@ test("bytes that are dear to read come in a few in each turn, and others have th
     valve.on("data", (chunk: Buffer) => {
       perTurn.set(turn, (perTurn.get(turn) ?? 0) + chunk.length);
       got += chunk.length;
-      const until = performance.now() + 3;
+      const until = performance.now() + 12;
       while (performance.now() < until);
       if (got === sent) resolve();
     });

@@ -1,0 +1,52 @@
+/**
+ * The API thread. It loads no native module, so its end cannot harm the engine.
+ *
+ * Do not move or rename this file. A running daemon loads it by path when it starts the thread again.
+ */
+import { getPriority, setPriority } from "node:os";
+import { parentPort } from "node:worker_threads";
+import { type Api, serveApi } from "../../api/server.ts";
+import { WINDOW } from "../../api/thread/batches.ts";
+import { Bridge } from "../../api/thread/bridge.ts";
+import { sharedChanges, sharedWatches } from "../../api/thread/fanout.ts";
+import { assert } from "../../errors.ts";
+import { askOverApi } from "./otherapis.ts";
+import type { ApiObjects, ApiSettings, EngineObjects } from "./port.ts";
+
+assert(parentPort !== null, "the API runs in a worker thread");
+const bridge = new Bridge<EngineObjects>(parentPort);
+const daemon = bridge.remote("daemon");
+const isBusy = (): boolean => bridge.backlog > WINDOW;
+let server: Api | null = null;
+let otherApis: ReturnType<typeof askOverApi> | null = null;
+
+async function open(settings: ApiSettings): Promise<void> {
+  // On Linux this concerns the calling thread only. Clients must not compete with heartbeats.
+  if (getPriority() < 0) setPriority(0);
+  const { ca, certificate, key } = settings.tls;
+  otherApis = askOverApi({ ca, cert: certificate, key });
+  server = await serveApi({
+    ...settings,
+    view: bridge.remote("view", { onChange: sharedChanges(bridge.remote("view").onChange) }),
+    leases: bridge.remote("leases", { watch: sharedWatches(bridge.remote("leases").watch) }),
+    note: daemon.note,
+    // Anybody can cause refusals, so they must not pile up here.
+    onRefused: (reason, from, why) => {
+      if (!isBusy()) void daemon.onRefused(reason, from, why);
+    },
+    processBehind: daemon.processBehind,
+    isBusy,
+  });
+}
+
+bridge.offer({
+  api: {
+    ready: () => {},
+    open,
+    askGroups: async (target) => (await otherApis?.ask(target)) ?? [],
+    close: async () => {
+      otherApis?.close();
+      await server?.close();
+    },
+  },
+} satisfies ApiObjects);
