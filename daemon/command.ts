@@ -1,4 +1,5 @@
 /** The command `leaseholdd`: parses the options, then checks, recovers or starts the node. */
+
 import { mkdirSync, writeFileSync } from "node:fs";
 import { clearExitReason, writeExitReason } from "../configuration/exitreason.ts";
 import { type NodeFile, type NodeSettings, readNode, readSettings } from "../configuration/node.ts";
@@ -6,6 +7,7 @@ import { noteVersion } from "../configuration/running.ts";
 import { version } from "../configuration/version.ts";
 import { LeaseholdError, messageOf } from "../errors.ts";
 import { ApiThread } from "./api/thread.ts";
+import { preloadMachineThread } from "./machine/thread/handle.ts";
 import { pidFile, runningDaemon, runtimeFilesIn, withdraw } from "./machine/withdraw.ts";
 import { openLog } from "./process/log.ts";
 import { LogSink } from "./process/logsink.ts";
@@ -100,6 +102,7 @@ async function run(file: NodeFile): Promise<void> {
   const followSignals = listenToSignals({ log, takesOver, reopenLog: () => logSink.reopen() });
   const apiThread = new ApiThread();
   if (takesOver) await apiThread.calls.ready();
+  await preloadMachineThread();
   // All checks without side effects have passed, so the previous process may hand over.
   const inheritance = takesOver ? await inherit(file) : null;
   if (inheritance !== null) {

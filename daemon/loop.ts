@@ -243,6 +243,7 @@ export class EventLoop {
     } else {
       this.pace.ranAt = now();
       for (const action of advance(holder, next.event, now())) this.performAction(action);
+      this.parts.flush?.();
     }
   }
 

@@ -44,6 +44,8 @@ export interface NodeParts {
   /** The drop counters that the peers have reported. */
   readonly peerCounters?: PeerCounters;
   readonly perform: (action: MachineAction) => void;
+  /** Sends the actions of one event to the machine thread. */
+  readonly flush?: () => void;
   readonly snapshots: { perform(effect: SnapshotEffect): void };
   /** Records the cluster's decisions in the audit file. */
   readonly audit: { note(line: AuditLine): void };

@@ -8,21 +8,44 @@ import {
   addAddress,
   deleteAddress,
   listAddresses,
+  listLinks,
   openRoute,
 } from "./kernel/rtnetlink.ts";
 import { KernelError } from "./kernel/syscalls.ts";
-import type { Addresses, Cidr } from "./port.ts";
+import type { Addresses, Cidr, PlacedAddress } from "./port.ts";
 
 /** Acts in the network namespace of this call. Every method may throw KernelError. */
-export function createAddresses(): Required<Omit<Addresses, "gone">> & { close(): void } {
+export function createAddresses(): Required<Addresses> & { close(): void } {
   const socket = openRoute();
   return {
     add: (iface, ip, prefix) => ensureAddress(socket, iface, canonical(ip), prefix),
     remove: (iface, ip, prefix) => removeAddress(socket, iface, canonical(ip), prefix),
     removeAll: (iface, addresses) => removeAddresses(socket, iface, addresses),
+    find: (ips) => findAddresses(socket, ips),
+    removePlaced: (address) => removePlaced(socket, address),
     list: (iface) => listAddresses(socket, iface).map(({ ip, prefix }) => ({ ip, prefix })),
     close: () => socket.close(),
   };
+}
+
+function findAddresses(socket: NetlinkSocket, ips: ReadonlySet<string>): PlacedAddress[] {
+  const found = listAddresses(socket, null).filter(({ ip }) => ips.has(ip));
+  if (found.length === 0) return [];
+  const names = new Map(listLinks(socket).map(({ index, name }) => [index, name]));
+  return found.flatMap(({ index, ip, prefix, family, secondary }) => {
+    const card = names.get(index);
+    return card === undefined ? [] : [{ card, ip, prefix, primary: family === 4 && !secondary }];
+  });
+}
+
+function removePlaced(socket: NetlinkSocket, { card, ip, prefix, primary }: PlacedAddress): void {
+  try {
+    // No other address shares the subnet of a /32.
+    if (primary && prefix < 32) removeAddress(socket, card, ip, prefix);
+    else deleteAddress(socket, card, ip, prefix);
+  } catch (error) {
+    if (!(error instanceof KernelError && error.errno === "EADDRNOTAVAIL")) throw error;
+  }
 }
 
 function ensureAddress(socket: NetlinkSocket, iface: string, ip: string, prefix: number): void {

@@ -49,6 +49,12 @@ export interface Gate {
   remove(): Promise<void>;
 }
 
+/** An address as the kernel has it. Removing the `primary` IPv4 address of a subnet affects the others. */
+export interface PlacedAddress extends Cidr {
+  readonly card: string;
+  readonly primary: boolean;
+}
+
 export interface Addresses {
   /** Present already with the same prefix: fine. */
   add(iface: string, ip: string, prefix: number): void;
@@ -56,13 +62,17 @@ export interface Addresses {
   remove(iface: string, ip: string, prefix: number): void;
   /** Many at once, read back once; throws when one of them is still there. Absent: `remove` for each. */
   removeAll?(iface: string, addresses: readonly Cidr[]): void;
-  /** Notes that `ip` is on no interface any more. If it reappears, another program has added it. */
-  gone?(ip: string): void;
+  /** Searches all interfaces for these addresses. */
+  find(ips: ReadonlySet<string>): PlacedAddress[];
+  /** Removes what `find` has returned, without reading back. Absent already: fine. */
+  removePlaced(address: PlacedAddress): void;
   /** IPv4 and IPv6 addresses on an interface (link-local ones left out), as the kernel lists them. */
   list(iface: string): Cidr[];
 }
 
 export interface Announcer {
+  /** Sends the first frame of a burst alone. */
+  announceOnce?(iface: string, ip: string): void;
   /** Sends one burst: gratuitous ARP requests and replies, or unsolicited neighbour advertisements. */
   announce(iface: string, ip: string): void;
   /**

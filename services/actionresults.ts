@@ -127,6 +127,12 @@ export function serviceReturned(local: LocalGroup, name: string): HolderAction[]
   return [note(local, "info", `${name} was started by hand and runs under its guard`)];
 }
 
+/** The machine thread that ran the services has ended. The next one adopts them like a predecessor's (M4). */
+export function servicesUnwatched(local: LocalGroup): void {
+  for (const { resource } of local.members.filter(isService))
+    if (resource.presence === "present") resource.presence = "left";
+}
+
 function exited(
   local: LocalGroup,
   member: LocalMember,

@@ -8,7 +8,7 @@
 import type { Millis } from "../consensus/core/types.ts";
 import { type GroupName, sameSession } from "../consensus/ledger/types.ts";
 import { assert } from "../errors.ts";
-import { groupEnded, serviceExited, serviceReturned } from "./actionresults.ts";
+import { groupEnded, serviceExited, serviceReturned, servicesUnwatched } from "./actionresults.ts";
 import { groupsToEvaluate, noteDue, touchAddress } from "./dirtygroups.ts";
 import { addressChanged, addressesSeen, documentChanged, noteEnd } from "./externalchanges.ts";
 import { cleanStrays, extendServices, keepGate, keepTables } from "./gateupkeep.ts";
@@ -57,8 +57,7 @@ export { createHolder, type Holder, type HolderOptions } from "./state.ts";
  * Handles one event and returns the actions to perform, in order. `now` is the monotonic clock when the event
  * is handled. For `gate-answer` it must be read after the acknowledgement (G1).
  *
- * The caller answers `gate` actions before any other event, and ticks at least every TTL/10. It should answer
- * `add-address` in the same turn, because the announcement waits for it.
+ * The caller answers `gate` actions before any other event, and ticks at least every TTL/10.
  */
 export function advance(holder: Holder, event: HolderEvent, now: Millis): HolderAction[] {
   if (holder.handOver === "over") return [];
@@ -124,6 +123,12 @@ function applyEvent(holder: Holder, event: HolderEvent, now: Millis): HolderActi
     case "session":
       return takeSession(holder, event);
     case "tick":
+      return [];
+    case "several":
+      return event.events.flatMap((each) => applyEvent(holder, each, now));
+    case "machine-restarted":
+      for (const local of holder.localGroups.values()) servicesUnwatched(local);
+      holder.dirty.inputs = null;
       return [];
     case "done":
       return takeEnd(holder, event, now);

@@ -74,6 +74,10 @@ export type HolderEvent =
       readonly beyond?: boolean;
     }
   | { readonly type: "tick" }
+  /** Results and notifications in order. The groups are evaluated once, after the last. */
+  | { readonly type: "several"; readonly events: readonly HolderEvent[] }
+  /** A new machine thread runs. It neither watches the running services nor extends their guards (M4). */
+  | { readonly type: "machine-restarted" }
   /** An action with this id has ended. Gate operations answer with `gate-answer` instead. */
   | {
       readonly type: "done";

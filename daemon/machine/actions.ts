@@ -1,21 +1,22 @@
 /**
- * Performs the holder's actions on this machine. The deadline is checked immediately before each action that
- * others can see (T4). Stops and removals need no check.
+ * Performs the holder's actions on the machine thread. The deadline is checked immediately before each action
+ * that others can see (T4, M2). Stops and removals need no check.
  */
+
 import type { Millis } from "../../consensus/core/types.ts";
 import { inSubnet } from "../../consensus/ledger/subnet.ts";
 import { messageOf } from "../../errors.ts";
 import { addressesOn, type LinkState } from "../../network/links.ts";
-import type { Addresses, Announcer, Cidr, Gate, Neighbour, NetworkInterface } from "../../network/port.ts";
+import type { Addresses, Announcer, Neighbour, NetworkInterface } from "../../network/port.ts";
 import type { CheckRunner, ServiceRunner } from "../../services/port.ts";
-import type { FoundAddress, HolderAction, HolderEvent } from "../../services/types.ts";
-import type { Sweeper } from "./sweeper.ts";
+import type { HolderAction, HolderEvent } from "../../services/types.ts";
+import { add, announce, type Removal, remove } from "./addresswork.ts";
+import { serviceName } from "./names.ts";
+import { whyStationary } from "./stationary.ts";
+import { type Work, WorkQueue } from "./workqueue.ts";
 
 export interface MachineOptions {
-  readonly gate: Gate;
-  /** Gets the deadline for the addresses. */
-  readonly sweeper?: Pick<Sweeper, "extend">;
-  readonly addresses: Addresses;
+  readonly addresses: Pick<Addresses, "add" | "find" | "removePlaced">;
   readonly announcer: Announcer;
   readonly runner: ServiceRunner;
   readonly checkRunner: CheckRunner;
@@ -27,52 +28,47 @@ export interface MachineOptions {
   readonly now: () => Millis;
   /** Returns the result of an action to the holder. */
   readonly feed: (event: HolderEvent) => void;
+  /** Runs one batch of address work, unless the daemon is ending (M5). */
+  readonly runBatch: (batch: () => void) => void;
 }
 
 /** What the machine does itself; proposals, notes and the end of draining belong to the loop. */
 export type MachineAction = Exclude<HolderAction, { type: "propose" | "note" | "drained" | "handed-over" }>;
+/** The gate stays in the engine (`dispatch.ts`). */
+export type ThreadAction = Exclude<MachineAction, { type: "gate" | "arm-gate" }>;
 
 export class Machine {
   private readonly options: MachineOptions;
-  private readonly removing: Removal[] = [];
+  private readonly queue: WorkQueue;
+  /** Removals that have not begun. Further ones join them while nothing else is queued behind. */
+  private removing: { readonly actions: Removal[]; readonly work: Work } | null = null;
 
   constructor(options: MachineOptions) {
     this.options = options;
+    this.queue = new WorkQueue(options.now, options.runBatch);
   }
 
-  perform(action: MachineAction): void {
-    const { gate, sweeper, addresses, announcer, runner, checkRunner, now, feed } = this.options;
+  /** Runs `work` after all address work that was asked for so far (M1). */
+  inOrder(work: Work): void {
+    this.queue.add(work);
+  }
+
+  perform(action: ThreadAction): void {
+    const { options, queue } = this;
+    const { runner, checkRunner, now, feed } = options;
     switch (action.type) {
-      case "gate": {
-        const { operation, validUntil } = action;
-        const answer = gate.perform(operation);
-        if (answer.ok && (operation.type === "open" || operation.type === "renew"))
-          sweeper?.extend(validUntil);
-        feed({ type: "gate-answer", operation, answer });
-        return;
-      }
-      case "arm-gate":
-        this.arm(action);
-        return;
       case "probe":
-        this.probe(action);
+        queue.add(() => this.probe(action), action.deadline);
         return;
       case "add-address":
-        this.beforeDeadline(
-          action,
-          (iface) => addresses.add(iface.name, action.ip, action.prefix),
-          action.ip,
-        );
+        queue.add(() => add(action, options), action.deadline);
         return;
       case "remove-address":
         this.removeSoon(action);
         return;
-      case "announce": {
-        const iface = this.options.interfaceFor(action.ip);
-        if (iface !== null && now() < action.deadline)
-          attempt(() => announcer.announce(iface.name, action.ip));
+      case "announce":
+        queue.add(() => announce(action, options), action.deadline);
         return;
-      }
       case "start-service": {
         if (now() >= action.deadline) {
           feed({ type: "done", action: action.id, ok: false, detail: "late" });
@@ -104,7 +100,7 @@ export class Machine {
         checkRunner.end(action.check);
         return;
       case "look":
-        this.look();
+        queue.add(() => this.look());
         return;
     }
   }
@@ -116,7 +112,7 @@ export class Machine {
     try {
       seen = links();
     } catch {
-      setTimeout(() => this.look(), LOOK_RETRY_MS).unref();
+      setTimeout(() => this.perform({ type: "look" }), LOOK_RETRY_MS).unref();
       return;
     }
     const own = cards.map(({ name }) => ({ name, link: seen.find((link) => link.name === name) }));
@@ -127,26 +123,8 @@ export class Machine {
         up: link?.up === true && link.carrier,
         gone: link === undefined,
       })),
-      addresses: addressesOn(seen).filter(({ ip }) => this.stationary(ip) === null),
+      addresses: addressesOn(seen).filter(({ ip }) => whyStationary(cards, ip) === null),
     });
-  }
-
-  /** A stationary address is never put under the gate: silencing it would cut off the whole node. */
-  private arm(action: Extract<MachineAction, { type: "arm-gate" }>): void {
-    const clash = action.addresses.map((ip) => this.stationary(ip)).find((found) => found !== null);
-    const work =
-      clash === undefined || clash === null
-        ? this.options.gate.arm(action.addresses, action.keep)
-        : refuse(clash);
-    this.finish(action.id, work);
-  }
-
-  /** Why `ip` cannot float here; null when it can. */
-  private stationary(ip: string): string | null {
-    const iface = this.options.cards.find(({ addresses }) => addresses.some((each) => each.ip === ip));
-    return iface === undefined
-      ? null
-      : `${ip} is a stationary address of this node's interface ${iface.name}; it cannot float`;
   }
 
   /** Reports the result of `work`. A string result becomes the detail. */
@@ -239,66 +217,18 @@ export class Machine {
     return this.options.announcer.answeredFor({ card: card.name, ip, mac, window, own }, neighbours);
   }
 
-  private beforeDeadline(
-    action: { readonly id: number; readonly deadline: Millis },
-    act: (iface: NetworkInterface) => void,
-    ip: string,
-  ): void {
-    const { interfaceFor, now, feed } = this.options;
-    const iface = interfaceFor(ip);
-    let problem: string | null = null;
-    if (iface === null) problem = `no interface of this node is in the subnet of ${ip}`;
-    else if (now() >= action.deadline) problem = "late";
-    else if (this.stationary(ip) !== null) problem = this.stationary(ip);
-    else problem = attempt(() => act(iface));
-    feed({ type: "done", action: action.id, ok: problem === null, detail: problem ?? "" });
-  }
-
-  /** Collects the removals of one turn, and performs them together right after it. */
   private removeSoon(action: Removal): void {
-    this.removing.push(action);
-    if (this.removing.length === 1) queueMicrotask(() => this.removeSome());
-  }
-
-  private removeSome(): void {
-    const some = this.removing.splice(0, REMOVED_AT_ONCE);
-    if (this.removing.length > 0) setImmediate(() => this.removeSome());
-    const problem = this.removeEverywhere(some);
-    for (const action of some) {
-      // If the batch failed, retry one by one, so that each action gets its own result.
-      const own = problem === null || some.length === 1 ? problem : this.removeEverywhere([action]);
-      this.options.feed({ type: "done", action: action.id, ok: own === null, detail: own ?? "" });
+    if (this.removing === null || !this.queue.isLast(this.removing.work)) {
+      const actions: Removal[] = [];
+      this.removing = { actions, work: this.removeTogether(actions) };
+      this.queue.add(this.removing.work);
     }
+    this.removing.actions.push(action);
   }
 
-  /**
-   * Removes the addresses from any interface, because one may have been renamed or dropped from the node
-   * file. An address that vanished with its interface counts as removed.
-   */
-  private removeEverywhere(actions: readonly Removal[]): string | null {
-    const { addresses, links } = this.options;
-    const clash = actions.map(({ ip }) => this.stationary(ip)).find((found) => found !== null);
-    if (clash !== undefined && clash !== null) return clash;
-    const ips = new Set(actions.map(({ ip }) => ip));
-    const found = (): readonly FoundAddress[] => addressesOn(links()).filter(({ ip }) => ips.has(ip));
-    return attempt(() => {
-      const byInterface = new Map<string, Cidr[]>();
-      for (const { card, ...address } of found())
-        byInterface.set(card, [...(byInterface.get(card) ?? []), address]);
-      const refusals = [...byInterface].map(([iface, some]) =>
-        attempt(() => {
-          if (addresses.removeAll !== undefined) addresses.removeAll(iface, some);
-          else for (const { ip, prefix } of some) addresses.remove(iface, ip, prefix);
-        }),
-      );
-      const [left] = found();
-      if (left === undefined) {
-        for (const ip of ips) addresses.gone?.(ip);
-        return;
-      }
-      const why = refusals.find((each) => each !== null);
-      throw new Error(why ?? `${left.ip} is still on ${left.card} after it was removed`);
-    });
+  private *removeTogether(actions: readonly Removal[]): Generator<void> {
+    if (this.removing?.actions === actions) this.removing = null;
+    yield* remove(actions, this.options);
   }
 }
 
@@ -312,29 +242,9 @@ interface Answer {
 
 /** Only an operator waits for this probe. It delays no service. */
 const OWNERS_WINDOW_MS: Millis = 100;
-/** Probing thousands of new addresses would delay heartbeats, and switches treat a flood as an attack. */
+/** Switches treat a flood of probes as an attack. */
 const OWNERS_PROBED_MAX = 64;
 /** Verifying an answer takes further probes, to all nodes. */
 const OWNERS_VERIFIED_MAX = 8;
 
-type Removal = Extract<MachineAction, { type: "remove-address" }>;
-/** Each batch lists the interfaces, which can take milliseconds. The loop turns between two batches. */
-const REMOVED_AT_ONCE = 128;
-
-/** As services/port.ts names them. */
-const serviceName = (action: { readonly group: string; readonly member: string }): string =>
-  `${action.group}.${action.member}`;
-
-const refuse = (why: string): Promise<never> => Promise.reject(new Error(why));
-
 const LOOK_RETRY_MS: Millis = 100;
-
-/** Returns the error's message, or null on success. */
-function attempt(act: () => void): string | null {
-  try {
-    act();
-    return null;
-  } catch (error) {
-    return messageOf(error);
-  }
-}

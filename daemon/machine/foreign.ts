@@ -18,7 +18,7 @@ export interface ForeignSources {
   /** State of each unit, by its name. */
   readonly unitStates: (units: readonly string[]) => Promise<ReadonlyMap<string, UnitState>>;
   /** Units that Leasehold has started. */
-  readonly ourUnits: () => ReadonlySet<string>;
+  readonly ourUnits: () => ReadonlySet<string> | Promise<ReadonlySet<string>>;
   /** Describes what else can start the unit. */
   readonly starters: (unit: string, state: UnitState, ours: boolean) => Promise<readonly string[]>;
   /** Every address of this machine, with its interface's name. */
@@ -74,7 +74,7 @@ async function foreignUnits(document: ClusterDocument, sources: ForeignSources):
   if (!hasSystemd()) return ofAll((unit) => `no systemd runs this machine, so it cannot run ${unit}`);
   try {
     const found: Foreign[] = [];
-    const ours = sources.ourUnits();
+    const ours = await sources.ourUnits();
     for (const [unit, state] of await sources.unitStates([...units.keys()])) {
       const text = foreignUnit(unit, state, ours.has(unit));
       if (text !== null) found.push(...of(unit, text));

@@ -4,12 +4,11 @@
  */
 import { closeSync, openSync, readFileSync, renameSync, writeFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import type { Addresses } from "../../network/port.ts";
 
 export interface OwnAddresses {
   /** Call before adding the address. A crash in between leaves only a harmless extra record. */
-  adding(ip: string): void;
-  removed(ip: string): void;
+  adding(...ips: string[]): void;
+  removed(...ips: string[]): void;
   has(ip: string): boolean;
   /** Includes the addresses that were withdrawn when a daemon exited. */
   all?(): Iterable<string>;
@@ -27,22 +26,21 @@ export function openOwnAddresses(file: string, bootId: string): OwnAddresses {
   };
   // Append a line for each change. Rewriting a thousand addresses each time would stall the loop.
   let record = begin();
-  const write = (line: string): void => {
-    writeSync(record, `${line}\n`);
-    lines += 1;
+  const write = (changes: readonly string[]): void => {
+    if (changes.length === 0) return;
+    writeSync(record, `${changes.join("\n")}\n`);
+    lines += changes.length;
     if (lines < LINES_MAX + 2 * ours.size) return;
     closeSync(record);
     record = begin();
   };
   return {
-    adding(ip) {
-      if (ours.has(ip)) return;
-      ours.add(ip);
-      write(ip);
+    adding(...ips) {
+      const news = ips.filter((ip) => !ours.has(ip));
+      for (const ip of news) ours.add(ip);
+      write(news);
     },
-    removed(ip) {
-      if (ours.delete(ip)) write(`${GONE}${ip}`);
-    },
+    removed: (...ips) => write(ips.filter((ip) => ours.delete(ip)).map((ip) => `${GONE}${ip}`)),
     has: (ip) => ours.has(ip),
     all: () => ours,
   };
@@ -70,30 +68,4 @@ export function readRecord(file: string, bootId: string): string[] {
   } catch {
     return []; // none yet
   }
-}
-
-type KernelAddresses = Required<Omit<Addresses, "gone">> & { close(): void };
-
-/** Wraps `addresses` so that every addition and removal is recorded. */
-export function recorded(
-  addresses: KernelAddresses,
-  ours: OwnAddresses,
-): KernelAddresses & Required<Addresses> {
-  return {
-    add(iface, ip, prefix) {
-      ours.adding(ip);
-      addresses.add(iface, ip, prefix);
-    },
-    remove(iface, ip, prefix) {
-      addresses.remove(iface, ip, prefix);
-      ours.removed(ip);
-    },
-    removeAll(iface, all) {
-      addresses.removeAll(iface, all);
-      for (const { ip } of all) ours.removed(ip);
-    },
-    gone: (ip) => ours.removed(ip),
-    list: (iface) => addresses.list(iface),
-    close: () => addresses.close(),
-  };
 }

@@ -1,4 +1,5 @@
 /** Scans this machine's interfaces and units for anything that serves a group without a lease (R15). */
+
 import type { Logger } from "pino";
 import type { NodeFile } from "../../configuration/node.ts";
 import type { Entry } from "../../consensus/core/types.ts";
@@ -7,15 +8,13 @@ import { addressesOf, type Batch } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
 import { createAddressBlock } from "../../network/addressblock.ts";
 import { addressesOn, readLinks } from "../../network/links.ts";
-import { activatorsOf } from "../../services/agents/activators.ts";
-import { unitStates } from "../../services/agents/unit.ts";
 import { describeOrderingCycle } from "../../services/agents/unitorder.ts";
-import type { Runner } from "../../services/runner.ts";
 import type { Finding, FoundAddress } from "../../services/types.ts";
 import type { EventLoop } from "../loop.ts";
 import { reservationsOf, startPatrol } from "./foreign.ts";
 import type { OwnAddresses } from "./ownedaddresses.ts";
 import { findings, missingChecks, missingPrograms } from "./programs.ts";
+import type { MachineThread } from "./thread/handle.ts";
 import { delegatingCommands, describeDelegation, watchUnguarded } from "./unguarded.ts";
 
 /**
@@ -44,7 +43,7 @@ export function leftoverAddresses(
 export async function patrol(
   file: NodeFile,
   document: () => ClusterDocument,
-  runner: Pick<Runner, "reserve" | "units" | "outsiders">,
+  thread: Pick<MachineThread, "call" | "onRestart">,
   ours: OwnAddresses,
   loop: EventLoop,
   log: Logger,
@@ -54,14 +53,23 @@ export async function patrol(
   let found: readonly Finding[] = [];
   let outside: readonly Finding[] = [];
   const report = (): void => loop.toHolder({ type: "foreign", findings: [...found, ...outside] });
+  const reserve = (wanted: ClusterDocument): void => {
+    thread.call("reserve", reservationsOf(wanted, file.node)).catch((error: unknown) => {
+      log.warn(`units of groups may be started without a lease: ${messageOf(error)}`);
+    });
+  };
+  thread.onRestart(() => reserve(document()));
   const patrolling = await startPatrol({
     document,
     sources: {
-      unitStates,
-      ourUnits: () => runner.units(),
+      unitStates: (units) => thread.call("unitStates", units),
+      ourUnits: () => thread.call("units"),
       starters: async (unit, state, ours) => {
         const more = [describeDelegation(unit, state.command), describeOrderingCycle(unit, state)];
-        return [...(await activatorsOf(unit, state, ours)), ...more.filter((text) => text !== null)];
+        return [
+          ...(await thread.call("activatorsOf", unit, state, ours)),
+          ...more.filter((text) => text !== null),
+        ];
       },
       addresses: () => addressesOn(readLinks()),
       isOurs: (ip) => ours.has(ip),
@@ -71,11 +79,7 @@ export async function patrol(
       ],
     },
     onChange: (listener) => loop.onChange(listener),
-    reserve: (wanted) => {
-      runner.reserve(reservationsOf(wanted, file.node)).catch((error: unknown) => {
-        log.warn(`units of groups may be started without a lease: ${messageOf(error)}`);
-      });
-    },
+    reserve,
     bar: (addresses) => {
       try {
         block.set(addresses);
@@ -90,7 +94,7 @@ export async function patrol(
       report();
     },
   });
-  const outsiders = watchUnguarded(runner, (findings) => {
+  const outsiders = watchUnguarded({ outsiders: () => thread.call("outsiders") }, (findings) => {
     outside = findings;
     report();
   });

@@ -158,7 +158,10 @@ export function startSweeper(
   const send = (line: string): void => {
     if (!closed && child.stdin?.writable) child.stdin.write(`${line}\n`);
   };
-  for (const ip of present) send(`+${key(ip)}`);
+  const sendAll = (sign: "+" | "-", ips: readonly string[]): void => {
+    if (ips.length > 0) send(ips.map((ip) => `${sign}${key(ip)}`).join("\n"));
+  };
+  sendAll("+", [...present]);
   // The new sweeper kills the previous one once it knows every address, since this daemon may freeze.
   if (before !== null) send(`!${before}`);
   const extend = (later: Millis): void => {
@@ -172,13 +175,13 @@ export function startSweeper(
     extend,
     following: (ours) => ({
       ...ours,
-      adding(ip) {
-        send(`+${key(ip)}`); // before it is on an interface
-        ours.adding(ip);
+      adding(...ips) {
+        sendAll("+", ips); // before they are on an interface
+        ours.adding(...ips);
       },
-      removed(ip) {
-        ours.removed(ip);
-        send(`-${key(ip)}`);
+      removed(...ips) {
+        sendAll("-", ips);
+        ours.removed(...ips);
       },
     }),
     handOn(deadline) {

@@ -39,8 +39,8 @@ export interface Shutdown {
   readonly store: Store;
   readonly gate: Pick<KernelGate, "close" | "remove" | "keepNetdevTablesOnly">;
   readonly sweeper: Pick<Sweeper, "handOn" | "close">;
-  readonly runner: Closes;
-  readonly checkRunner: Closes;
+  /** The machine thread. */
+  readonly thread: Closes;
   /** The sockets on the interfaces. */
   readonly sockets: readonly Closes[];
   readonly bootId: string;
@@ -122,6 +122,7 @@ async function shutDown(parts: Shutdown, why: string): Promise<void> {
   await Promise.allSettled(parts.transports.map((transport) => transport.close()));
   await parts.audit.flush();
   await parts.store.close();
+  await parts.thread.close();
   for (const socket of parts.sockets) socket.close();
   if (clean) await parts.gate.remove().catch((error: unknown) => log.warn(messageOf(error)));
   parts.gate.close();
@@ -140,6 +141,7 @@ async function handOver(
   await awaitFreshEcho(loop, replica);
   const holding = await loop.handOver();
   loop.stop();
+  const halted = parts.thread.close(); // before the next process looks at the machine (M5)
   parts.listeners.close();
   // The sockets close by the next turn. Do not wait for the peers.
   for (const transport of parts.transports) void transport.close();
@@ -154,8 +156,7 @@ async function handOver(
   // Keep the sweeper running, because the next incarnation may freeze before it has its own (G11).
   const sweeper = next.sweeps ? parts.sweeper.handOn(holding.validUntil) : null;
   if (!next.sweeps) parts.sweeper.close();
-  parts.runner.close();
-  parts.checkRunner.close();
+  await halted;
   // The service manager signals the main process. That would kill an earlier build while it takes over.
   parts.manager.mainProcess(next.listens ? next.pid : process.pid);
   if (await next.take({ bootId, guard, holding, sweeper })) {

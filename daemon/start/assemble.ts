@@ -1,11 +1,11 @@
 /** Starts a node: opens its parts in order, and connects them to the event loop. */
+
 import { join } from "node:path";
 import type { Logger } from "pino";
 import { writeExitReason } from "../../configuration/exitreason.ts";
 import type { NodeFile } from "../../configuration/node.ts";
 import { version } from "../../configuration/version.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
-import { type GroupName, groupName } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
 import { messageOf } from "../../errors.ts";
 import { openDevice } from "../../fencing/devices/open.ts";
@@ -28,7 +28,9 @@ import type { ApiThread } from "../api/thread.ts";
 import { EventLoop } from "../loop.ts";
 import type { OpenCondition } from "../machine/condition.ts";
 import { openClockWatch, openCondition } from "../machine/condition.ts";
+import { serviceOf } from "../machine/names.ts";
 import { leftoverAddresses, patrol } from "../machine/patrol.ts";
+import { whyStationary } from "../machine/stationary.ts";
 import { watchForSuspend } from "../machine/suspend.ts";
 import { bootId as readBootId } from "../machine/withdraw.ts";
 import type { NodeParts } from "../parts.ts";
@@ -90,7 +92,7 @@ export async function assemble(
   const storage = await openStorage(deps);
   const replica = restoreReplica(deps, storage);
   const document = (): ClusterDocument => replica.ledger.document ?? storage.document;
-  const machine = openMachine(deps, gate);
+  const machine = openMachine(deps, gate, fatalExits(deps).onBroken);
   const transports = await openTransports(deps, storage);
   const deviceWatch = watchDevices({ document, open: openDevice, now: bootNow });
   const reachability = watchIpTraffic(deps, replica, transports);
@@ -207,6 +209,7 @@ function nodeParts(deps: StartDeps, opened: Opened): NodeParts {
     peerCounters,
     condition,
     perform: (action) => machine.actions.perform(action),
+    flush: () => machine.actions.flush(),
     fencing: createFencing({
       document: () => replica.ledger.document,
       journal: join(file.data, "fencing.jsonl"),
@@ -285,21 +288,18 @@ async function initializeHolder(
   takeHandover: (() => HandedOver) | null,
 ): Promise<GuardCheck> {
   const { document, contents, restored } = storage;
-  const { gate, runner, ours } = machine;
+  const { gate, thread, ours } = machine;
   const witness = document.nodes.some(({ name, role }) => name === file.node && role === "witness");
   const checked = witness ? WITNESS_GUARD : null;
   // In a restart in place the guard was checked while the previous process still served.
   const guard = checked ?? (inherited?.bootId === bootId ? inherited.guard : await gate.checkGuard());
   if (!guard.ok && !witness) log.warn(guard.detail);
-  runner.onExit((name, why, byGuard) =>
-    loop.toHolder({ type: "service-exited", ...serviceOf(name), why, byGuard }),
-  );
-  runner.onReturn((name) => loop.toHolder({ type: "service-returned", ...serviceOf(name) }));
+  const services = (await thread.call("running")).map(serviceOf);
   if (takeHandover !== null) loop.toHolder({ type: "inherit", handed: takeHandover() });
   loop.toHolder({
     type: "leftovers",
     addresses: leftoverAddresses(file, contents.entries, restored?.ledger ?? null, ours),
-    services: (await runner.running()).map(serviceOf),
+    services,
     guard: { ok: guard.ok, detail: guard.detail },
   });
   return guard;
@@ -308,18 +308,19 @@ async function initializeHolder(
 /** Starts to follow changes of the network, the machine and the membership. */
 async function startWatchers({ file, log, loop }: StartDeps, opened: Opened, parts: NodeParts) {
   const { storage, replica, document, condition } = opened;
-  const { gate, runner, ours } = opened.machine;
+  const { gate, thread, ours, actions } = opened.machine;
   const { heartbeats, streams, callers } = opened.transports;
   const watch = openWatch({
     cards: interfaceNames(file),
     gate: gate.watched,
     order: keepAddressOrder(file.cards, (ip) => ours.has(ip)),
     onChange: (change) => {
-      condition.changed();
-      loop.toHolder({ type: "network", change });
+      // Reading all interfaces for each of a thousand floating addresses would stall the engine.
+      if (!("ip" in change) || whyStationary(file.cards, change.ip) !== null) condition.changed();
+      actions.notified(change);
     },
   });
-  const foreign = await patrol(file, document, runner, ours, loop, log);
+  const foreign = await patrol(file, document, thread, ours, loop, log);
   const stopCounters = shareCounters(parts);
   const onChange = (listener: () => void) => loop.onChange(listener);
   const stopPeers = followPeers(storage.document, replica, onChange, { heartbeats, streams }, callers);
@@ -335,7 +336,7 @@ function partsToClose(
   stopNotifying: () => void,
 ) {
   const { streams, heartbeats, serial } = transports;
-  const { gate, sweeper, runner, checkRunner, addresses, announcer } = machine;
+  const { gate, sweeper, thread } = machine;
   const { audit, store } = storage;
   return {
     front: {
@@ -360,14 +361,7 @@ function partsToClose(
     store,
     gate,
     sweeper,
-    runner,
-    checkRunner,
-    sockets: [addresses, announcer, reachability],
+    thread,
+    sockets: [reachability],
   };
-}
-
-/** A service's name is "GROUP.MEMBER". */
-function serviceOf(name: string): { group: GroupName; member: string } {
-  const [group = "", member = ""] = name.split(".");
-  return { group: groupName(group), member };
 }

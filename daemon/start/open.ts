@@ -1,9 +1,10 @@
 /** Opens the storage, sockets and helper processes of a node. `assemble.ts` decides the order. */
+
 import { randomInt } from "node:crypto";
 import { join } from "node:path";
 import type { Logger } from "pino";
 import { REFUSALS } from "../../admission/tlslistener.ts";
-import { interfaceFor, type NodeFile } from "../../configuration/node.ts";
+import type { NodeFile } from "../../configuration/node.ts";
 import { incarnation as incarnationOf } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
 import { createReplica } from "../../consensus/replica.ts";
@@ -18,24 +19,20 @@ import { messageOf } from "../../errors.ts";
 import { openSerialLine } from "../../fencing/edges/serial.ts";
 import type { Identity } from "../../identity/identity.ts";
 import { Keyring } from "../../identity/keyring.ts";
-import { createAddresses } from "../../network/addresses.ts";
-import { createAnnouncer } from "../../network/announce.ts";
 import type { KernelGate } from "../../network/gate.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
 import { datagramsOf, socketAddress } from "../../network/kernel/datagrams.ts";
 import { processBehind } from "../../network/kernel/syscalls.ts";
-import { readLinks } from "../../network/links.ts";
 import { decodeEnvelopes, decodeHeartbeat, encodeEnvelopes, encodeHeartbeat } from "../../proto/codec.ts";
-import { createCheckRunner } from "../../services/agents/checkrunner.ts";
 import { neighboursOf } from "../../services/neighbours.ts";
 import { createPlanner } from "../../services/placement/planner.ts";
-import { createRunner } from "../../services/runner.ts";
 import type { EngineObjects } from "../api/port.ts";
 import type { ApiThread } from "../api/thread.ts";
 import type { EventLoop } from "../loop.ts";
-import { Machine } from "../machine/actions.ts";
-import { openOwnAddresses, recorded, recordIn } from "../machine/ownedaddresses.ts";
+import { Dispatch } from "../machine/dispatch.ts";
+import { openOwnAddresses, recordIn } from "../machine/ownedaddresses.ts";
 import { noSweeper, startSweeper } from "../machine/sweeper.ts";
+import { MachineThread } from "../machine/thread/handle.ts";
 import type { AskOwners } from "../operations/addressconflicts.ts";
 import { Deferred } from "../operations/deferred.ts";
 import type { NodeParts } from "../parts.ts";
@@ -119,7 +116,11 @@ export function restoreReplica({ file, bootId, inherited }: StartDeps, storage: 
 }
 
 /** Opens the parts that manage addresses and services on this machine. */
-export function openMachine({ file, log, bootId, inherited, loop }: StartDeps, gate: KernelGate) {
+export function openMachine(
+  { file, log, bootId, inherited, loop }: StartDeps,
+  gate: KernelGate,
+  onBroken: NodeParts["onBroken"],
+) {
   const { node: self, cards } = file;
   const record = openOwnAddresses(recordIn(file.runtime), bootId);
   const lastUntil = inherited?.bootId === bootId ? inherited.holding.validUntil : 0;
@@ -128,30 +129,15 @@ export function openMachine({ file, log, bootId, inherited, loop }: StartDeps, g
       ? noSweeper
       : startSweeper(record.all?.() ?? [], lastUntil, (text) => log.warn(text), inherited?.sweeper);
   const ours = sweeper.following(record);
-  const addresses = recorded(createAddresses(), ours);
-  const announcer = createAnnouncer();
-  const checkRunner = createCheckRunner({ node: self, onTrouble: (text) => log.warn(text) });
-  const runner = createRunner({
-    node: self,
-    runtimeDirectory: file.runtime,
-    onOutput: (service, line) => log.info({ service, output: line }, `${service}: ${line}`),
-    onTrouble: (service, text) => log.warn({ service }, `${service}: ${text}`),
+  const thread: MachineThread = new MachineThread({
+    settings: { node: self, runtime: file.runtime, cards, urgent: file.urgent },
     now: bootNow,
+    onEvents: (events) => actions.answered(events),
+    log: (level, fields, text) => log[level](fields, text),
+    onBroken,
   });
-  const actions = new Machine({
-    gate,
-    sweeper,
-    addresses,
-    announcer,
-    runner,
-    checkRunner,
-    cards: file.cards,
-    links: readLinks,
-    interfaceFor: (ip) => interfaceFor(file.cards, ip),
-    now: bootNow,
-    feed: (event) => loop.answer(event),
-  });
-  return { actions, gate, sweeper, ours, addresses, announcer, runner, checkRunner };
+  const actions = new Dispatch({ gate, sweeper, ours, thread, cards, feed: (event) => loop.answer(event) });
+  return { actions, thread, gate, sweeper, ours };
 }
 
 async function openSerial({ file, note, loop }: StartDeps) {
@@ -224,7 +210,7 @@ export async function openTransports(deps: StartDeps, { document, incarnation }:
 export async function openApi(
   { file, identity, log, note, loop }: StartDeps,
   parts: NodeParts,
-  { actions }: MachineParts,
+  machine: MachineParts,
   { ownAddresses, apiDrops }: Transports,
   apiThread: ApiThread,
 ) {
@@ -232,7 +218,8 @@ export async function openApi(
   const { replica, self } = parts;
   const ask: AskGroups = (target) => apiThread.calls.askGroups(target);
   const warnings = file.guard === "off" ? [GUARD_OFF] : [];
-  const askOwners: AskOwners = (ips) => actions.ownersOf(ips, neighboursOf(replica.ledger, self));
+  const askOwners: AskOwners = (ips) =>
+    machine.thread.call("ownersOf", ips, neighboursOf(replica.ledger, self));
   const proposer = new Deferred(loop, (error) =>
     log.error(`the API had an internal error: ${error instanceof Error ? error.stack : String(error)}`),
   );

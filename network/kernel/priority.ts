@@ -15,3 +15,13 @@ export function raisePriority(): void {
     setPriority(Number(thread), constants.priority.PRIORITY_HIGHEST);
   }
 }
+
+/** Puts the calling thread ahead of other programs, but behind the heartbeats. Never throws. */
+export function rankBelowEngine(): void {
+  try {
+    resetPriorityOnFork(0);
+    setPriority(0, constants.priority.PRIORITY_HIGH);
+  } catch {
+    // `raisePriority` has failed too, and its caller has reported that.
+  }
+}

@@ -7,7 +7,7 @@
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { openOwnAddresses, recorded } from "../../daemon/machine/ownedaddresses.ts";
+import { openOwnAddresses } from "../../daemon/machine/ownedaddresses.ts";
 import { type Sweeper, startSweeper } from "../../daemon/machine/sweeper.ts";
 import { bootId } from "../../daemon/machine/withdraw.ts";
 import { awaitInheritance, isNextProcess } from "../../daemon/restart/nextprocess.ts";
@@ -36,7 +36,8 @@ async function begin(): Promise<Sweeper> {
   await gate.arm(ips, false);
   for (const type of ["arm", "open"] as const) renew(type, sweeper);
   const record = openOwnAddresses(join(mkdtempSync(join(tmpdir(), "standing-")), "addresses"), bootId());
-  const interfaces = recorded(createAddresses(), sweeper.following(record));
+  sweeper.following(record).adding(...ips);
+  const interfaces = createAddresses();
   for (const [ip, prefix] of addresses) interfaces.add(iface, ip, Number(prefix));
   return sweeper;
 }

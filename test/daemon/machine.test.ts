@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { groupName } from "../../consensus/ledger/types.ts";
 import { Machine, type MachineAction, type MachineOptions } from "../../daemon/machine/actions.ts";
+import { Dispatch } from "../../daemon/machine/dispatch.ts";
 import type { LinkState } from "../../network/links.ts";
 import type { NetworkInterface } from "../../network/port.ts";
 import type { HolderEvent } from "../../services/types.ts";
@@ -22,7 +23,7 @@ function machineAt(now: number, changes: Partial<MachineOptions> = {}) {
   const said: HolderEvent[] = [];
   const there = new Map(interfaces.map(({ name, addresses }) => [name, [...addresses]]));
   const tell = (text: string): Promise<void> => Promise.resolve(void did.push(text));
-  const machine = new Machine({
+  const dispatch = new Dispatch({
     gate: {
       arm: async (ips, keep) => {
         did.push(`arm ${ips.join(" ")} keep=${keep}`);
@@ -31,16 +32,33 @@ function machineAt(now: number, changes: Partial<MachineOptions> = {}) {
       perform: () => ({ ok: true }),
       remove: async () => {},
     },
+    sweeper: { extend: () => {} },
+    ours: { adding: () => {}, removed: () => {} },
+    thread: {
+      send: (message) => {
+        if (message.type === "actions") for (const action of message.actions) machine.perform(action);
+      },
+      onRestart: () => {},
+      checkProgress: () => {},
+    },
+    cards: interfaces,
+    feed: (event) => void said.push(event),
+  });
+  const machine = new Machine({
+    runBatch: (batch) => batch(),
     addresses: {
       add: (iface, ip, prefix) => {
         did.push(`add ${ip}/${prefix} ${iface}`);
         there.get(iface)?.push({ ip, prefix });
       },
-      remove: (iface, ip, prefix) => {
+      removePlaced: ({ card: iface, ip, prefix }) => {
         did.push(`remove ${ip}/${prefix} ${iface}`);
         there.set(iface, there.get(iface)?.filter((each) => each.ip !== ip || each.prefix !== prefix) ?? []);
       },
-      list: (iface) => there.get(iface) ?? [],
+      find: (ips) =>
+        [...there].flatMap(([card, all]) =>
+          all.filter(({ ip }) => ips.has(ip)).map((address) => ({ ...address, card, primary: false })),
+        ),
     },
     announcer: {
       announce: (iface, ip) => void did.push(`announce ${ip} ${iface}`),
@@ -81,7 +99,8 @@ function machineAt(now: number, changes: Partial<MachineOptions> = {}) {
     ...changes,
   });
   const perform = async (...actions: readonly MachineAction[]): Promise<void> => {
-    for (const action of actions) machine.perform(action);
+    for (const action of actions) dispatch.perform(action);
+    dispatch.flush();
     await new Promise((resolve) => setImmediate(resolve));
   };
   return { did, said, perform, there, machine };
@@ -121,9 +140,12 @@ test("an address counts as removed with its deleted interface, but not while it 
   assert.deepEqual(said.at(-1), { type: "done", action: 2, ok: true, detail: "" });
 
   const stubborn = machineAt(100, {
-    addresses: { add: () => {}, remove: () => {}, list: () => [] },
+    addresses: {
+      add: () => {},
+      removePlaced: () => {},
+      find: () => [{ card: "renamed0", ip: "10.0.0.10", prefix: 24, primary: false }],
+    },
   });
-  stubborn.there.set("renamed0", [{ ip: "10.0.0.10", prefix: 24 }]);
   await stubborn.perform({ type: "remove-address", id: 3, ip: "10.0.0.10", prefix: 24 });
   const detail = "10.0.0.10 is still on renamed0 after it was removed";
   assert.deepEqual(stubborn.said, [{ type: "done", action: 3, ok: false, detail }]);

@@ -7,7 +7,7 @@ const part = {
   write: async () => {},
   keepNetdevTablesOnly: () => {},
 };
-const NAMES = ["front", "listeners", "audit", "store", "gate", "runner", "checkRunner"];
+const NAMES = ["front", "listeners", "audit", "store", "gate", "thread"];
 
 export function stubShutdown(own: { readonly [Part in keyof Shutdown]?: unknown }): Started {
   const ends = {

@@ -1,0 +1,68 @@
+/** Adds, announces and removes floating addresses, on the machine thread. */
+import { messageOf } from "../../errors.ts";
+import type { PlacedAddress } from "../../network/port.ts";
+import type { MachineOptions, ThreadAction } from "./actions.ts";
+import { whyStationary } from "./stationary.ts";
+
+type Action<Type> = Extract<ThreadAction, { type: Type }>;
+export type Removal = Action<"remove-address">;
+
+/** Adds the address, and announces it with one frame. The holder asks for the full announcements. */
+export function add({ id, ip, prefix, deadline }: Action<"add-address">, options: MachineOptions): void {
+  const { interfaceFor, cards, addresses, announcer, now, feed } = options;
+  const iface = interfaceFor(ip);
+  let problem: string | null;
+  if (iface === null) problem = `no interface of this node is in the subnet of ${ip}`;
+  else if (now() >= deadline) problem = "late";
+  else {
+    problem = whyStationary(cards, ip) ?? attempt(() => addresses.add(iface.name, ip, prefix));
+    if (problem === null && now() < deadline) attempt(() => announcer.announceOnce?.(iface.name, ip));
+  }
+  feed({ type: "done", action: id, ok: problem === null, detail: problem ?? "" });
+}
+
+export function announce({ ip, deadline }: Action<"announce">, options: MachineOptions): void {
+  const iface = options.interfaceFor(ip);
+  if (iface !== null && options.now() < deadline) attempt(() => options.announcer.announce(iface.name, ip));
+}
+
+/**
+ * Removes the addresses from any interface, because one may have been renamed or dropped from the node file.
+ * An address that vanished with its interface counts as removed. One search verifies all removals.
+ */
+export function* remove(actions: readonly Removal[], options: MachineOptions): Generator<void> {
+  const { addresses, cards, feed } = options;
+  const ips = new Set(actions.map(({ ip }) => ip).filter((ip) => whyStationary(cards, ip) === null));
+  const problems = new Map<string, string>();
+  try {
+    const refusals = new Map<string, string | null>();
+    for (const placed of addresses.find(ips).sort(primariesLast)) {
+      yield;
+      refusals.set(
+        placed.ip,
+        attempt(() => addresses.removePlaced(placed)),
+      );
+    }
+    for (const { ip, card } of addresses.find(ips))
+      problems.set(ip, refusals.get(ip) ?? `${ip} is still on ${card} after it was removed`);
+  } catch (error) {
+    for (const ip of ips) problems.set(ip, messageOf(error));
+  }
+  for (const { id, ip } of actions) {
+    const problem = problems.get(ip) ?? whyStationary(cards, ip);
+    feed({ type: "done", action: id, ok: problem === null, detail: problem ?? "" });
+  }
+}
+
+/** Removing a subnet's primary address makes another one primary. */
+const primariesLast = (a: PlacedAddress, b: PlacedAddress): number => Number(a.primary) - Number(b.primary);
+
+/** Returns the error's message, or null on success. */
+function attempt(act: () => void): string | null {
+  try {
+    act();
+    return null;
+  } catch (error) {
+    return messageOf(error);
+  }
+}

@@ -1,0 +1,117 @@
+/** The entry point of the machine thread. Each import costs every node memory. */
+import { type MessagePort, parentPort } from "node:worker_threads";
+import { inSubnet } from "../../../consensus/ledger/subnet.ts";
+import { messageOf } from "../../../errors.ts";
+import { createAddresses } from "../../../network/addresses.ts";
+import { createAnnouncer } from "../../../network/announce.ts";
+import { bootNow } from "../../../network/kernel/clock.ts";
+import { rankBelowEngine } from "../../../network/kernel/priority.ts";
+import { readLinks } from "../../../network/links.ts";
+import { activatorsOf } from "../../../services/agents/activators.ts";
+import { createCheckRunner } from "../../../services/agents/checkrunner.ts";
+import { unitStates } from "../../../services/agents/unit.ts";
+import { createRunner } from "../../../services/runner.ts";
+import type { HolderEvent } from "../../../services/types.ts";
+import { Machine } from "../actions.ts";
+import { serviceOf } from "../names.ts";
+import type { FromMachine, MachineCalls, MachineSettings, ToMachine } from "./protocol.ts";
+import { Signals } from "./signals.ts";
+
+const port = parentPort as MessagePort;
+const events: HolderEvent[] = [];
+
+function flush(): void {
+  if (events.length > 0) port.postMessage({ type: "events", events: events.splice(0) } satisfies FromMachine);
+}
+
+function feed(event: HolderEvent): void {
+  if (events.push(event) === 1) setImmediate(flush);
+}
+
+function post(message: FromMachine): void {
+  flush();
+  port.postMessage(message);
+}
+
+const log = (level: "info" | "warn", text: string, fields: Record<string, string> = {}): void =>
+  post({ type: "log", level, fields, text });
+
+function open({ node, runtime, cards, urgent }: MachineSettings, signals: Signals) {
+  if (urgent) rankBelowEngine();
+  const addresses = createAddresses();
+  const announcer = createAnnouncer();
+  const checkRunner = createCheckRunner({ node, onTrouble: (text) => log("warn", text) });
+  const runner = createRunner({
+    node,
+    runtimeDirectory: runtime,
+    onOutput: (service, output) => log("info", `${service}: ${output}`, { service, output }),
+    onTrouble: (service, text) => log("warn", `${service}: ${text}`, { service }),
+    now: bootNow,
+  });
+  runner.onExit((name, why, byGuard) => feed({ type: "service-exited", ...serviceOf(name), why, byGuard }));
+  runner.onReturn((name) => feed({ type: "service-returned", ...serviceOf(name) }));
+  const machine = new Machine({
+    addresses,
+    announcer,
+    runner,
+    checkRunner,
+    cards,
+    links: readLinks,
+    interfaceFor: (ip) => cards.find((iface) => iface.addresses.some((own) => inSubnet(ip, own))) ?? null,
+    now: bootNow,
+    feed,
+    runBatch: (batch) => {
+      signals.unlessHalted(batch);
+      flush();
+    },
+  });
+  const calls: MachineCalls = {
+    running: () => runner.running(),
+    reserve: (units) => runner.reserve(units),
+    units: () => runner.units(),
+    outsiders: () => runner.outsiders(),
+    unitStates,
+    activatorsOf,
+    ownersOf: (ips, neighbours) => machine.ownersOf(ips, neighbours),
+  };
+  // The process may outlive this thread, and Node.js does not know these sockets.
+  process.once("exit", () => {
+    announcer.close();
+    addresses.close();
+  });
+  return { machine, calls, signals, runner, checkRunner };
+}
+
+async function answer(calls: MachineCalls, { id, name, args }: Extract<ToMachine, { type: "call" }>) {
+  try {
+    post({ type: "returned", id, value: await Reflect.apply(calls[name], calls, args) });
+  } catch (error) {
+    post({ type: "threw", id, message: messageOf(error) });
+  }
+}
+
+let parts: ReturnType<typeof open>;
+
+port.on("message", (message: ToMachine) => {
+  if (message.type === "open") parts = open(message.settings, new Signals(message.signals));
+  const { machine, calls, signals } = parts;
+  signals.countMessage();
+  switch (message.type) {
+    case "open":
+      return;
+    case "actions":
+      signals.unlessHalted(() => {
+        for (const action of message.actions) machine.perform(action);
+      });
+      return;
+    case "call":
+      machine.inOrder(() => void answer(calls, message));
+      return;
+    case "close":
+      parts.runner.close();
+      parts.checkRunner.close();
+      post({ type: "closed" });
+      process.exit(0);
+  }
+});
+post({ type: "loaded" });

@@ -1,0 +1,46 @@
+/** What crosses between the engine and the machine thread. All of it is plain data. */
+import type { Neighbour, NetworkInterface } from "../../../network/port.ts";
+import type { activatorsOf } from "../../../services/agents/activators.ts";
+import type { unitStates } from "../../../services/agents/unit.ts";
+import type { Runner } from "../../../services/runner.ts";
+import type { HolderEvent } from "../../../services/types.ts";
+import type { ThreadAction } from "../actions.ts";
+
+export interface MachineSettings {
+  readonly node: string;
+  readonly runtime: string;
+  readonly cards: readonly NetworkInterface[];
+  readonly urgent: boolean;
+}
+
+/** What the engine may ask besides the holder's actions. A call begins after all earlier address work. */
+export interface MachineCalls extends Pick<Runner, "running" | "reserve" | "units" | "outsiders"> {
+  readonly unitStates: typeof unitStates;
+  readonly activatorsOf: typeof activatorsOf;
+  ownersOf(ips: readonly string[], neighbours: readonly Neighbour[]): Promise<ReadonlyMap<string, string>>;
+}
+
+export type ToMachine =
+  | { readonly type: "open"; readonly settings: MachineSettings; readonly signals: SharedArrayBuffer }
+  | { readonly type: "actions"; readonly actions: readonly ThreadAction[] }
+  | {
+      readonly type: "call";
+      readonly id: number;
+      readonly name: keyof MachineCalls;
+      readonly args: readonly unknown[];
+    }
+  | { readonly type: "close" };
+
+export type FromMachine =
+  | { readonly type: "loaded" }
+  | { readonly type: "events"; readonly events: readonly HolderEvent[] }
+  | { readonly type: "returned"; readonly id: number; readonly value: unknown }
+  | { readonly type: "threw"; readonly id: number; readonly message: string }
+  | {
+      readonly type: "log";
+      readonly level: "info" | "warn";
+      readonly fields: Readonly<Record<string, string>>;
+      readonly text: string;
+    }
+  /** The thread runs no further code. */
+  | { readonly type: "closed" };
