@@ -98,7 +98,7 @@ export function readDocument(source: Source, interfaces: KnownInterfaces): Writt
   const specs = nodes?.map(specOf).filter((spec) => spec !== null);
   const given = arbitration === undefined ? {} : { arbitration };
   const accepts = defaultAccepts({ nodes: specs ?? [], ...given });
-  const groups = readGroups(reading, fields("groups"), claims, nodes, reach, accepts);
+  const groups = readGroups(reading, fields("groups"), cluster ?? "", claims, nodes, reach, accepts);
   const document =
     cluster !== null && timing !== null && specs !== undefined && groups !== null
       ? {
@@ -227,6 +227,7 @@ function asAddress(text: string | null): Address[] {
 function readGroups(
   reading: FieldReader,
   at: FieldLocation,
+  cluster: string,
   claims: UniqueValues,
   nodes: readonly WrittenNode[] | null,
   reach: Reach,
@@ -237,6 +238,8 @@ function readGroups(
   if (items === null) return null;
   const names = nodes?.map(({ name }) => name) ?? [null];
   const context = {
+    cluster,
+    lastMacs: new Map<string, string>(),
     claims,
     accepts,
     nodes: names.includes(null) ? null : new Set(names.map(String)),

@@ -1,4 +1,5 @@
 /** Lists the differences between two documents. Values of environment variables are never shown. */
+
 import type {
   Arbitration,
   ClusterDocument,
@@ -10,6 +11,7 @@ import type {
   Timing,
 } from "../consensus/ledger/types.ts";
 import { formatCidr } from "./addresses.ts";
+import { ADDRESS_OPTIONS, optionFields } from "./addressoptions.ts";
 import { describeCheck } from "./checks.ts";
 import { formatDuration } from "./duration.ts";
 import { PROFILES } from "./profiles.ts";
@@ -175,7 +177,15 @@ function orderLines(what: string, before: readonly MemberSpec[], after: readonly
 
 function memberLines(what: string, before: MemberSpec, after: MemberSpec): string[] {
   const checks = change(`${what}: check`, describeCheck(before.check), describeCheck(after.check));
-  return [...bodyLines(what, before, after), ...checks];
+  return [...bodyLines(what, before, after), ...optionLines(what, before, after), ...checks];
+}
+
+function optionLines(what: string, before: MemberSpec, after: MemberSpec): string[] {
+  if (before.type !== "address" || after.type !== "address" || before.options === after.options) return [];
+  const [old, now] = [optionFields(before.options), optionFields(after.options)];
+  return ADDRESS_OPTIONS.flatMap((key) =>
+    change(`${what}: ${key}`, old.get(key) ?? "none", now.get(key) ?? "none"),
+  );
 }
 
 function bodyLines(what: string, before: MemberSpec, after: MemberSpec): string[] {

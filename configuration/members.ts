@@ -1,21 +1,14 @@
 /** The ordered parts of a group: addresses, commands, systemd units. */
+
 import type { CommandMember, MemberSpec, UnitMember } from "../consensus/ledger/types.ts";
 import { type Address, formatAddress, parseAddress, parseCidr, unfloatable } from "./addresses.ts";
+import { ADDRESS_OPTIONS, type OptionsContext, readAddressOptions } from "./addressoptions.ts";
 import { readCheck } from "./checks.ts";
 import { readCommandLine } from "./commandline.ts";
-import {
-  A_NAME,
-  type FieldLocation,
-  type FieldReader,
-  type Fields,
-  isGiven,
-  NAME,
-  type UniqueValues,
-} from "./fieldreader.ts";
+import { A_NAME, type FieldLocation, type FieldReader, type Fields, isGiven, NAME } from "./fieldreader.ts";
 
 /** What the members of all groups are checked against. */
-export interface MemberReadContext {
-  readonly claims: UniqueValues;
+export interface MemberReadContext extends OptionsContext {
   /** Complains when some node cannot carry the address. */
   checkReach(at: FieldLocation, text: string, address: Address, prefix: number): void;
 }
@@ -28,8 +21,24 @@ export const DEFAULTS = {
 
 const TIMES = ["startTimeout", "stopTimeout", "restarts"] as const;
 /** The fields of a group that stand for its members when there is no list of them. */
-export const SHORTHAND = ["address", "command", "environment", "check", ...TIMES] as const;
-const MEMBER = ["name", "address", "command", "environment", "unit", "check", ...TIMES] as const;
+export const SHORTHAND = [
+  "address",
+  "command",
+  "environment",
+  "check",
+  ...TIMES,
+  ...ADDRESS_OPTIONS,
+] as const;
+const MEMBER = [
+  "name",
+  "address",
+  "command",
+  "environment",
+  "unit",
+  "check",
+  ...TIMES,
+  ...ADDRESS_OPTIONS,
+] as const;
 const A_MEMBER = "a member: an address, a command or a unit";
 
 /** A member whose name is not final yet. */
@@ -60,7 +69,11 @@ export function readMembers(
 
 function readShorthand(reading: FieldReader, group: Fields, owner: string, context: MemberReadContext) {
   const read: (Unnamed | null)[] = [];
-  if (isGiven(group("address"))) read.push(readAddress(reading, group("address"), null, owner, context));
+  if (isGiven(group("address"))) read.push(readAddress(reading, group, null, owner, context));
+  else {
+    for (const at of ADDRESS_OPTIONS.map(group).filter(isGiven))
+      reading.complain(at, "applies only to an address");
+  }
   if (isGiven(group("command"))) {
     read.push(readCommand(reading, group, null));
   } else {
@@ -125,8 +138,7 @@ function readMember(
     reading.complain(at, `expected ${A_MEMBER}; this one ${has}`);
     return null;
   }
-  const idle = type === "address" ? ["environment", ...TIMES] : type === "unit" ? ["environment"] : [];
-  for (const name of idle) {
+  for (const name of INAPPLICABLE[type]) {
     if (isGiven(fields(name))) reading.complain(fields(name), `does not apply to ${ARTICLED[type]}`);
   }
   return checked(reading, readBody(reading, fields, type, given, owner, context), fields("check"));
@@ -142,7 +154,7 @@ function readBody(
 ): Unnamed | null {
   switch (type) {
     case "address":
-      return readAddress(reading, fields("address"), given, owner, context);
+      return readAddress(reading, fields, given, owner, context);
     case "command":
       return readCommand(reading, fields, given);
     case "unit":
@@ -150,15 +162,22 @@ function readBody(
   }
 }
 
+const INAPPLICABLE = {
+  address: ["environment", ...TIMES],
+  command: ADDRESS_OPTIONS,
+  unit: ["environment", ...ADDRESS_OPTIONS],
+} as const;
 const ARTICLED = { address: "an address", command: "a command", unit: "a unit" } as const;
 
 function readAddress(
   reading: FieldReader,
-  at: FieldLocation,
+  fields: Fields,
   given: string | null,
   owner: string,
-  { claims, checkReach }: MemberReadContext,
+  context: MemberReadContext,
 ): Unnamed | null {
+  const { claims, checkReach } = context;
+  const at = fields("address");
   const expected = "an address with its prefix length, such as 10.0.0.100/24 or fd00::100/64";
   const text = reading.text(at, expected, (written) => parseCidr(written) !== null);
   const cidr = text === null ? null : parseCidr(text);
@@ -171,7 +190,12 @@ function readAddress(
   }
   claims.take("address", formatAddress(address), owner, at, cidr.ip);
   checkReach(at, `${cidr.ip}/${cidr.prefix}`, address, cidr.prefix);
-  return { given, defaultName: "ip", named: (name) => ({ type: "address", name, ...cidr }) };
+  const options = readAddressOptions(reading, fields, cidr, owner, context);
+  return {
+    given,
+    defaultName: "ip",
+    named: (name) => ({ type: "address", name, ...cidr, ...(options && { options }) }),
+  };
 }
 
 type ServiceTiming = Pick<UnitMember, (typeof TIMES)[number]>;

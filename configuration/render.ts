@@ -1,4 +1,5 @@
 /** Renders a document as YAML. The output is deterministic, and reading it gives the same document. */
+
 import type {
   Arbitration,
   ClusterDocument,
@@ -11,6 +12,7 @@ import type {
   Timing,
 } from "../consensus/ledger/types.ts";
 import { formatCidr } from "./addresses.ts";
+import { optionFields } from "./addressoptions.ts";
 import { checkFields } from "./checks.ts";
 import { formatDuration } from "./duration.ts";
 import { FIRST_WEIGHT } from "./groups.ts";
@@ -116,7 +118,11 @@ function bodyLines(member: MemberSpec): string[] {
   const name = `        name: ${scalar(member.name)}`;
   switch (member.type) {
     case "address":
-      return [`      - address: ${scalar(formatCidr(member))}`, name];
+      return [
+        `      - address: ${scalar(formatCidr(member))}`,
+        name,
+        ...[...optionFields(member.options, scalar)].map(([key, value]) => `        ${key}: ${value}`),
+      ];
     case "unit":
       return [`      - unit: ${scalar(member.unit)}`, name, ...timeLines(member)];
     case "command": {

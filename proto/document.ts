@@ -1,4 +1,5 @@
 /** The cluster document: wire <-> core types. */
+
 import { nodeId } from "../consensus/core/types.ts";
 import type { Check, CheckMethod, CodeRange } from "../consensus/ledger/types.ts";
 import {
@@ -12,6 +13,7 @@ import {
   type ServiceMember,
   type Timing,
 } from "../consensus/ledger/types.ts";
+import { optionsFromWire, optionsToWire } from "./addressoptions.ts";
 import { arbitrationFromWire, arbitrationToWire, nodeRole, outletFromWire, outletToWire } from "./fencing.ts";
 import type { leasehold } from "./generated/leasehold.js";
 import {
@@ -144,7 +146,11 @@ function bodyToWire(member: MemberSpec): leasehold.v1.LedgerMember.$Properties {
   const own = name(member.name, "a member's name");
   switch (member.type) {
     case "address":
-      return { name: own, address: cidrToWire(member) };
+      return {
+        name: own,
+        address: cidrToWire(member),
+        ...(member.options && { options: optionsToWire(member.options) }),
+      };
     case "command": {
       const environment = Object.entries(member.environment).map(([key, value]) => ({ name: key, value }));
       return { name: own, command: { words: [...member.command], environment, timing: service(member) } };
@@ -165,7 +171,12 @@ function bodyFromWire(wire: leasehold.v1.LedgerMember): MemberSpec {
   const own = name(wire.name, "a member's name");
   switch (wire.body) {
     case "address":
-      return { type: "address", name: own, ...cidrFromWire(required(wire.address, "an address")) };
+      return {
+        type: "address",
+        name: own,
+        ...cidrFromWire(required(wire.address, "an address")),
+        ...(wire.options && { options: optionsFromWire(wire.options) }),
+      };
     case "command": {
       const { words, environment, timing } = required(wire.command, "a command");
       return {

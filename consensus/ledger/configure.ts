@@ -1,5 +1,7 @@
 /** Applies a new revision of the document, unless it conflicts with a held lease. */
+
 import type { NodeId } from "../core/types.ts";
+import { exclusiveTo } from "./addressoptions.ts";
 import { documentFault } from "./document.ts";
 import { closeFormer, forgetTimings } from "./forget.ts";
 import { groupSpecOf } from "./query.ts";
@@ -7,7 +9,6 @@ import { putLease } from "./records.ts";
 import { type CommandOf, type EntryPosition, refuse } from "./refuse.ts";
 import { sameAddressKey } from "./subnet.ts";
 import {
-  addressesOf,
   type ClusterDocument,
   type GroupName,
   type GroupSpec,
@@ -112,7 +113,7 @@ function reconcile(ledger: Ledger, document: ClusterDocument): LedgerEvent[] {
 
 /** Adds the group's current addresses to those that its holder may already answer for. */
 const withAddresses = (before: readonly string[], spec: GroupSpec): readonly string[] => {
-  const own = addressesOf(spec).map((a) => a.ip);
+  const own = exclusiveTo(spec);
   return own.every((ip) => before.includes(ip)) ? before : [...new Set([...before, ...own])];
 };
 
@@ -149,7 +150,7 @@ function heldFault(ledger: Ledger, document: ClusterDocument): string | null {
   const specs = new Set(document.groups.map((g) => g.name));
   const owners = new Map<string, GroupName>();
   for (const group of document.groups) {
-    for (const { ip } of addressesOf(group)) owners.set(sameAddressKey(ip), group.name);
+    for (const ip of exclusiveTo(group)) owners.set(sameAddressKey(ip), group.name);
   }
   for (const lease of ledger.leases.values()) {
     if (lease.state === "vacant" || lease.holder === null) continue;

@@ -1,4 +1,5 @@
 /** The ledger's own validation of a document. configuration/ checks the YAML earlier, with line numbers. */
+import { macsOf, optionsFault } from "./addressoptions.ts";
 import { checkFault } from "./checks.ts";
 import { isAddress, sameAddressKey } from "./subnet.ts";
 import {
@@ -35,6 +36,7 @@ function faultOf(document: ClusterDocument): string | null {
     twice("node", document.nodes, (n) => n.name) ??
     twice("group", document.groups, (g) => g.name) ??
     twice("address", document.groups.flatMap(addressesOf), (a) => sameAddressKey(a.ip)) ??
+    twice("MAC address", document.groups.flatMap(macsOf), (mac) => mac) ??
     twice("unit", document.groups.flatMap(units), (unit) => unit)
   );
 }
@@ -122,6 +124,8 @@ function memberFault(group: GroupName, member: MemberSpec): string | null {
   const unchecked = member.check === undefined ? null : checkFault(member.check);
   if (unchecked !== null) return `${where} ${unchecked}.`;
   if (member.type === "address") {
+    const unusable = member.options === undefined ? null : optionsFault(member.options);
+    if (unusable !== null) return `${where} ${unusable}.`;
     return isAddress(member) ? null : `${where} is no address: ${member.ip}/${member.prefix}.`;
   }
   if (member.type === "command" && (member.command[0] ?? "") === "") return `${where} has no program.`;

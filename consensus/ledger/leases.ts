@@ -1,4 +1,5 @@
 /** Claim, Grant, Release, Adopt and Report. Each names a session and a token (N6). */
+import { exclusiveTo } from "./addressoptions.ts";
 import { afterHolder } from "./promises.ts";
 import {
   acceptsProof,
@@ -14,7 +15,6 @@ import { type CommandOf, type EntryPosition, liveOr, nameOf, refuse } from "./re
 import { closeSuperseded } from "./sessions.ts";
 import { staleToken, successorFor, unknownGroup } from "./succession.ts";
 import {
-  addressesOf,
   compareSessions,
   type Lease,
   type Ledger,
@@ -97,7 +97,7 @@ export function grant(ledger: Ledger, at: EntryPosition, command: CommandOf<"gra
     grantedOn: proof,
     stopped: null,
     claim: null,
-    mayAnswer: addressesOf(spec).map((address) => address.ip),
+    mayAnswer: exclusiveTo(spec),
     move: null,
     heir: null,
     promised: false,

@@ -4,6 +4,7 @@
  * once all nodes support it. All replicas therefore apply an entry by the same rules. docs/upgrades.md lists
  * the levels.
  */
+import { hasAddressOptions } from "./addressoptions.ts";
 import { hasChecks } from "./checks.ts";
 import { type CommandOf, refuse } from "./refuse.ts";
 import type { Command, Ledger, LedgerEvent } from "./types.ts";
@@ -23,6 +24,7 @@ export const FAILING_FROM = 2;
 export function levelNeeded(command: Command): number {
   switch (command.type) {
     case "configure":
+      if (hasAddressOptions(command.document)) return 3;
       return hasChecks(command.document) ? 2 : FIRST_LEVEL;
     case "report":
       return command.failing === true ? FAILING_FROM : FIRST_LEVEL;

@@ -3,22 +3,22 @@
  * to S6). It may serve once it receives the handoff. The ledger does not see that message, so it assumes that
  * a planned successor is serving.
  */
+import { exclusiveTo } from "./addressoptions.ts";
 import { forgetTimings } from "./forget.ts";
 import { groupSpecOf, leaseOf, tokenOf, unreadiness } from "./query.ts";
 import { putLease } from "./records.ts";
 import { type CommandOf, type EntryPosition, nameOf, refuse } from "./refuse.ts";
 import { staleToken, successorFor, unknownGroup } from "./succession.ts";
-import {
-  addressesOf,
-  type GroupSpec,
-  type Lease,
-  type Ledger,
-  type LedgerEvent,
-  type PlannedSuccessor,
-  type Proof,
-  type ProofKind,
-  type SessionId,
-  type StopKind,
+import type {
+  GroupSpec,
+  Lease,
+  Ledger,
+  LedgerEvent,
+  PlannedSuccessor,
+  Proof,
+  ProofKind,
+  SessionId,
+  StopKind,
 } from "./types.ts";
 
 /** A planned successor may be serving when its session ends, so its guard must count as a proof (S1). */
@@ -72,7 +72,7 @@ export function afterHolder(ledger: Ledger, lease: Lease, proof: Proof): LedgerE
   }
   const { session, token, reason, accepts, lost } = heir;
   const own = groupSpecOf(ledger, group);
-  const addresses = own === null ? [] : addressesOf(own).map(({ ip }) => ip);
+  const addresses = own === null ? [] : exclusiveTo(own);
   const next: Lease = {
     ...lease,
     token,

@@ -1,5 +1,7 @@
 /** The types of the cluster document: nodes, groups, timing and arbitration. */
+
 import type { Millis, NodeId } from "../core/types.ts";
+import type { AddressOptions } from "./addressoptions.ts";
 import type { Check } from "./checks.ts";
 import type { GroupName } from "./ids.ts";
 
@@ -103,6 +105,8 @@ export interface AddressMember extends Checked {
   readonly name: string;
   readonly ip: string;
   readonly prefix: number;
+  /** Absent: a plain address. */
+  readonly options?: AddressOptions;
 }
 export interface CommandMember extends ServiceTiming {
   readonly type: "command";

@@ -5177,6 +5177,9 @@ export namespace leasehold {
             /** LedgerMember check. */
             check: (leasehold.v1.LedgerCheck|null);
 
+            /** LedgerMember options. */
+            options: (leasehold.v1.LedgerAddressOptions|null);
+
             /** LedgerMember body. */
             body?: ("address"|"command"|"unit");
 
@@ -5248,6 +5251,9 @@ export namespace leasehold {
                 /** LedgerMember check */
                 check?: (leasehold.v1.LedgerCheck.$Properties|null);
 
+                /** LedgerMember options */
+                options?: (leasehold.v1.LedgerAddressOptions.$Properties|null);
+
                 /** LedgerMember body */
                 body?: ("address"|"command"|"unit");
 
@@ -5262,10 +5268,257 @@ export namespace leasehold {
               command?: leasehold.v1.LedgerCommandLine.$Shape|null;
               unit?: leasehold.v1.LedgerUnit.$Shape|null;
               check?: leasehold.v1.LedgerCheck.$Shape|null;
+              options?: leasehold.v1.LedgerAddressOptions.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
               ({ body?: undefined; address?: null; command?: null; unit?: null }|{ body?: "address"; address: leasehold.v1.LedgerCidr.$Shape; command?: null; unit?: null }|{ body?: "command"; address?: null; command: leasehold.v1.LedgerCommandLine.$Shape; unit?: null }|{ body?: "unit"; address?: null; command?: null; unit: leasehold.v1.LedgerUnit.$Shape })
             );
+        }
+
+        /**
+         * Properties of a LedgerAddressOptions.
+         * @deprecated Use leasehold.v1.LedgerAddressOptions.$Properties instead.
+         */
+        interface ILedgerAddressOptions extends leasehold.v1.LedgerAddressOptions.$Properties {
+        }
+
+        /** Represents a LedgerAddressOptions. */
+        class LedgerAddressOptions {
+
+            /**
+             * Constructs a new LedgerAddressOptions.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: leasehold.v1.LedgerAddressOptions.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** LedgerAddressOptions mac. */
+            mac: string;
+
+            /** LedgerAddressOptions macOrigin. */
+            macOrigin: leasehold.v1.LedgerMacOrigin;
+
+            /** LedgerAddressOptions routes. */
+            routes: leasehold.v1.LedgerRoute[];
+
+            /** LedgerAddressOptions source. */
+            source: boolean;
+
+            /** LedgerAddressOptions refresh. */
+            refresh: string[];
+
+            /** LedgerAddressOptions conflict. */
+            conflict: leasehold.v1.LedgerConflictPolicy;
+
+            /**
+             * Creates a new LedgerAddressOptions instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns LedgerAddressOptions instance
+             */
+            static create(properties: leasehold.v1.LedgerAddressOptions.$Shape): leasehold.v1.LedgerAddressOptions & leasehold.v1.LedgerAddressOptions.$Shape;
+            static create(properties?: leasehold.v1.LedgerAddressOptions.$Properties): leasehold.v1.LedgerAddressOptions;
+
+            /**
+             * Encodes the specified LedgerAddressOptions message. Does not implicitly {@link leasehold.v1.LedgerAddressOptions.verify|verify} messages.
+             * @param message LedgerAddressOptions message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: leasehold.v1.LedgerAddressOptions.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a LedgerAddressOptions message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {leasehold.v1.LedgerAddressOptions & leasehold.v1.LedgerAddressOptions.$Shape} LedgerAddressOptions
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): leasehold.v1.LedgerAddressOptions & leasehold.v1.LedgerAddressOptions.$Shape;
+
+            /**
+             * Creates a LedgerAddressOptions message from a plain object. Also converts values to their respective internal types.
+             * @param object Plain object
+             * @returns LedgerAddressOptions
+             */
+            static fromObject(object: { [k: string]: any }): leasehold.v1.LedgerAddressOptions;
+
+            /**
+             * Creates a plain object from a LedgerAddressOptions message. Also converts values to other types if specified.
+             * @param message LedgerAddressOptions
+             * @param [options] Conversion options
+             * @returns Plain object
+             */
+            static toObject(message: leasehold.v1.LedgerAddressOptions, options?: $protobuf.IConversionOptions): { [k: string]: any };
+
+            /**
+             * Converts this LedgerAddressOptions to JSON.
+             * @returns JSON object
+             */
+            toJSON(): { [k: string]: any };
+        }
+
+        namespace LedgerAddressOptions {
+
+            /** Properties of a LedgerAddressOptions. */
+            interface $Properties {
+
+                /** LedgerAddressOptions mac */
+                mac?: string;
+
+                /** LedgerAddressOptions macOrigin */
+                macOrigin?: leasehold.v1.LedgerMacOrigin;
+
+                /** LedgerAddressOptions routes */
+                routes?: leasehold.v1.LedgerRoute.$Properties[];
+
+                /** LedgerAddressOptions source */
+                source?: boolean;
+
+                /** LedgerAddressOptions refresh */
+                refresh?: string[];
+
+                /** LedgerAddressOptions conflict */
+                conflict?: leasehold.v1.LedgerConflictPolicy;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a LedgerAddressOptions. */
+            type $Shape = leasehold.v1.LedgerAddressOptions.$Properties;
+        }
+
+        /**
+         * Properties of a LedgerRoute.
+         * @deprecated Use leasehold.v1.LedgerRoute.$Properties instead.
+         */
+        interface ILedgerRoute extends leasehold.v1.LedgerRoute.$Properties {
+        }
+
+        /** Represents a LedgerRoute. */
+        class LedgerRoute {
+
+            /**
+             * Constructs a new LedgerRoute.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: leasehold.v1.LedgerRoute.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** LedgerRoute to. */
+            to: string;
+
+            /** LedgerRoute prefix. */
+            prefix: number;
+
+            /** LedgerRoute via. */
+            via: string;
+
+            /**
+             * Creates a new LedgerRoute instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns LedgerRoute instance
+             */
+            static create(properties: leasehold.v1.LedgerRoute.$Shape): leasehold.v1.LedgerRoute & leasehold.v1.LedgerRoute.$Shape;
+            static create(properties?: leasehold.v1.LedgerRoute.$Properties): leasehold.v1.LedgerRoute;
+
+            /**
+             * Encodes the specified LedgerRoute message. Does not implicitly {@link leasehold.v1.LedgerRoute.verify|verify} messages.
+             * @param message LedgerRoute message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: leasehold.v1.LedgerRoute.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a LedgerRoute message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {leasehold.v1.LedgerRoute & leasehold.v1.LedgerRoute.$Shape} LedgerRoute
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): leasehold.v1.LedgerRoute & leasehold.v1.LedgerRoute.$Shape;
+
+            /**
+             * Creates a LedgerRoute message from a plain object. Also converts values to their respective internal types.
+             * @param object Plain object
+             * @returns LedgerRoute
+             */
+            static fromObject(object: { [k: string]: any }): leasehold.v1.LedgerRoute;
+
+            /**
+             * Creates a plain object from a LedgerRoute message. Also converts values to other types if specified.
+             * @param message LedgerRoute
+             * @param [options] Conversion options
+             * @returns Plain object
+             */
+            static toObject(message: leasehold.v1.LedgerRoute, options?: $protobuf.IConversionOptions): { [k: string]: any };
+
+            /**
+             * Converts this LedgerRoute to JSON.
+             * @returns JSON object
+             */
+            toJSON(): { [k: string]: any };
+        }
+
+        namespace LedgerRoute {
+
+            /** Properties of a LedgerRoute. */
+            interface $Properties {
+
+                /** LedgerRoute to */
+                to?: string;
+
+                /** LedgerRoute prefix */
+                prefix?: number;
+
+                /** LedgerRoute via */
+                via?: string;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a LedgerRoute. */
+            type $Shape = leasehold.v1.LedgerRoute.$Properties;
+        }
+
+        /** LedgerMacOrigin enum. */
+        enum LedgerMacOrigin {
+
+            /** LEDGER_MAC_ORIGIN_UNSPECIFIED value */
+            LEDGER_MAC_ORIGIN_UNSPECIFIED = 0,
+
+            /** LEDGER_MAC_ORIGIN_OWN value */
+            LEDGER_MAC_ORIGIN_OWN = 1,
+
+            /** LEDGER_MAC_ORIGIN_SAME value */
+            LEDGER_MAC_ORIGIN_SAME = 2,
+
+            /** LEDGER_MAC_ORIGIN_GIVEN value */
+            LEDGER_MAC_ORIGIN_GIVEN = 3,
+
+            /** LEDGER_MAC_ORIGIN_INSISTED value */
+            LEDGER_MAC_ORIGIN_INSISTED = 4
+        }
+
+        /** LedgerConflictPolicy enum. */
+        enum LedgerConflictPolicy {
+
+            /** LEDGER_CONFLICT_POLICY_UNSPECIFIED value */
+            LEDGER_CONFLICT_POLICY_UNSPECIFIED = 0,
+
+            /** LEDGER_CONFLICT_POLICY_DEFEND value */
+            LEDGER_CONFLICT_POLICY_DEFEND = 1,
+
+            /** LEDGER_CONFLICT_POLICY_YIELD value */
+            LEDGER_CONFLICT_POLICY_YIELD = 2
         }
 
         /**

@@ -15025,6 +15025,7 @@ export const leasehold = $root.leasehold = (() => {
              * @property {leasehold.v1.LedgerCommandLine.$Properties|null} [command] LedgerMember command
              * @property {leasehold.v1.LedgerUnit.$Properties|null} [unit] LedgerMember unit
              * @property {leasehold.v1.LedgerCheck.$Properties|null} [check] LedgerMember check
+             * @property {leasehold.v1.LedgerAddressOptions.$Properties|null} [options] LedgerMember options
              * @property {"address"|"command"|"unit"} [body] LedgerMember body
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
@@ -15045,6 +15046,7 @@ export const leasehold = $root.leasehold = (() => {
              *   command?: leasehold.v1.LedgerCommandLine.$Shape|null;
              *   unit?: leasehold.v1.LedgerUnit.$Shape|null;
              *   check?: leasehold.v1.LedgerCheck.$Shape|null;
+             *   options?: leasehold.v1.LedgerAddressOptions.$Shape|null;
              *   $unknowns?: Array.<Uint8Array>;
              * } & (
              *   ({ body?: undefined; address?: null; command?: null; unit?: null }|{ body?: "address"; address: leasehold.v1.LedgerCidr.$Shape; command?: null; unit?: null }|{ body?: "command"; address?: null; command: leasehold.v1.LedgerCommandLine.$Shape; unit?: null }|{ body?: "unit"; address?: null; command?: null; unit: leasehold.v1.LedgerUnit.$Shape })
@@ -15106,6 +15108,14 @@ export const leasehold = $root.leasehold = (() => {
              */
             LedgerMember.prototype.check = null;
 
+            /**
+             * LedgerMember options.
+             * @member {leasehold.v1.LedgerAddressOptions|null} options
+             * @memberof leasehold.v1.LedgerMember
+             * @instance
+             */
+            LedgerMember.prototype.options = null;
+
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
 
@@ -15123,6 +15133,12 @@ export const leasehold = $root.leasehold = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(LedgerMember.prototype, "_check", {
                 get: $util.oneOfGetter($oneOfFields = ["check"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(LedgerMember.prototype, "_options", {
+                get: $util.oneOfGetter($oneOfFields = ["options"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -15168,6 +15184,8 @@ export const leasehold = $root.leasehold = (() => {
                     $root.leasehold.v1.LedgerUnit.encode(message.unit, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
                 if (message.check != null && $Object.hasOwnProperty.call(message, "check"))
                     $root.leasehold.v1.LedgerCheck.encode(message.check, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+                if (message.options != null && $Object.hasOwnProperty.call(message, "options"))
+                    $root.leasehold.v1.LedgerAddressOptions.encode(message.options, writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -15249,6 +15267,13 @@ export const leasehold = $root.leasehold = (() => {
                             message._check = "check";
                             continue;
                         }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            message.options = $root.leasehold.v1.LedgerAddressOptions.decode(reader, reader.size(), $undefined, _depth + 1, message.options);
+                            message._options = "options";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -15307,6 +15332,11 @@ export const leasehold = $root.leasehold = (() => {
                         throw $TypeError(".leasehold.v1.LedgerMember.check: object expected");
                     message.check = $root.leasehold.v1.LedgerCheck.fromObject(object.check, _depth + 1);
                 }
+                if (object.options != null) {
+                    if (!$util.isObject(object.options))
+                        throw $TypeError(".leasehold.v1.LedgerMember.options: object expected");
+                    message.options = $root.leasehold.v1.LedgerAddressOptions.fromObject(object.options, _depth + 1);
+                }
                 return message;
             };
 
@@ -15348,6 +15378,8 @@ export const leasehold = $root.leasehold = (() => {
                 }
                 if (message.check != null && $Object.hasOwnProperty.call(message, "check"))
                     object.check = $root.leasehold.v1.LedgerCheck.toObject(message.check, options, _depth + 1);
+                if (message.options != null && $Object.hasOwnProperty.call(message, "options"))
+                    object.options = $root.leasehold.v1.LedgerAddressOptions.toObject(message.options, options, _depth + 1);
                 return object;
             };
 
@@ -15363,6 +15395,707 @@ export const leasehold = $root.leasehold = (() => {
             };
 
             return LedgerMember;
+        })();
+
+        v1.LedgerAddressOptions = (function() {
+
+            /**
+             * Properties of a LedgerAddressOptions.
+             * @typedef {Object} leasehold.v1.LedgerAddressOptions.$Properties
+             * @property {string} [mac] LedgerAddressOptions mac
+             * @property {leasehold.v1.LedgerMacOrigin} [macOrigin] LedgerAddressOptions macOrigin
+             * @property {Array.<leasehold.v1.LedgerRoute.$Properties>} [routes] LedgerAddressOptions routes
+             * @property {boolean} [source] LedgerAddressOptions source
+             * @property {Array.<string>} [refresh] LedgerAddressOptions refresh
+             * @property {leasehold.v1.LedgerConflictPolicy} [conflict] LedgerAddressOptions conflict
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a LedgerAddressOptions.
+             * @memberof leasehold.v1
+             * @interface ILedgerAddressOptions
+             * @augments leasehold.v1.LedgerAddressOptions.$Properties
+             * @deprecated Use leasehold.v1.LedgerAddressOptions.$Properties instead.
+             */
+
+            /**
+             * Shape of a LedgerAddressOptions.
+             * @typedef {leasehold.v1.LedgerAddressOptions.$Properties} leasehold.v1.LedgerAddressOptions.$Shape
+             */
+
+            /**
+             * Constructs a new LedgerAddressOptions.
+             * @memberof leasehold.v1
+             * @classdesc Represents a LedgerAddressOptions.
+             * @constructor
+             * @param {leasehold.v1.LedgerAddressOptions.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const LedgerAddressOptions = function (properties) {
+                this.routes = [];
+                this.refresh = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * LedgerAddressOptions mac.
+             * @member {string} mac
+             * @memberof leasehold.v1.LedgerAddressOptions
+             * @instance
+             */
+            LedgerAddressOptions.prototype.mac = "";
+
+            /**
+             * LedgerAddressOptions macOrigin.
+             * @member {leasehold.v1.LedgerMacOrigin} macOrigin
+             * @memberof leasehold.v1.LedgerAddressOptions
+             * @instance
+             */
+            LedgerAddressOptions.prototype.macOrigin = 0;
+
+            /**
+             * LedgerAddressOptions routes.
+             * @member {Array.<leasehold.v1.LedgerRoute>} routes
+             * @memberof leasehold.v1.LedgerAddressOptions
+             * @instance
+             */
+            LedgerAddressOptions.prototype.routes = $util.emptyArray;
+
+            /**
+             * LedgerAddressOptions source.
+             * @member {boolean} source
+             * @memberof leasehold.v1.LedgerAddressOptions
+             * @instance
+             */
+            LedgerAddressOptions.prototype.source = false;
+
+            /**
+             * LedgerAddressOptions refresh.
+             * @member {Array.<string>} refresh
+             * @memberof leasehold.v1.LedgerAddressOptions
+             * @instance
+             */
+            LedgerAddressOptions.prototype.refresh = $util.emptyArray;
+
+            /**
+             * LedgerAddressOptions conflict.
+             * @member {leasehold.v1.LedgerConflictPolicy} conflict
+             * @memberof leasehold.v1.LedgerAddressOptions
+             * @instance
+             */
+            LedgerAddressOptions.prototype.conflict = 0;
+
+            /**
+             * Creates a new LedgerAddressOptions instance using the specified properties.
+             * @function create
+             * @memberof leasehold.v1.LedgerAddressOptions
+             * @static
+             * @param {leasehold.v1.LedgerAddressOptions.$Properties=} [properties] Properties to set
+             * @returns {leasehold.v1.LedgerAddressOptions} LedgerAddressOptions instance
+             * @type {{
+             *   (properties: leasehold.v1.LedgerAddressOptions.$Shape): leasehold.v1.LedgerAddressOptions & leasehold.v1.LedgerAddressOptions.$Shape;
+             *   (properties?: leasehold.v1.LedgerAddressOptions.$Properties): leasehold.v1.LedgerAddressOptions;
+             * }}
+             */
+            LedgerAddressOptions.create = function(properties) {
+                return new LedgerAddressOptions(properties);
+            };
+
+            /**
+             * Encodes the specified LedgerAddressOptions message. Does not implicitly {@link leasehold.v1.LedgerAddressOptions.verify|verify} messages.
+             * @function encode
+             * @memberof leasehold.v1.LedgerAddressOptions
+             * @static
+             * @param {leasehold.v1.LedgerAddressOptions.$Properties} message LedgerAddressOptions message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            LedgerAddressOptions.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.mac != null && $Object.hasOwnProperty.call(message, "mac") && message.mac !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.mac);
+                if (message.macOrigin != null && $Object.hasOwnProperty.call(message, "macOrigin") && message.macOrigin !== 0)
+                    writer.uint32(/* id 2, wireType 0 =*/16).int32(message.macOrigin);
+                if (message.routes != null && message.routes.length)
+                    for (let i = 0; i < message.routes.length; ++i)
+                        $root.leasehold.v1.LedgerRoute.encode(message.routes[i], writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
+                if (message.source != null && $Object.hasOwnProperty.call(message, "source") && message.source !== false)
+                    writer.uint32(/* id 4, wireType 0 =*/32).bool(message.source);
+                if (message.refresh != null && message.refresh.length)
+                    for (let i = 0; i < message.refresh.length; ++i)
+                        writer.uint32(/* id 5, wireType 2 =*/42).string(message.refresh[i]);
+                if (message.conflict != null && $Object.hasOwnProperty.call(message, "conflict") && message.conflict !== 0)
+                    writer.uint32(/* id 6, wireType 0 =*/48).int32(message.conflict);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a LedgerAddressOptions message from the specified reader or buffer.
+             * @function decode
+             * @memberof leasehold.v1.LedgerAddressOptions
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {leasehold.v1.LedgerAddressOptions & leasehold.v1.LedgerAddressOptions.$Shape} LedgerAddressOptions
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            LedgerAddressOptions.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.leasehold.v1.LedgerAddressOptions();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.mac = value;
+                            else
+                                delete message.mac;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.int32())
+                                message.macOrigin = value;
+                            else
+                                delete message.macOrigin;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.routes && message.routes.length))
+                                message.routes = [];
+                            message.routes.push($root.leasehold.v1.LedgerRoute.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.source = value;
+                            else
+                                delete message.source;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.refresh && message.refresh.length))
+                                message.refresh = [];
+                            message.refresh.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.int32())
+                                message.conflict = value;
+                            else
+                                delete message.conflict;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Creates a LedgerAddressOptions message from a plain object. Also converts values to their respective internal types.
+             * @function fromObject
+             * @memberof leasehold.v1.LedgerAddressOptions
+             * @static
+             * @param {Object.<string,*>} object Plain object
+             * @returns {leasehold.v1.LedgerAddressOptions} LedgerAddressOptions
+             */
+            LedgerAddressOptions.fromObject = function (object, _depth) {
+                if (object instanceof $root.leasehold.v1.LedgerAddressOptions)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".leasehold.v1.LedgerAddressOptions: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.leasehold.v1.LedgerAddressOptions();
+                if (object.mac != null)
+                    if (typeof object.mac !== "string" || object.mac.length)
+                        message.mac = $String(object.mac);
+                if (object.macOrigin !== 0 && (typeof object.macOrigin !== "string" || $root.leasehold.v1.LedgerMacOrigin[object.macOrigin] !== 0))
+                    switch (object.macOrigin) {
+                    case "LEDGER_MAC_ORIGIN_UNSPECIFIED":
+                    case 0:
+                        message.macOrigin = 0;
+                        break;
+                    case "LEDGER_MAC_ORIGIN_OWN":
+                    case 1:
+                        message.macOrigin = 1;
+                        break;
+                    case "LEDGER_MAC_ORIGIN_SAME":
+                    case 2:
+                        message.macOrigin = 2;
+                        break;
+                    case "LEDGER_MAC_ORIGIN_GIVEN":
+                    case 3:
+                        message.macOrigin = 3;
+                        break;
+                    case "LEDGER_MAC_ORIGIN_INSISTED":
+                    case 4:
+                        message.macOrigin = 4;
+                        break;
+                    default:
+                        if (typeof object.macOrigin === "number" && (object.macOrigin | 0) === object.macOrigin)
+                            message.macOrigin = object.macOrigin;
+                    }
+                if (object.routes) {
+                    if (!$Array.isArray(object.routes))
+                        throw $TypeError(".leasehold.v1.LedgerAddressOptions.routes: array expected");
+                    message.routes = $Array(object.routes.length);
+                    for (let i = 0; i < object.routes.length; ++i) {
+                        if (!$util.isObject(object.routes[i]))
+                            throw $TypeError(".leasehold.v1.LedgerAddressOptions.routes: object expected");
+                        message.routes[i] = $root.leasehold.v1.LedgerRoute.fromObject(object.routes[i], _depth + 1);
+                    }
+                }
+                if (object.source != null)
+                    if (object.source)
+                        message.source = $Boolean(object.source);
+                if (object.refresh) {
+                    if (!$Array.isArray(object.refresh))
+                        throw $TypeError(".leasehold.v1.LedgerAddressOptions.refresh: array expected");
+                    message.refresh = $Array(object.refresh.length);
+                    for (let i = 0; i < object.refresh.length; ++i)
+                        message.refresh[i] = $String(object.refresh[i]);
+                }
+                if (object.conflict !== 0 && (typeof object.conflict !== "string" || $root.leasehold.v1.LedgerConflictPolicy[object.conflict] !== 0))
+                    switch (object.conflict) {
+                    case "LEDGER_CONFLICT_POLICY_UNSPECIFIED":
+                    case 0:
+                        message.conflict = 0;
+                        break;
+                    case "LEDGER_CONFLICT_POLICY_DEFEND":
+                    case 1:
+                        message.conflict = 1;
+                        break;
+                    case "LEDGER_CONFLICT_POLICY_YIELD":
+                    case 2:
+                        message.conflict = 2;
+                        break;
+                    default:
+                        if (typeof object.conflict === "number" && (object.conflict | 0) === object.conflict)
+                            message.conflict = object.conflict;
+                    }
+                return message;
+            };
+
+            /**
+             * Creates a plain object from a LedgerAddressOptions message. Also converts values to other types if specified.
+             * @function toObject
+             * @memberof leasehold.v1.LedgerAddressOptions
+             * @static
+             * @param {leasehold.v1.LedgerAddressOptions} message LedgerAddressOptions
+             * @param {$protobuf.IConversionOptions} [options] Conversion options
+             * @returns {Object.<string,*>} Plain object
+             */
+            LedgerAddressOptions.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults) {
+                    object.routes = [];
+                    object.refresh = [];
+                }
+                if (options.defaults) {
+                    object.mac = "";
+                    object.macOrigin = options.enums === $String ? "LEDGER_MAC_ORIGIN_UNSPECIFIED" : 0;
+                    object.source = false;
+                    object.conflict = options.enums === $String ? "LEDGER_CONFLICT_POLICY_UNSPECIFIED" : 0;
+                }
+                if (message.mac != null && $Object.hasOwnProperty.call(message, "mac"))
+                    object.mac = message.mac;
+                if (message.macOrigin != null && $Object.hasOwnProperty.call(message, "macOrigin"))
+                    object.macOrigin = options.enums === $String ? $root.leasehold.v1.LedgerMacOrigin[message.macOrigin] === $undefined ? message.macOrigin : $root.leasehold.v1.LedgerMacOrigin[message.macOrigin] : message.macOrigin;
+                if (message.routes && message.routes.length) {
+                    object.routes = $Array(message.routes.length);
+                    for (let j = 0; j < message.routes.length; ++j)
+                        object.routes[j] = $root.leasehold.v1.LedgerRoute.toObject(message.routes[j], options, _depth + 1);
+                }
+                if (message.source != null && $Object.hasOwnProperty.call(message, "source"))
+                    object.source = message.source;
+                if (message.refresh && message.refresh.length) {
+                    object.refresh = $Array(message.refresh.length);
+                    for (let j = 0; j < message.refresh.length; ++j)
+                        object.refresh[j] = message.refresh[j];
+                }
+                if (message.conflict != null && $Object.hasOwnProperty.call(message, "conflict"))
+                    object.conflict = options.enums === $String ? $root.leasehold.v1.LedgerConflictPolicy[message.conflict] === $undefined ? message.conflict : $root.leasehold.v1.LedgerConflictPolicy[message.conflict] : message.conflict;
+                return object;
+            };
+
+            /**
+             * Converts this LedgerAddressOptions to JSON.
+             * @function toJSON
+             * @memberof leasehold.v1.LedgerAddressOptions
+             * @instance
+             * @returns {Object.<string,*>} JSON object
+             */
+            LedgerAddressOptions.prototype.toJSON = function() {
+                return LedgerAddressOptions.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return LedgerAddressOptions;
+        })();
+
+        v1.LedgerRoute = (function() {
+
+            /**
+             * Properties of a LedgerRoute.
+             * @typedef {Object} leasehold.v1.LedgerRoute.$Properties
+             * @property {string} [to] LedgerRoute to
+             * @property {number} [prefix] LedgerRoute prefix
+             * @property {string} [via] LedgerRoute via
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a LedgerRoute.
+             * @memberof leasehold.v1
+             * @interface ILedgerRoute
+             * @augments leasehold.v1.LedgerRoute.$Properties
+             * @deprecated Use leasehold.v1.LedgerRoute.$Properties instead.
+             */
+
+            /**
+             * Shape of a LedgerRoute.
+             * @typedef {leasehold.v1.LedgerRoute.$Properties} leasehold.v1.LedgerRoute.$Shape
+             */
+
+            /**
+             * Constructs a new LedgerRoute.
+             * @memberof leasehold.v1
+             * @classdesc Represents a LedgerRoute.
+             * @constructor
+             * @param {leasehold.v1.LedgerRoute.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const LedgerRoute = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * LedgerRoute to.
+             * @member {string} to
+             * @memberof leasehold.v1.LedgerRoute
+             * @instance
+             */
+            LedgerRoute.prototype.to = "";
+
+            /**
+             * LedgerRoute prefix.
+             * @member {number} prefix
+             * @memberof leasehold.v1.LedgerRoute
+             * @instance
+             */
+            LedgerRoute.prototype.prefix = 0;
+
+            /**
+             * LedgerRoute via.
+             * @member {string} via
+             * @memberof leasehold.v1.LedgerRoute
+             * @instance
+             */
+            LedgerRoute.prototype.via = "";
+
+            /**
+             * Creates a new LedgerRoute instance using the specified properties.
+             * @function create
+             * @memberof leasehold.v1.LedgerRoute
+             * @static
+             * @param {leasehold.v1.LedgerRoute.$Properties=} [properties] Properties to set
+             * @returns {leasehold.v1.LedgerRoute} LedgerRoute instance
+             * @type {{
+             *   (properties: leasehold.v1.LedgerRoute.$Shape): leasehold.v1.LedgerRoute & leasehold.v1.LedgerRoute.$Shape;
+             *   (properties?: leasehold.v1.LedgerRoute.$Properties): leasehold.v1.LedgerRoute;
+             * }}
+             */
+            LedgerRoute.create = function(properties) {
+                return new LedgerRoute(properties);
+            };
+
+            /**
+             * Encodes the specified LedgerRoute message. Does not implicitly {@link leasehold.v1.LedgerRoute.verify|verify} messages.
+             * @function encode
+             * @memberof leasehold.v1.LedgerRoute
+             * @static
+             * @param {leasehold.v1.LedgerRoute.$Properties} message LedgerRoute message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            LedgerRoute.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.to != null && $Object.hasOwnProperty.call(message, "to") && message.to !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.to);
+                if (message.prefix != null && $Object.hasOwnProperty.call(message, "prefix") && message.prefix !== 0)
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint32(message.prefix);
+                if (message.via != null && $Object.hasOwnProperty.call(message, "via") && message.via !== "")
+                    writer.uint32(/* id 3, wireType 2 =*/26).string(message.via);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a LedgerRoute message from the specified reader or buffer.
+             * @function decode
+             * @memberof leasehold.v1.LedgerRoute
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {leasehold.v1.LedgerRoute & leasehold.v1.LedgerRoute.$Shape} LedgerRoute
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            LedgerRoute.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.leasehold.v1.LedgerRoute();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.to = value;
+                            else
+                                delete message.to;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.prefix = value;
+                            else
+                                delete message.prefix;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.via = value;
+                            else
+                                delete message.via;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Creates a LedgerRoute message from a plain object. Also converts values to their respective internal types.
+             * @function fromObject
+             * @memberof leasehold.v1.LedgerRoute
+             * @static
+             * @param {Object.<string,*>} object Plain object
+             * @returns {leasehold.v1.LedgerRoute} LedgerRoute
+             */
+            LedgerRoute.fromObject = function (object, _depth) {
+                if (object instanceof $root.leasehold.v1.LedgerRoute)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".leasehold.v1.LedgerRoute: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.leasehold.v1.LedgerRoute();
+                if (object.to != null)
+                    if (typeof object.to !== "string" || object.to.length)
+                        message.to = $String(object.to);
+                if (object.prefix != null)
+                    if ($Number(object.prefix) !== 0)
+                        message.prefix = object.prefix >>> 0;
+                if (object.via != null)
+                    if (typeof object.via !== "string" || object.via.length)
+                        message.via = $String(object.via);
+                return message;
+            };
+
+            /**
+             * Creates a plain object from a LedgerRoute message. Also converts values to other types if specified.
+             * @function toObject
+             * @memberof leasehold.v1.LedgerRoute
+             * @static
+             * @param {leasehold.v1.LedgerRoute} message LedgerRoute
+             * @param {$protobuf.IConversionOptions} [options] Conversion options
+             * @returns {Object.<string,*>} Plain object
+             */
+            LedgerRoute.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    object.to = "";
+                    object.prefix = 0;
+                    object.via = "";
+                }
+                if (message.to != null && $Object.hasOwnProperty.call(message, "to"))
+                    object.to = message.to;
+                if (message.prefix != null && $Object.hasOwnProperty.call(message, "prefix"))
+                    object.prefix = message.prefix;
+                if (message.via != null && $Object.hasOwnProperty.call(message, "via"))
+                    object.via = message.via;
+                return object;
+            };
+
+            /**
+             * Converts this LedgerRoute to JSON.
+             * @function toJSON
+             * @memberof leasehold.v1.LedgerRoute
+             * @instance
+             * @returns {Object.<string,*>} JSON object
+             */
+            LedgerRoute.prototype.toJSON = function() {
+                return LedgerRoute.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return LedgerRoute;
+        })();
+
+        /**
+         * LedgerMacOrigin enum.
+         * @name leasehold.v1.LedgerMacOrigin
+         * @enum {number}
+         * @property {number} LEDGER_MAC_ORIGIN_UNSPECIFIED=0 LEDGER_MAC_ORIGIN_UNSPECIFIED value
+         * @property {number} LEDGER_MAC_ORIGIN_OWN=1 LEDGER_MAC_ORIGIN_OWN value
+         * @property {number} LEDGER_MAC_ORIGIN_SAME=2 LEDGER_MAC_ORIGIN_SAME value
+         * @property {number} LEDGER_MAC_ORIGIN_GIVEN=3 LEDGER_MAC_ORIGIN_GIVEN value
+         * @property {number} LEDGER_MAC_ORIGIN_INSISTED=4 LEDGER_MAC_ORIGIN_INSISTED value
+         */
+        v1.LedgerMacOrigin = (function() {
+            const valuesById = $Object.create(null), values = $Object.create(valuesById);
+            values[valuesById[0] = "LEDGER_MAC_ORIGIN_UNSPECIFIED"] = 0;
+            values[valuesById[1] = "LEDGER_MAC_ORIGIN_OWN"] = 1;
+            values[valuesById[2] = "LEDGER_MAC_ORIGIN_SAME"] = 2;
+            values[valuesById[3] = "LEDGER_MAC_ORIGIN_GIVEN"] = 3;
+            values[valuesById[4] = "LEDGER_MAC_ORIGIN_INSISTED"] = 4;
+            return values;
+        })();
+
+        /**
+         * LedgerConflictPolicy enum.
+         * @name leasehold.v1.LedgerConflictPolicy
+         * @enum {number}
+         * @property {number} LEDGER_CONFLICT_POLICY_UNSPECIFIED=0 LEDGER_CONFLICT_POLICY_UNSPECIFIED value
+         * @property {number} LEDGER_CONFLICT_POLICY_DEFEND=1 LEDGER_CONFLICT_POLICY_DEFEND value
+         * @property {number} LEDGER_CONFLICT_POLICY_YIELD=2 LEDGER_CONFLICT_POLICY_YIELD value
+         */
+        v1.LedgerConflictPolicy = (function() {
+            const valuesById = $Object.create(null), values = $Object.create(valuesById);
+            values[valuesById[0] = "LEDGER_CONFLICT_POLICY_UNSPECIFIED"] = 0;
+            values[valuesById[1] = "LEDGER_CONFLICT_POLICY_DEFEND"] = 1;
+            values[valuesById[2] = "LEDGER_CONFLICT_POLICY_YIELD"] = 2;
+            return values;
         })();
 
         v1.LedgerCheck = (function() {
