@@ -17,7 +17,7 @@ import type { Subscription } from "./port.ts";
 import { invalid } from "./validation.ts";
 
 /** A request is small; only a document may be large. */
-const REQUEST_BYTES_MAX = 64 * 1024;
+export const REQUEST_BYTES_MAX = 64 * 1024;
 export const DOCUMENT_BYTES_MAX = 4 * 1024 * 1024;
 /** The server-wide limit: a document plus the other fields of its request. */
 export const MESSAGE_BYTES_MAX = DOCUMENT_BYTES_MAX + REQUEST_BYTES_MAX;
@@ -176,7 +176,7 @@ export function bidirectional<Request, Reply>(
   };
 }
 
-function openStream<Request, Reply>(
+export function openStream<Request, Reply>(
   context: CallContext,
   call: ServerWritableStream<Buffer, Buffer> | ServerDuplexStream<Buffer, Buffer>,
   method: Method<Request, Reply>,
@@ -231,7 +231,7 @@ function openStream<Request, Reply>(
 const tooLarge = (length: number, max: number): LeaseholdError =>
   invalid(`the request has ${length} bytes; expected at most ${max}`);
 
-function decode<Request>(
+export function decode<Request>(
   method: { readonly path: string; requestDeserialize(bytes: Buffer): Request },
   bytes: Buffer,
   max: number,
@@ -244,7 +244,7 @@ function decode<Request>(
   }
 }
 
-function refusalOf(context: CallContext, error: unknown): Refusal {
+export function refusalOf(context: CallContext, error: unknown): Refusal {
   if (!(error instanceof LeaseholdError)) {
     context.note(`a call of the API failed: ${error instanceof Error ? error.stack : String(error)}`);
     return { code: status.INTERNAL, details: "the daemon had an internal error; see its log" };

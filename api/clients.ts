@@ -76,6 +76,7 @@ export class Clients {
         });
       }
       return new Counted(base, many ? refusing(base, this.#limits.callsMax) : undefined, {
+        client: name,
         sent: (bytes) => {
           call.unread += bytes;
           client.unread += bytes;
@@ -120,6 +121,7 @@ export class Clients {
 }
 
 interface Count {
+  readonly client: string;
   readonly sent: (bytes: number) => void;
   readonly taken: (bytes: number) => void;
 }
@@ -134,6 +136,11 @@ class Counted extends ServerInterceptingCall {
   ) {
     super(next, responder);
     this.#count = count;
+  }
+
+  /** Names the client, so that a service can count the calls inside a stream. */
+  override getPeer(): string {
+    return this.#count.client;
   }
 
   /** Calls back when the transport has taken it. */

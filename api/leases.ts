@@ -1,5 +1,6 @@
 /** leasehold.v1.Leases: leases for applications. */
 import { asBytes, bidirectional, type CallContext, streaming, unary } from "./calls.ts";
+import { callStreams } from "./callstream.ts";
 import { LEASES, type Method } from "./methods.ts";
 import type { LeaseView } from "./port.ts";
 import { checkName, checkText, invalid } from "./validation.ts";
@@ -34,8 +35,8 @@ function checkToken({ token }: { readonly token: string }): void {
 }
 
 export function leasesService(context: CallContext, view: LeaseView) {
-  return {
-    acquire: unary(context, LEASES.acquire, (request, signal) => {
+  const checked: Omit<LeaseView, "watch"> = {
+    acquire: (request, signal) => {
       checkOwned(request);
       const { ttlMs, waitMs } = request;
       if (ttlMs < TTL_MIN_MS || ttlMs > TTL_MAX_MS) {
@@ -44,17 +45,23 @@ export function leasesService(context: CallContext, view: LeaseView) {
       if (waitMs > WAIT_MAX_MS) throw invalid(`the wait is ${waitMs} ms; expected at most ${WAIT_MAX_MS} ms`);
       checkText(request.note, "the note");
       return view.acquire(request, signal);
-    }),
-    keepAlive: bidirectional(context, LEASES.keepAlive, KEEPALIVES_PENDING_MAX, (request) => {
+    },
+    keepAlive: (request) => {
       checkOwned(request);
       checkToken(request);
       return view.keepAlive(request);
-    }),
-    release: unary(context, LEASES.release, (request) => {
+    },
+    release: (request) => {
       checkOwned(request);
       checkToken(request);
       return view.release(request);
-    }),
+    },
+  };
+  return {
+    acquire: unary(context, LEASES.acquire, checked.acquire),
+    keepAlive: bidirectional(context, LEASES.keepAlive, KEEPALIVES_PENDING_MAX, checked.keepAlive),
+    release: unary(context, LEASES.release, checked.release),
+    calls: callStreams(context, checked),
     watch: streaming(
       context,
       LEASES.watch,

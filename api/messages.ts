@@ -260,6 +260,22 @@ export interface ReleaseReply {
   readonly released: boolean;
   readonly reason: string;
 }
+export interface LeaseCall {
+  readonly id: number;
+  readonly acquire?: AcquireRequest | null;
+  readonly release?: ReleaseRequest | null;
+  readonly keepAlive?: KeepAliveRequest | null;
+  readonly cancel?: boolean;
+}
+export interface LeaseAnswer {
+  readonly id: number;
+  readonly acquire?: AcquireReply | null;
+  readonly release?: ReleaseReply | null;
+  readonly keepAlive?: KeepAliveReply | null;
+  /** The gRPC status of a call that has failed. */
+  readonly code?: number;
+  readonly details?: string;
+}
 export interface LeaseState {
   readonly name: string;
   readonly held: boolean;

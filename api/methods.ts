@@ -16,6 +16,8 @@ import type {
   HistoryReply,
   KeepAliveReply,
   KeepAliveRequest,
+  LeaseAnswer,
+  LeaseCall,
   LeaseState,
   LogReply,
   MaintainRequest,
@@ -113,4 +115,10 @@ export const LEASES = {
   ),
   release: method<ReleaseRequest, ReleaseReply>("Leases/Release", "ReleaseRequest", "ReleaseReply"),
   watch: method<{ name: string }, LeaseState>("Leases/Watch", "WatchRequest", "LeaseState", "reply"),
+  calls: method<{ calls: readonly LeaseCall[] }, { answers: readonly LeaseAnswer[] }>(
+    "Leases/Calls",
+    "CallsRequest",
+    "CallsReply",
+    "both",
+  ),
 } as const;

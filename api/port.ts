@@ -8,6 +8,7 @@
  * The methods run in the engine and are called from the API thread. Arguments, results and reports are
  * therefore plain data, and a callback or a signal is the last argument.
  */
+import type { Gone } from "./cancellation.ts";
 import type {
   AcquireReply,
   AcquireRequest,
@@ -85,7 +86,7 @@ export interface ClusterView {
 
 export interface LeaseView {
   /** Waits up to `waitMs`. `signal` aborts when the client has gone. */
-  acquire(request: AcquireRequest, signal: AbortSignal): Promise<AcquireReply>;
+  acquire(request: AcquireRequest, signal: Gone): Promise<AcquireReply>;
   keepAlive(request: KeepAliveRequest): Promise<KeepAliveReply>;
   release(request: ReleaseRequest): Promise<ReleaseReply>;
   /** Reports the lease's current state, then each change. An empty name watches all leases. */

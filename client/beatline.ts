@@ -3,10 +3,9 @@
  * the stream moves to the next node and resends the unanswered keep-alives. The API calls one keep-alive a
  * `beat`.
  */
-import { LEASES } from "../api/methods.ts";
+import type { KeepAliveReply } from "../api/messages.ts";
 import { earliestNow, latestNow } from "./clock.ts";
-import type { Endpoints } from "./endpoints.ts";
-import type { Wire } from "./wire.ts";
+import type { Endpoints, KeepAlives } from "./endpoints.ts";
 
 export interface Beat {
   readonly name: string;
@@ -40,11 +39,8 @@ interface Waiting {
   sentAt: number;
   on: number | null;
 }
-interface Stream {
+interface Stream extends KeepAlives {
   readonly number: number;
-  readonly wire: Wire;
-  send(beat: Beat & { readonly beat: number }): void;
-  cancel(): void;
 }
 
 /** Unanswered keep-alives at once. A node accepts 1024 on a stream. */
@@ -73,7 +69,7 @@ export class BeatLine {
     this.#index = endpoints.first;
   }
 
-  /** Registers a lease and returns a function that unregisters it. The stream closes with the last lease. */
+  /** Registers a lease and returns a function that unregisters it. */
   join(): () => void {
     this.#users += 1;
     let gone = false;
@@ -107,9 +103,8 @@ export class BeatLine {
 
   /** Abandons that stream for the next node. Does nothing if the stream was already replaced. */
   doubt(stream: number): void {
-    if (this.#stream?.number !== stream) return;
-    this.#stream.cancel();
-    this.#failed(stream);
+    // A node that answers is only left. Its connection works, and waits for leases may use it.
+    this.#failed(stream, this.#underway.size > 0);
   }
 
   #flush(): void {
@@ -128,30 +123,13 @@ export class BeatLine {
 
   #connect(): Stream {
     const number = ++this.#streams;
-    const wire = this.#endpoints.open(this.#index);
-    const call = wire.converse(
-      LEASES.keepAlive,
-      (reply) => {
-        if (this.#stream?.number === number) this.#take(reply);
-      },
-      () => {
-        wire.close();
-        this.#failed(number);
-      },
-    );
-    const cancel = (): void => {
-      call.cancel();
-      wire.close();
+    const onReply = (reply: KeepAliveReply): void => {
+      if (this.#stream?.number === number) this.#take(reply);
     };
-    return { number, wire, send: (beat) => call.send(beat), cancel };
+    return { number, ...this.#endpoints.keepAlives(this.#index, onReply, () => this.#failed(number, false)) };
   }
 
-  #take(reply: {
-    readonly beat: number;
-    readonly held: boolean;
-    readonly ttlMs: number;
-    readonly reason: string;
-  }): void {
+  #take(reply: KeepAliveReply): void {
     const waiting = this.#underway.get(reply.beat);
     if (waiting === undefined) return;
     this.#underway.delete(reply.beat);
@@ -165,9 +143,11 @@ export class BeatLine {
   }
 
   /** Queues the unanswered keep-alives for the next node. */
-  #failed(stream: number): void {
+  #failed(stream: number, silent: boolean): void {
     if (this.#stream?.number !== stream) return;
+    const { cancel } = this.#stream;
     this.#stream = null;
+    cancel(silent);
     this.#index += 1;
     const again = [...this.#underway.values(), ...this.#queue];
     this.#underway.clear();
@@ -190,7 +170,7 @@ export class BeatLine {
     this.#retry = null;
     const stream = this.#stream;
     this.#stream = null;
-    stream?.cancel();
+    stream?.cancel(false);
     this.#queue.clear();
     this.#underway.clear();
   }

@@ -2,14 +2,18 @@
  * The clock for leases. It must run during a suspend, or a resumed program would trust an expired lease.
  * Node.js's monotonic clock stops then, so on Linux this reads the kernel's uptime, which has steps of 10 ms.
  */
-import { readFileSync } from "node:fs";
+import { openSync, readSync } from "node:fs";
 
 const STEP_MS = 10;
+/** Stays open, because a lease reads the clock several times. */
+let file: number | null = null;
+const text = Buffer.alloc(64);
 
 /** Milliseconds since boot, rounded down. */
 function uptime(): number | null {
   try {
-    const seconds = Number(readFileSync("/proc/uptime", "latin1").split(" ", 1)[0]);
+    file ??= openSync("/proc/uptime", "r");
+    const seconds = Number.parseFloat(text.toString("latin1", 0, readSync(file, text, 0, text.length, 0)));
     return Number.isFinite(seconds) && seconds > 0 ? seconds * 1000 : null;
   } catch {
     return null;

@@ -1,14 +1,32 @@
 /**
- * The nodes that a client may call. Calls to one node share connections, because a node limits their number.
+ * The nodes that a client may call. Calls to one node share a lasting stream. A daemon before 0.5.0 gets
+ * unary calls, which share connections.
  *
  * Each caller rotates through the nodes independently, starting at the one that answered last. With a shared
  * rotation, callers that fail together could return to the same dead node every time.
  */
-import type { Method } from "../api/methods.ts";
+import { setMaxListeners } from "node:events";
+import type { KeepAliveReply, KeepAliveRequest } from "../api/messages.ts";
+import { LEASES, type Method } from "../api/methods.ts";
+import { CallStream, fitsStream, type ReplyOf, type RequestOf } from "./callstream.ts";
+import { UnknownCall } from "./status.ts";
 import { type CallOptions, type Credentials, Wire } from "./wire.ts";
 
 /** Concurrent calls on one connection. A node accepts 128. */
 const CALLS_MAX = 64;
+
+/** After this time an older daemon may have been upgraded. */
+const OLDER_MS = 60_000;
+
+/** By node and credentials. A program that connects for each lease would otherwise use up its connections. */
+const streams = new Map<string, CallStream>();
+
+/** The keep-alives to one node. */
+export interface KeepAlives {
+  send(request: KeepAliveRequest): void;
+  /** Discards the unanswered ones. If the node is `doubted`, later calls to it use a new connection. */
+  cancel(doubted: boolean): void;
+}
 
 interface Shared {
   readonly wire: Wire;
@@ -19,6 +37,8 @@ export class Endpoints {
   readonly #targets: readonly string[];
   readonly #credentials: Credentials | null;
   readonly #shared = new Map<string, Shared[]>();
+  /** For each target: its key in `streams`, and until when it counts as an older daemon. */
+  readonly #nodes: readonly { readonly key: string; olderUntil: number }[];
   /** The index of the node that answered last. */
   #good = 0;
 
@@ -26,6 +46,7 @@ export class Endpoints {
   constructor(targets: readonly string[], credentials: Credentials | null) {
     this.#targets = targets;
     this.#credentials = credentials;
+    this.#nodes = targets.map((target) => ({ key: JSON.stringify([target, credentials]), olderUntil: 0 }));
   }
 
   get count(): number {
@@ -46,7 +67,76 @@ export class Endpoints {
     return new Wire(this.#targets[index % this.#targets.length]!, this.#credentials);
   }
 
-  /** Makes one call on a shared connection. Rejects as `Wire.unary` does. */
+  /** Makes one call on the node's stream. Rejects as `Wire.unary` does. */
+  async call<Kind extends "acquire" | "release">(
+    index: number,
+    kind: Kind,
+    request: RequestOf<Kind>,
+    options: CallOptions,
+  ): Promise<ReplyOf<Kind>> {
+    // An oversized request is refused by itself, and must not end the stream for the others.
+    const stream = fitsStream(request) ? this.#stream(index) : null;
+    if (stream !== null) {
+      try {
+        const reply = await stream.call(kind, request, options);
+        this.answered(index);
+        return reply;
+      } catch (error) {
+        if (!this.#provesOlder(index, error)) throw error;
+      }
+    }
+    const method = LEASES[kind] as unknown as Method<RequestOf<Kind>, ReplyOf<Kind>>;
+    return this.unary(index, method, request, options);
+  }
+
+  /** `onFailed` is called when a keep-alive will get no answer. */
+  keepAlives(index: number, onReply: (reply: KeepAliveReply) => void, onFailed: () => void): KeepAlives {
+    const over = new AbortController();
+    const { signal } = over;
+    setMaxListeners(0, signal);
+    const wire = this.open(index);
+    let stream: CallStream | null = null;
+    let older: Pick<KeepAlives, "send"> | null = null;
+    const sendToOlder = (request: KeepAliveRequest): void => {
+      older ??= wire.converse(LEASES.keepAlive, onReply, onFailed, { signal });
+      older.send(request);
+    };
+    return {
+      send: (request) => {
+        stream = older === null ? this.#stream(index) : null;
+        if (stream === null) return sendToOlder(request);
+        stream.call("keepAlive", request, { signal }).then(onReply, (error: unknown) => {
+          if (!signal.aborted && this.#provesOlder(index, error)) sendToOlder(request);
+          else onFailed();
+        });
+      },
+      cancel: (doubted) => {
+        if (doubted) stream?.retire();
+        over.abort();
+        wire.close();
+      },
+    };
+  }
+
+  /** Null for an older daemon. */
+  #stream(index: number): CallStream | null {
+    const { key, olderUntil } = this.#nodes[index % this.count]!;
+    if (performance.now() < olderUntil) return null;
+    let stream = streams.get(key);
+    if (stream === undefined) {
+      stream = new CallStream(this.open(index), () => streams.delete(key));
+      streams.set(key, stream);
+    }
+    return stream;
+  }
+
+  #provesOlder(index: number, error: unknown): boolean {
+    if (!(error instanceof UnknownCall)) return false;
+    this.#nodes[index % this.count]!.olderUntil = performance.now() + OLDER_MS;
+    return true;
+  }
+
+  /** Makes one unary call on a shared connection. Rejects as `Wire.unary` does. */
   async unary<Request, Reply>(
     index: number,
     method: Method<Request, Reply>,

@@ -5,6 +5,7 @@ import type { Credentials } from "./wire.ts";
 export type * from "../api/messages.ts";
 export { type ErrorCode, LeaseholdError } from "../errors.ts";
 export { type ClusterClient, connectCluster } from "./cluster.ts";
+export type { WatchOptions } from "./iterate.ts";
 export {
   type AcquireOptions,
   type Credentials,

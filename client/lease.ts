@@ -2,7 +2,6 @@
  * A held application lease. Its validity counts from when the last confirmed keep-alive was sent (T3). If
  * renewals fail, it signals the loss before the lease ends.
  */
-import { LEASES } from "../api/methods.ts";
 import { LeaseholdError } from "../errors.ts";
 import type { Answer, BeatLine, Sent } from "./beatline.ts";
 import { latestNow } from "./clock.ts";
@@ -46,6 +45,8 @@ export interface Holding {
 /** Divisors of the TTL: the keep-alive interval, and the timeout after which another node is tried. */
 const KEEPALIVES_PER_TTL = 3;
 const ANSWERS_PER_TTL = 6;
+/** Counted from the request. A lease that is released sooner needs no keep-alive. */
+const FIRST_KEEPALIVE_MS = 100;
 /** The share of the time to live that is kept for stopping. */
 const MARGIN_SHARE = 1 / 10;
 /** The pause before repeating an unconfirmed keep-alive. It doubles each time. */
@@ -104,6 +105,13 @@ export class HeldLease implements Lease {
    */
   async begin(): Promise<boolean> {
     const { ttl } = this.#holding;
+    const left = this.timeToStop();
+    const age = ttl - left;
+    if (age < Math.min(FIRST_KEEPALIVE_MS, ttl / 2)) {
+      this.#scheduleLoss(left);
+      this.#after(FIRST_KEEPALIVE_MS - age, () => this.#send());
+      return true;
+    }
     const enough = (): boolean => this.#validUntil - latestNow() > ttl / 2;
     const first = new Promise<void>((resolve) => {
       this.#answered = () => {
@@ -128,12 +136,7 @@ export class HeldLease implements Lease {
     let index = endpoints.first;
     do {
       try {
-        const { released } = await endpoints.unary(
-          index,
-          LEASES.release,
-          { name, owner, token },
-          { timeoutMs },
-        );
+        const { released } = await endpoints.call(index, "release", { name, owner, token }, { timeoutMs });
         return released;
       } catch (error) {
         if (error instanceof LeaseholdError && error.code === "invalid-argument") throw error;

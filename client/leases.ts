@@ -6,6 +6,7 @@ import { LeaseholdError } from "../errors.ts";
 import { BeatLine } from "./beatline.ts";
 import { earliestNow, latestNow } from "./clock.ts";
 import { Endpoints } from "./endpoints.ts";
+import { iterate, type WatchOptions } from "./iterate.ts";
 import { HeldLease, type Lease } from "./lease.ts";
 import type { Credentials } from "./wire.ts";
 
@@ -42,7 +43,9 @@ export interface Leases {
    * `invalid-argument`.
    */
   acquire(name: string, options?: AcquireOptions): Promise<Lease>;
-  /** The lease (empty name: all) as it is now, then each change, until `signal` aborts. */
+  /** The lease (empty name: all) as it is now, then each change, until the loop is left or the signal aborts. */
+  watch(name: string, options?: WatchOptions | AbortSignal): AsyncIterableIterator<LeaseState>;
+  /** The same with a listener. If the listener throws, the watch ends and rejects with that exception. */
   watch(name: string, listener: (state: LeaseState) => void, signal: AbortSignal): Promise<void>;
 }
 
@@ -69,7 +72,7 @@ export function connectLeases({ endpoints: targets, credentials }: LeasesOptions
       const request = { name, owner, ttlMs: ttl, waitMs: Math.floor(waitMs), note };
       try {
         const call = { timeoutMs: waitMs + ANSWER_MS, ...(signal === undefined ? {} : { signal }) };
-        const reply = await endpoints.unary(index, LEASES.acquire, request, call);
+        const reply = await endpoints.call(index, "acquire", request, call);
         if (reply.acquired) {
           const holding = {
             name,
@@ -91,7 +94,7 @@ export function connectLeases({ endpoints: targets, credentials }: LeasesOptions
         onWaiting(held, failures);
       } catch (error) {
         signal?.throwIfAborted();
-        if (!(error instanceof LeaseholdError) || !/^un|^busy/.test(error.code)) throw error;
+        if (!isTransient(error)) throw error;
         failures += 1;
         if (failures >= 2 * targets.length && latestNow() >= giveUpAt) throw error;
         onWaiting(error.message, failures);
@@ -101,21 +104,50 @@ export function connectLeases({ endpoints: targets, credentials }: LeasesOptions
     }
   };
 
-  const watch: Leases["watch"] = async (name, listener, signal) => {
-    for (let index = endpoints.first; !signal.aborted; index += 1) {
-      const wire = endpoints.open(index);
-      try {
-        await wire.stream(LEASES.watch, { name }, listener, { signal });
-      } catch (error) {
-        if (error instanceof LeaseholdError && error.code === "invalid-argument") throw error;
-      } finally {
-        wire.close();
-      }
-      // Pause after a clean end too: a node that is shutting down ends every watch at once.
-      if (!signal.aborted) await pause(RETRY_MS);
-    }
-  };
+  function watch(name: string, options?: WatchOptions | AbortSignal): AsyncIterableIterator<LeaseState>;
+  function watch(name: string, listener: Listener, signal: AbortSignal): Promise<void>;
+  function watch(name: string, second?: Listener | WatchOptions | AbortSignal, signal?: AbortSignal) {
+    if (typeof second === "function")
+      return follow(endpoints, name, second, signal ?? new AbortController().signal);
+    return iterate<LeaseState>((listener, left) => follow(endpoints, name, listener, left), second, "all");
+  }
   return { acquire, watch };
 }
+
+type Listener = (state: LeaseState) => void;
+
+/** Continues at the next node when one fails. */
+async function follow(
+  endpoints: Endpoints,
+  name: string,
+  listener: Listener,
+  signal: AbortSignal,
+): Promise<void> {
+  const thrown: unknown[] = [];
+  const guarded: Listener = (state) => {
+    try {
+      if (thrown.length === 0) listener(state);
+    } catch (error) {
+      thrown.push(error);
+      throw error;
+    }
+  };
+  for (let index = endpoints.first; !signal.aborted; index += 1) {
+    const wire = endpoints.open(index);
+    try {
+      await wire.stream(LEASES.watch, { name }, guarded, { signal });
+    } catch (error) {
+      if (thrown.length > 0) throw thrown[0];
+      if (!isTransient(error)) throw error;
+    } finally {
+      wire.close();
+    }
+    // Pause after a clean end too: a node that is shutting down ends every watch at once.
+    if (!signal.aborted) await pause(RETRY_MS);
+  }
+}
+
+const isTransient = (error: unknown): error is LeaseholdError =>
+  error instanceof LeaseholdError && ["unreachable", "unavailable", "busy"].includes(error.code);
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));

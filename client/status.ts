@@ -8,20 +8,25 @@ const CODES: Readonly<Record<number, ErrorCode>> = {
   5: "not-found",
   8: "busy",
   9: "refused",
-  12: "refused",
   14: "unavailable",
 };
 const UNIMPLEMENTED = 12;
+
+/** The daemon is of an older version. */
+export class UnknownCall extends LeaseholdError {}
 
 /** Returns null for OK. */
 export function errorOf(target: string, code: number, message: unknown): LeaseholdError | null {
   if (code === 0) return null;
   const said = typeof message === "string" ? decoded(message) : "";
-  const text =
-    code === UNIMPLEMENTED ? `${target} is of an older version and does not know this call (${said})` : said;
+  if (code === UNIMPLEMENTED)
+    return new UnknownCall(
+      "refused",
+      `${target} is of an older version and does not know this call (${said})`,
+    );
   return new LeaseholdError(
     CODES[code] ?? "refused",
-    text === "" ? `${target} refused with status ${code}` : text,
+    said === "" ? `${target} refused with status ${code}` : said,
   );
 }
 

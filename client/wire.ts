@@ -126,6 +126,12 @@ export class Wire {
     };
   }
 
+  /** Sets whether the open connection keeps the program from exiting. */
+  holdProgram(hold: boolean): void {
+    if (hold) this.#session?.ref();
+    else this.#session?.unref();
+  }
+
   close(): void {
     this.#session?.destroy();
     this.#session = null;

@@ -1,12 +1,13 @@
 /**
  * Lets one thread call the methods of another's objects. Arguments and results are plain data. The last
- * argument may also be an AbortSignal, or a callback if the method returns a function that unsubscribes it.
+ * argument may also be a signal, or a callback if the method returns a function that unsubscribes it.
  */
 import { type ErrorCode, LeaseholdError } from "../../errors.ts";
+import { Cancellation } from "../cancellation.ts";
 import type { Remote, Subscription } from "../port.ts";
 import { Batches, type Port } from "./batches.ts";
 
-type CallType = "call" | "abortable" | "subscribe";
+type CallType = "call" | "abortable" | "cancellable" | "subscribe";
 /** Tuples, because the names of an object's fields would be copied with every item. */
 type Item =
   | readonly [type: CallType, id: number, object: string, method: string, args: unknown[]]
@@ -95,8 +96,9 @@ export class Bridge<Theirs> {
       return Object.assign(stop, { failed });
     }
     return new Promise((onValue, onError) => {
-      if (!(last instanceof AbortSignal)) return begin("call", { onValue, onError });
-      begin("abortable", { onValue, onError });
+      if (!(last instanceof AbortSignal || last instanceof Cancellation))
+        return begin("call", { onValue, onError });
+      begin(last instanceof Cancellation ? "cancellable" : "abortable", { onValue, onError });
       const cancel = (): void => {
         if (this.#callers.has(id)) this.#batches.send(["cancel", id]);
       };
@@ -110,6 +112,7 @@ export class Bridge<Theirs> {
     switch (item[0]) {
       case "call":
       case "abortable":
+      case "cancellable":
       case "subscribe":
         try {
           this.#serve(...item);
@@ -153,10 +156,10 @@ export class Bridge<Theirs> {
       this.#served.set(id, stop as () => void);
       return;
     }
-    if (type === "abortable") {
-      const gone = new AbortController();
+    if (type !== "call") {
+      const gone = type === "cancellable" ? new Cancellation() : new AbortController();
       this.#served.set(id, () => gone.abort());
-      args.push(gone.signal);
+      args.push(gone instanceof Cancellation ? gone : gone.signal);
     }
     const result = method.apply(object, args);
     // A result that is there now must not be overtaken by the event of a later change.

@@ -3,10 +3,9 @@
  * configured peers with a certificate of the cluster's authority.
  */
 
+import { createServer, type ServerHttp2Stream } from "node:http2";
 import type { Server as NetServer } from "node:net";
 import type { TLSSocket } from "node:tls";
-import type { ServerDuplexStream } from "@grpc/grpc-js";
-import { status as grpcStatus, Server, ServerCredentials } from "@grpc/grpc-js";
 import {
   BACKLOG,
   createTlsListener,
@@ -17,6 +16,7 @@ import { LeaseholdError } from "../../errors.ts";
 import type { NodeId } from "../core/types.ts";
 import type { Incarnation } from "../ledger/types.ts";
 import type { Envelope } from "../types.ts";
+import { AcceptedStream, STATUS } from "./accepted.ts";
 import { readCertificateRole } from "./certificates.ts";
 import type { DropCounters, Note } from "./dropcounters.ts";
 import type { Hello } from "./protocol.ts";
@@ -57,16 +57,13 @@ const REBIND_MAX_MS = 2_000;
 /** While a peer moves to another path, its old stream and the new one live side by side. */
 const STREAMS_PER_PEER = 3;
 
-type Call = ServerDuplexStream<Buffer, Buffer>;
-const asIs = (bytes: Buffer): Buffer => bytes;
-
 export class PeerListener {
   readonly #options: ListenOptions;
-  readonly #server: Server;
-  readonly #inject: (socket: TLSSocket) => void;
+  /** It gets sockets that have passed TLS and the certificate check, so HTTP/2 sees only bytes from peers. */
+  readonly #server = createServer({ settings: { maxConcurrentStreams: 8 } });
   readonly #listening = new Map<string, NetServer>();
   readonly #sockets = new Set<TLSSocket>();
-  readonly #inbound = new Map<NodeId, { call: Call; incarnation: Incarnation }[]>();
+  readonly #inbound = new Map<NodeId, { call: AcceptedStream; incarnation: Incarnation }[]>();
   readonly #retries = new Set<NodeJS.Timeout>();
   /** The current retry delay of each failed address. */
   readonly #pauses = new Map<string, number>();
@@ -74,24 +71,7 @@ export class PeerListener {
 
   constructor(options: ListenOptions) {
     this.#options = options;
-    this.#server = new Server({
-      "grpc.max_receive_message_length": options.frameBytesMax,
-      "grpc.max_concurrent_streams": 8,
-      "grpc.enable_channelz": 0,
-    });
-    const exchange = {
-      path: EXCHANGE_PATH,
-      requestStream: true,
-      responseStream: true,
-      requestSerialize: asIs,
-      requestDeserialize: asIs,
-      responseSerialize: asIs,
-      responseDeserialize: asIs,
-    } as const;
-    this.#server.addService({ exchange }, { exchange: (call: Call) => this.#serve(call) });
-    // Injected sockets have passed TLS and the certificate check, so HTTP/2 sees only bytes from peers.
-    const injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
-    this.#inject = (socket) => injector.injectConnection(socket);
+    this.#server.on("stream", (stream, headers) => this.#serve(stream, headers[":path"]));
   }
 
   /**
@@ -123,7 +103,6 @@ export class PeerListener {
     const closing = [...this.#listening.values()].map(
       (server) => new Promise<void>((resolve) => server.close(() => resolve())),
     );
-    this.#server.forceShutdown();
     for (const socket of this.#sockets) socket.destroy();
     await Promise.all(closing);
   }
@@ -212,31 +191,32 @@ export class PeerListener {
     }
     this.#sockets.add(socket);
     socket.once("close", () => this.#sockets.delete(socket));
-    this.#inject(socket);
+    this.#server.emit("connection", socket);
   }
 
-  #serve(call: Call): void {
-    const certificate = call.getAuthContext().sslPeerCertificate;
+  #serve(stream: ServerHttp2Stream, path: string | undefined): void {
+    const call = new AcceptedStream(stream);
+    if (path !== EXCHANGE_PATH) {
+      call.end(STATUS.unimplemented, "this is the port for peers; clients use the port of the API");
+      return;
+    }
+    const certificate = (stream.session?.socket as TLSSocket | undefined)?.getPeerCertificate() ?? undefined;
     const role = certificate === undefined ? null : readCertificateRole(certificate);
     if (role?.type !== "node") {
-      refuse(call, grpcStatus.UNAUTHENTICATED, "the connection has no node certificate");
+      call.end(STATUS.unauthenticated, "the connection has no node certificate");
       return;
     }
     const peer = role.name as NodeId;
     let greeted = false;
-    call.once("cancelled", () => this.#forget(peer, call));
-    call.once("end", () => {
-      this.#forget(peer, call);
-      call.end();
-    });
-    call.on("data", (frame: Buffer) => {
-      if (call.cancelled || call.writableEnded) return;
+    const onFrame = (frame: Buffer): void => {
+      if (this.#closed) return;
       if (greeted) this.#receive(peer, call, frame);
       else greeted = this.#greet(peer, call, frame);
-    });
+    };
+    call.read(this.#options.frameBytesMax, onFrame, () => this.#forget(peer, call));
   }
 
-  #greet(peer: NodeId, call: Call, frame: Buffer): boolean {
+  #greet(peer: NodeId, call: AcceptedStream, frame: Buffer): boolean {
     const read = readHello(frame);
     if (!read.ok) {
       this.#refuse(call, peer, read.kind, read.reason);
@@ -260,11 +240,11 @@ export class PeerListener {
       streams.shift()?.call.end();
     }
     this.#inbound.set(peer, streams);
-    this.#options.onHello(read.hello, addressOf(call.getPeer()));
+    this.#options.onHello(read.hello, call.address);
     return true;
   }
 
-  #receive(peer: NodeId, call: Call, frame: Buffer): void {
+  #receive(peer: NodeId, call: AcceptedStream, frame: Buffer): void {
     let envelopes: Envelope[];
     try {
       if (frame[0] !== ENVELOPES) throw new Error(`frame kind ${frame[0]} is unknown here`);
@@ -276,24 +256,14 @@ export class PeerListener {
     for (const envelope of envelopes) this.#options.onEnvelope(peer, envelope);
   }
 
-  #refuse(call: Call, peer: NodeId, reason: string, text: string): void {
+  #refuse(call: AcceptedStream, peer: NodeId, reason: string, text: string): void {
     this.#forget(peer, call);
     this.#options.drops.record(reason, "warn", () => `refused a peer stream of ${peer}: ${text}`);
-    refuse(call, grpcStatus.FAILED_PRECONDITION, text);
+    call.end(STATUS.refused, text);
   }
 
-  #forget(peer: NodeId, call: Call): void {
+  #forget(peer: NodeId, call: AcceptedStream): void {
     const streams = this.#inbound.get(peer)?.filter((stream) => stream.call !== call) ?? [];
     this.#inbound.set(peer, streams);
   }
-}
-
-function refuse(call: Call, code: grpcStatus, details: string): void {
-  call.emit("error", Object.assign(new Error(details), { code, details }));
-}
-
-/** "10.0.0.1:4711" or "[fd00::1]:4711" without the port. */
-function addressOf(peer: string): string {
-  const host = peer.slice(0, peer.lastIndexOf(":"));
-  return host.startsWith("[") ? host.slice(1, -1) : host;
 }

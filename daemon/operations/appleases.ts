@@ -2,6 +2,7 @@
  * Serves leases for applications. Clients queue on this node, which proposes for them when the name is free.
  * The ledger decides who holds a lease, and the leader decides until when (N1).
  */
+import type { Gone } from "../../api/cancellation.ts";
 import type {
   AcquireReply,
   AcquireRequest,
@@ -17,6 +18,7 @@ import { token as tokenFrom } from "../../consensus/ledger/types.ts";
 import type { KeepAliveResult } from "../../consensus/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { LeaseWatch } from "./leasewatch.ts";
+import { Pool } from "./pool.ts";
 import { type Proposer, propose, proposeAndWait, refusalIn, type Verdict } from "./proposal.ts";
 
 /** Renews a lease at the leader. Calls back at most once. */
@@ -50,12 +52,12 @@ export class AppLeases implements LeaseView {
   #unlisten: (() => void) | null = null;
 
   constructor(proposer: Proposer, keepAlive: KeepAlive) {
-    this.#proposer = proposer;
+    this.#proposer = new Pool(proposer);
     this.#keepAlive = keepAlive;
     this.#watch = new LeaseWatch(proposer);
   }
 
-  acquire(request: AcquireRequest, signal: AbortSignal): Promise<AcquireReply> {
+  acquire(request: AcquireRequest, signal: Gone): Promise<AcquireReply> {
     if (this.#waiting >= WAITING_MAX) {
       return Promise.reject(
         new LeaseholdError("busy", `${WAITING_MAX} clients wait for leases here; ask another node`),

@@ -2,6 +2,10 @@
 export type Field = readonly [id: number, name: string, type: string, repeated?: 1];
 export type Tables<Name extends string> = Readonly<Record<Name, readonly Field[]>>;
 export type Name =
+  | "CallsRequest"
+  | "LeaseCall"
+  | "CallsReply"
+  | "LeaseAnswer"
   | "ApplyRequest"
   | "Problem"
   | "ApplyReply"

@@ -1,4 +1,8 @@
 export const api = {
+  CallsRequest: [[1,"calls","LeaseCall",1]],
+  LeaseCall: [[1,"id","uint64"], [2,"acquire","AcquireRequest"], [3,"release","ReleaseRequest"], [4,"keepAlive","KeepAliveRequest"], [5,"cancel","bool"]],
+  CallsReply: [[1,"answers","LeaseAnswer",1]],
+  LeaseAnswer: [[1,"id","uint64"], [2,"acquire","AcquireReply"], [3,"release","ReleaseReply"], [4,"keepAlive","KeepAliveReply"], [5,"code","uint32"], [6,"details","string"]],
   ApplyRequest: [[1,"yaml","string"], [2,"file","string"], [3,"dryRun","bool"], [4,"baseRevision","uint64"], [5,"by","string"], [6,"note","string"]],
   Problem: [[1,"line","uint32"], [2,"field","string"], [3,"text","string"]],
   ApplyReply: [[1,"ok","bool"], [2,"problems","Problem",1], [3,"changes","string",1], [4,"warnings","string",1], [5,"revision","uint64"]],
