@@ -1,4 +1,5 @@
 /** Checks whether a document may replace the one in force, and lists the changes. */
+
 import type { NodeId } from "../consensus/core/types.ts";
 import {
   addressesOf,
@@ -13,6 +14,7 @@ import { formatCidr, parseAddress } from "./addresses.ts";
 import { fencingWarnings } from "./arbitration.ts";
 import { DEFAULT_PORTS, type Ports, readDocument, type Written } from "./cluster.ts";
 import { diff } from "./diff.ts";
+import { fencePolicyWarnings } from "./fencepolicy.ts";
 import { isGiven } from "./fieldreader.ts";
 import { slipIn } from "./lookalikes.ts";
 import type { Reach } from "./reach.ts";
@@ -109,6 +111,7 @@ function warningsOf(document: ClusterDocument, context: ApplyContext, reach: Rea
     ...(current === null ? [] : timingWarnings(current.timing, document.timing)),
     ...(current === null ? [] : groupWarnings(current, document)),
     ...fencingWarnings(document),
+    ...fencePolicyWarnings(document),
     ...awayWarnings(document, cards),
     ...new Set(document.groups.flatMap((group) => [...doubtsOf(group, reach), ...slipsOf(group)])),
   ];

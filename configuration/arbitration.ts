@@ -1,6 +1,8 @@
 /** Reads a pair's settings from the document: ping targets, fence devices and outlets. */
+
 import type { Arbitration, ClusterDocument, FenceDeviceSpec, Outlet } from "../consensus/ledger/types.ts";
 import { formatAddress, parseAddress, unfloatable } from "./addresses.ts";
+import { POLICY_FIELDS } from "./fencepolicy.ts";
 import { type FieldLocation, type FieldReader, isGiven, readName, type UniqueValues } from "./fieldreader.ts";
 
 const TERMS = [
@@ -93,7 +95,7 @@ export function readFencing(
   claims: UniqueValues,
 ): FenceDeviceSpec[] | undefined {
   if (!isGiven(at)) return undefined;
-  const fields = reading.fields(at, "a map with devices", ["devices"]);
+  const fields = reading.fields(at, "a map with devices", ["devices", ...POLICY_FIELDS]);
   if (fields === null || !isGiven(fields("devices"))) return undefined;
   const items = reading.items(fields("devices"), "a list of fence devices", 0, DEVICES_MAX);
   if (items === null) return undefined;
@@ -184,7 +186,7 @@ export function checkFencing(
 ): void {
   const names = (devices ?? []).map(({ name }) => name);
   // If the devices could not be read, an unknown name may be one of them.
-  const known = !isGiven(at.fencing) || devices !== undefined;
+  const known = !isGiven(at.fencing) || devices !== undefined || reading.ok;
   for (const power of powers) {
     for (const { outlet, at: place } of power?.levels.flat() ?? []) {
       if (!known || names.includes(outlet.device)) continue;
@@ -215,7 +217,9 @@ export function fencingWarnings({ nodes, arbitration, devices }: ClusterDocument
       );
     return found;
   }
-  const unfenced = voters.filter(({ power }) => (power ?? []).length === 0).map(({ name }) => name);
+  const unfenced = voters
+    .filter(({ power = [], watchdog }) => power.length === 0 && watchdog === undefined)
+    .map(({ name }) => name);
   if (arbitration === undefined)
     found.push(
       "two voters without arbitration: when one is lost, " +

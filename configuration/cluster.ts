@@ -1,15 +1,17 @@
 /** The cluster document: nodes, groups, timing. One YAML file, the same on every node. */
+
 import { nodeId } from "../consensus/core/types.ts";
 import type {
   ClusterDocument,
   GroupSpec,
   NodeRole,
   NodeSpec,
-  ProofKind,
   Timing,
+  WatchdogSpec,
 } from "../consensus/ledger/types.ts";
 import { type Address, formatAddress, parseAddress, unusable } from "./addresses.ts";
 import { checkFencing, readArbitration, readFencing, readPower, type WrittenPower } from "./arbitration.ts";
+import { readFencePolicy, readWatchdog } from "./fencepolicy.ts";
 import {
   type FieldLocation,
   FieldReader,
@@ -18,7 +20,7 @@ import {
   readName,
   UniqueValues,
 } from "./fieldreader.ts";
-import { defaultAccepts, readGroup } from "./groups.ts";
+import { defaultAccepts, type GroupReadContext, hardAccepts, readGroup } from "./groups.ts";
 import { PROFILES, type ProfileName, timingProblems } from "./profiles.ts";
 import { type KnownInterfaces, type Reach, reachOf } from "./reach.ts";
 import { invalid, readYaml, type Source } from "./yaml.ts";
@@ -50,6 +52,7 @@ export interface WrittenNode {
   readonly voter: boolean | null;
   readonly role: NodeRole | null;
   readonly power: WrittenPower | undefined;
+  readonly watchdog: WatchdogSpec | undefined;
 }
 
 /** The valid parts of a document. `reading` has its problems. */
@@ -89,7 +92,7 @@ export function readDocument(source: Source, interfaces: KnownInterfaces): Writt
   const cluster = readName(reading, fields("cluster"));
   const timing = readTiming(reading, fields);
   const ports = readPorts(reading, fields("ports"));
-  const nodes = readNodes(reading, fields("nodes"), claims);
+  const nodes = readNodes(reading, fields("nodes"), claims, timing);
   const reach = reachOf((nodes ?? []).flatMap(placeOf), interfaces);
   const arbitration = readArbitration(reading, fields("arbitration"), claims);
   const devices = readFencing(reading, fields("fencing"), claims);
@@ -97,8 +100,18 @@ export function readDocument(source: Source, interfaces: KnownInterfaces): Writt
   checkFencing(reading, places, arbitration, devices, nodes?.map(({ power }) => power) ?? []);
   const specs = nodes?.map(specOf).filter((spec) => spec !== null);
   const given = arbitration === undefined ? {} : { arbitration };
-  const accepts = defaultAccepts({ nodes: specs ?? [], ...given });
-  const groups = readGroups(reading, fields("groups"), cluster ?? "", claims, nodes, reach, accepts);
+  const fencePolicy = readFencePolicy(reading, fields("fencing"));
+  // A node that goes solo on silence alone would keep feeding its watchdog (F5).
+  if (arbitration?.acceptNonTransitiveRisk && specs?.some(({ watchdog }) => watchdog !== undefined))
+    reading.complain(
+      places.arbitration,
+      "acceptNonTransitiveRisk cannot be combined with a watchdog; remove one of the two",
+    );
+  const proofs = {
+    accepts: defaultAccepts({ nodes: specs ?? [], ...given }),
+    hardAccepts: hardAccepts(specs ?? []),
+  };
+  const groups = readGroups(reading, fields("groups"), cluster ?? "", claims, nodes, reach, proofs);
   const document =
     cluster !== null && timing !== null && specs !== undefined && groups !== null
       ? {
@@ -108,6 +121,7 @@ export function readDocument(source: Source, interfaces: KnownInterfaces): Writt
           groups,
           ...given,
           ...(devices === undefined ? {} : { devices }),
+          ...(fencePolicy === undefined ? {} : { fencePolicy }),
         }
       : null;
   const file = reading.ok && document !== null && ports !== null ? { document, ports } : null;
@@ -153,10 +167,15 @@ function readPorts(reading: FieldReader, at: FieldLocation): Ports | null {
   return { peer, heartbeat, api };
 }
 
-function readNodes(reading: FieldReader, at: FieldLocation, claims: UniqueValues): WrittenNode[] | null {
+function readNodes(
+  reading: FieldReader,
+  at: FieldLocation,
+  claims: UniqueValues,
+  timing: Timing | null,
+): WrittenNode[] | null {
   const items = reading.items(at, "a list of nodes", 1, NODES_MAX);
   if (items === null) return null;
-  const nodes = items.flatMap((item) => readNode(reading, item, claims) ?? []);
+  const nodes = items.flatMap((item) => readNode(reading, item, claims, timing) ?? []);
   const [first] = nodes;
   for (const { fields, addresses } of nodes) {
     if (first === undefined || addresses.length === 0 || first.addresses.length === 0) continue;
@@ -176,8 +195,13 @@ function readNodes(reading: FieldReader, at: FieldLocation, claims: UniqueValues
   return nodes;
 }
 
-function readNode(reading: FieldReader, at: FieldLocation, claims: UniqueValues): WrittenNode | null {
-  const known = ["name", "addresses", "voter", "role", "power"];
+function readNode(
+  reading: FieldReader,
+  at: FieldLocation,
+  claims: UniqueValues,
+  timing: Timing | null,
+): WrittenNode | null {
+  const known = ["name", "addresses", "voter", "role", "power", "watchdog"];
   const fields = reading.fields(at, "a node: a map with name and addresses", known);
   if (fields === null) return null;
   const name = readName(reading, fields("name"));
@@ -197,10 +221,11 @@ function readNode(reading: FieldReader, at: FieldLocation, claims: UniqueValues)
   const voter = reading.flag(fields("voter"), true);
   const role = reading.choice(fields("role"), ["full", "witness"], "full");
   const power = readPower(reading, fields("power"), owner, claims);
-  return { at, fields, name, addresses, voter, role, power };
+  const watchdog = readWatchdog(reading, fields("watchdog"), timing);
+  return { at, fields, name, addresses, voter, role, power, watchdog };
 }
 
-function specOf({ name, addresses, voter, role, power }: WrittenNode): NodeSpec | null {
+function specOf({ name, addresses, voter, role, power, watchdog }: WrittenNode): NodeSpec | null {
   const texts = addresses.filter((text) => text !== null);
   if (name === null || voter === null) return null;
   const levels = power?.levels.map((level) => level.map(({ outlet }) => outlet));
@@ -210,6 +235,7 @@ function specOf({ name, addresses, voter, role, power }: WrittenNode): NodeSpec 
     voter,
     ...(role === "witness" ? { role } : {}),
     ...(levels === undefined ? {} : { power: levels }),
+    ...(watchdog === undefined ? {} : { watchdog }),
   };
 }
 
@@ -231,7 +257,7 @@ function readGroups(
   claims: UniqueValues,
   nodes: readonly WrittenNode[] | null,
   reach: Reach,
-  accepts: readonly ProofKind[],
+  proofs: Pick<GroupReadContext, "accepts" | "hardAccepts">,
 ): GroupSpec[] | null {
   if (!isGiven(at)) return [];
   const items = reading.items(at, "a list of groups", 0, GROUPS_MAX);
@@ -241,7 +267,7 @@ function readGroups(
     cluster,
     lastMacs: new Map<string, string>(),
     claims,
-    accepts,
+    ...proofs,
     nodes: names.includes(null) ? null : new Set(names.map(String)),
     checkReach(place: FieldLocation, text: string, address: Address, prefix: number): void {
       for (const problem of reach.problems(text, address, prefix)) reading.complain(place, problem);

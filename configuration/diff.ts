@@ -14,6 +14,7 @@ import { formatCidr } from "./addresses.ts";
 import { ADDRESS_OPTIONS, optionFields } from "./addressoptions.ts";
 import { describeCheck } from "./checks.ts";
 import { formatDuration } from "./duration.ts";
+import { formatWatchdog, POLICY_FIELDS } from "./fencepolicy.ts";
 import { PROFILES } from "./profiles.ts";
 
 /** Empty if the documents are equivalent. The order of nodes and groups is ignored. */
@@ -28,6 +29,13 @@ export function diff(before: ClusterDocument | null, after: ClusterDocument): st
       nodeLines,
     ),
     ...arbitrationLines(before?.arbitration, after.arbitration),
+    ...POLICY_FIELDS.flatMap((name) =>
+      change(
+        `fencing: ${name}`,
+        String(before?.fencePolicy?.[name] ?? "default"),
+        String(after.fencePolicy?.[name] ?? "default"),
+      ),
+    ),
     ...listLines(
       before?.devices ?? [],
       after.devices ?? [],
@@ -87,6 +95,7 @@ function nodeLines(before: NodeSpec, after: NodeSpec): string[] {
     ...change(`${what} voter`, String(before.voter), String(after.voter)),
     ...change(`${what} role`, before.role ?? "full", after.role ?? "full"),
     ...change(`${what} power`, power(before), power(after)),
+    ...change(`${what} watchdog`, formatWatchdog(before.watchdog), formatWatchdog(after.watchdog)),
   ];
 }
 
@@ -159,6 +168,7 @@ function groupLines(before: GroupSpec, after: GroupSpec): string[] {
     ...orderLines(what, before.members, after.members),
     ...preferenceLines(what, before.prefers, after.prefers),
     ...change(`${what} failback`, failback(before), failback(after)),
+    ...change(`${what} proofs`, before.proofs ?? "any", after.proofs ?? "any"),
     ...change(`${what} accepts`, before.accepts.join(", "), after.accepts.join(", ")),
   ];
 }

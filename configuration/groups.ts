@@ -1,4 +1,5 @@
 /** Reads one group of the document: members, preferred nodes and failback. */
+
 import { nodeId } from "../consensus/core/types.ts";
 import {
   type ClusterDocument,
@@ -8,12 +9,17 @@ import {
   type ProofKind,
 } from "../consensus/ledger/types.ts";
 import { parseDuration } from "./duration.ts";
+import { readHardProofs } from "./fencepolicy.ts";
 import { type FieldLocation, type FieldReader, isGiven, readName } from "./fieldreader.ts";
 import { type MemberReadContext, readMembers, SHORTHAND } from "./members.ts";
 
 const ACCEPTS: readonly ProofKind[] = ["released", "guard", "fenced", "watchdog", "rebooted", "operator"];
 /** The hard proofs, which cannot exist while the previous holder serves. */
 export const HARD: readonly ProofKind[] = ["never-held", "released", "fenced", "rebooted", "operator"];
+
+/** What `proofs: hard` accepts. A watchdog's reset also ends queued writes, so it counts where there is one. */
+export const hardAccepts = (nodes: ClusterDocument["nodes"]): readonly ProofKind[] =>
+  nodes.some(({ watchdog }) => watchdog !== undefined) ? [...HARD, "watchdog"] : HARD;
 
 /**
  * The proofs that the document's groups accept. A pair with arbitration whose voters can both be fenced
@@ -27,7 +33,7 @@ export function defaultAccepts({
   const voters = nodes.filter(({ voter }) => voter);
   if (voters.length !== 2 || arbitration === undefined) return ACCEPTS;
   const hard = voters.every(({ power = [] }) => power.length > 0);
-  return hard && !arbitration.acceptNonTransitiveRisk ? HARD : ACCEPTS;
+  return hard && !arbitration.acceptNonTransitiveRisk ? hardAccepts(nodes) : ACCEPTS;
 }
 
 /** The weight of the first node of a plain list; each one after it weighs one less. */
@@ -39,6 +45,8 @@ export interface GroupReadContext extends MemberReadContext {
   readonly nodes: ReadonlySet<string> | null;
   /** The proofs that are enough for a group. */
   readonly accepts: readonly ProofKind[];
+  /** The same for a group with `proofs: hard`. */
+  readonly hardAccepts: readonly ProofKind[];
 }
 
 export function readGroup(
@@ -46,7 +54,7 @@ export function readGroup(
   at: FieldLocation,
   context: GroupReadContext,
 ): GroupSpec | null {
-  const known = ["name", "members", "prefers", "failback", ...SHORTHAND];
+  const known = ["name", "members", "prefers", "failback", "proofs", ...SHORTHAND];
   const fields = reading.fields(at, "a group: a map with name and members", known);
   if (fields === null) return null;
   const name = readName(reading, fields("name"));
@@ -55,8 +63,11 @@ export function readGroup(
   const members = readMembers(reading, fields, owner, context);
   const prefers = readPreferences(reading, fields("prefers"), context.nodes);
   const failback = readFailback(reading, fields("failback"));
+  const proofs = readHardProofs(reading, fields("proofs"), members ?? [])
+    ? { accepts: context.hardAccepts, proofs: "hard" as const }
+    : { accepts: context.accepts };
   if (name === null || members === null || prefers === null || failback === undefined) return null;
-  return { name: groupName(name), members, prefers, failback, accepts: context.accepts };
+  return { name: groupName(name), members, prefers, failback, ...proofs };
 }
 
 /** A list, best first; or a map of weights. */

@@ -15,6 +15,7 @@ import { formatCidr } from "./addresses.ts";
 import { optionFields } from "./addressoptions.ts";
 import { checkFields } from "./checks.ts";
 import { formatDuration } from "./duration.ts";
+import { fencePolicyLines, formatWatchdog } from "./fencepolicy.ts";
 import { FIRST_WEIGHT } from "./groups.ts";
 import { PROFILES, type ProfileName } from "./profiles.ts";
 
@@ -32,14 +33,16 @@ export function render(document: ClusterDocument): string {
     ...timingLines(document.timing),
     "nodes:",
   ];
-  for (const { name, addresses, voter, role, power } of document.nodes) {
+  for (const { name, addresses, voter, role, power, watchdog } of document.nodes) {
     const witness = role === "witness" ? ", role: witness" : "";
     const suffix =
       `${voter ? "" : ", voter: false"}${witness}` +
+      (watchdog === undefined ? "" : `, watchdog: ${formatWatchdog(watchdog)}`) +
       `${power === undefined ? "" : `, power: ${levels(power)}`}`;
     lines.push(`  - {name: ${scalar(name)}, addresses: [${addresses.map(scalar).join(", ")}]${suffix}}`);
   }
   lines.push(...arbitrationLines(document.arbitration), ...deviceLines(document.devices));
+  lines.push(...fencePolicyLines(document));
   if (document.groups.length === 0) lines.push("groups: []");
   else lines.push("groups:", ...document.groups.flatMap(groupLines));
   return `${lines.join("\n")}\n`;
@@ -93,9 +96,10 @@ function deviceLines(devices: readonly FenceDeviceSpec[] = []): string[] {
   ];
 }
 
-function groupLines({ name, members, prefers, failback }: GroupSpec): string[] {
+function groupLines({ name, members, prefers, failback, proofs }: GroupSpec): string[] {
   const lines = [`  - name: ${scalar(name)}`, "    members:", ...members.flatMap(memberLines)];
   if (prefers.length > 0) lines.push(`    prefers: ${preferences(prefers)}`);
+  if (proofs !== undefined) lines.push(`    proofs: ${proofs}`);
   if (failback === null) lines.push("    failback: never");
   else if (failback.after === 0) lines.push("    failback: immediate");
   else lines.push(`    failback: {after: ${formatDuration(failback.after)}}`);

@@ -14,6 +14,7 @@ import {
   type Timing,
 } from "../consensus/ledger/types.ts";
 import { optionsFromWire, optionsToWire } from "./addressoptions.ts";
+import { fencePolicyFromWire, watchdogSpec } from "./fencepolicy.ts";
 import { arbitrationFromWire, arbitrationToWire, nodeRole, outletFromWire, outletToWire } from "./fencing.ts";
 import type { leasehold } from "./generated/leasehold.js";
 import {
@@ -46,6 +47,7 @@ export function documentToWire(document: ClusterDocument): leasehold.v1.LedgerDo
     nodes: document.nodes.map(nodeToWire),
     groups: document.groups.map(groupToWire),
     ...arbitrationToWire(document),
+    ...(document.fencePolicy ? { fencePolicy: document.fencePolicy } : {}),
   };
 }
 
@@ -56,6 +58,7 @@ export function documentFromWire(wire: leasehold.v1.LedgerDocument): ClusterDocu
     nodes: wire.nodes.map(nodeFromWire),
     groups: wire.groups.map(groupFromWire),
     ...arbitrationFromWire(wire),
+    ...(wire.fencePolicy ? { fencePolicy: fencePolicyFromWire(wire.fencePolicy) } : {}),
   };
 }
 
@@ -80,6 +83,7 @@ function nodeToWire(node: NodeSpec): leasehold.v1.LedgerNodeSpec.$Properties {
     voter: node.voter,
     ...(role === undefined ? {} : { role: nodeRole.toWire(role) }),
     ...(power === undefined ? {} : { power: power.map((level) => ({ outlets: level.map(outletToWire) })) }),
+    ...(node.watchdog ? { watchdog: watchdogSpec(node.watchdog) } : {}),
   };
 }
 
@@ -91,6 +95,7 @@ function nodeFromWire(wire: leasehold.v1.LedgerNodeSpec): NodeSpec {
     voter,
     ...(role === 0 ? {} : { role: nodeRole.fromWire(role) }),
     ...(power.length === 0 ? {} : { power: power.map((level) => level.outlets.map(outletFromWire)) }),
+    ...(wire.watchdog ? { watchdog: watchdogSpec(wire.watchdog) } : {}),
   };
 }
 
@@ -101,6 +106,7 @@ function groupToWire(group: GroupSpec): leasehold.v1.LedgerGroupSpec.$Properties
     prefers: group.prefers.map(preferenceToWire),
     failbackAfter: group.failback === null ? null : duration(group.failback.after, "failback.after"),
     accepts: group.accepts.map(proofKind.toWire),
+    ...(group.proofs === "hard" ? { hardProofs: true } : {}),
   };
 }
 
@@ -112,6 +118,7 @@ function groupFromWire(wire: leasehold.v1.LedgerGroupSpec): GroupSpec {
     prefers: wire.prefers.map(preferenceFromWire),
     failback: after === null ? null : { after: duration(after, "failback.after") },
     accepts: wire.accepts.map(proofKind.fromWire),
+    ...(wire.hardProofs ? { proofs: "hard" } : {}),
   };
 }
 

@@ -1,4 +1,5 @@
 /** Commands of operators, nodes and applications, other than for group leases: wire <-> core types. */
+
 import { nodeId, term } from "../consensus/core/types.ts";
 import {
   type Command,
@@ -8,6 +9,7 @@ import {
   token,
 } from "../consensus/ledger/types.ts";
 import { cidrFromWire, cidrToWire } from "./document.ts";
+import { watchdogCommandFromWire, watchdogCommandToWire } from "./fencepolicy.ts";
 import type { leasehold } from "./generated/leasehold.js";
 import { sessionFromWire, sessionToWire } from "./session.ts";
 import {
@@ -35,6 +37,7 @@ const KINDS = [
   "lapse",
   "certify",
   "readmit",
+  "watchdog",
   "recover",
   "raise-level",
 ] as const;
@@ -67,6 +70,8 @@ export function requestToWire(c: RequestCommand): leasehold.v1.LedgerCommand.$Pr
       return { recover: { survivor: name(c.survivor, "a survivor"), lost: [...c.lost], by: c.by } };
     case "raise-level":
       return { raiseLevel: { to: toUint32(c.to, "a level"), by: c.by } };
+    case "watchdog":
+      return { watchdog: watchdogCommandToWire(c) };
     case "readmit":
       return { readmit: { node: name(c.node, "a node's name"), generation: c.generation, by: c.by } };
     case "cards":
@@ -131,6 +136,8 @@ export function requestFromWire(wire: leasehold.v1.LedgerCommand): RequestComman
       const { to, by } = body(wire.raiseLevel);
       return { type: "raise-level", to: level(to), by };
     }
+    case "watchdog":
+      return watchdogCommandFromWire(body(wire.watchdog));
     case "readmit": {
       const { node, generation, by } = body(wire.readmit);
       return { type: "readmit", node: nodeId(name(node, "a node's name")), generation, by };

@@ -1,4 +1,5 @@
 /** The records of a ledger's snapshot: wire <-> core types. */
+
 import { logIndex, nodeId, term } from "../consensus/core/types.ts";
 import { putLease } from "../consensus/ledger/records.ts";
 import {
@@ -17,6 +18,7 @@ import {
 } from "../consensus/ledger/types.ts";
 import { groupState, unfitFromWire } from "./commands.ts";
 import { documentFromWire, documentToWire, proofKind } from "./document.ts";
+import { watchdogRecordFromWire, watchdogRecordToWire } from "./fencepolicy.ts";
 import { stopFromWire, stopToWire } from "./fencing.ts";
 import type { leasehold } from "./generated/leasehold.js";
 import { proofFromWire, proofToWire } from "./proofs.ts";
@@ -55,6 +57,7 @@ export function* recordsOf(ledger: Ledger): Generator<RecordToWire> {
   yield* each(ledger.retired, (node) => ({ retired: name(node, "a former node's name") }));
   yield* each(ledger.stores, storeToWire);
   yield* each(ledger.stops, (stop) => ({ stop: stopToWire(stop) }));
+  yield* each(ledger.watchdogs, (entry) => ({ watchdog: watchdogRecordToWire(...entry) }));
   yield* each(ledger.history, (decision) => ({ decision: decisionToWire(decision) }));
 }
 
@@ -178,6 +181,9 @@ export function takeRecord(ledger: Ledger, wire: Wire): void {
     }
     case "stop":
       ledger.stops.push(stopFromWire(body(wire.stop)));
+      return;
+    case "watchdog":
+      ledger.watchdogs.set(...watchdogRecordFromWire(body(wire.watchdog)));
       return;
     case "decision":
       ledger.history.push(decisionFromWire(body(wire.decision)));

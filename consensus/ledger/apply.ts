@@ -4,6 +4,7 @@
  *
  * The ledger reads no clock (T2). `batch.at` is kept for display only.
  */
+
 import { assert } from "../../errors.ts";
 import type { LogIndex, Term } from "../core/types.ts";
 import { logIndex, term } from "../core/types.ts";
@@ -21,6 +22,7 @@ import { clear, expire, open, ready, suspect } from "./sessions.ts";
 import { proveStop } from "./stops.ts";
 import { certify, readmit } from "./stores.ts";
 import type { Batch, Command, DecidedEvent, Decision, Ledger, LedgerEvent } from "./types.ts";
+import { recordWatchdog } from "./watchdogs.ts";
 
 /** How many decisions the ledger remembers. */
 export const HISTORY_LIMIT = 1_000;
@@ -47,6 +49,7 @@ export const createLedger = (epoch = 0): Ledger => ({
   retired: new Set(),
   stores: new Map(),
   stops: [],
+  watchdogs: new Map(),
   applied: logIndex(0),
   appliedTerm: term(0),
   history: [],
@@ -160,6 +163,8 @@ function applyOne(ledger: Ledger, at: EntryPosition, command: Command): LedgerEv
       return lapse(ledger, at, command);
     case "prove-stop":
       return proveStop(ledger, at, command);
+    case "watchdog":
+      return recordWatchdog(ledger, at, command);
     case "raise-level":
       return raiseLevel(ledger, command);
   }

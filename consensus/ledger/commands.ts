@@ -1,7 +1,7 @@
 /** The ledger's commands, and the proofs that a holder has stopped. */
 import type { LogIndex, Millis, NodeId, Term } from "../core/types.ts";
 import type { GroupName, Incarnation, SessionId, Token } from "./ids.ts";
-import type { ClusterDocument } from "./spec.ts";
+import type { ClusterDocument, WatchdogSpec } from "./spec.ts";
 
 /** A group that a node must not be granted, because a member of it is there without a lease (R15). */
 export interface Unfit {
@@ -259,6 +259,13 @@ export type Command =
       readonly evidence: string;
       /** Every attempt in order, including the failed ones. */
       readonly attempts: readonly FenceAttempt[];
+    }
+  /** A node's watchdog runs, or (null) is about to be disarmed. `replaces`: its last record, or 0 (F6). */
+  | {
+      readonly type: "watchdog";
+      readonly session: SessionId;
+      readonly replaces: LogIndex;
+      readonly armed: WatchdogSpec | null;
     }
   /** Puts a level in force that every node supports. `by` is empty if the leader did so after a day. */
   | { readonly type: "raise-level"; readonly to: number; readonly by: string }

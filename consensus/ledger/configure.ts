@@ -104,7 +104,7 @@ function reconcile(ledger: Ledger, document: ClusterDocument): LedgerEvent[] {
   }
   // `ledger.stores` keeps a removed node: a candidate may still ask for its vote, and no other store may use
   // its name (R13.4, Raft rule 35).
-  for (const known of [ledger.standby, ledger.cards, ledger.restarts]) {
+  for (const known of [ledger.standby, ledger.cards, ledger.restarts, ledger.watchdogs]) {
     for (const node of [...known.keys()]) if (!nodes.has(node)) known.delete(node);
   }
   events.push(...closeFormer(ledger, nodes));

@@ -22,6 +22,7 @@ export const copyLedger = (ledger: Ledger, history: Decision[] = [...ledger.hist
   retired: new Set(ledger.retired),
   stores: new Map(ledger.stores),
   stops: [...ledger.stops],
+  watchdogs: new Map(ledger.watchdogs),
   applied: ledger.applied,
   appliedTerm: ledger.appliedTerm,
   history,

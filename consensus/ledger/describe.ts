@@ -131,6 +131,10 @@ export function describe(event: LedgerEvent, ledger: Ledger): string {
         `${list(event.lost)} ${event.lost.length === 1 ? "is" : "are"} given up for good; ` +
         `tokens begin with epoch ${event.epoch}.`
       );
+    case "watchdog-recorded":
+      return event.timeout === null
+        ? `${event.node} disarms its watchdog.`
+        : `The watchdog of ${event.node} resets it after ${event.timeout} ms without a valid session.`;
     case "readmitted":
       return `Another disk (${event.generation.slice(0, 12)}) may be ${event.node}, by ${event.by}.`;
     case "standby":

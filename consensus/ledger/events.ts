@@ -153,6 +153,7 @@ export type LedgerEvent =
       readonly lost: readonly NodeId[];
       readonly by: string;
     }
+  | { readonly type: "watchdog-recorded"; readonly node: NodeId; readonly timeout: number | null }
   | { readonly type: "readmitted"; readonly node: NodeId; readonly generation: string; readonly by: string }
   | { readonly type: "level-raised"; readonly level: number; readonly by: string }
   | { readonly type: "standby"; readonly node: NodeId; readonly on: boolean; readonly by: string }

@@ -1,4 +1,5 @@
 /** Claim, Grant, Release, Adopt and Report. Each names a session and a token (N6). */
+
 import { exclusiveTo } from "./addressoptions.ts";
 import { afterHolder } from "./promises.ts";
 import {
@@ -24,6 +25,7 @@ import {
   type SessionRecord,
   sameSession,
 } from "./types.ts";
+import { firesByClaim } from "./unproven.ts";
 
 /** The shared preconditions of Claim and Grant: an eligible successor and a vacant lease. */
 function successionOf(
@@ -35,7 +37,9 @@ function successionOf(
   if (lease === null) return { refusal: unknownGroup(command, command.group) };
   // Check the token first, so that a repeated Grant is always refused as stale.
   if (command.fromToken !== lease.token) return { refusal: staleToken(command, lease, command.fromToken) };
-  if (lease.state !== "vacant") {
+  // The successor of an orphaned group is named first, and then obtains the proof (F1).
+  const toProve = command.type === "claim" && lease.state === "orphaned" && firesByClaim(ledger);
+  if (lease.state !== "vacant" && !toProve) {
     // The holder of a held or orphaned group may still be serving (P1).
     const why =
       lease.state === "held" ? "is held" : "is orphaned: its last holder is not proven to have stopped";

@@ -4,8 +4,10 @@
  * once all nodes support it. All replicas therefore apply an entry by the same rules. docs/upgrades.md lists
  * the levels.
  */
+
 import { hasAddressOptions } from "./addressoptions.ts";
 import { hasChecks } from "./checks.ts";
+import { FENCE_POLICY_FROM, hasFencePolicy } from "./fencepolicy.ts";
 import { type CommandOf, refuse } from "./refuse.ts";
 import type { Command, Ledger, LedgerEvent } from "./types.ts";
 
@@ -23,7 +25,10 @@ export const FAILING_FROM = 2;
 /** The lowest level that allows this command. */
 export function levelNeeded(command: Command): number {
   switch (command.type) {
+    case "watchdog":
+      return FENCE_POLICY_FROM;
     case "configure":
+      if (hasFencePolicy(command.document)) return FENCE_POLICY_FROM;
       if (hasAddressOptions(command.document)) return 3;
       return hasChecks(command.document) ? 2 : FIRST_LEVEL;
     case "report":

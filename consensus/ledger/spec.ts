@@ -30,6 +30,22 @@ export interface NodeSpec {
    * node has no fence device.
    */
   readonly power?: readonly (readonly Outlet[])[];
+  /** The node must die on silence, and this device sees to it (R9). Absent: it need not. */
+  readonly watchdog?: WatchdogSpec;
+}
+
+export interface WatchdogSpec {
+  readonly device: string;
+  /** Whole seconds, in milliseconds. */
+  readonly timeout: Millis;
+  /** A software watchdog is accepted, although it stops when the kernel hangs. */
+  readonly software: boolean;
+}
+
+/** `fencepolicy.ts` has the defaults. */
+export interface FencePolicy {
+  readonly switchOn?: boolean;
+  readonly selfFence?: boolean;
 }
 
 export type NodeRole = "full" | "witness";
@@ -137,6 +153,8 @@ export interface GroupSpec {
   readonly failback: { readonly after: Millis } | null;
   /** Which proofs of stop are strong enough for this group ("never-held" always is). */
   readonly accepts: readonly ProofKind[];
+  /** The group asks for hard proofs, itself or by a member. `accepts` follows from it. */
+  readonly proofs?: "hard";
 }
 
 export const addressesOf = (spec: GroupSpec): readonly AddressMember[] =>
@@ -154,4 +172,5 @@ export interface ClusterDocument {
   readonly arbitration?: Arbitration;
   /** Absent: none. */
   readonly devices?: readonly FenceDeviceSpec[];
+  readonly fencePolicy?: FencePolicy;
 }

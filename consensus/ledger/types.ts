@@ -14,7 +14,7 @@ import type {
 } from "./commands.ts";
 import type { DecidedEvent } from "./events.ts";
 import type { GroupName, Incarnation, SessionId, Token } from "./ids.ts";
-import type { ClusterDocument, ProofKind } from "./spec.ts";
+import type { ClusterDocument, ProofKind, WatchdogSpec } from "./spec.ts";
 
 export * from "./checks.ts";
 export * from "./commands.ts";
@@ -128,10 +128,19 @@ export interface Ledger {
   readonly stores: Map<NodeId, StoreFact>;
   /** The newest proven stops, oldest first. They give the devices' times (R11) and prevent repeated shots. */
   readonly stops: StopRecord[];
+  /** What each node has last recorded about its watchdog (F6). */
+  readonly watchdogs: Map<NodeId, WatchdogRecord>;
   applied: LogIndex;
   appliedTerm: Term;
   /** The newest decisions, oldest first, bounded; for `leasehold log` and `explain`. */
   readonly history: Decision[];
+}
+
+export interface WatchdogRecord {
+  readonly incarnation: Incarnation;
+  readonly index: LogIndex;
+  /** With the timeout that the device has confirmed. Null: the node may have disarmed it. */
+  readonly armed: WatchdogSpec | null;
 }
 
 export interface StopRecord {

@@ -2807,7 +2807,8 @@ export const leasehold = $root.leasehold = (() => {
              * @property {leasehold.v1.LedgerCommand.Readmit.$Properties|null} [readmit] LedgerCommand readmit
              * @property {leasehold.v1.LedgerCommand.Promise.$Properties|null} [promise] LedgerCommand promise
              * @property {leasehold.v1.LedgerCommand.RaiseLevel.$Properties|null} [raiseLevel] LedgerCommand raiseLevel
-             * @property {"configure"|"open"|"ready"|"suspect"|"clear"|"expire"|"claim"|"grant"|"release"|"adopt"|"report"|"move"|"cancelMove"|"forgive"|"standby"|"want"|"maintain"|"restart"|"cards"|"acquire"|"yield"|"lapse"|"proveStop"|"recover"|"certify"|"readmit"|"promise"|"raiseLevel"} [body] LedgerCommand body
+             * @property {leasehold.v1.LedgerWatchdogCommand.$Properties|null} [watchdog] LedgerCommand watchdog
+             * @property {"configure"|"open"|"ready"|"suspect"|"clear"|"expire"|"claim"|"grant"|"release"|"adopt"|"report"|"move"|"cancelMove"|"forgive"|"standby"|"want"|"maintain"|"restart"|"cards"|"acquire"|"yield"|"lapse"|"proveStop"|"recover"|"certify"|"readmit"|"promise"|"raiseLevel"|"watchdog"} [body] LedgerCommand body
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -2850,9 +2851,10 @@ export const leasehold = $root.leasehold = (() => {
              *   readmit?: leasehold.v1.LedgerCommand.Readmit.$Shape|null;
              *   promise?: leasehold.v1.LedgerCommand.Promise.$Shape|null;
              *   raiseLevel?: leasehold.v1.LedgerCommand.RaiseLevel.$Shape|null;
+             *   watchdog?: leasehold.v1.LedgerWatchdogCommand.$Shape|null;
              *   $unknowns?: Array.<Uint8Array>;
              * } & (
-             *   ({ body?: undefined; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "configure"; configure: leasehold.v1.LedgerCommand.Configure.$Shape; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "open"; configure?: null; open: leasehold.v1.LedgerCommand.Open.$Shape; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "ready"; configure?: null; open?: null; ready: leasehold.v1.LedgerCommand.Ready.$Shape; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "suspect"; configure?: null; open?: null; ready?: null; suspect: leasehold.v1.LedgerCommand.Suspect.$Shape; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "clear"; configure?: null; open?: null; ready?: null; suspect?: null; clear: leasehold.v1.LedgerCommand.Clear.$Shape; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "expire"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire: leasehold.v1.LedgerCommand.Expire.$Shape; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "claim"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim: leasehold.v1.LedgerCommand.Claim.$Shape; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "grant"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant: leasehold.v1.LedgerCommand.Grant.$Shape; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "release"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release: leasehold.v1.LedgerCommand.Release.$Shape; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "adopt"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt: leasehold.v1.LedgerCommand.Adopt.$Shape; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "report"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report: leasehold.v1.LedgerCommand.Report.$Shape; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "move"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move: leasehold.v1.LedgerCommand.Move.$Shape; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "cancelMove"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove: leasehold.v1.LedgerCommand.CancelMove.$Shape; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "forgive"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive: leasehold.v1.LedgerCommand.Forgive.$Shape; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "standby"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby: leasehold.v1.LedgerCommand.Standby.$Shape; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "want"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want: leasehold.v1.LedgerCommand.Want.$Shape; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "maintain"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain: leasehold.v1.LedgerCommand.Maintain.$Shape; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "restart"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart: leasehold.v1.LedgerCommand.Restart.$Shape; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "cards"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards: leasehold.v1.LedgerCommand.Cards.$Shape; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "acquire"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire: leasehold.v1.LedgerCommand.Acquire.$Shape; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "yield"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield": leasehold.v1.LedgerCommand.Yield.$Shape; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "lapse"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse: leasehold.v1.LedgerCommand.Lapse.$Shape; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "proveStop"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop: leasehold.v1.LedgerCommand.ProveStop.$Shape; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "recover"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover: leasehold.v1.LedgerCommand.Recover.$Shape; certify?: null; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "certify"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify: leasehold.v1.LedgerCommand.Certify.$Shape; readmit?: null; promise?: null; raiseLevel?: null }|{ body?: "readmit"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit: leasehold.v1.LedgerCommand.Readmit.$Shape; promise?: null; raiseLevel?: null }|{ body?: "promise"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise: leasehold.v1.LedgerCommand.Promise.$Shape; raiseLevel?: null }|{ body?: "raiseLevel"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel: leasehold.v1.LedgerCommand.RaiseLevel.$Shape })
+             *   ({ body?: undefined; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "configure"; configure: leasehold.v1.LedgerCommand.Configure.$Shape; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "open"; configure?: null; open: leasehold.v1.LedgerCommand.Open.$Shape; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "ready"; configure?: null; open?: null; ready: leasehold.v1.LedgerCommand.Ready.$Shape; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "suspect"; configure?: null; open?: null; ready?: null; suspect: leasehold.v1.LedgerCommand.Suspect.$Shape; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "clear"; configure?: null; open?: null; ready?: null; suspect?: null; clear: leasehold.v1.LedgerCommand.Clear.$Shape; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "expire"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire: leasehold.v1.LedgerCommand.Expire.$Shape; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "claim"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim: leasehold.v1.LedgerCommand.Claim.$Shape; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "grant"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant: leasehold.v1.LedgerCommand.Grant.$Shape; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "release"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release: leasehold.v1.LedgerCommand.Release.$Shape; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "adopt"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt: leasehold.v1.LedgerCommand.Adopt.$Shape; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "report"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report: leasehold.v1.LedgerCommand.Report.$Shape; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "move"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move: leasehold.v1.LedgerCommand.Move.$Shape; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "cancelMove"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove: leasehold.v1.LedgerCommand.CancelMove.$Shape; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "forgive"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive: leasehold.v1.LedgerCommand.Forgive.$Shape; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "standby"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby: leasehold.v1.LedgerCommand.Standby.$Shape; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "want"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want: leasehold.v1.LedgerCommand.Want.$Shape; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "maintain"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain: leasehold.v1.LedgerCommand.Maintain.$Shape; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "restart"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart: leasehold.v1.LedgerCommand.Restart.$Shape; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "cards"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards: leasehold.v1.LedgerCommand.Cards.$Shape; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "acquire"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire: leasehold.v1.LedgerCommand.Acquire.$Shape; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "yield"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield": leasehold.v1.LedgerCommand.Yield.$Shape; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "lapse"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse: leasehold.v1.LedgerCommand.Lapse.$Shape; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "proveStop"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop: leasehold.v1.LedgerCommand.ProveStop.$Shape; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "recover"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover: leasehold.v1.LedgerCommand.Recover.$Shape; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "certify"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify: leasehold.v1.LedgerCommand.Certify.$Shape; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "readmit"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit: leasehold.v1.LedgerCommand.Readmit.$Shape; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "promise"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise: leasehold.v1.LedgerCommand.Promise.$Shape; raiseLevel?: null; watchdog?: null }|{ body?: "raiseLevel"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel: leasehold.v1.LedgerCommand.RaiseLevel.$Shape; watchdog?: null }|{ body?: "watchdog"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog: leasehold.v1.LedgerWatchdogCommand.$Shape })
              * )} leasehold.v1.LedgerCommand.$Shape
              */
 
@@ -3095,17 +3097,25 @@ export const leasehold = $root.leasehold = (() => {
              */
             LedgerCommand.prototype.raiseLevel = null;
 
+            /**
+             * LedgerCommand watchdog.
+             * @member {leasehold.v1.LedgerWatchdogCommand|null} watchdog
+             * @memberof leasehold.v1.LedgerCommand
+             * @instance
+             */
+            LedgerCommand.prototype.watchdog = null;
+
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
 
             /**
              * LedgerCommand body.
-             * @member {"configure"|"open"|"ready"|"suspect"|"clear"|"expire"|"claim"|"grant"|"release"|"adopt"|"report"|"move"|"cancelMove"|"forgive"|"standby"|"want"|"maintain"|"restart"|"cards"|"acquire"|"yield"|"lapse"|"proveStop"|"recover"|"certify"|"readmit"|"promise"|"raiseLevel"|undefined} body
+             * @member {"configure"|"open"|"ready"|"suspect"|"clear"|"expire"|"claim"|"grant"|"release"|"adopt"|"report"|"move"|"cancelMove"|"forgive"|"standby"|"want"|"maintain"|"restart"|"cards"|"acquire"|"yield"|"lapse"|"proveStop"|"recover"|"certify"|"readmit"|"promise"|"raiseLevel"|"watchdog"|undefined} body
              * @memberof leasehold.v1.LedgerCommand
              * @instance
              */
             $Object.defineProperty(LedgerCommand.prototype, "body", {
-                get: $util.oneOfGetter($oneOfFields = ["configure", "open", "ready", "suspect", "clear", "expire", "claim", "grant", "release", "adopt", "report", "move", "cancelMove", "forgive", "standby", "want", "maintain", "restart", "cards", "acquire", "yield", "lapse", "proveStop", "recover", "certify", "readmit", "promise", "raiseLevel"]),
+                get: $util.oneOfGetter($oneOfFields = ["configure", "open", "ready", "suspect", "clear", "expire", "claim", "grant", "release", "adopt", "report", "move", "cancelMove", "forgive", "standby", "want", "maintain", "restart", "cards", "acquire", "yield", "lapse", "proveStop", "recover", "certify", "readmit", "promise", "raiseLevel", "watchdog"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -3197,6 +3207,8 @@ export const leasehold = $root.leasehold = (() => {
                     $root.leasehold.v1.LedgerCommand.Promise.encode(message.promise, writer.uint32(/* id 30, wireType 2 =*/242).fork(), _depth + 1).ldelim();
                 if (message.raiseLevel != null && $Object.hasOwnProperty.call(message, "raiseLevel"))
                     $root.leasehold.v1.LedgerCommand.RaiseLevel.encode(message.raiseLevel, writer.uint32(/* id 31, wireType 2 =*/250).fork(), _depth + 1).ldelim();
+                if (message.watchdog != null && $Object.hasOwnProperty.call(message, "watchdog"))
+                    $root.leasehold.v1.LedgerWatchdogCommand.encode(message.watchdog, writer.uint32(/* id 40, wireType 2 =*/322).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3437,6 +3449,13 @@ export const leasehold = $root.leasehold = (() => {
                             message.body = "raiseLevel";
                             continue;
                         }
+                    case 40: {
+                            if (wireType !== 2)
+                                break;
+                            message.watchdog = $root.leasehold.v1.LedgerWatchdogCommand.decode(reader, reader.size(), $undefined, _depth + 1, message.watchdog);
+                            message.body = "watchdog";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -3612,6 +3631,11 @@ export const leasehold = $root.leasehold = (() => {
                         throw $TypeError(".leasehold.v1.LedgerCommand.raiseLevel: object expected");
                     message.raiseLevel = $root.leasehold.v1.LedgerCommand.RaiseLevel.fromObject(object.raiseLevel, _depth + 1);
                 }
+                if (object.watchdog != null) {
+                    if (!$util.isObject(object.watchdog))
+                        throw $TypeError(".leasehold.v1.LedgerCommand.watchdog: object expected");
+                    message.watchdog = $root.leasehold.v1.LedgerWatchdogCommand.fromObject(object.watchdog, _depth + 1);
+                }
                 return message;
             };
 
@@ -3771,6 +3795,11 @@ export const leasehold = $root.leasehold = (() => {
                     object.raiseLevel = $root.leasehold.v1.LedgerCommand.RaiseLevel.toObject(message.raiseLevel, options, _depth + 1);
                     if (options.oneofs)
                         object.body = "raiseLevel";
+                }
+                if (message.watchdog != null && $Object.hasOwnProperty.call(message, "watchdog")) {
+                    object.watchdog = $root.leasehold.v1.LedgerWatchdogCommand.toObject(message.watchdog, options, _depth + 1);
+                    if (options.oneofs)
+                        object.body = "watchdog";
                 }
                 return object;
             };
@@ -12299,6 +12328,7 @@ export const leasehold = $root.leasehold = (() => {
              * @property {Array.<leasehold.v1.LedgerGroupSpec.$Properties>} [groups] LedgerDocument groups
              * @property {leasehold.v1.LedgerArbitration.$Properties|null} [arbitration] LedgerDocument arbitration
              * @property {Array.<leasehold.v1.LedgerFenceDevice.$Properties>} [devices] LedgerDocument devices
+             * @property {leasehold.v1.LedgerFencePolicy.$Properties|null} [fencePolicy] LedgerDocument fencePolicy
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -12319,6 +12349,7 @@ export const leasehold = $root.leasehold = (() => {
              *   groups?: Array.<leasehold.v1.LedgerGroupSpec.$Shape>;
              *   arbitration?: leasehold.v1.LedgerArbitration.$Shape|null;
              *   devices?: Array.<leasehold.v1.LedgerFenceDevice.$Shape>;
+             *   fencePolicy?: leasehold.v1.LedgerFencePolicy.$Shape|null;
              *   $unknowns?: Array.<Uint8Array>;
              * }} leasehold.v1.LedgerDocument.$Shape
              */
@@ -12389,12 +12420,26 @@ export const leasehold = $root.leasehold = (() => {
              */
             LedgerDocument.prototype.devices = $util.emptyArray;
 
+            /**
+             * LedgerDocument fencePolicy.
+             * @member {leasehold.v1.LedgerFencePolicy|null} fencePolicy
+             * @memberof leasehold.v1.LedgerDocument
+             * @instance
+             */
+            LedgerDocument.prototype.fencePolicy = null;
+
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(LedgerDocument.prototype, "_arbitration", {
                 get: $util.oneOfGetter($oneOfFields = ["arbitration"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(LedgerDocument.prototype, "_fencePolicy", {
+                get: $util.oneOfGetter($oneOfFields = ["fencePolicy"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -12445,6 +12490,8 @@ export const leasehold = $root.leasehold = (() => {
                 if (message.devices != null && message.devices.length)
                     for (let i = 0; i < message.devices.length; ++i)
                         $root.leasehold.v1.LedgerFenceDevice.encode(message.devices[i], writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
+                if (message.fencePolicy != null && $Object.hasOwnProperty.call(message, "fencePolicy"))
+                    $root.leasehold.v1.LedgerFencePolicy.encode(message.fencePolicy, writer.uint32(/* id 40, wireType 2 =*/322).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -12535,6 +12582,13 @@ export const leasehold = $root.leasehold = (() => {
                             message.devices.push($root.leasehold.v1.LedgerFenceDevice.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
+                    case 40: {
+                            if (wireType !== 2)
+                                break;
+                            message.fencePolicy = $root.leasehold.v1.LedgerFencePolicy.decode(reader, reader.size(), $undefined, _depth + 1, message.fencePolicy);
+                            message._fencePolicy = "fencePolicy";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -12613,6 +12667,11 @@ export const leasehold = $root.leasehold = (() => {
                         message.devices[i] = $root.leasehold.v1.LedgerFenceDevice.fromObject(object.devices[i], _depth + 1);
                     }
                 }
+                if (object.fencePolicy != null) {
+                    if (!$util.isObject(object.fencePolicy))
+                        throw $TypeError(".leasehold.v1.LedgerDocument.fencePolicy: object expected");
+                    message.fencePolicy = $root.leasehold.v1.LedgerFencePolicy.fromObject(object.fencePolicy, _depth + 1);
+                }
                 return message;
             };
 
@@ -12663,6 +12722,8 @@ export const leasehold = $root.leasehold = (() => {
                     for (let j = 0; j < message.devices.length; ++j)
                         object.devices[j] = $root.leasehold.v1.LedgerFenceDevice.toObject(message.devices[j], options, _depth + 1);
                 }
+                if (message.fencePolicy != null && $Object.hasOwnProperty.call(message, "fencePolicy"))
+                    object.fencePolicy = $root.leasehold.v1.LedgerFencePolicy.toObject(message.fencePolicy, options, _depth + 1);
                 return object;
             };
 
@@ -14273,6 +14334,7 @@ export const leasehold = $root.leasehold = (() => {
              * @property {boolean} [voter] LedgerNodeSpec voter
              * @property {leasehold.v1.LedgerNodeRole} [role] LedgerNodeSpec role
              * @property {Array.<leasehold.v1.LedgerPowerLevel.$Properties>} [power] LedgerNodeSpec power
+             * @property {leasehold.v1.LedgerWatchdog.$Properties|null} [watchdog] LedgerNodeSpec watchdog
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -14347,6 +14409,23 @@ export const leasehold = $root.leasehold = (() => {
             LedgerNodeSpec.prototype.power = $util.emptyArray;
 
             /**
+             * LedgerNodeSpec watchdog.
+             * @member {leasehold.v1.LedgerWatchdog|null} watchdog
+             * @memberof leasehold.v1.LedgerNodeSpec
+             * @instance
+             */
+            LedgerNodeSpec.prototype.watchdog = null;
+
+            // OneOf field names bound to virtual getters and setters
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(LedgerNodeSpec.prototype, "_watchdog", {
+                get: $util.oneOfGetter($oneOfFields = ["watchdog"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            /**
              * Creates a new LedgerNodeSpec instance using the specified properties.
              * @function create
              * @memberof leasehold.v1.LedgerNodeSpec
@@ -14390,6 +14469,8 @@ export const leasehold = $root.leasehold = (() => {
                 if (message.power != null && message.power.length)
                     for (let i = 0; i < message.power.length; ++i)
                         $root.leasehold.v1.LedgerPowerLevel.encode(message.power[i], writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+                if (message.watchdog != null && $Object.hasOwnProperty.call(message, "watchdog"))
+                    $root.leasehold.v1.LedgerWatchdog.encode(message.watchdog, writer.uint32(/* id 40, wireType 2 =*/322).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -14477,6 +14558,13 @@ export const leasehold = $root.leasehold = (() => {
                             message.power.push($root.leasehold.v1.LedgerPowerLevel.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
+                    case 40: {
+                            if (wireType !== 2)
+                                break;
+                            message.watchdog = $root.leasehold.v1.LedgerWatchdog.decode(reader, reader.size(), $undefined, _depth + 1, message.watchdog);
+                            message._watchdog = "watchdog";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -14553,6 +14641,11 @@ export const leasehold = $root.leasehold = (() => {
                         message.power[i] = $root.leasehold.v1.LedgerPowerLevel.fromObject(object.power[i], _depth + 1);
                     }
                 }
+                if (object.watchdog != null) {
+                    if (!$util.isObject(object.watchdog))
+                        throw $TypeError(".leasehold.v1.LedgerNodeSpec.watchdog: object expected");
+                    message.watchdog = $root.leasehold.v1.LedgerWatchdog.fromObject(object.watchdog, _depth + 1);
+                }
                 return message;
             };
 
@@ -14598,6 +14691,8 @@ export const leasehold = $root.leasehold = (() => {
                     for (let j = 0; j < message.power.length; ++j)
                         object.power[j] = $root.leasehold.v1.LedgerPowerLevel.toObject(message.power[j], options, _depth + 1);
                 }
+                if (message.watchdog != null && $Object.hasOwnProperty.call(message, "watchdog"))
+                    object.watchdog = $root.leasehold.v1.LedgerWatchdog.toObject(message.watchdog, options, _depth + 1);
                 return object;
             };
 
@@ -14615,6 +14710,1130 @@ export const leasehold = $root.leasehold = (() => {
             return LedgerNodeSpec;
         })();
 
+        v1.LedgerFencePolicy = (function() {
+
+            /**
+             * Properties of a LedgerFencePolicy.
+             * @typedef {Object} leasehold.v1.LedgerFencePolicy.$Properties
+             * @property {boolean|null} [switchOn] LedgerFencePolicy switchOn
+             * @property {boolean|null} [selfFence] LedgerFencePolicy selfFence
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a LedgerFencePolicy.
+             * @memberof leasehold.v1
+             * @interface ILedgerFencePolicy
+             * @augments leasehold.v1.LedgerFencePolicy.$Properties
+             * @deprecated Use leasehold.v1.LedgerFencePolicy.$Properties instead.
+             */
+
+            /**
+             * Shape of a LedgerFencePolicy.
+             * @typedef {leasehold.v1.LedgerFencePolicy.$Properties} leasehold.v1.LedgerFencePolicy.$Shape
+             */
+
+            /**
+             * Constructs a new LedgerFencePolicy.
+             * @memberof leasehold.v1
+             * @classdesc Represents a LedgerFencePolicy.
+             * @constructor
+             * @param {leasehold.v1.LedgerFencePolicy.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const LedgerFencePolicy = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * LedgerFencePolicy switchOn.
+             * @member {boolean|null} switchOn
+             * @memberof leasehold.v1.LedgerFencePolicy
+             * @instance
+             */
+            LedgerFencePolicy.prototype.switchOn = null;
+
+            /**
+             * LedgerFencePolicy selfFence.
+             * @member {boolean|null} selfFence
+             * @memberof leasehold.v1.LedgerFencePolicy
+             * @instance
+             */
+            LedgerFencePolicy.prototype.selfFence = null;
+
+            // OneOf field names bound to virtual getters and setters
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(LedgerFencePolicy.prototype, "_switchOn", {
+                get: $util.oneOfGetter($oneOfFields = ["switchOn"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(LedgerFencePolicy.prototype, "_selfFence", {
+                get: $util.oneOfGetter($oneOfFields = ["selfFence"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            /**
+             * Creates a new LedgerFencePolicy instance using the specified properties.
+             * @function create
+             * @memberof leasehold.v1.LedgerFencePolicy
+             * @static
+             * @param {leasehold.v1.LedgerFencePolicy.$Properties=} [properties] Properties to set
+             * @returns {leasehold.v1.LedgerFencePolicy} LedgerFencePolicy instance
+             * @type {{
+             *   (properties: leasehold.v1.LedgerFencePolicy.$Shape): leasehold.v1.LedgerFencePolicy & leasehold.v1.LedgerFencePolicy.$Shape;
+             *   (properties?: leasehold.v1.LedgerFencePolicy.$Properties): leasehold.v1.LedgerFencePolicy;
+             * }}
+             */
+            LedgerFencePolicy.create = function(properties) {
+                return new LedgerFencePolicy(properties);
+            };
+
+            /**
+             * Encodes the specified LedgerFencePolicy message. Does not implicitly {@link leasehold.v1.LedgerFencePolicy.verify|verify} messages.
+             * @function encode
+             * @memberof leasehold.v1.LedgerFencePolicy
+             * @static
+             * @param {leasehold.v1.LedgerFencePolicy.$Properties} message LedgerFencePolicy message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            LedgerFencePolicy.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.switchOn != null && $Object.hasOwnProperty.call(message, "switchOn"))
+                    writer.uint32(/* id 1, wireType 0 =*/8).bool(message.switchOn);
+                if (message.selfFence != null && $Object.hasOwnProperty.call(message, "selfFence"))
+                    writer.uint32(/* id 2, wireType 0 =*/16).bool(message.selfFence);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a LedgerFencePolicy message from the specified reader or buffer.
+             * @function decode
+             * @memberof leasehold.v1.LedgerFencePolicy
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {leasehold.v1.LedgerFencePolicy & leasehold.v1.LedgerFencePolicy.$Shape} LedgerFencePolicy
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            LedgerFencePolicy.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.leasehold.v1.LedgerFencePolicy();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            message.switchOn = reader.bool();
+                            message._switchOn = "switchOn";
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            message.selfFence = reader.bool();
+                            message._selfFence = "selfFence";
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Creates a LedgerFencePolicy message from a plain object. Also converts values to their respective internal types.
+             * @function fromObject
+             * @memberof leasehold.v1.LedgerFencePolicy
+             * @static
+             * @param {Object.<string,*>} object Plain object
+             * @returns {leasehold.v1.LedgerFencePolicy} LedgerFencePolicy
+             */
+            LedgerFencePolicy.fromObject = function (object, _depth) {
+                if (object instanceof $root.leasehold.v1.LedgerFencePolicy)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".leasehold.v1.LedgerFencePolicy: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.leasehold.v1.LedgerFencePolicy();
+                if (object.switchOn != null)
+                    message.switchOn = $Boolean(object.switchOn);
+                if (object.selfFence != null)
+                    message.selfFence = $Boolean(object.selfFence);
+                return message;
+            };
+
+            /**
+             * Creates a plain object from a LedgerFencePolicy message. Also converts values to other types if specified.
+             * @function toObject
+             * @memberof leasehold.v1.LedgerFencePolicy
+             * @static
+             * @param {leasehold.v1.LedgerFencePolicy} message LedgerFencePolicy
+             * @param {$protobuf.IConversionOptions} [options] Conversion options
+             * @returns {Object.<string,*>} Plain object
+             */
+            LedgerFencePolicy.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (message.switchOn != null && $Object.hasOwnProperty.call(message, "switchOn"))
+                    object.switchOn = message.switchOn;
+                if (message.selfFence != null && $Object.hasOwnProperty.call(message, "selfFence"))
+                    object.selfFence = message.selfFence;
+                return object;
+            };
+
+            /**
+             * Converts this LedgerFencePolicy to JSON.
+             * @function toJSON
+             * @memberof leasehold.v1.LedgerFencePolicy
+             * @instance
+             * @returns {Object.<string,*>} JSON object
+             */
+            LedgerFencePolicy.prototype.toJSON = function() {
+                return LedgerFencePolicy.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return LedgerFencePolicy;
+        })();
+
+        v1.LedgerWatchdog = (function() {
+
+            /**
+             * Properties of a LedgerWatchdog.
+             * @typedef {Object} leasehold.v1.LedgerWatchdog.$Properties
+             * @property {string} [device] LedgerWatchdog device
+             * @property {number} [timeout] LedgerWatchdog timeout
+             * @property {boolean} [software] LedgerWatchdog software
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a LedgerWatchdog.
+             * @memberof leasehold.v1
+             * @interface ILedgerWatchdog
+             * @augments leasehold.v1.LedgerWatchdog.$Properties
+             * @deprecated Use leasehold.v1.LedgerWatchdog.$Properties instead.
+             */
+
+            /**
+             * Shape of a LedgerWatchdog.
+             * @typedef {leasehold.v1.LedgerWatchdog.$Properties} leasehold.v1.LedgerWatchdog.$Shape
+             */
+
+            /**
+             * Constructs a new LedgerWatchdog.
+             * @memberof leasehold.v1
+             * @classdesc Represents a LedgerWatchdog.
+             * @constructor
+             * @param {leasehold.v1.LedgerWatchdog.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const LedgerWatchdog = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * LedgerWatchdog device.
+             * @member {string} device
+             * @memberof leasehold.v1.LedgerWatchdog
+             * @instance
+             */
+            LedgerWatchdog.prototype.device = "";
+
+            /**
+             * LedgerWatchdog timeout.
+             * @member {number} timeout
+             * @memberof leasehold.v1.LedgerWatchdog
+             * @instance
+             */
+            LedgerWatchdog.prototype.timeout = 0;
+
+            /**
+             * LedgerWatchdog software.
+             * @member {boolean} software
+             * @memberof leasehold.v1.LedgerWatchdog
+             * @instance
+             */
+            LedgerWatchdog.prototype.software = false;
+
+            /**
+             * Creates a new LedgerWatchdog instance using the specified properties.
+             * @function create
+             * @memberof leasehold.v1.LedgerWatchdog
+             * @static
+             * @param {leasehold.v1.LedgerWatchdog.$Properties=} [properties] Properties to set
+             * @returns {leasehold.v1.LedgerWatchdog} LedgerWatchdog instance
+             * @type {{
+             *   (properties: leasehold.v1.LedgerWatchdog.$Shape): leasehold.v1.LedgerWatchdog & leasehold.v1.LedgerWatchdog.$Shape;
+             *   (properties?: leasehold.v1.LedgerWatchdog.$Properties): leasehold.v1.LedgerWatchdog;
+             * }}
+             */
+            LedgerWatchdog.create = function(properties) {
+                return new LedgerWatchdog(properties);
+            };
+
+            /**
+             * Encodes the specified LedgerWatchdog message. Does not implicitly {@link leasehold.v1.LedgerWatchdog.verify|verify} messages.
+             * @function encode
+             * @memberof leasehold.v1.LedgerWatchdog
+             * @static
+             * @param {leasehold.v1.LedgerWatchdog.$Properties} message LedgerWatchdog message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            LedgerWatchdog.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.device != null && $Object.hasOwnProperty.call(message, "device") && message.device !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.device);
+                if (message.timeout != null && $Object.hasOwnProperty.call(message, "timeout") && !$Object.is(message.timeout, 0))
+                    writer.uint32(/* id 2, wireType 1 =*/17).double(message.timeout);
+                if (message.software != null && $Object.hasOwnProperty.call(message, "software") && message.software !== false)
+                    writer.uint32(/* id 3, wireType 0 =*/24).bool(message.software);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a LedgerWatchdog message from the specified reader or buffer.
+             * @function decode
+             * @memberof leasehold.v1.LedgerWatchdog
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {leasehold.v1.LedgerWatchdog & leasehold.v1.LedgerWatchdog.$Shape} LedgerWatchdog
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            LedgerWatchdog.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.leasehold.v1.LedgerWatchdog();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.device = value;
+                            else
+                                delete message.device;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 1)
+                                break;
+                            if (!$Object.is(value = reader.double(), 0))
+                                message.timeout = value;
+                            else
+                                delete message.timeout;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.software = value;
+                            else
+                                delete message.software;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Creates a LedgerWatchdog message from a plain object. Also converts values to their respective internal types.
+             * @function fromObject
+             * @memberof leasehold.v1.LedgerWatchdog
+             * @static
+             * @param {Object.<string,*>} object Plain object
+             * @returns {leasehold.v1.LedgerWatchdog} LedgerWatchdog
+             */
+            LedgerWatchdog.fromObject = function (object, _depth) {
+                if (object instanceof $root.leasehold.v1.LedgerWatchdog)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".leasehold.v1.LedgerWatchdog: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.leasehold.v1.LedgerWatchdog();
+                if (object.device != null)
+                    if (typeof object.device !== "string" || object.device.length)
+                        message.device = $String(object.device);
+                if (object.timeout != null)
+                    if (!$Object.is($Number(object.timeout), 0))
+                        message.timeout = $Number(object.timeout);
+                if (object.software != null)
+                    if (object.software)
+                        message.software = $Boolean(object.software);
+                return message;
+            };
+
+            /**
+             * Creates a plain object from a LedgerWatchdog message. Also converts values to other types if specified.
+             * @function toObject
+             * @memberof leasehold.v1.LedgerWatchdog
+             * @static
+             * @param {leasehold.v1.LedgerWatchdog} message LedgerWatchdog
+             * @param {$protobuf.IConversionOptions} [options] Conversion options
+             * @returns {Object.<string,*>} Plain object
+             */
+            LedgerWatchdog.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    object.device = "";
+                    object.timeout = 0;
+                    object.software = false;
+                }
+                if (message.device != null && $Object.hasOwnProperty.call(message, "device"))
+                    object.device = message.device;
+                if (message.timeout != null && $Object.hasOwnProperty.call(message, "timeout"))
+                    object.timeout = options.json && !$isFinite(message.timeout) ? $String(message.timeout) : message.timeout;
+                if (message.software != null && $Object.hasOwnProperty.call(message, "software"))
+                    object.software = message.software;
+                return object;
+            };
+
+            /**
+             * Converts this LedgerWatchdog to JSON.
+             * @function toJSON
+             * @memberof leasehold.v1.LedgerWatchdog
+             * @instance
+             * @returns {Object.<string,*>} JSON object
+             */
+            LedgerWatchdog.prototype.toJSON = function() {
+                return LedgerWatchdog.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return LedgerWatchdog;
+        })();
+
+        v1.LedgerWatchdogCommand = (function() {
+
+            /**
+             * Properties of a LedgerWatchdogCommand.
+             * @typedef {Object} leasehold.v1.LedgerWatchdogCommand.$Properties
+             * @property {leasehold.v1.LedgerSession.$Properties} [session] LedgerWatchdogCommand session
+             * @property {Long} [replaces] LedgerWatchdogCommand replaces
+             * @property {leasehold.v1.LedgerWatchdog.$Properties|null} [armed] LedgerWatchdogCommand armed
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a LedgerWatchdogCommand.
+             * @memberof leasehold.v1
+             * @interface ILedgerWatchdogCommand
+             * @augments leasehold.v1.LedgerWatchdogCommand.$Properties
+             * @deprecated Use leasehold.v1.LedgerWatchdogCommand.$Properties instead.
+             */
+
+            /**
+             * Shape of a LedgerWatchdogCommand.
+             * @typedef {leasehold.v1.LedgerWatchdogCommand.$Properties} leasehold.v1.LedgerWatchdogCommand.$Shape
+             */
+
+            /**
+             * Constructs a new LedgerWatchdogCommand.
+             * @memberof leasehold.v1
+             * @classdesc Represents a LedgerWatchdogCommand.
+             * @constructor
+             * @param {leasehold.v1.LedgerWatchdogCommand.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const LedgerWatchdogCommand = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * LedgerWatchdogCommand session.
+             * @member {leasehold.v1.LedgerSession} session
+             * @memberof leasehold.v1.LedgerWatchdogCommand
+             * @instance
+             */
+            LedgerWatchdogCommand.prototype.session = null;
+
+            /**
+             * LedgerWatchdogCommand replaces.
+             * @member {Long} replaces
+             * @memberof leasehold.v1.LedgerWatchdogCommand
+             * @instance
+             */
+            LedgerWatchdogCommand.prototype.replaces = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+            /**
+             * LedgerWatchdogCommand armed.
+             * @member {leasehold.v1.LedgerWatchdog|null} armed
+             * @memberof leasehold.v1.LedgerWatchdogCommand
+             * @instance
+             */
+            LedgerWatchdogCommand.prototype.armed = null;
+
+            // OneOf field names bound to virtual getters and setters
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(LedgerWatchdogCommand.prototype, "_armed", {
+                get: $util.oneOfGetter($oneOfFields = ["armed"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            /**
+             * Creates a new LedgerWatchdogCommand instance using the specified properties.
+             * @function create
+             * @memberof leasehold.v1.LedgerWatchdogCommand
+             * @static
+             * @param {leasehold.v1.LedgerWatchdogCommand.$Properties=} [properties] Properties to set
+             * @returns {leasehold.v1.LedgerWatchdogCommand} LedgerWatchdogCommand instance
+             * @type {{
+             *   (properties: leasehold.v1.LedgerWatchdogCommand.$Shape): leasehold.v1.LedgerWatchdogCommand & leasehold.v1.LedgerWatchdogCommand.$Shape;
+             *   (properties?: leasehold.v1.LedgerWatchdogCommand.$Properties): leasehold.v1.LedgerWatchdogCommand;
+             * }}
+             */
+            LedgerWatchdogCommand.create = function(properties) {
+                return new LedgerWatchdogCommand(properties);
+            };
+
+            /**
+             * Encodes the specified LedgerWatchdogCommand message. Does not implicitly {@link leasehold.v1.LedgerWatchdogCommand.verify|verify} messages.
+             * @function encode
+             * @memberof leasehold.v1.LedgerWatchdogCommand
+             * @static
+             * @param {leasehold.v1.LedgerWatchdogCommand.$Properties} message LedgerWatchdogCommand message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            LedgerWatchdogCommand.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.session != null && $Object.hasOwnProperty.call(message, "session"))
+                    $root.leasehold.v1.LedgerSession.encode(message.session, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+                if (message.replaces != null && $Object.hasOwnProperty.call(message, "replaces") && (typeof message.replaces === "object" ? message.replaces.low || message.replaces.high : message.replaces !== 0))
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.replaces);
+                if (message.armed != null && $Object.hasOwnProperty.call(message, "armed"))
+                    $root.leasehold.v1.LedgerWatchdog.encode(message.armed, writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a LedgerWatchdogCommand message from the specified reader or buffer.
+             * @function decode
+             * @memberof leasehold.v1.LedgerWatchdogCommand
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {leasehold.v1.LedgerWatchdogCommand & leasehold.v1.LedgerWatchdogCommand.$Shape} LedgerWatchdogCommand
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            LedgerWatchdogCommand.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.leasehold.v1.LedgerWatchdogCommand();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            message.session = $root.leasehold.v1.LedgerSession.decode(reader, reader.size(), $undefined, _depth + 1, message.session);
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.replaces = value;
+                            else
+                                delete message.replaces;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            message.armed = $root.leasehold.v1.LedgerWatchdog.decode(reader, reader.size(), $undefined, _depth + 1, message.armed);
+                            message._armed = "armed";
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Creates a LedgerWatchdogCommand message from a plain object. Also converts values to their respective internal types.
+             * @function fromObject
+             * @memberof leasehold.v1.LedgerWatchdogCommand
+             * @static
+             * @param {Object.<string,*>} object Plain object
+             * @returns {leasehold.v1.LedgerWatchdogCommand} LedgerWatchdogCommand
+             */
+            LedgerWatchdogCommand.fromObject = function (object, _depth) {
+                if (object instanceof $root.leasehold.v1.LedgerWatchdogCommand)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".leasehold.v1.LedgerWatchdogCommand: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.leasehold.v1.LedgerWatchdogCommand();
+                if (object.session != null) {
+                    if (!$util.isObject(object.session))
+                        throw $TypeError(".leasehold.v1.LedgerWatchdogCommand.session: object expected");
+                    message.session = $root.leasehold.v1.LedgerSession.fromObject(object.session, _depth + 1);
+                }
+                if (object.replaces != null)
+                    if (typeof object.replaces === "object" ? object.replaces.low || object.replaces.high : $Number(object.replaces) !== 0)
+                        if ($util.Long)
+                            message.replaces = $util.Long.fromValue(object.replaces, true);
+                        else if (typeof object.replaces === "string")
+                            message.replaces = $parseInt(object.replaces, 10);
+                        else if (typeof object.replaces === "number")
+                            message.replaces = object.replaces;
+                        else if (typeof object.replaces === "object")
+                            message.replaces = new $util.LongBits(object.replaces.low >>> 0, object.replaces.high >>> 0).toNumber(true);
+                if (object.armed != null) {
+                    if (!$util.isObject(object.armed))
+                        throw $TypeError(".leasehold.v1.LedgerWatchdogCommand.armed: object expected");
+                    message.armed = $root.leasehold.v1.LedgerWatchdog.fromObject(object.armed, _depth + 1);
+                }
+                return message;
+            };
+
+            /**
+             * Creates a plain object from a LedgerWatchdogCommand message. Also converts values to other types if specified.
+             * @function toObject
+             * @memberof leasehold.v1.LedgerWatchdogCommand
+             * @static
+             * @param {leasehold.v1.LedgerWatchdogCommand} message LedgerWatchdogCommand
+             * @param {$protobuf.IConversionOptions} [options] Conversion options
+             * @returns {Object.<string,*>} Plain object
+             */
+            LedgerWatchdogCommand.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    object.session = null;
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.replaces = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.replaces = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                }
+                if (message.session != null && $Object.hasOwnProperty.call(message, "session"))
+                    object.session = $root.leasehold.v1.LedgerSession.toObject(message.session, options, _depth + 1);
+                if (message.replaces != null && $Object.hasOwnProperty.call(message, "replaces"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.replaces = typeof message.replaces === "number" ? $BigInt(message.replaces) : $util.Long.fromBits(message.replaces.low >>> 0, message.replaces.high >>> 0, true).toBigInt();
+                    else if (typeof message.replaces === "number")
+                        object.replaces = options.longs === $String ? $String(message.replaces) : message.replaces;
+                    else
+                        object.replaces = options.longs === $String ? $util.Long.prototype.toString.call(message.replaces) : options.longs === $Number ? new $util.LongBits(message.replaces.low >>> 0, message.replaces.high >>> 0).toNumber(true) : message.replaces;
+                if (message.armed != null && $Object.hasOwnProperty.call(message, "armed"))
+                    object.armed = $root.leasehold.v1.LedgerWatchdog.toObject(message.armed, options, _depth + 1);
+                return object;
+            };
+
+            /**
+             * Converts this LedgerWatchdogCommand to JSON.
+             * @function toJSON
+             * @memberof leasehold.v1.LedgerWatchdogCommand
+             * @instance
+             * @returns {Object.<string,*>} JSON object
+             */
+            LedgerWatchdogCommand.prototype.toJSON = function() {
+                return LedgerWatchdogCommand.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return LedgerWatchdogCommand;
+        })();
+
+        v1.LedgerWatchdogRecord = (function() {
+
+            /**
+             * Properties of a LedgerWatchdogRecord.
+             * @typedef {Object} leasehold.v1.LedgerWatchdogRecord.$Properties
+             * @property {string} [node] LedgerWatchdogRecord node
+             * @property {Long} [incarnation] LedgerWatchdogRecord incarnation
+             * @property {Long} [index] LedgerWatchdogRecord index
+             * @property {leasehold.v1.LedgerWatchdog.$Properties|null} [armed] LedgerWatchdogRecord armed
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a LedgerWatchdogRecord.
+             * @memberof leasehold.v1
+             * @interface ILedgerWatchdogRecord
+             * @augments leasehold.v1.LedgerWatchdogRecord.$Properties
+             * @deprecated Use leasehold.v1.LedgerWatchdogRecord.$Properties instead.
+             */
+
+            /**
+             * Shape of a LedgerWatchdogRecord.
+             * @typedef {leasehold.v1.LedgerWatchdogRecord.$Properties} leasehold.v1.LedgerWatchdogRecord.$Shape
+             */
+
+            /**
+             * Constructs a new LedgerWatchdogRecord.
+             * @memberof leasehold.v1
+             * @classdesc Represents a LedgerWatchdogRecord.
+             * @constructor
+             * @param {leasehold.v1.LedgerWatchdogRecord.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const LedgerWatchdogRecord = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * LedgerWatchdogRecord node.
+             * @member {string} node
+             * @memberof leasehold.v1.LedgerWatchdogRecord
+             * @instance
+             */
+            LedgerWatchdogRecord.prototype.node = "";
+
+            /**
+             * LedgerWatchdogRecord incarnation.
+             * @member {Long} incarnation
+             * @memberof leasehold.v1.LedgerWatchdogRecord
+             * @instance
+             */
+            LedgerWatchdogRecord.prototype.incarnation = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+            /**
+             * LedgerWatchdogRecord index.
+             * @member {Long} index
+             * @memberof leasehold.v1.LedgerWatchdogRecord
+             * @instance
+             */
+            LedgerWatchdogRecord.prototype.index = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+            /**
+             * LedgerWatchdogRecord armed.
+             * @member {leasehold.v1.LedgerWatchdog|null} armed
+             * @memberof leasehold.v1.LedgerWatchdogRecord
+             * @instance
+             */
+            LedgerWatchdogRecord.prototype.armed = null;
+
+            // OneOf field names bound to virtual getters and setters
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(LedgerWatchdogRecord.prototype, "_armed", {
+                get: $util.oneOfGetter($oneOfFields = ["armed"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            /**
+             * Creates a new LedgerWatchdogRecord instance using the specified properties.
+             * @function create
+             * @memberof leasehold.v1.LedgerWatchdogRecord
+             * @static
+             * @param {leasehold.v1.LedgerWatchdogRecord.$Properties=} [properties] Properties to set
+             * @returns {leasehold.v1.LedgerWatchdogRecord} LedgerWatchdogRecord instance
+             * @type {{
+             *   (properties: leasehold.v1.LedgerWatchdogRecord.$Shape): leasehold.v1.LedgerWatchdogRecord & leasehold.v1.LedgerWatchdogRecord.$Shape;
+             *   (properties?: leasehold.v1.LedgerWatchdogRecord.$Properties): leasehold.v1.LedgerWatchdogRecord;
+             * }}
+             */
+            LedgerWatchdogRecord.create = function(properties) {
+                return new LedgerWatchdogRecord(properties);
+            };
+
+            /**
+             * Encodes the specified LedgerWatchdogRecord message. Does not implicitly {@link leasehold.v1.LedgerWatchdogRecord.verify|verify} messages.
+             * @function encode
+             * @memberof leasehold.v1.LedgerWatchdogRecord
+             * @static
+             * @param {leasehold.v1.LedgerWatchdogRecord.$Properties} message LedgerWatchdogRecord message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            LedgerWatchdogRecord.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.node != null && $Object.hasOwnProperty.call(message, "node") && message.node !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.node);
+                if (message.incarnation != null && $Object.hasOwnProperty.call(message, "incarnation") && (typeof message.incarnation === "object" ? message.incarnation.low || message.incarnation.high : message.incarnation !== 0))
+                    writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.incarnation);
+                if (message.index != null && $Object.hasOwnProperty.call(message, "index") && (typeof message.index === "object" ? message.index.low || message.index.high : message.index !== 0))
+                    writer.uint32(/* id 3, wireType 0 =*/24).uint64(message.index);
+                if (message.armed != null && $Object.hasOwnProperty.call(message, "armed"))
+                    $root.leasehold.v1.LedgerWatchdog.encode(message.armed, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a LedgerWatchdogRecord message from the specified reader or buffer.
+             * @function decode
+             * @memberof leasehold.v1.LedgerWatchdogRecord
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {leasehold.v1.LedgerWatchdogRecord & leasehold.v1.LedgerWatchdogRecord.$Shape} LedgerWatchdogRecord
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            LedgerWatchdogRecord.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.leasehold.v1.LedgerWatchdogRecord();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.node = value;
+                            else
+                                delete message.node;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.incarnation = value;
+                            else
+                                delete message.incarnation;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.index = value;
+                            else
+                                delete message.index;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            message.armed = $root.leasehold.v1.LedgerWatchdog.decode(reader, reader.size(), $undefined, _depth + 1, message.armed);
+                            message._armed = "armed";
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Creates a LedgerWatchdogRecord message from a plain object. Also converts values to their respective internal types.
+             * @function fromObject
+             * @memberof leasehold.v1.LedgerWatchdogRecord
+             * @static
+             * @param {Object.<string,*>} object Plain object
+             * @returns {leasehold.v1.LedgerWatchdogRecord} LedgerWatchdogRecord
+             */
+            LedgerWatchdogRecord.fromObject = function (object, _depth) {
+                if (object instanceof $root.leasehold.v1.LedgerWatchdogRecord)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".leasehold.v1.LedgerWatchdogRecord: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.leasehold.v1.LedgerWatchdogRecord();
+                if (object.node != null)
+                    if (typeof object.node !== "string" || object.node.length)
+                        message.node = $String(object.node);
+                if (object.incarnation != null)
+                    if (typeof object.incarnation === "object" ? object.incarnation.low || object.incarnation.high : $Number(object.incarnation) !== 0)
+                        if ($util.Long)
+                            message.incarnation = $util.Long.fromValue(object.incarnation, true);
+                        else if (typeof object.incarnation === "string")
+                            message.incarnation = $parseInt(object.incarnation, 10);
+                        else if (typeof object.incarnation === "number")
+                            message.incarnation = object.incarnation;
+                        else if (typeof object.incarnation === "object")
+                            message.incarnation = new $util.LongBits(object.incarnation.low >>> 0, object.incarnation.high >>> 0).toNumber(true);
+                if (object.index != null)
+                    if (typeof object.index === "object" ? object.index.low || object.index.high : $Number(object.index) !== 0)
+                        if ($util.Long)
+                            message.index = $util.Long.fromValue(object.index, true);
+                        else if (typeof object.index === "string")
+                            message.index = $parseInt(object.index, 10);
+                        else if (typeof object.index === "number")
+                            message.index = object.index;
+                        else if (typeof object.index === "object")
+                            message.index = new $util.LongBits(object.index.low >>> 0, object.index.high >>> 0).toNumber(true);
+                if (object.armed != null) {
+                    if (!$util.isObject(object.armed))
+                        throw $TypeError(".leasehold.v1.LedgerWatchdogRecord.armed: object expected");
+                    message.armed = $root.leasehold.v1.LedgerWatchdog.fromObject(object.armed, _depth + 1);
+                }
+                return message;
+            };
+
+            /**
+             * Creates a plain object from a LedgerWatchdogRecord message. Also converts values to other types if specified.
+             * @function toObject
+             * @memberof leasehold.v1.LedgerWatchdogRecord
+             * @static
+             * @param {leasehold.v1.LedgerWatchdogRecord} message LedgerWatchdogRecord
+             * @param {$protobuf.IConversionOptions} [options] Conversion options
+             * @returns {Object.<string,*>} Plain object
+             */
+            LedgerWatchdogRecord.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    object.node = "";
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.incarnation = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.incarnation = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.index = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.index = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                }
+                if (message.node != null && $Object.hasOwnProperty.call(message, "node"))
+                    object.node = message.node;
+                if (message.incarnation != null && $Object.hasOwnProperty.call(message, "incarnation"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.incarnation = typeof message.incarnation === "number" ? $BigInt(message.incarnation) : $util.Long.fromBits(message.incarnation.low >>> 0, message.incarnation.high >>> 0, true).toBigInt();
+                    else if (typeof message.incarnation === "number")
+                        object.incarnation = options.longs === $String ? $String(message.incarnation) : message.incarnation;
+                    else
+                        object.incarnation = options.longs === $String ? $util.Long.prototype.toString.call(message.incarnation) : options.longs === $Number ? new $util.LongBits(message.incarnation.low >>> 0, message.incarnation.high >>> 0).toNumber(true) : message.incarnation;
+                if (message.index != null && $Object.hasOwnProperty.call(message, "index"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.index = typeof message.index === "number" ? $BigInt(message.index) : $util.Long.fromBits(message.index.low >>> 0, message.index.high >>> 0, true).toBigInt();
+                    else if (typeof message.index === "number")
+                        object.index = options.longs === $String ? $String(message.index) : message.index;
+                    else
+                        object.index = options.longs === $String ? $util.Long.prototype.toString.call(message.index) : options.longs === $Number ? new $util.LongBits(message.index.low >>> 0, message.index.high >>> 0).toNumber(true) : message.index;
+                if (message.armed != null && $Object.hasOwnProperty.call(message, "armed"))
+                    object.armed = $root.leasehold.v1.LedgerWatchdog.toObject(message.armed, options, _depth + 1);
+                return object;
+            };
+
+            /**
+             * Converts this LedgerWatchdogRecord to JSON.
+             * @function toJSON
+             * @memberof leasehold.v1.LedgerWatchdogRecord
+             * @instance
+             * @returns {Object.<string,*>} JSON object
+             */
+            LedgerWatchdogRecord.prototype.toJSON = function() {
+                return LedgerWatchdogRecord.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return LedgerWatchdogRecord;
+        })();
+
         v1.LedgerGroupSpec = (function() {
 
             /**
@@ -14625,6 +15844,7 @@ export const leasehold = $root.leasehold = (() => {
              * @property {Array.<leasehold.v1.LedgerPreference.$Properties>} [prefers] LedgerGroupSpec prefers
              * @property {number|null} [failbackAfter] LedgerGroupSpec failbackAfter
              * @property {Array.<leasehold.v1.LedgerProofKind>} [accepts] LedgerGroupSpec accepts
+             * @property {boolean} [hardProofs] LedgerGroupSpec hardProofs
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -14644,6 +15864,7 @@ export const leasehold = $root.leasehold = (() => {
              *   prefers?: Array.<leasehold.v1.LedgerPreference.$Shape>;
              *   failbackAfter?: number|null;
              *   accepts?: Array.<leasehold.v1.LedgerProofKind>;
+             *   hardProofs?: boolean;
              *   $unknowns?: Array.<Uint8Array>;
              * }} leasehold.v1.LedgerGroupSpec.$Shape
              */
@@ -14706,6 +15927,14 @@ export const leasehold = $root.leasehold = (() => {
              */
             LedgerGroupSpec.prototype.accepts = $util.emptyArray;
 
+            /**
+             * LedgerGroupSpec hardProofs.
+             * @member {boolean} hardProofs
+             * @memberof leasehold.v1.LedgerGroupSpec
+             * @instance
+             */
+            LedgerGroupSpec.prototype.hardProofs = false;
+
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
 
@@ -14759,6 +15988,8 @@ export const leasehold = $root.leasehold = (() => {
                     writer.uint32(/* id 4, wireType 1 =*/33).double(message.failbackAfter);
                 if (message.accepts != null && message.accepts.length)
                     writer.uint32(/* id 5, wireType 2 =*/42).int32s(message.accepts);
+                if (message.hardProofs != null && $Object.hasOwnProperty.call(message, "hardProofs") && message.hardProofs !== false)
+                    writer.uint32(/* id 40, wireType 0 =*/320).bool(message.hardProofs);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -14847,6 +16078,15 @@ export const leasehold = $root.leasehold = (() => {
                             if (!(message.accepts && message.accepts.length))
                                 message.accepts = [];
                             message.accepts.push(reader.int32());
+                            continue;
+                        }
+                    case 40: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.hardProofs = value;
+                            else
+                                delete message.hardProofs;
                             continue;
                         }
                     }
@@ -14952,6 +16192,9 @@ export const leasehold = $root.leasehold = (() => {
                                 message.accepts[message.accepts.length] = object.accepts[i];
                         }
                 }
+                if (object.hardProofs != null)
+                    if (object.hardProofs)
+                        message.hardProofs = $Boolean(object.hardProofs);
                 return message;
             };
 
@@ -14977,8 +16220,10 @@ export const leasehold = $root.leasehold = (() => {
                     object.prefers = [];
                     object.accepts = [];
                 }
-                if (options.defaults)
+                if (options.defaults) {
                     object.name = "";
+                    object.hardProofs = false;
+                }
                 if (message.name != null && $Object.hasOwnProperty.call(message, "name"))
                     object.name = message.name;
                 if (message.members && message.members.length) {
@@ -14998,6 +16243,8 @@ export const leasehold = $root.leasehold = (() => {
                     for (let j = 0; j < message.accepts.length; ++j)
                         object.accepts[j] = options.enums === $String ? $root.leasehold.v1.LedgerProofKind[message.accepts[j]] === $undefined ? message.accepts[j] : $root.leasehold.v1.LedgerProofKind[message.accepts[j]] : message.accepts[j];
                 }
+                if (message.hardProofs != null && $Object.hasOwnProperty.call(message, "hardProofs"))
+                    object.hardProofs = message.hardProofs;
                 return object;
             };
 
@@ -20214,7 +21461,8 @@ export const leasehold = $root.leasehold = (() => {
              * @property {leasehold.v1.LedgerStateRecord.NodeStore.$Properties|null} [store] LedgerStateRecord store
              * @property {Long|null} [end] LedgerStateRecord end
              * @property {leasehold.v1.LedgerStateRecord.Stop.$Properties|null} [stop] LedgerStateRecord stop
-             * @property {"revision"|"timing"|"standby"|"stopped"|"maintained"|"cards"|"appLease"|"restart"|"session"|"ended"|"lease"|"decision"|"retired"|"store"|"end"|"stop"} [body] LedgerStateRecord body
+             * @property {leasehold.v1.LedgerWatchdogRecord.$Properties|null} [watchdog] LedgerStateRecord watchdog
+             * @property {"revision"|"timing"|"standby"|"stopped"|"maintained"|"cards"|"appLease"|"restart"|"session"|"ended"|"lease"|"decision"|"retired"|"store"|"end"|"stop"|"watchdog"} [body] LedgerStateRecord body
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -20245,9 +21493,10 @@ export const leasehold = $root.leasehold = (() => {
              *   store?: leasehold.v1.LedgerStateRecord.NodeStore.$Shape|null;
              *   end?: Long|null;
              *   stop?: leasehold.v1.LedgerStateRecord.Stop.$Shape|null;
+             *   watchdog?: leasehold.v1.LedgerWatchdogRecord.$Shape|null;
              *   $unknowns?: Array.<Uint8Array>;
              * } & (
-             *   ({ body?: undefined; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null }|{ body?: "revision"; revision: leasehold.v1.LedgerStateRecord.Revision.$Shape; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null }|{ body?: "timing"; revision?: null; timing: leasehold.v1.LedgerStateRecord.Timing.$Shape; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null }|{ body?: "standby"; revision?: null; timing?: null; standby: leasehold.v1.LedgerStateRecord.NodeWord.$Shape; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null }|{ body?: "stopped"; revision?: null; timing?: null; standby?: null; stopped: leasehold.v1.LedgerStateRecord.GroupWord.$Shape; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null }|{ body?: "maintained"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained: leasehold.v1.LedgerStateRecord.GroupWord.$Shape; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null }|{ body?: "cards"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards: leasehold.v1.LedgerStateRecord.NodeCards.$Shape; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null }|{ body?: "appLease"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease: leasehold.v1.LedgerStateRecord.AppLease.$Shape; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null }|{ body?: "restart"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart: leasehold.v1.LedgerStateRecord.NodeRestart.$Shape; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null }|{ body?: "session"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session: leasehold.v1.LedgerStateRecord.SessionState.$Shape; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null }|{ body?: "ended"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended: leasehold.v1.LedgerSession.$Shape; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null }|{ body?: "lease"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease: leasehold.v1.LedgerStateRecord.LeaseState.$Shape; decision?: null; retired?: null; store?: null; end?: null; stop?: null }|{ body?: "decision"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision: leasehold.v1.LedgerStateRecord.Decision.$Shape; retired?: null; store?: null; end?: null; stop?: null }|{ body?: "retired"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired: string; store?: null; end?: null; stop?: null }|{ body?: "store"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store: leasehold.v1.LedgerStateRecord.NodeStore.$Shape; end?: null; stop?: null }|{ body?: "end"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end: Long; stop?: null }|{ body?: "stop"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop: leasehold.v1.LedgerStateRecord.Stop.$Shape })
+             *   ({ body?: undefined; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "revision"; revision: leasehold.v1.LedgerStateRecord.Revision.$Shape; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "timing"; revision?: null; timing: leasehold.v1.LedgerStateRecord.Timing.$Shape; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "standby"; revision?: null; timing?: null; standby: leasehold.v1.LedgerStateRecord.NodeWord.$Shape; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "stopped"; revision?: null; timing?: null; standby?: null; stopped: leasehold.v1.LedgerStateRecord.GroupWord.$Shape; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "maintained"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained: leasehold.v1.LedgerStateRecord.GroupWord.$Shape; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "cards"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards: leasehold.v1.LedgerStateRecord.NodeCards.$Shape; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "appLease"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease: leasehold.v1.LedgerStateRecord.AppLease.$Shape; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "restart"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart: leasehold.v1.LedgerStateRecord.NodeRestart.$Shape; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "session"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session: leasehold.v1.LedgerStateRecord.SessionState.$Shape; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "ended"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended: leasehold.v1.LedgerSession.$Shape; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "lease"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease: leasehold.v1.LedgerStateRecord.LeaseState.$Shape; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "decision"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision: leasehold.v1.LedgerStateRecord.Decision.$Shape; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "retired"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired: string; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "store"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store: leasehold.v1.LedgerStateRecord.NodeStore.$Shape; end?: null; stop?: null; watchdog?: null }|{ body?: "end"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end: Long; stop?: null; watchdog?: null }|{ body?: "stop"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop: leasehold.v1.LedgerStateRecord.Stop.$Shape; watchdog?: null }|{ body?: "watchdog"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog: leasehold.v1.LedgerWatchdogRecord.$Shape })
              * )} leasehold.v1.LedgerStateRecord.$Shape
              */
 
@@ -20394,17 +21643,25 @@ export const leasehold = $root.leasehold = (() => {
              */
             LedgerStateRecord.prototype.stop = null;
 
+            /**
+             * LedgerStateRecord watchdog.
+             * @member {leasehold.v1.LedgerWatchdogRecord|null} watchdog
+             * @memberof leasehold.v1.LedgerStateRecord
+             * @instance
+             */
+            LedgerStateRecord.prototype.watchdog = null;
+
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
 
             /**
              * LedgerStateRecord body.
-             * @member {"revision"|"timing"|"standby"|"stopped"|"maintained"|"cards"|"appLease"|"restart"|"session"|"ended"|"lease"|"decision"|"retired"|"store"|"end"|"stop"|undefined} body
+             * @member {"revision"|"timing"|"standby"|"stopped"|"maintained"|"cards"|"appLease"|"restart"|"session"|"ended"|"lease"|"decision"|"retired"|"store"|"end"|"stop"|"watchdog"|undefined} body
              * @memberof leasehold.v1.LedgerStateRecord
              * @instance
              */
             $Object.defineProperty(LedgerStateRecord.prototype, "body", {
-                get: $util.oneOfGetter($oneOfFields = ["revision", "timing", "standby", "stopped", "maintained", "cards", "appLease", "restart", "session", "ended", "lease", "decision", "retired", "store", "end", "stop"]),
+                get: $util.oneOfGetter($oneOfFields = ["revision", "timing", "standby", "stopped", "maintained", "cards", "appLease", "restart", "session", "ended", "lease", "decision", "retired", "store", "end", "stop", "watchdog"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -20472,6 +21729,8 @@ export const leasehold = $root.leasehold = (() => {
                     writer.uint32(/* id 15, wireType 0 =*/120).uint64(message.end);
                 if (message.stop != null && $Object.hasOwnProperty.call(message, "stop"))
                     $root.leasehold.v1.LedgerStateRecord.Stop.encode(message.stop, writer.uint32(/* id 16, wireType 2 =*/130).fork(), _depth + 1).ldelim();
+                if (message.watchdog != null && $Object.hasOwnProperty.call(message, "watchdog"))
+                    $root.leasehold.v1.LedgerWatchdogRecord.encode(message.watchdog, writer.uint32(/* id 40, wireType 2 =*/322).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -20628,6 +21887,13 @@ export const leasehold = $root.leasehold = (() => {
                             message.body = "stop";
                             continue;
                         }
+                    case 40: {
+                            if (wireType !== 2)
+                                break;
+                            message.watchdog = $root.leasehold.v1.LedgerWatchdogRecord.decode(reader, reader.size(), $undefined, _depth + 1, message.watchdog);
+                            message.body = "watchdog";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -20744,6 +22010,11 @@ export const leasehold = $root.leasehold = (() => {
                         throw $TypeError(".leasehold.v1.LedgerStateRecord.stop: object expected");
                     message.stop = $root.leasehold.v1.LedgerStateRecord.Stop.fromObject(object.stop, _depth + 1);
                 }
+                if (object.watchdog != null) {
+                    if (!$util.isObject(object.watchdog))
+                        throw $TypeError(".leasehold.v1.LedgerStateRecord.watchdog: object expected");
+                    message.watchdog = $root.leasehold.v1.LedgerWatchdogRecord.fromObject(object.watchdog, _depth + 1);
+                }
                 return message;
             };
 
@@ -20848,6 +22119,11 @@ export const leasehold = $root.leasehold = (() => {
                     object.stop = $root.leasehold.v1.LedgerStateRecord.Stop.toObject(message.stop, options, _depth + 1);
                     if (options.oneofs)
                         object.body = "stop";
+                }
+                if (message.watchdog != null && $Object.hasOwnProperty.call(message, "watchdog")) {
+                    object.watchdog = $root.leasehold.v1.LedgerWatchdogRecord.toObject(message.watchdog, options, _depth + 1);
+                    if (options.oneofs)
+                        object.body = "watchdog";
                 }
                 return object;
             };

@@ -79,6 +79,12 @@ export const commands: {
     to: fc.integer({ min: FIRST_LEVEL, max: NEWEST_LEVEL }),
     by: text,
   }),
+  watchdog: record({
+    type: fc.constant("watchdog"),
+    session: anySession,
+    replaces: anyIndex,
+    armed: fc.option(record({ device: text, timeout: fc.nat(), software: fc.boolean() })),
+  }),
   readmit: record({ type: fc.constant("readmit"), node: anyNode, generation: text, by: text }),
   ready: fc.oneof(
     record({

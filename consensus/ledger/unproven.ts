@@ -1,0 +1,52 @@
+/** The groups that wait for a proof about their last holder, and who is to obtain it (F1, F2). */
+import type { NodeId } from "../core/types.ts";
+import { FENCE_POLICY_FROM } from "./fencepolicy.ts";
+import { acceptedFor, acceptsProof, currentSession, groupSpecOf, maintainedBy, nodeSpecOf } from "./query.ts";
+import type { Lease, Ledger, ProofKind, SessionId } from "./types.ts";
+
+/** Whether the group is down for lack of a proof, and `kind` would be enough. */
+export function awaitsProof(ledger: Ledger, lease: Lease, kind: ProofKind): boolean {
+  if (lease.state === "held") return false;
+  const spec = groupSpecOf(ledger, lease.group);
+  if (spec === null) return false;
+  if (lease.state === "orphaned") return acceptedFor(lease, spec).includes(kind);
+  // A later revision may demand more than the proof on which the group became vacant.
+  return lease.stopped !== null && !acceptsProof(spec, lease.stopped) && spec.accepts.includes(kind);
+}
+
+/** Whether successors fire in this cluster. A pair takes turns instead (R11). */
+export const firesByClaim = ({ level, document }: Ledger): boolean =>
+  level >= FENCE_POLICY_FROM &&
+  document?.devices !== undefined &&
+  document.nodes.filter(({ voter }) => voter).length >= 3;
+
+/** A group that needs `target` switched off. */
+export interface NeededShot {
+  readonly target: NodeId;
+  readonly lease: Lease;
+}
+
+export function neededShots(ledger: Ledger): NeededShot[] {
+  const needed: NeededShot[] = [];
+  if (!firesByClaim(ledger)) return needed;
+  for (const lease of ledger.leases.values()) {
+    if (lease.holder === null || !awaitsProof(ledger, lease, "fenced")) continue;
+    const target = lease.holder.node;
+    if (ledger.stopped.has(lease.group) || maintainedBy(ledger, lease.group) !== null) continue;
+    // A node that is back releases the group itself (F1).
+    if (currentSession(ledger, target) !== null) continue;
+    if (nodeSpecOf(ledger, target)?.power !== undefined) needed.push({ target, lease });
+  }
+  return needed;
+}
+
+/** The only session that may fire: the successor with the oldest Claim (F2). */
+export function executorOf(ledger: Ledger, needed: readonly NeededShot[]): SessionId | null {
+  let oldest: Lease["claim"] = null;
+  for (const { lease } of needed) {
+    const { claim } = lease;
+    if (claim === null || ledger.standby.has(claim.successor.node)) continue;
+    if (oldest === null || claim.index < oldest.index) oldest = claim;
+  }
+  return oldest?.successor ?? null;
+}
