@@ -107,6 +107,13 @@ export function createAnnouncer(): Announcer & { close(): void } {
   }
 
   return {
+    announceOnce(iface, ip) {
+      const socket = sender(iface);
+      const { mac } = socket;
+      socket.send(
+        familyOf(ip) === 6 ? buildAdvertisement(mac, ip, forwards(iface)) : arpQuestion(mac, ip, ip),
+      );
+    },
     announce(iface, ip) {
       const socket = sender(iface);
       const { mac } = socket;

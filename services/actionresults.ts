@@ -9,10 +9,10 @@ import {
   ADDRESS_CONFLICT,
   isAddress,
   isService,
-  JUST_UP,
   type LocalAddress,
   type LocalMember,
   type LocalService,
+  NOT_ANNOUNCED,
 } from "./member.ts";
 import { resourceActionEnded } from "./resourcestate.ts";
 import { stopEnded } from "./stopping.ts";
@@ -20,6 +20,8 @@ import type { HolderAction } from "./types.ts";
 
 const PROBE_TRIES = 5;
 const ADDRESS_TRIES = 3;
+/** A larger group logs only its first address, and when it runs. */
+const MEMBERS_LOGGED = 8;
 const RESTART_PAUSE_MAX_MS: Millis = 2000;
 
 /** Applies the result of an action. Returns null if the action is not this group's. */
@@ -52,10 +54,11 @@ function made(local: LocalGroup, member: LocalMember, context: GroupContext): Ho
     member.wasUp = true;
     return [];
   }
-  member.announced = { ...member.announced, opening: JUST_UP };
+  member.announced = NOT_ANNOUNCED;
   const ms = Math.round(context.now - local.grantedAt);
   const first = !member.wasUp;
   member.wasUp = true;
+  if (first && local.members.length > MEMBERS_LOGGED && member !== local.members.find(isAddress)) return [];
   const when = first ? `${ms} ms after the grant` : "again";
   return [note(local, "info", `address ${member.spec.ip} up and announced ${when}`)];
 }

@@ -22,10 +22,14 @@ const NOTIFICATION_TIMEOUT_MS: Millis = 1000;
 
 /** Expects the kernel's notification of the daemon's own action, unless the action changed nothing. */
 export function acted(externalChanges: ExternalChanges, ip: string, what: AddressChange, now: Millis): void {
-  const last = externalChanges.expected.findLast((own) => own.ip === ip);
+  const expected = expectedFor(externalChanges, ip, now);
+  const last = expected.at(-1);
   const there = last === undefined ? externalChanges.there.has(ip) : last.what === "added";
-  if (there !== (what === "added")) externalChanges.expected.push({ ip, what, at: now });
+  if (there !== (what === "added")) externalChanges.expected.set(ip, [...expected, { what, at: now }]);
 }
+
+const expectedFor = ({ expected }: ExternalChanges, ip: string, now: Millis) =>
+  expected.get(ip)?.filter((own) => now - own.at < NOTIFICATION_TIMEOUT_MS) ?? [];
 
 function isOwnChange(
   externalChanges: ExternalChanges,
@@ -36,10 +40,10 @@ function isOwnChange(
   const { ip } = address;
   if (what === "added") externalChanges.there.set(ip, address);
   else externalChanges.there.delete(ip);
-  externalChanges.expected = externalChanges.expected.filter((own) => now - own.at < NOTIFICATION_TIMEOUT_MS);
-  const first = externalChanges.expected.findIndex((own) => own.ip === ip);
-  if (first < 0 || externalChanges.expected[first]!.what !== what) return false;
-  externalChanges.expected.splice(first, 1);
+  const expected = expectedFor(externalChanges, ip, now);
+  if (expected.shift()?.what !== what) return false;
+  if (expected.length === 0) externalChanges.expected.delete(ip);
+  else externalChanges.expected.set(ip, expected);
   return true;
 }
 
@@ -64,7 +68,7 @@ export function addressChanged(
 /** Handles a full scan: `found` lists every address that is present. */
 export function addressesSeen(holder: Holder, found: readonly FoundAddress[], now: Millis): HolderAction[] {
   const { externalChanges } = holder;
-  externalChanges.expected = [];
+  externalChanges.expected.clear();
   externalChanges.there.clear();
   for (const address of found) externalChanges.there.set(address.ip, address);
   if (!holder.started) return [];
@@ -135,7 +139,7 @@ type Owners = ReadonlyMap<string, { readonly local: LocalGroup; readonly member:
 /** Maps each address (or `only` one) to its local group, preferring a group that has it on an interface. */
 function ownersIn(holder: Holder, only: string | null = null): Owners {
   const owners = new Map<string, { readonly local: LocalGroup; readonly member: LocalAddress }>();
-  for (const local of holder.localGroups.values()) {
+  for (const local of only === null ? holder.localGroups.values() : mayHave(holder, only)) {
     for (const member of local.members) {
       if (!isAddress(member) || (only !== null && member.spec.ip !== only)) continue;
       const { ip } = member.spec;
@@ -145,6 +149,15 @@ function ownersIn(holder: Holder, only: string | null = null): Owners {
     }
   }
   return owners;
+}
+
+/** The groups that may have the address. The sweeper removes thousands at once, so few must be searched. */
+function mayHave({ basis, localGroups, servedAddresses }: Holder, ip: string): Iterable<LocalGroup> {
+  const name = basis.view.owners.get(ip);
+  const local = name === undefined ? undefined : localGroups.get(name);
+  const own = local?.contribution?.here.includes(ip) === true ? 1 : 0;
+  if ((servedAddresses.here.get(ip) ?? 0) > own) return localGroups.values();
+  return local === undefined ? [] : [local];
 }
 
 /** Records the notifications that a finished action will cause. Call it before applying the result. */

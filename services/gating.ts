@@ -48,6 +48,10 @@ export interface Gating {
   taking: boolean;
   /** Consecutive failures to make the tables. */
   failure: { readonly detail: string; readonly retryAt: Millis; readonly count: number } | null;
+  /** Batches that the kernel has refused since the gate last opened or was renewed. */
+  refusals: number;
+  /** After repeated refusals, neither the gate nor its tables are tried again before this. */
+  pausedUntil: Millis;
   /** The last failure that was logged, so that a lasting one does not fill the log. */
   logged: { readonly text: string; readonly at: Millis } | null;
 }
@@ -64,6 +68,8 @@ export const newGating = (): Gating => ({
   disturbed: false,
   taking: false,
   failure: null,
+  refusals: 0,
+  pausedUntil: Number.NEGATIVE_INFINITY,
   logged: null,
 });
 
@@ -99,6 +105,7 @@ export function armTables(
 ): HolderAction[] {
   if (gating.arming !== null || (covers(gating, addresses) && !gating.doubt)) return [];
   if (gating.failure !== null && now < gating.failure.retryAt) return [];
+  if (now < gating.pausedUntil && !gating.disturbed) return [];
   const id = nextId();
   const keep = gating.known;
   gating.arming = { id, addresses, keep };
@@ -115,8 +122,11 @@ export function tablesEnded(
   if (end.ok) {
     // The tables were replaced, which closed the gate.
     if (gating.arming.keep && end.detail === "made") shut(gating, at.now);
-    // A batch that failed for lack of tables may be retried at once.
-    else if (gating.guard.phase === "unknown" || gating.guard.phase === "closed") {
+    // A batch that failed for lack of tables may be retried at once, unless that has not helped before.
+    else if (
+      !keepsRefusing(gating) &&
+      (gating.guard.phase === "unknown" || gating.guard.phase === "closed")
+    ) {
       gating.guard = { ...gating.guard, notBefore: Math.min(gating.guard.notBefore, at.now) };
     }
     gating.armed = new Set(gating.arming.addresses);
@@ -136,6 +146,8 @@ export function tablesEnded(
   gating.arming = null;
   return true;
 }
+
+const keepsRefusing = ({ refusals }: Gating): boolean => refusals >= TRIES;
 
 /** Marks the gate's state as unknown, so that the next batch closes it. */
 function shut(gating: Gating, now: Millis): void {
@@ -185,6 +197,8 @@ export function gateStep(
   },
 ): HolderAction[] {
   if (mustWait(gating)) return [];
+  // Closing never waits.
+  if (right.wanted && gating.guard.phase !== "unknown" && right.now < gating.pausedUntil) return [];
   const { now, validUntil, ttl } = right;
   const operation = nextGateOperation(gating.guard, {
     now,
@@ -216,6 +230,7 @@ export function onGateAnswer(
   const before = gating.guard;
   gating.guard = gateAnswered(before, operation, answer, now, ttl);
   if (operation.type === "open" && answer.ok) gating.openings += 1;
+  if (answer.ok && (operation.type === "open" || operation.type === "renew")) gating.refusals = 0;
   if (answer.ok) return [];
   if (answer.reason === "expired" && operation.type !== "arm") {
     const text = "the gate lapsed before it was renewed (this process paused?); opening it afresh";
@@ -223,6 +238,8 @@ export function onGateAnswer(
   }
   // The tables may be gone, after an interface was replaced or the packet filter reloaded.
   gating.doubt = true;
+  gating.refusals += 1;
+  if (keepsRefusing(gating)) gating.pausedUntil = now + ttl / 10;
   const text = `the kernel's gate did not ${operation.type}: ${answer.detail}`;
   if (gating.logged?.text === text && now - gating.logged.at < LOG_AGAIN_MS) return [];
   gating.logged = { text, at: now };

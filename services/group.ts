@@ -37,7 +37,6 @@ import {
   freshProbe,
   isAddress,
   isService,
-  JUST_UP,
   type LocalAddress,
   type LocalService,
   membersOf,
@@ -236,7 +235,12 @@ function addAddress(local: LocalGroup, member: LocalAddress, context: GroupConte
   const { resource } = member;
   if (!isQuiet(resource) || now < resource.retryAt || context.lacksInterface(member.spec.ip)) return [];
   const asking = !member.probe.clear && (member.probe.id !== null || now < member.probe.notBefore);
-  if (asking || !context.mayBegin("address")) return [];
+  if (asking) return [];
+  // An addition takes the place of its probe, whose answer must not grow old.
+  const admitted = member.admitted && member.probe.clear;
+  if (!admitted && !context.mayBegin(member === local.members.find(isAddress) ? "address" : "further"))
+    return [];
+  member.admitted = !member.probe.clear;
   const { ip, prefix } = member.spec;
   const deadline = context.validUntil;
   if (!member.probe.clear) {
@@ -248,6 +252,12 @@ function addAddress(local: LocalGroup, member: LocalAddress, context: GroupConte
   if (local.phase !== "restarting") enter(local, "starting", `adding ${ip}`, now);
   return [{ type: "add-address", id, group: local.name, ip, prefix, deadline }];
 }
+
+/** Whether an address waits for this action before it is up. */
+export const bringsAddress = (
+  action: HolderAction,
+): action is Extract<HolderAction, { type: "add-address" | "probe" }> =>
+  action.type === "add-address" || (action.type === "probe" && action.window < SLOW_PROBE_WINDOW_MS);
 
 function sendProbe(
   local: LocalGroup,
@@ -269,14 +279,13 @@ export function announceAt({ base, count }: LocalAddress["announced"]): Millis {
 /** Announces at once and then at growing intervals, in case a switch or a neighbour missed the first. */
 function announce(local: LocalGroup, member: LocalAddress, context: GroupContext): HolderAction[] {
   const { now } = context;
-  const justUp = member.announced.opening === JUST_UP;
   if (member.announced.opening !== context.openings) {
     member.announced = { opening: context.openings, base: now, count: 0 };
   }
   const { base, count } = member.announced;
   const last = ANNOUNCE_AT_MS.length - 1;
   const at = announceAt(member.announced);
-  if (now < at || (!justUp && !context.mayBegin("address"))) return [];
+  if (now < at || !context.mayBegin("announcement")) return [];
   // After a long pause one announcement stands for all that were missed.
   member.announced =
     count > last

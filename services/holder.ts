@@ -22,7 +22,7 @@ import {
   tablesEnded,
   verifyTables,
 } from "./gating.ts";
-import { pursue } from "./group.ts";
+import { bringsAddress, pursue } from "./group.ts";
 import { withHandoffs } from "./handoffs.ts";
 import { handOver, sortLeftovers, takeInheritance } from "./handover.ts";
 import { isInterfaceGone, settleInterfaces, takeLink } from "./interfaces.ts";
@@ -44,7 +44,15 @@ import { proposalEnded } from "./pendingproposals.ts";
 import { isAtRest, noteRest } from "./rest.ts";
 import { recount } from "./servedaddresses.ts";
 import { basisOn, basisWith, goalFor, isInherited, isOurs, rightUntil } from "./servingright.ts";
-import { hasRoom, nextBudgetAt, renew, type StartKind, spend } from "./startlimits.ts";
+import {
+  hasRoom,
+  isWaiting,
+  nextBudgetAt,
+  renew,
+  START_KINDS,
+  type StartKind,
+  spend,
+} from "./startlimits.ts";
 import type { Holder } from "./state.ts";
 import { strayEnded } from "./strays.ts";
 import type { Finding, HolderAction, HolderEvent } from "./types.ts";
@@ -231,6 +239,7 @@ function takeEnd(holder: Holder, event: Extract<HolderEvent, { type: "done" }>, 
   const local = holder.underWay.get(end.id) ?? null;
   holder.underWay.delete(end.id);
   holder.startBudget.starting.delete(end.id);
+  holder.startBudget.addresses.delete(end.id);
   noteEnd(holder, local, end, now);
   const stray = holder.strays.find((other) => other.removing === end.id);
   if (stray !== undefined) {
@@ -392,35 +401,33 @@ const inOrder = (localGroups: ReadonlySet<LocalGroup>): LocalGroup[] =>
 function pursueAll(holder: Holder, localGroups: Set<LocalGroup>, now: Millis): HolderAction[] {
   const { dirty, startBudget } = holder;
   const actions: HolderAction[] = [];
-  if (localGroups.size === 0 && !isWaiting(dirty)) return actions;
+  if (localGroups.size === 0 && !isWaiting(dirty.waiting)) return actions;
   const done = new Set<LocalGroup>();
-  const step = (local: LocalGroup): void => {
+  const step = (local: LocalGroup, furtherIsNext: boolean): void => {
     done.add(local);
-    actions.push(...pursueOne(holder, local, now));
+    actions.push(...pursueOne(holder, local, now, furtherIsNext));
   };
   for (const what of START_KINDS) {
+    const isNext = what === "further" && dirty.waiting.address.size === 0;
     for (const local of dirty.waiting[what]) {
-      if (!hasRoom(startBudget, what)) break;
-      if (!done.has(local)) step(local);
+      if (!hasRoom(startBudget, what, isNext)) break;
+      if (!done.has(local)) step(local, isNext);
     }
   }
-  for (const local of inOrder(localGroups)) if (!done.has(local)) step(local);
+  for (const local of inOrder(localGroups)) if (!done.has(local)) step(local, false);
   for (const local of done) localGroups.add(local);
   return actions;
 }
 
-const START_KINDS: readonly StartKind[] = ["address", "service", "check"];
-
-const isWaiting = ({ waiting }: Holder["dirty"]): boolean =>
-  waiting.address.size > 0 || waiting.service.size > 0 || waiting.check.size > 0;
-
-function pursueOne(holder: Holder, local: LocalGroup, now: Millis): HolderAction[] {
+function pursueOne(holder: Holder, local: LocalGroup, now: Millis, furtherIsNext: boolean): HolderAction[] {
   const { dirty, startBudget, servedAddresses, basis } = holder;
   const goal = local.contribution!.goal;
   const { phase, token, spec, carried, members } = local;
   const denied = new Set<StartKind>();
+  let begun = 0;
   const mayBegin = (what: StartKind): boolean => {
-    const room = hasRoom(startBudget, what);
+    const room = hasRoom(startBudget, what, furtherIsNext, begun);
+    if (room && (what === "address" || what === "further")) begun += 1;
     if (room) spend(startBudget, what);
     else denied.add(what);
     return room;
@@ -433,6 +440,7 @@ function pursueOne(holder: Holder, local: LocalGroup, now: Millis): HolderAction
   for (const action of actions) {
     if ("id" in action) holder.underWay.set(action.id, local);
     if (action.type === "start-service") startBudget.starting.set(action.id, now);
+    if (bringsAddress(action)) startBudget.addresses.add(action.id);
   }
   // A step may enable the next one, so a group that changed is evaluated again at the next event.
   const same =
@@ -450,7 +458,9 @@ function pursueOne(holder: Holder, local: LocalGroup, now: Millis): HolderAction
 
 /** When groups that wait for the start budget need a tick; Infinity if none waits. */
 export function wakesAt({ dirty, startBudget, started, drained }: Holder): Millis {
-  return isWaiting(dirty) && started && !drained ? nextBudgetAt(startBudget) : Number.POSITIVE_INFINITY;
+  return isWaiting(dirty.waiting) && started && !drained
+    ? nextBudgetAt(startBudget)
+    : Number.POSITIVE_INFINITY;
 }
 
 /** The check failure in a report's reason; null if the report is only about an address conflict. */

@@ -70,6 +70,7 @@ export const describeInterface = ({ card, gone, up }: InterfaceState): string =>
 
 /** Whether the interface for this address was deleted or renamed. */
 export const isInterfaceGone = (interfaces: readonly InterfaceState[], ip: string): boolean =>
+  interfaces.some(({ gone }) => gone) &&
   interfaces.find(({ card }) => card.addresses.some((address) => inSubnet(ip, address)))?.gone === true;
 
 /** The first interface that the group needs and that is known to be down; null if there is none. */

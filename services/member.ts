@@ -22,6 +22,8 @@ export interface LocalMember {
   spec: MemberSpec | null;
   readonly resource: ResourceState;
   probe: Probe;
+  /** Its probe has drawn on the start budget, so its addition need not. */
+  admitted: boolean;
   /** The gate opening that the announcements belong to, when they began, and how many were sent. */
   announced: { readonly opening: number; readonly base: Millis; readonly count: number };
   /** When the service exited, within its restart window. */
@@ -37,9 +39,6 @@ export interface LocalMember {
   past: CheckHistory | null;
   readonly check: CheckState;
 }
-
-/** The `opening` of an address that was just added. Its first announcement is exempt from the budget. */
-export const JUST_UP = -2;
 
 export const NOT_ANNOUNCED: LocalMember["announced"] = { opening: -1, base: 0, count: 0 };
 
@@ -59,6 +58,7 @@ export const newMember = (name: string, spec: MemberSpec | null): LocalMember =>
   spec,
   resource: absentResource(),
   probe: freshProbe(false),
+  admitted: false,
   announced: NOT_ANNOUNCED,
   exits: [],
   exitedWhileStarting: null,

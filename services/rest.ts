@@ -1,5 +1,7 @@
 /** The fast path for events that change only a deadline. Pure. */
+
 import { tablesAreKept } from "./gateupkeep.ts";
+import { isWaiting } from "./startlimits.ts";
 import type { Holder } from "./state.ts";
 
 /**
@@ -22,9 +24,7 @@ export function isAtRest(holder: Holder): boolean {
     holder.handoffs.size === 0 &&
     holder.strays.length === 0 &&
     touched.size === 0 &&
-    waiting.address.size === 0 &&
-    waiting.service.size === 0 &&
-    waiting.check.size === 0 &&
+    !isWaiting(waiting) &&
     deferred["release/"].size === 0 &&
     deferred["report/"].size === 0 &&
     !basis.draining

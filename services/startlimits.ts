@@ -1,25 +1,33 @@
 /**
- * Limits how much work starts in one turn. A loop that starts a thousand actions at once misses its
- * heartbeats and loses its leases. Stops and removals are never limited. Pure.
+ * Limits how much work is under way, and decides which goes first. Addresses go as fast as the machine thread
+ * takes them: each result makes room for the next. Stops and removals are never limited. Pure.
  */
 import type { Millis } from "../consensus/core/types.ts";
 
-/** "address" covers probing, adding and announcing. */
-export type StartKind = "address" | "service" | "check";
+/** In order of precedence. "address" is the first address of a group, and "further" any other. */
+export const START_KINDS = ["address", "service", "further", "announcement", "check"] as const;
+export type StartKind = (typeof START_KINDS)[number];
 
 export interface StartBudget {
   since: Millis;
-  spent: number;
-  /** Checks have a separate budget, so they never delay a start. */
+  services: number;
+  announcements: number;
   checks: number;
+  /** The pending probes and additions of addresses that are not up yet. */
+  readonly addresses: Set<number>;
   /** Starts that have not ended, and when they began. */
   readonly starting: Map<number, Millis>;
 }
 
 /** The budget allows a few milliseconds of work, and is renewed at most once in this time. */
 const WINDOW_MS: Millis = 10;
-const UNITS = 32;
-const COST: Readonly<Record<Exclude<StartKind, "check">, number>> = { address: 2, service: 8 };
+/** Enough to keep the machine thread busy, and few enough that a removal does not wait long behind them. */
+const ADDRESSES = 256;
+/** With fewer pending addresses, precedence makes no difference. */
+const FEW_ADDRESSES = 32;
+/** Switches treat a flood of broadcasts as an attack. */
+const ANNOUNCEMENTS = 48;
+const SERVICES = 4;
 const CHECKS = 8;
 /** Concurrent service starts. A start that takes longer than `SLOW_START_MS` no longer counts. */
 const STARTS = 8;
@@ -27,7 +35,9 @@ const SLOW_START_MS: Millis = 500;
 
 export const newStartBudget = (): StartBudget => ({
   since: Number.NEGATIVE_INFINITY,
-  spent: 0,
+  services: 0,
+  announcements: 0,
+  addresses: new Set(),
   checks: 0,
   starting: new Map(),
 });
@@ -42,20 +52,41 @@ export function renew(startBudget: StartBudget, now: Millis): void {
       if (now - at >= SLOW_START_MS) startBudget.starting.delete(id);
   if (now - startBudget.since < WINDOW_MS) return;
   startBudget.since = now;
-  startBudget.spent = 0;
+  startBudget.services = 0;
+  startBudget.announcements = 0;
   startBudget.checks = 0;
 }
 
-/** Whether one more may begin now. */
-export function hasRoom({ spent, checks, starting }: StartBudget, what: StartKind): boolean {
-  if (what === "check") return checks < CHECKS;
-  return spent + COST[what] <= UNITS && (what === "address" || starting.size < STARTS);
+/** Whether one more may begin now. `isNext`: no kind with precedence waits. `begun`: addresses not counted yet. */
+export function hasRoom(startBudget: StartBudget, what: StartKind, isNext: boolean, begun = 0): boolean {
+  const addresses = startBudget.addresses.size + begun;
+  switch (what) {
+    case "address":
+      return addresses < ADDRESSES;
+    case "further":
+      return addresses < (isNext ? ADDRESSES : FEW_ADDRESSES);
+    case "announcement":
+      return addresses < FEW_ADDRESSES && startBudget.announcements < ANNOUNCEMENTS;
+    case "service":
+      return startBudget.services < SERVICES && startBudget.starting.size < STARTS;
+    case "check":
+      return startBudget.checks < CHECKS;
+  }
 }
 
 export function spend(startBudget: StartBudget, what: StartKind): void {
   if (what === "check") startBudget.checks += 1;
-  else startBudget.spent += COST[what];
+  else if (what === "service") startBudget.services += 1;
+  else if (what === "announcement") startBudget.announcements += 1;
 }
+
+export const isWaiting = (waiting: Readonly<Record<StartKind, ReadonlySet<unknown>>>): boolean =>
+  waiting.address.size +
+    waiting.service.size +
+    waiting.further.size +
+    waiting.announcement.size +
+    waiting.check.size >
+  0;
 
 /** The earliest time at which the budget can be renewed. */
 export const nextBudgetAt = (startBudget: StartBudget): Millis => startBudget.since + WINDOW_MS;

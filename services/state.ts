@@ -68,7 +68,13 @@ const newDirtyGroups = (): DirtyGroups => ({
   inputs: null,
   rest: null,
   touched: new Set(),
-  waiting: { address: new Set(), service: new Set(), check: new Set() },
+  waiting: {
+    address: new Set(),
+    service: new Set(),
+    further: new Set(),
+    announcement: new Set(),
+    check: new Set(),
+  },
   deferred: { "release/": new Set(), "report/": new Set() },
   unwell: new Set(),
   nextDue: Number.NEGATIVE_INFINITY,
@@ -80,13 +86,13 @@ export type AddressChange = "added" | "gone";
 export interface ExternalChanges {
   /** The addresses that the kernel last reported as present. */
   readonly there: Map<string, FoundAddress>;
-  /** The notifications still expected for the daemon's own actions, in order. */
-  expected: { readonly ip: string; readonly what: AddressChange; readonly at: Millis }[];
+  /** The notifications still expected for the daemon's own actions, by address and in order. */
+  readonly expected: Map<string, { readonly what: AddressChange; readonly at: Millis }[]>;
   /** How often another program changed the managed addresses or the gate. */
   count: number;
 }
 
-const newExternalChanges = (): ExternalChanges => ({ there: new Map(), expected: [], count: 0 });
+const newExternalChanges = (): ExternalChanges => ({ there: new Map(), expected: new Map(), count: 0 });
 
 /** A cache of the leases that earlier sessions of this node hold. */
 export interface Inherited {

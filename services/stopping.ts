@@ -26,11 +26,14 @@ export function takeDown(local: LocalGroup, goal: Stop, context: GroupContext): 
     actions.push(note(local, goal.urgent ? "warn" : "info", `stopping: ${goal.why}`));
   }
   const there = local.members.filter((member) => !isGone(member.resource)).reverse();
+  // Adjacent addresses go together, as they came.
+  const service = there.findIndex((member) => !isAddress(member));
+  const together = service < 0 ? there.length : Math.max(1, service);
   for (const [index, member] of there.entries()) {
     // An orderly stop takes one member at a time, so that clients are served as long as possible. An urgent
     // stop takes all at once. If a service cannot be stopped, the addresses are still removed.
     const addressAnyway = local.phase === "stop-failed" && isAddress(member);
-    if (index === 0 || goal.urgent || addressAnyway) actions.push(...undo(local, member, goal, context));
+    if (index < together || goal.urgent || addressAnyway) actions.push(...undo(local, member, goal, context));
   }
   return actions;
 }

@@ -38,6 +38,8 @@ export interface Machine {
   outerPid(inner: number): number | null;
   /** SIGKILL to init: the kernel kills every process of the machine. Resolves when all are gone. */
   kill(): Promise<void>;
+  /** Stops every process until `kill`. */
+  freeze(): void;
 }
 
 /** `network` is the path of a network namespace, `cgroup` the folder to make for the machine's processes. */
@@ -84,6 +86,7 @@ export async function powerOn(network: string, cgroup: string): Promise<Machine>
       return await until("a started program's pid", 30_000, 5, () => outerPid(init, inner));
     },
     outerPid: (inner) => outerPid(init, inner),
+    freeze: () => writeFileSync(join(cgroup, "cgroup.freeze"), "1"),
     async kill() {
       try {
         process.kill(init, "SIGKILL");
