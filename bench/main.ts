@@ -13,19 +13,22 @@ import { type Idle, measureIdle } from "./idle.ts";
 import { measurePauses, type Pauses } from "./pauses.ts";
 import { measureScale, type Scale } from "./scale.ts";
 import { measureSiege, type Siege } from "./siege.ts";
+import { measureSpeed, SPEED_PARTS, type Speed } from "./speed/suite.ts";
 
 const USAGE = `npm run bench -- [options]
-  --suite failover|everyday|two|idle|idle-two|pauses|scale|siege|followers|api|all
+  --suite failover|everyday|two|idle|idle-two|pauses|scale|siege|followers|api|speed|all
                     what to measure (all)
   --runs N          runs of each scenario, or of each kind of load (5)
   --times N         how often a scenario that can repeat its fault does so in one run (4)
   --scenario GLOB   only these scenarios
   --profile fast|default             timing of the cluster (fast; idle and idle-two measure both unless given)
-  --minutes M       length of the pauses suite (10)
+  --minutes M       length of the pauses suite, and of the speed suite's long runs (10)
+  --seconds S       length of one measurement of locks (4)
   --groups N        groups of the scale suite (1000)
   --commands N      how many of them have a command beside their address (0)
   --together        all of them on one node
-  --only TEXT       attacks of the siege suite whose name contains it (all)
+  --only TEXT       attacks of the siege suite whose name contains it (all);
+                    with --suite speed, some of ${SPEED_PARTS.join(",")}
   --seed S          seed of the pauses suite (drawn and printed)
   --json            one JSON object, last on stdout`;
 
@@ -38,6 +41,7 @@ interface Report {
   pauses?: Pauses;
   scale?: readonly Scale[];
   followers?: Followers;
+  speed?: Speed;
   api?: ApiWrites;
   siege?: readonly Siege[];
 }
@@ -91,6 +95,7 @@ async function main(): Promise<number> {
       scenario: { type: "string" },
       profile: { type: "string" },
       minutes: { type: "string", default: "10" },
+      seconds: { type: "string", default: "4" },
       seed: { type: "string" },
       together: { type: "boolean", default: false },
       groups: { type: "string", default: "1000" },
@@ -121,6 +126,7 @@ async function main(): Promise<number> {
       "siege",
       "followers",
       "api",
+      "speed",
       "all",
     ].includes(suite)
   )
@@ -180,6 +186,16 @@ async function main(): Promise<number> {
   }
   if (suite === "followers" || suite === "all") report.followers = await measureFollowers(usual, runs, note);
   if (suite === "api" || suite === "all") report.api = await measureApi(usual, runs, note);
+  if (suite === "speed" || suite === "all") {
+    const options = {
+      runs,
+      minutes,
+      seconds: Number(values.seconds),
+      profile: values.profile === undefined ? undefined : profile,
+    } as const;
+    report.speed = await measureSpeed(suite === "speed" ? values.only : undefined, options, note);
+    good &&= Object.values(report.speed).every((part) => part.good);
+  }
   process.stdout.write(`${values.json ? JSON.stringify(report) : JSON.stringify(report, null, 2)}\n`);
   return good ? 0 : 1;
 }

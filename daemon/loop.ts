@@ -373,12 +373,16 @@ export class EventLoop {
     if (id !== null) this.toHolder({ type: "outcome", id, result });
   }
 
-  /** Logs and audits a decision. Refusals, reports and replayed entries are logged at debug level. */
+  /** Logs and audits a decision. Refusals, reports, locks and replayed entries are logged at debug level. */
   private logDecision(
     event: LedgerEvent,
     { index, term, batch }: Extract<ReplicaEffect, { type: "applied" }>,
   ): void {
-    const quiet = event.type === "refused" || event.type === "reported" || index <= this.parts.replayedTo;
+    // Applications take thousands of locks a second, and the audit file leaves them out.
+    const lock = event.type === "acquired" || (event.type === "yielded" && event.how === "released");
+    if (lock && !this.parts.log.isLevelEnabled("debug")) return;
+    const quiet =
+      lock || event.type === "refused" || event.type === "reported" || index <= this.parts.replayedTo;
     const text = forDisplay(event.type, describe(event, this.parts.replica.ledger));
     this.lines.add(() => {
       this.parts.log[quiet ? "debug" : "info"]({ event: event.type, index }, text);

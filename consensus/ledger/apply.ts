@@ -71,6 +71,7 @@ export function apply(ledger: Ledger, index: LogIndex, entryTerm: Term, batch: B
       remember(ledger, at, event);
     }
   }
+  if (events.some(ofApplication)) forgetOldestOfApplications(ledger.history);
   const excess = ledger.history.length - HISTORY_LIMIT;
   if (excess > 0) ledger.history.splice(0, excess);
   return events;
@@ -88,10 +89,17 @@ function remember(ledger: Ledger, { index, term, at }: EntryPosition, event: Led
   if (event.type === "refused" || (event.type === "acquired" && event.repeated)) return;
   const { history } = ledger;
   history.push({ index, term, at, text: describe(event, ledger), event: decided(event) });
-  if (!ofApplication(event) || history.length <= APP_HISTORY_LIMIT) return;
-  const appDecisions = history.filter((decision) => ofApplication(decision.event));
-  if (appDecisions.length > APP_HISTORY_LIMIT)
-    history.splice(history.indexOf(appDecisions[0] as Decision), 1);
+}
+
+function forgetOldestOfApplications(history: Decision[]): void {
+  let excess = -APP_HISTORY_LIMIT;
+  for (const { event } of history) if (ofApplication(event)) excess += 1;
+  let kept = 0;
+  for (const decision of history) {
+    if (excess > 0 && ofApplication(decision.event)) excess -= 1;
+    else history[kept++] = decision;
+  }
+  history.length = kept;
 }
 
 /** Notes that an entry without commands (a no-op, a configuration) has been applied. */
