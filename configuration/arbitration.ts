@@ -1,8 +1,8 @@
-/** Reads a pair's settings from the document: ping targets, fence devices and outlets. */
+/** Reads a pair's settings from the document: ping targets, and the nodes' outlets. */
 
+import { isBmc, ONLY_OUTLET } from "../consensus/ledger/devices.ts";
 import type { Arbitration, ClusterDocument, FenceDeviceSpec, Outlet } from "../consensus/ledger/types.ts";
 import { formatAddress, parseAddress, unfloatable } from "./addresses.ts";
-import { POLICY_FIELDS } from "./fencepolicy.ts";
 import { type FieldLocation, type FieldReader, isGiven, readName, type UniqueValues } from "./fieldreader.ts";
 
 const TERMS = [
@@ -80,50 +80,11 @@ function readReturn(reading: FieldReader, at: FieldLocation): Arbitration["retur
   return after ?? undefined;
 }
 
-// ---------------------------------------------------------------- devices
-
-const DEVICE = ["name", "type", "socket", "bound", "timeout"] as const;
-const TYPES: readonly FenceDeviceSpec["type"][] = ["lab"];
-const DEFAULT_BOUND_MS = 5000;
-const DEFAULT_TIMEOUT_MS = 5000;
-const DEVICES_MAX = 32;
-
-/** Returns undefined if there are no devices, or after reporting a problem. */
-export function readFencing(
-  reading: FieldReader,
-  at: FieldLocation,
-  claims: UniqueValues,
-): FenceDeviceSpec[] | undefined {
-  if (!isGiven(at)) return undefined;
-  const fields = reading.fields(at, "a map with devices", ["devices", ...POLICY_FIELDS]);
-  if (fields === null || !isGiven(fields("devices"))) return undefined;
-  const items = reading.items(fields("devices"), "a list of fence devices", 0, DEVICES_MAX);
-  if (items === null) return undefined;
-  const devices = items.map((item) => readDevice(reading, item, claims));
-  const read = devices.filter((device) => device !== null);
-  return read.length === devices.length && read.length > 0 ? read : undefined;
-}
-
-function readDevice(reading: FieldReader, at: FieldLocation, claims: UniqueValues): FenceDeviceSpec | null {
-  const fields = reading.fields(at, "a fence device: a map with name and type", DEVICE);
-  if (fields === null) return null;
-  const name = readName(reading, fields("name"));
-  if (name !== null) claims.take("device", name, `fence device ${name}`, fields("name"));
-  const type = isGiven(fields("type"))
-    ? reading.choice(fields("type"), TYPES, "lab")
-    : reading.wrong(fields("type"), TYPES.join(" or "));
-  const socket = reading.text(fields("socket"), "the absolute path of a Unix socket", (path) =>
-    /^\/[^\0]{1,107}$/.test(path),
-  );
-  const bound = reading.duration(fields("bound"), 1, DEFAULT_BOUND_MS);
-  const timeout = reading.duration(fields("timeout"), 10, DEFAULT_TIMEOUT_MS);
-  if (name === null || type === null || socket === null || bound === null || timeout === null) return null;
-  return { name, type, socket, bound, timeout };
-}
-
 // ---------------------------------------------------------------- outlets
 
 const LEVELS_MAX = 8;
+const AN_OUTLET_NAME =
+  "an outlet as the device names it: 1 to 64 letters, digits and . _ : / - without spaces";
 const AN_OUTLET = "an outlet such as {device: pdu, outlet: 1}, or a list of those that must all be off";
 
 /** The valid outlets of a node's `power`, with their locations. */
@@ -161,15 +122,12 @@ function readOutlet(
   const fields = reading.fields(at, AN_OUTLET, ["device", "outlet"]);
   if (fields === null) return null;
   const device = readName(reading, fields("device"));
-  const named = fields("outlet");
+  // `checkFencing` knows whether the device needs an outlet.
+  const named = { ...fields("outlet"), value: fields("outlet").value ?? ONLY_OUTLET };
   const number = typeof named.value === "number" && Number.isSafeInteger(named.value) && named.value >= 0;
   const outlet = number
     ? String(named.value)
-    : reading.text(
-        named,
-        "an outlet as the device names it: 1 to 64 letters, digits and . _ : / - without spaces",
-        (text) => /^[A-Za-z0-9][\w.:/-]{0,63}$/.test(text),
-      );
+    : reading.text(named, AN_OUTLET_NAME, (text) => /^[A-Za-z0-9][\w.:/-]{0,63}$/.test(text));
   if (device === null || outlet === null) return null;
   // If two nodes shared an outlet, one would switch itself off by fencing the other.
   claims.take("outlet", `${device} ${outlet}`, owner, named, `outlet ${outlet} of ${device}`);
@@ -187,8 +145,20 @@ export function checkFencing(
   const names = (devices ?? []).map(({ name }) => name);
   // If the devices could not be read, an unknown name may be one of them.
   const known = !isGiven(at.fencing) || devices !== undefined || reading.ok;
+  const used = new Set<FenceDeviceSpec>();
   for (const power of powers) {
     for (const { outlet, at: place } of power?.levels.flat() ?? []) {
+      const device = devices?.find(({ name }) => name === outlet.device);
+      if (device !== undefined && isBmc(device)) {
+        if (used.has(device))
+          reading.complain(place, `${device.name} switches one machine; give each node its own device`);
+        used.add(device);
+      } else if (
+        device !== undefined &&
+        device.type !== "agent" &&
+        !(place.value instanceof Map && place.value.get("outlet") != null)
+      )
+        reading.wrong({ value: undefined, key: "outlet", up: place }, AN_OUTLET_NAME);
       if (!known || names.includes(outlet.device)) continue;
       const there = names.length === 0 ? "there are none" : `the devices are ${names.join(", ")}`;
       reading.complain(place, `${outlet.device} is not a fence device of this document; ${there}`);

@@ -10,7 +10,8 @@ import type {
   WatchdogSpec,
 } from "../consensus/ledger/types.ts";
 import { type Address, formatAddress, parseAddress, unusable } from "./addresses.ts";
-import { checkFencing, readArbitration, readFencing, readPower, type WrittenPower } from "./arbitration.ts";
+import { checkFencing, readArbitration, readPower, type WrittenPower } from "./arbitration.ts";
+import { readFencing } from "./devices.ts";
 import { readFencePolicy, readWatchdog } from "./fencepolicy.ts";
 import {
   type FieldLocation,

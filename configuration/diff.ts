@@ -13,6 +13,7 @@ import type {
 import { formatCidr } from "./addresses.ts";
 import { ADDRESS_OPTIONS, optionFields } from "./addressoptions.ts";
 import { describeCheck } from "./checks.ts";
+import { deviceFields } from "./devices.ts";
 import { formatDuration } from "./duration.ts";
 import { formatWatchdog, POLICY_FIELDS } from "./fencepolicy.ts";
 import { PROFILES } from "./profiles.ts";
@@ -39,7 +40,7 @@ export function diff(before: ClusterDocument | null, after: ClusterDocument): st
     ...listLines(
       before?.devices ?? [],
       after.devices ?? [],
-      (sign, device) => `${sign} fence device ${device.name} (${device.type} ${device.socket})`,
+      (sign, device) => `${sign} fence device ${device.name} (${device.type} ${whereIs(device)})`,
       deviceLines,
     ),
     ...listLines(
@@ -124,14 +125,14 @@ function arbitrationLines(before: Arbitration | undefined, after: Arbitration | 
 const riskLines = ({ acceptNonTransitiveRisk }: Arbitration): string[] =>
   acceptNonTransitiveRisk ? ["+ arbitration: acceptNonTransitiveRisk true"] : [];
 
+const whereIs = (device: FenceDeviceSpec): string =>
+  device.type === "lab" ? device.socket : [device.agent ?? [], device.address ?? []].flat().join(" ");
+
 function deviceLines(before: FenceDeviceSpec, after: FenceDeviceSpec): string[] {
-  const what = `fence device ${after.name}:`;
-  return [
-    ...change(`${what} type`, before.type, after.type),
-    ...change(`${what} socket`, before.socket, after.socket),
-    ...change(`${what} bound`, formatDuration(before.bound), formatDuration(after.bound)),
-    ...change(`${what} timeout`, formatDuration(before.timeout), formatDuration(after.timeout)),
-  ];
+  const [old, now] = [deviceFields(before, String), deviceFields(after, String)];
+  return [...new Set([...old.keys(), ...now.keys()])].flatMap((field) =>
+    change(`fence device ${after.name}: ${field}`, old.get(field) ?? "(unset)", now.get(field) ?? "(unset)"),
+  );
 }
 
 const summaryOfGroup = ({ name, members }: GroupSpec): string =>

@@ -14,6 +14,7 @@ import type {
 import { formatCidr } from "./addresses.ts";
 import { optionFields } from "./addressoptions.ts";
 import { checkFields } from "./checks.ts";
+import { deviceFields } from "./devices.ts";
 import { formatDuration } from "./duration.ts";
 import { fencePolicyLines, formatWatchdog } from "./fencepolicy.ts";
 import { FIRST_WEIGHT } from "./groups.ts";
@@ -88,11 +89,10 @@ function deviceLines(devices: readonly FenceDeviceSpec[] = []): string[] {
   return [
     "fencing:",
     "  devices:",
-    ...devices.map(
-      ({ name, type, socket, bound, timeout }) =>
-        `    - {name: ${scalar(name)}, type: ${type}, socket: ${scalar(socket)}, bound: ` +
-        `${formatDuration(bound)}, timeout: ${formatDuration(timeout)}}`,
-    ),
+    ...devices.map((device) => {
+      const fields = [...deviceFields(device, scalar)].map((field) => field.join(": "));
+      return `    - {name: ${scalar(device.name)}, ${fields.join(", ")}}`;
+    }),
   ];
 }
 

@@ -4,6 +4,7 @@
  * Do not move or rename this file. A daemon loads it by path whenever it starts the thread. Between an
  * install and the reload, a running older daemon therefore loads this file of the newer version.
  */
+
 import { parentPort } from "node:worker_threads";
 import { type ApplyVerdict, checkApply } from "../configuration/apply.ts";
 import { diff } from "../configuration/diff.ts";
@@ -11,6 +12,7 @@ import { render } from "../configuration/render.ts";
 import { parseYaml } from "../configuration/yaml.ts";
 import { FIRST_LEVEL, levelNeeded } from "../consensus/ledger/levels.ts";
 import { messageOf } from "../errors.ts";
+import { withDeviceChecks } from "../fencing/devices/check.ts";
 import { unitStates } from "../services/agents/unit.ts";
 import { missingChecks, missingPrograms, missingUnits, withLacks } from "./machine/programs.ts";
 import type { Answer, Answers, Job } from "./operations/documentworker.ts";
@@ -38,7 +40,7 @@ async function check(job: Extract<Job, { type: "check" }>): Promise<ApplyVerdict
   const units = await missingUnits(document, unitStates);
   const programs = missingPrograms(document, { running });
   const lacks = [...programs, ...units, ...missingChecks(document, running)];
-  return withLacks(verdict, lacks, source, job.current, self, running);
+  return withDeviceChecks(withLacks(verdict, lacks, source, job.current, self, running), source, job.current);
 }
 
 function doJob(job: Job): Answers[Job["type"]] | Promise<ApplyVerdict> {

@@ -13,6 +13,24 @@ export interface FenceDevice {
   status(outlet: string, timeout: Millis): Promise<"off" | "on" | null>;
 }
 
+export interface OutletState {
+  readonly status: "off" | "on";
+  /** The outlet's name on the device, in lower case, if it shows one. */
+  readonly label?: string;
+}
+/** `gaveWay`: a shot took the device, so the failure says nothing about it. */
+export type Inspection =
+  | OutletState
+  | { readonly status: null; readonly trouble: string; readonly gaveWay: boolean };
+
+/** A device that also tells an operator what is wrong with it. No text holds a secret. */
+export interface InspectableDevice extends FenceDevice {
+  /** Like `status`, but ends as soon as a command or a status needs the device. */
+  inspect(outlet: string, timeout: Millis): Promise<Inspection>;
+  /** Why the newest commands and queries have failed; null if the last one succeeded. */
+  trouble(): string | null;
+}
+
 /** One answered probe or none; `sentAt` by the daemon's one clock. */
 export interface PingAnswer {
   readonly target: string;

@@ -1,5 +1,5 @@
 // Builds the tree: type-checks and compiles with tsc, then copies what tsc does not (the generated codec,
-// the .proto files that reflection loads).
+// the .proto files that reflection loads, a shell script).
 //   --out DIR       beside the usual dist/
 //   --if-possible   for `npm install`: leaves dist/ unchanged if the compiler is missing
 import { spawnSync } from "node:child_process";
@@ -32,6 +32,8 @@ const tsc = spawnSync(
 mkdirSync(join(root, out, "proto"), { recursive: true });
 cpSync(join(root, "proto/generated"), join(root, out, "proto/generated"), { recursive: true });
 cpSync(join(root, "proto/leasehold"), join(root, out, "proto/leasehold"), { recursive: true });
+const script = "fencing/devices/agent/ipmitool.sh";
+cpSync(join(root, script), join(root, out, script));
 // A folder given by --out may hold files that are not ours.
 if (tsc.status === 0 && out === "dist") removeStale(join(root, out), root);
 process.exit(tsc.status ?? 1);

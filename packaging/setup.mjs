@@ -51,7 +51,16 @@ const PROGRAMS = {
   mkfifo: "coreutils",
   ping: "iputils-ping",
 };
-const TEST_PROGRAMS = { "systemd-nspawn": "systemd-container", pkill: "procps" };
+const TEST_PROGRAMS = {
+  fence_ipmilan: "fence-agents",
+  ipmi_sim: "openipmi",
+  ipmitool: "ipmitool",
+  stonith: "cluster-glue",
+  telnet: "telnet",
+  pg_virtualenv: "postgresql",
+  "systemd-nspawn": "systemd-container",
+  pkill: "procps",
+};
 
 function say(text) {
   // On stderr: what a command prints on stdout belongs to the command.

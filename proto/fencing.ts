@@ -1,11 +1,11 @@
-/** Arbitration, fence devices, proven stops and a pair's messages: wire <-> core types. */
+/** Arbitration, proven stops and a pair's messages: wire <-> core types. */
+
 import { logIndex, nodeId, type Position, term } from "../consensus/core/types.ts";
 import {
   type Arbitration,
   type ClusterDocument,
   type Command,
   type FenceAttempt,
-  type FenceDeviceSpec,
   incarnation,
   type NodeRole,
   type Outlet,
@@ -14,11 +14,11 @@ import {
 } from "../consensus/ledger/types.ts";
 import type { Envelope } from "../consensus/types.ts";
 import type { Question } from "../fencing/solo.ts";
+import { deviceFromWire, deviceToWire } from "./devices.ts";
 import type { leasehold } from "./generated/leasehold.js";
 import { duration, enumeration, finite, fromUint64, name, refuse, required, toUint64 } from "./wire.ts";
 
 export const nodeRole = enumeration<NodeRole>("node role", { full: 1, witness: 2 });
-const deviceType = enumeration<FenceDeviceSpec["type"]>("fence device type", { lab: 1 });
 const powerAction = enumeration<FenceAttempt["action"]>("power action", { off: 1, on: 2, status: 3 });
 const powerStatus = enumeration<"off" | "on">("power status", { off: 1, on: 2 });
 /** Uses the same numbers as the enum of all proof kinds. */
@@ -84,21 +84,6 @@ function termsFromWire(wire: leasehold.v1.LedgerArbitration): Arbitration {
     acceptNonTransitiveRisk: wire.acceptNonTransitiveRisk,
   };
 }
-
-const deviceToWire = (device: FenceDeviceSpec): leasehold.v1.LedgerFenceDevice.$Properties => ({
-  name: name(device.name, "a fence device's name"),
-  type: deviceType.toWire(device.type),
-  socket: device.socket,
-  bound: duration(device.bound, "a fence device's bound"),
-  timeout: duration(device.timeout, "a fence device's timeout"),
-});
-const deviceFromWire = (wire: leasehold.v1.LedgerFenceDevice): FenceDeviceSpec => ({
-  name: name(wire.name, "a fence device's name"),
-  type: deviceType.fromWire(wire.type),
-  socket: wire.socket,
-  bound: duration(wire.bound, "a fence device's bound"),
-  timeout: duration(wire.timeout, "a fence device's timeout"),
-});
 
 const attemptToWire = (attempt: FenceAttempt): leasehold.v1.LedgerFenceAttempt.$Properties => ({
   ...outletToWire(attempt),

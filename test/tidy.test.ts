@@ -60,7 +60,7 @@ const ROOMS: readonly {
     name: "edges",
     files: /^fencing\/(edges|devices)\//,
     pure: false,
-    may: ["core", "ledger", "sessions", "fencing"],
+    may: ["core", "ledger", "sessions", "fencing", "configuration"],
   },
   { name: "fencing", files: /^fencing\/[^/]+\.ts$/, pure: true, may: ["core", "ledger", "sessions"] },
   {

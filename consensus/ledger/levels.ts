@@ -7,6 +7,7 @@
 
 import { hasAddressOptions } from "./addressoptions.ts";
 import { hasChecks } from "./checks.ts";
+import { hasRemoteDevices } from "./devices.ts";
 import { FENCE_POLICY_FROM, hasFencePolicy } from "./fencepolicy.ts";
 import { type CommandOf, refuse } from "./refuse.ts";
 import type { Command, Ledger, LedgerEvent } from "./types.ts";
@@ -28,6 +29,7 @@ export function levelNeeded(command: Command): number {
     case "watchdog":
       return FENCE_POLICY_FROM;
     case "configure":
+      if (hasRemoteDevices(command.document)) return 3;
       if (hasFencePolicy(command.document)) return FENCE_POLICY_FROM;
       if (hasAddressOptions(command.document)) return 3;
       return hasChecks(command.document) ? 2 : FIRST_LEVEL;

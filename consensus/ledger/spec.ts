@@ -3,6 +3,7 @@
 import type { Millis, NodeId } from "../core/types.ts";
 import type { AddressOptions } from "./addressoptions.ts";
 import type { Check } from "./checks.ts";
+import type { FenceDeviceSpec } from "./devices.ts";
 import type { GroupName } from "./ids.ts";
 
 /** Times are in milliseconds. `rho` bounds each clock's rate error against real time (0.01 = 1 %). */
@@ -56,17 +57,7 @@ export interface Outlet {
   readonly outlet: string;
 }
 
-/** A device that switches nodes off and reports their power state. A confirmation needs no device. */
-export interface FenceDeviceSpec {
-  readonly name: string;
-  /** lab: a Unix socket of the test lab. */
-  readonly type: "lab";
-  readonly socket: string;
-  /** The assumed time to switch off and read the status, until enough shots are measured (R11). */
-  readonly bound: Millis;
-  /** The timeout of one request. */
-  readonly timeout: Millis;
-}
+export type { FenceDeviceSpec };
 
 /** The pings by which a node of a pair finds out whether it is the one that is cut off. */
 export interface Arbitration {

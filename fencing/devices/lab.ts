@@ -4,7 +4,8 @@
  */
 import { connect } from "node:net";
 import type { Millis } from "../../consensus/core/types.ts";
-import type { FenceDevice } from "../port.ts";
+import type { InspectableDevice } from "../port.ts";
+import { deviceOf } from "./driver.ts";
 
 /** Reading stops if no line has ended after this many characters. */
 const ANSWER_CHARACTERS_MAX = 256;
@@ -15,17 +16,18 @@ export function createLabDevice({
 }: {
   readonly name: string;
   readonly socket: string;
-}): FenceDevice {
-  return {
-    name,
-    async command(outlet, action, timeout) {
-      return (await ask(socket, `${action} ${outlet}`, timeout)) === "ok";
+}): InspectableDevice {
+  return deviceOf(name, {
+    async switch(outlet, action, deadline) {
+      const answer = await ask(socket, `${action} ${outlet}`, deadline.left());
+      if (answer !== "ok") throw new Error(answer ?? `no answer at ${socket}`);
     },
-    async status(outlet, timeout) {
-      const answer = await ask(socket, `status ${outlet}`, timeout);
-      return answer === "on" || answer === "off" ? answer : null;
+    async read(outlet, deadline) {
+      const status = await ask(socket, `status ${outlet}`, deadline.left());
+      if (status !== "on" && status !== "off") throw new Error(status ?? `no answer at ${socket}`);
+      return { status };
     },
-  };
+  });
 }
 
 /** Null: unreachable, no whole line within `timeout`, or too long a one. */

@@ -1,12 +1,31 @@
 /** Creates a fence device from its entry in the document. */
+import { isDeepStrictEqual } from "node:util";
 import type { FenceDeviceSpec } from "../../consensus/ledger/types.ts";
-import type { FenceDevice } from "../port.ts";
+import type { InspectableDevice } from "../port.ts";
+import { agentDriver } from "./agent.ts";
+import { deviceOf } from "./driver.ts";
 import { createLabDevice } from "./lab.ts";
+import { wtiDriver } from "./wti.ts";
+
+/** Shots, scheduled queries and operators' requests must share one queue for each device. */
+const opened = new Map<string, { readonly spec: FenceDeviceSpec; readonly device: InspectableDevice }>();
 
 /** Does not connect: each request opens its own connection. */
-export function openDevice(spec: FenceDeviceSpec): FenceDevice {
+export function openDevice(spec: FenceDeviceSpec): InspectableDevice {
+  const known = opened.get(spec.name);
+  if (known !== undefined && isDeepStrictEqual(known.spec, spec)) return known.device;
+  const device = create(spec);
+  opened.set(spec.name, { spec, device });
+  return device;
+}
+
+function create(spec: FenceDeviceSpec): InspectableDevice {
   switch (spec.type) {
     case "lab":
       return createLabDevice(spec);
+    case "wti":
+      return deviceOf(spec.name, wtiDriver(spec));
+    default:
+      return deviceOf(spec.name, agentDriver(spec));
   }
 }

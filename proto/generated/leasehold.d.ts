@@ -4504,7 +4504,28 @@ export namespace leasehold {
             LEDGER_DEVICE_TYPE_UNSPECIFIED = 0,
 
             /** LEDGER_DEVICE_TYPE_LAB value */
-            LEDGER_DEVICE_TYPE_LAB = 1
+            LEDGER_DEVICE_TYPE_LAB = 1,
+
+            /** LEDGER_DEVICE_TYPE_AGENT value */
+            LEDGER_DEVICE_TYPE_AGENT = 2,
+
+            /** LEDGER_DEVICE_TYPE_WTI value */
+            LEDGER_DEVICE_TYPE_WTI = 3,
+
+            /** LEDGER_DEVICE_TYPE_IPMI value */
+            LEDGER_DEVICE_TYPE_IPMI = 4,
+
+            /** LEDGER_DEVICE_TYPE_REDFISH value */
+            LEDGER_DEVICE_TYPE_REDFISH = 5,
+
+            /** LEDGER_DEVICE_TYPE_APC value */
+            LEDGER_DEVICE_TYPE_APC = 6,
+
+            /** LEDGER_DEVICE_TYPE_VIRSH value */
+            LEDGER_DEVICE_TYPE_VIRSH = 7,
+
+            /** LEDGER_DEVICE_TYPE_PROXMOX value */
+            LEDGER_DEVICE_TYPE_PROXMOX = 8
         }
 
         /**
@@ -4540,6 +4561,30 @@ export namespace leasehold {
 
             /** LedgerFenceDevice timeout. */
             timeout: number;
+
+            /** LedgerFenceDevice agent. */
+            agent: string;
+
+            /** LedgerFenceDevice address. */
+            address: string;
+
+            /** LedgerFenceDevice port. */
+            port: number;
+
+            /** LedgerFenceDevice user. */
+            user: string;
+
+            /** LedgerFenceDevice passwordFile. */
+            passwordFile: string;
+
+            /** LedgerFenceDevice options. */
+            options: leasehold.v1.LedgerFenceDevice.Parameter[];
+
+            /** LedgerFenceDevice secretFiles. */
+            secretFiles: leasehold.v1.LedgerFenceDevice.Parameter[];
+
+            /** LedgerFenceDevice settle. */
+            settle: number;
 
             /**
              * Creates a new LedgerFenceDevice instance using the specified properties.
@@ -4609,12 +4654,128 @@ export namespace leasehold {
                 /** LedgerFenceDevice timeout */
                 timeout?: number;
 
+                /** LedgerFenceDevice agent */
+                agent?: string;
+
+                /** LedgerFenceDevice address */
+                address?: string;
+
+                /** LedgerFenceDevice port */
+                port?: number;
+
+                /** LedgerFenceDevice user */
+                user?: string;
+
+                /** LedgerFenceDevice passwordFile */
+                passwordFile?: string;
+
+                /** LedgerFenceDevice options */
+                options?: leasehold.v1.LedgerFenceDevice.Parameter.$Properties[];
+
+                /** LedgerFenceDevice secretFiles */
+                secretFiles?: leasehold.v1.LedgerFenceDevice.Parameter.$Properties[];
+
+                /** LedgerFenceDevice settle */
+                settle?: number;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a LedgerFenceDevice. */
             type $Shape = leasehold.v1.LedgerFenceDevice.$Properties;
+
+            /**
+             * Properties of a Parameter.
+             * @deprecated Use leasehold.v1.LedgerFenceDevice.Parameter.$Properties instead.
+             */
+            interface IParameter extends leasehold.v1.LedgerFenceDevice.Parameter.$Properties {
+            }
+
+            /** Represents a Parameter. */
+            class Parameter {
+
+                /**
+                 * Constructs a new Parameter.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: leasehold.v1.LedgerFenceDevice.Parameter.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** Parameter key. */
+                key: string;
+
+                /** Parameter value. */
+                value: string;
+
+                /**
+                 * Creates a new Parameter instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns Parameter instance
+                 */
+                static create(properties: leasehold.v1.LedgerFenceDevice.Parameter.$Shape): leasehold.v1.LedgerFenceDevice.Parameter & leasehold.v1.LedgerFenceDevice.Parameter.$Shape;
+                static create(properties?: leasehold.v1.LedgerFenceDevice.Parameter.$Properties): leasehold.v1.LedgerFenceDevice.Parameter;
+
+                /**
+                 * Encodes the specified Parameter message. Does not implicitly {@link leasehold.v1.LedgerFenceDevice.Parameter.verify|verify} messages.
+                 * @param message Parameter message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: leasehold.v1.LedgerFenceDevice.Parameter.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes a Parameter message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {leasehold.v1.LedgerFenceDevice.Parameter & leasehold.v1.LedgerFenceDevice.Parameter.$Shape} Parameter
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): leasehold.v1.LedgerFenceDevice.Parameter & leasehold.v1.LedgerFenceDevice.Parameter.$Shape;
+
+                /**
+                 * Creates a Parameter message from a plain object. Also converts values to their respective internal types.
+                 * @param object Plain object
+                 * @returns Parameter
+                 */
+                static fromObject(object: { [k: string]: any }): leasehold.v1.LedgerFenceDevice.Parameter;
+
+                /**
+                 * Creates a plain object from a Parameter message. Also converts values to other types if specified.
+                 * @param message Parameter
+                 * @param [options] Conversion options
+                 * @returns Plain object
+                 */
+                static toObject(message: leasehold.v1.LedgerFenceDevice.Parameter, options?: $protobuf.IConversionOptions): { [k: string]: any };
+
+                /**
+                 * Converts this Parameter to JSON.
+                 * @returns JSON object
+                 */
+                toJSON(): { [k: string]: any };
+            }
+
+            namespace Parameter {
+
+                /** Properties of a Parameter. */
+                interface $Properties {
+
+                    /** Parameter key */
+                    key?: string;
+
+                    /** Parameter value */
+                    value?: string;
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Shape of a Parameter. */
+                type $Shape = leasehold.v1.LedgerFenceDevice.Parameter.$Properties;
+            }
         }
 
         /** LedgerNodeRole enum. */

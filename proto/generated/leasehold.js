@@ -13145,11 +13145,25 @@ export const leasehold = $root.leasehold = (() => {
          * @enum {number}
          * @property {number} LEDGER_DEVICE_TYPE_UNSPECIFIED=0 LEDGER_DEVICE_TYPE_UNSPECIFIED value
          * @property {number} LEDGER_DEVICE_TYPE_LAB=1 LEDGER_DEVICE_TYPE_LAB value
+         * @property {number} LEDGER_DEVICE_TYPE_AGENT=2 LEDGER_DEVICE_TYPE_AGENT value
+         * @property {number} LEDGER_DEVICE_TYPE_WTI=3 LEDGER_DEVICE_TYPE_WTI value
+         * @property {number} LEDGER_DEVICE_TYPE_IPMI=4 LEDGER_DEVICE_TYPE_IPMI value
+         * @property {number} LEDGER_DEVICE_TYPE_REDFISH=5 LEDGER_DEVICE_TYPE_REDFISH value
+         * @property {number} LEDGER_DEVICE_TYPE_APC=6 LEDGER_DEVICE_TYPE_APC value
+         * @property {number} LEDGER_DEVICE_TYPE_VIRSH=7 LEDGER_DEVICE_TYPE_VIRSH value
+         * @property {number} LEDGER_DEVICE_TYPE_PROXMOX=8 LEDGER_DEVICE_TYPE_PROXMOX value
          */
         v1.LedgerDeviceType = (function() {
             const valuesById = $Object.create(null), values = $Object.create(valuesById);
             values[valuesById[0] = "LEDGER_DEVICE_TYPE_UNSPECIFIED"] = 0;
             values[valuesById[1] = "LEDGER_DEVICE_TYPE_LAB"] = 1;
+            values[valuesById[2] = "LEDGER_DEVICE_TYPE_AGENT"] = 2;
+            values[valuesById[3] = "LEDGER_DEVICE_TYPE_WTI"] = 3;
+            values[valuesById[4] = "LEDGER_DEVICE_TYPE_IPMI"] = 4;
+            values[valuesById[5] = "LEDGER_DEVICE_TYPE_REDFISH"] = 5;
+            values[valuesById[6] = "LEDGER_DEVICE_TYPE_APC"] = 6;
+            values[valuesById[7] = "LEDGER_DEVICE_TYPE_VIRSH"] = 7;
+            values[valuesById[8] = "LEDGER_DEVICE_TYPE_PROXMOX"] = 8;
             return values;
         })();
 
@@ -13163,6 +13177,14 @@ export const leasehold = $root.leasehold = (() => {
              * @property {string} [socket] LedgerFenceDevice socket
              * @property {number} [bound] LedgerFenceDevice bound
              * @property {number} [timeout] LedgerFenceDevice timeout
+             * @property {string} [agent] LedgerFenceDevice agent
+             * @property {string} [address] LedgerFenceDevice address
+             * @property {number} [port] LedgerFenceDevice port
+             * @property {string} [user] LedgerFenceDevice user
+             * @property {string} [passwordFile] LedgerFenceDevice passwordFile
+             * @property {Array.<leasehold.v1.LedgerFenceDevice.Parameter.$Properties>} [options] LedgerFenceDevice options
+             * @property {Array.<leasehold.v1.LedgerFenceDevice.Parameter.$Properties>} [secretFiles] LedgerFenceDevice secretFiles
+             * @property {number} [settle] LedgerFenceDevice settle
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -13188,6 +13210,8 @@ export const leasehold = $root.leasehold = (() => {
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
             const LedgerFenceDevice = function (properties) {
+                this.options = [];
+                this.secretFiles = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -13235,6 +13259,70 @@ export const leasehold = $root.leasehold = (() => {
             LedgerFenceDevice.prototype.timeout = 0;
 
             /**
+             * LedgerFenceDevice agent.
+             * @member {string} agent
+             * @memberof leasehold.v1.LedgerFenceDevice
+             * @instance
+             */
+            LedgerFenceDevice.prototype.agent = "";
+
+            /**
+             * LedgerFenceDevice address.
+             * @member {string} address
+             * @memberof leasehold.v1.LedgerFenceDevice
+             * @instance
+             */
+            LedgerFenceDevice.prototype.address = "";
+
+            /**
+             * LedgerFenceDevice port.
+             * @member {number} port
+             * @memberof leasehold.v1.LedgerFenceDevice
+             * @instance
+             */
+            LedgerFenceDevice.prototype.port = 0;
+
+            /**
+             * LedgerFenceDevice user.
+             * @member {string} user
+             * @memberof leasehold.v1.LedgerFenceDevice
+             * @instance
+             */
+            LedgerFenceDevice.prototype.user = "";
+
+            /**
+             * LedgerFenceDevice passwordFile.
+             * @member {string} passwordFile
+             * @memberof leasehold.v1.LedgerFenceDevice
+             * @instance
+             */
+            LedgerFenceDevice.prototype.passwordFile = "";
+
+            /**
+             * LedgerFenceDevice options.
+             * @member {Array.<leasehold.v1.LedgerFenceDevice.Parameter>} options
+             * @memberof leasehold.v1.LedgerFenceDevice
+             * @instance
+             */
+            LedgerFenceDevice.prototype.options = $util.emptyArray;
+
+            /**
+             * LedgerFenceDevice secretFiles.
+             * @member {Array.<leasehold.v1.LedgerFenceDevice.Parameter>} secretFiles
+             * @memberof leasehold.v1.LedgerFenceDevice
+             * @instance
+             */
+            LedgerFenceDevice.prototype.secretFiles = $util.emptyArray;
+
+            /**
+             * LedgerFenceDevice settle.
+             * @member {number} settle
+             * @memberof leasehold.v1.LedgerFenceDevice
+             * @instance
+             */
+            LedgerFenceDevice.prototype.settle = 0;
+
+            /**
              * Creates a new LedgerFenceDevice instance using the specified properties.
              * @function create
              * @memberof leasehold.v1.LedgerFenceDevice
@@ -13276,6 +13364,24 @@ export const leasehold = $root.leasehold = (() => {
                     writer.uint32(/* id 4, wireType 1 =*/33).double(message.bound);
                 if (message.timeout != null && $Object.hasOwnProperty.call(message, "timeout") && !$Object.is(message.timeout, 0))
                     writer.uint32(/* id 5, wireType 1 =*/41).double(message.timeout);
+                if (message.agent != null && $Object.hasOwnProperty.call(message, "agent") && message.agent !== "")
+                    writer.uint32(/* id 6, wireType 2 =*/50).string(message.agent);
+                if (message.address != null && $Object.hasOwnProperty.call(message, "address") && message.address !== "")
+                    writer.uint32(/* id 7, wireType 2 =*/58).string(message.address);
+                if (message.port != null && $Object.hasOwnProperty.call(message, "port") && message.port !== 0)
+                    writer.uint32(/* id 8, wireType 0 =*/64).uint32(message.port);
+                if (message.user != null && $Object.hasOwnProperty.call(message, "user") && message.user !== "")
+                    writer.uint32(/* id 9, wireType 2 =*/74).string(message.user);
+                if (message.passwordFile != null && $Object.hasOwnProperty.call(message, "passwordFile") && message.passwordFile !== "")
+                    writer.uint32(/* id 10, wireType 2 =*/82).string(message.passwordFile);
+                if (message.options != null && message.options.length)
+                    for (let i = 0; i < message.options.length; ++i)
+                        $root.leasehold.v1.LedgerFenceDevice.Parameter.encode(message.options[i], writer.uint32(/* id 11, wireType 2 =*/90).fork(), _depth + 1).ldelim();
+                if (message.secretFiles != null && message.secretFiles.length)
+                    for (let i = 0; i < message.secretFiles.length; ++i)
+                        $root.leasehold.v1.LedgerFenceDevice.Parameter.encode(message.secretFiles[i], writer.uint32(/* id 12, wireType 2 =*/98).fork(), _depth + 1).ldelim();
+                if (message.settle != null && $Object.hasOwnProperty.call(message, "settle") && !$Object.is(message.settle, 0))
+                    writer.uint32(/* id 13, wireType 1 =*/105).double(message.settle);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -13365,6 +13471,76 @@ export const leasehold = $root.leasehold = (() => {
                                 delete message.timeout;
                             continue;
                         }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.agent = value;
+                            else
+                                delete message.agent;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.address = value;
+                            else
+                                delete message.address;
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.port = value;
+                            else
+                                delete message.port;
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.user = value;
+                            else
+                                delete message.user;
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.passwordFile = value;
+                            else
+                                delete message.passwordFile;
+                            continue;
+                        }
+                    case 11: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.options && message.options.length))
+                                message.options = [];
+                            message.options.push($root.leasehold.v1.LedgerFenceDevice.Parameter.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 12: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.secretFiles && message.secretFiles.length))
+                                message.secretFiles = [];
+                            message.secretFiles.push($root.leasehold.v1.LedgerFenceDevice.Parameter.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 13: {
+                            if (wireType !== 1)
+                                break;
+                            if (!$Object.is(value = reader.double(), 0))
+                                message.settle = value;
+                            else
+                                delete message.settle;
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -13413,6 +13589,34 @@ export const leasehold = $root.leasehold = (() => {
                     case 1:
                         message.type = 1;
                         break;
+                    case "LEDGER_DEVICE_TYPE_AGENT":
+                    case 2:
+                        message.type = 2;
+                        break;
+                    case "LEDGER_DEVICE_TYPE_WTI":
+                    case 3:
+                        message.type = 3;
+                        break;
+                    case "LEDGER_DEVICE_TYPE_IPMI":
+                    case 4:
+                        message.type = 4;
+                        break;
+                    case "LEDGER_DEVICE_TYPE_REDFISH":
+                    case 5:
+                        message.type = 5;
+                        break;
+                    case "LEDGER_DEVICE_TYPE_APC":
+                    case 6:
+                        message.type = 6;
+                        break;
+                    case "LEDGER_DEVICE_TYPE_VIRSH":
+                    case 7:
+                        message.type = 7;
+                        break;
+                    case "LEDGER_DEVICE_TYPE_PROXMOX":
+                    case 8:
+                        message.type = 8;
+                        break;
                     default:
                         if (typeof object.type === "number" && (object.type | 0) === object.type)
                             message.type = object.type;
@@ -13426,6 +13630,44 @@ export const leasehold = $root.leasehold = (() => {
                 if (object.timeout != null)
                     if (!$Object.is($Number(object.timeout), 0))
                         message.timeout = $Number(object.timeout);
+                if (object.agent != null)
+                    if (typeof object.agent !== "string" || object.agent.length)
+                        message.agent = $String(object.agent);
+                if (object.address != null)
+                    if (typeof object.address !== "string" || object.address.length)
+                        message.address = $String(object.address);
+                if (object.port != null)
+                    if ($Number(object.port) !== 0)
+                        message.port = object.port >>> 0;
+                if (object.user != null)
+                    if (typeof object.user !== "string" || object.user.length)
+                        message.user = $String(object.user);
+                if (object.passwordFile != null)
+                    if (typeof object.passwordFile !== "string" || object.passwordFile.length)
+                        message.passwordFile = $String(object.passwordFile);
+                if (object.options) {
+                    if (!$Array.isArray(object.options))
+                        throw $TypeError(".leasehold.v1.LedgerFenceDevice.options: array expected");
+                    message.options = $Array(object.options.length);
+                    for (let i = 0; i < object.options.length; ++i) {
+                        if (!$util.isObject(object.options[i]))
+                            throw $TypeError(".leasehold.v1.LedgerFenceDevice.options: object expected");
+                        message.options[i] = $root.leasehold.v1.LedgerFenceDevice.Parameter.fromObject(object.options[i], _depth + 1);
+                    }
+                }
+                if (object.secretFiles) {
+                    if (!$Array.isArray(object.secretFiles))
+                        throw $TypeError(".leasehold.v1.LedgerFenceDevice.secretFiles: array expected");
+                    message.secretFiles = $Array(object.secretFiles.length);
+                    for (let i = 0; i < object.secretFiles.length; ++i) {
+                        if (!$util.isObject(object.secretFiles[i]))
+                            throw $TypeError(".leasehold.v1.LedgerFenceDevice.secretFiles: object expected");
+                        message.secretFiles[i] = $root.leasehold.v1.LedgerFenceDevice.Parameter.fromObject(object.secretFiles[i], _depth + 1);
+                    }
+                }
+                if (object.settle != null)
+                    if (!$Object.is($Number(object.settle), 0))
+                        message.settle = $Number(object.settle);
                 return message;
             };
 
@@ -13446,12 +13688,22 @@ export const leasehold = $root.leasehold = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let object = {};
+                if (options.arrays || options.defaults) {
+                    object.options = [];
+                    object.secretFiles = [];
+                }
                 if (options.defaults) {
                     object.name = "";
                     object.type = options.enums === $String ? "LEDGER_DEVICE_TYPE_UNSPECIFIED" : 0;
                     object.socket = "";
                     object.bound = 0;
                     object.timeout = 0;
+                    object.agent = "";
+                    object.address = "";
+                    object.port = 0;
+                    object.user = "";
+                    object.passwordFile = "";
+                    object.settle = 0;
                 }
                 if (message.name != null && $Object.hasOwnProperty.call(message, "name"))
                     object.name = message.name;
@@ -13463,6 +13715,28 @@ export const leasehold = $root.leasehold = (() => {
                     object.bound = options.json && !$isFinite(message.bound) ? $String(message.bound) : message.bound;
                 if (message.timeout != null && $Object.hasOwnProperty.call(message, "timeout"))
                     object.timeout = options.json && !$isFinite(message.timeout) ? $String(message.timeout) : message.timeout;
+                if (message.agent != null && $Object.hasOwnProperty.call(message, "agent"))
+                    object.agent = message.agent;
+                if (message.address != null && $Object.hasOwnProperty.call(message, "address"))
+                    object.address = message.address;
+                if (message.port != null && $Object.hasOwnProperty.call(message, "port"))
+                    object.port = message.port;
+                if (message.user != null && $Object.hasOwnProperty.call(message, "user"))
+                    object.user = message.user;
+                if (message.passwordFile != null && $Object.hasOwnProperty.call(message, "passwordFile"))
+                    object.passwordFile = message.passwordFile;
+                if (message.options && message.options.length) {
+                    object.options = $Array(message.options.length);
+                    for (let j = 0; j < message.options.length; ++j)
+                        object.options[j] = $root.leasehold.v1.LedgerFenceDevice.Parameter.toObject(message.options[j], options, _depth + 1);
+                }
+                if (message.secretFiles && message.secretFiles.length) {
+                    object.secretFiles = $Array(message.secretFiles.length);
+                    for (let j = 0; j < message.secretFiles.length; ++j)
+                        object.secretFiles[j] = $root.leasehold.v1.LedgerFenceDevice.Parameter.toObject(message.secretFiles[j], options, _depth + 1);
+                }
+                if (message.settle != null && $Object.hasOwnProperty.call(message, "settle"))
+                    object.settle = options.json && !$isFinite(message.settle) ? $String(message.settle) : message.settle;
                 return object;
             };
 
@@ -13476,6 +13750,244 @@ export const leasehold = $root.leasehold = (() => {
             LedgerFenceDevice.prototype.toJSON = function() {
                 return LedgerFenceDevice.toObject(this, $protobuf.util.toJSONOptions);
             };
+
+            LedgerFenceDevice.Parameter = (function() {
+
+                /**
+                 * Properties of a Parameter.
+                 * @typedef {Object} leasehold.v1.LedgerFenceDevice.Parameter.$Properties
+                 * @property {string} [key] Parameter key
+                 * @property {string} [value] Parameter value
+                 * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+                 */
+
+                /**
+                 * Properties of a Parameter.
+                 * @memberof leasehold.v1.LedgerFenceDevice
+                 * @interface IParameter
+                 * @augments leasehold.v1.LedgerFenceDevice.Parameter.$Properties
+                 * @deprecated Use leasehold.v1.LedgerFenceDevice.Parameter.$Properties instead.
+                 */
+
+                /**
+                 * Shape of a Parameter.
+                 * @typedef {leasehold.v1.LedgerFenceDevice.Parameter.$Properties} leasehold.v1.LedgerFenceDevice.Parameter.$Shape
+                 */
+
+                /**
+                 * Constructs a new Parameter.
+                 * @memberof leasehold.v1.LedgerFenceDevice
+                 * @classdesc Represents a Parameter.
+                 * @constructor
+                 * @param {leasehold.v1.LedgerFenceDevice.Parameter.$Properties=} [properties] Properties to set
+                 * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+                 */
+                const Parameter = function (properties) {
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                /**
+                 * Parameter key.
+                 * @member {string} key
+                 * @memberof leasehold.v1.LedgerFenceDevice.Parameter
+                 * @instance
+                 */
+                Parameter.prototype.key = "";
+
+                /**
+                 * Parameter value.
+                 * @member {string} value
+                 * @memberof leasehold.v1.LedgerFenceDevice.Parameter
+                 * @instance
+                 */
+                Parameter.prototype.value = "";
+
+                /**
+                 * Creates a new Parameter instance using the specified properties.
+                 * @function create
+                 * @memberof leasehold.v1.LedgerFenceDevice.Parameter
+                 * @static
+                 * @param {leasehold.v1.LedgerFenceDevice.Parameter.$Properties=} [properties] Properties to set
+                 * @returns {leasehold.v1.LedgerFenceDevice.Parameter} Parameter instance
+                 * @type {{
+                 *   (properties: leasehold.v1.LedgerFenceDevice.Parameter.$Shape): leasehold.v1.LedgerFenceDevice.Parameter & leasehold.v1.LedgerFenceDevice.Parameter.$Shape;
+                 *   (properties?: leasehold.v1.LedgerFenceDevice.Parameter.$Properties): leasehold.v1.LedgerFenceDevice.Parameter;
+                 * }}
+                 */
+                Parameter.create = function(properties) {
+                    return new Parameter(properties);
+                };
+
+                /**
+                 * Encodes the specified Parameter message. Does not implicitly {@link leasehold.v1.LedgerFenceDevice.Parameter.verify|verify} messages.
+                 * @function encode
+                 * @memberof leasehold.v1.LedgerFenceDevice.Parameter
+                 * @static
+                 * @param {leasehold.v1.LedgerFenceDevice.Parameter.$Properties} message Parameter message or plain object to encode
+                 * @param {$protobuf.Writer} [writer] Writer to encode to
+                 * @returns {$protobuf.Writer} Writer
+                 */
+                Parameter.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.key != null && $Object.hasOwnProperty.call(message, "key") && message.key !== "")
+                        writer.uint32(/* id 1, wireType 2 =*/10).string(message.key);
+                    if (message.value != null && $Object.hasOwnProperty.call(message, "value") && message.value !== "")
+                        writer.uint32(/* id 2, wireType 2 =*/18).string(message.value);
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                /**
+                 * Decodes a Parameter message from the specified reader or buffer.
+                 * @function decode
+                 * @memberof leasehold.v1.LedgerFenceDevice.Parameter
+                 * @static
+                 * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+                 * @param {number} [length] Message length if known beforehand
+                 * @returns {leasehold.v1.LedgerFenceDevice.Parameter & leasehold.v1.LedgerFenceDevice.Parameter.$Shape} Parameter
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                Parameter.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message, value;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.leasehold.v1.LedgerFenceDevice.Parameter();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        let wireType = tag & 7;
+                        switch (tag >>>= 3) {
+                        case 1: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.key = value;
+                                else
+                                    delete message.key;
+                                continue;
+                            }
+                        case 2: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.value = value;
+                                else
+                                    delete message.value;
+                                continue;
+                            }
+                        }
+                        reader.skipType(wireType, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                /**
+                 * Creates a Parameter message from a plain object. Also converts values to their respective internal types.
+                 * @function fromObject
+                 * @memberof leasehold.v1.LedgerFenceDevice.Parameter
+                 * @static
+                 * @param {Object.<string,*>} object Plain object
+                 * @returns {leasehold.v1.LedgerFenceDevice.Parameter} Parameter
+                 */
+                Parameter.fromObject = function (object, _depth) {
+                    if (object instanceof $root.leasehold.v1.LedgerFenceDevice.Parameter)
+                        return object;
+                    if (!$util.isObject(object))
+                        throw $TypeError(".leasehold.v1.LedgerFenceDevice.Parameter: object expected");
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let message = new $root.leasehold.v1.LedgerFenceDevice.Parameter();
+                    if (object.key != null)
+                        if (typeof object.key !== "string" || object.key.length)
+                            message.key = $String(object.key);
+                    if (object.value != null)
+                        if (typeof object.value !== "string" || object.value.length)
+                            message.value = $String(object.value);
+                    return message;
+                };
+
+                /**
+                 * Creates a plain object from a Parameter message. Also converts values to other types if specified.
+                 * @function toObject
+                 * @memberof leasehold.v1.LedgerFenceDevice.Parameter
+                 * @static
+                 * @param {leasehold.v1.LedgerFenceDevice.Parameter} message Parameter
+                 * @param {$protobuf.IConversionOptions} [options] Conversion options
+                 * @returns {Object.<string,*>} Plain object
+                 */
+                Parameter.toObject = function (message, options, _depth) {
+                    if (!options)
+                        options = {};
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let object = {};
+                    if (options.defaults) {
+                        object.key = "";
+                        object.value = "";
+                    }
+                    if (message.key != null && $Object.hasOwnProperty.call(message, "key"))
+                        object.key = message.key;
+                    if (message.value != null && $Object.hasOwnProperty.call(message, "value"))
+                        object.value = message.value;
+                    return object;
+                };
+
+                /**
+                 * Converts this Parameter to JSON.
+                 * @function toJSON
+                 * @memberof leasehold.v1.LedgerFenceDevice.Parameter
+                 * @instance
+                 * @returns {Object.<string,*>} JSON object
+                 */
+                Parameter.prototype.toJSON = function() {
+                    return Parameter.toObject(this, $protobuf.util.toJSONOptions);
+                };
+
+                return Parameter;
+            })();
 
             return LedgerFenceDevice;
         })();

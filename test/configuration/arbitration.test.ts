@@ -132,7 +132,7 @@ const WRONG: readonly [string, string, string | RegExp][] = [
   [
     "an unknown type of device",
     PAIR.replace("type: lab", "type: magic"),
-    /^c\.yaml:10: fencing\.devices\[0\]\.type: expected lab, not "magic"/,
+    /^c\.yaml:10: fencing\.devices\[0\]\.type: expected ipmi or .* or lab, not "magic"/,
   ],
   [
     "a device without a type",

@@ -22,7 +22,7 @@ import { Stated } from "./stated.ts";
  */
 export type PairKind = "switched" | "lied" | "person" | "risk";
 
-export interface SimulatedDevice extends FenceDeviceSpec {
+export interface SimulatedDevice extends Extract<FenceDeviceSpec, { type: "lab" }> {
   /** The node that it powers, through one supply or as a whole. */
   readonly node: string;
   readonly kind: "supply" | "controller";

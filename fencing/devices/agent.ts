@@ -1,0 +1,82 @@
+/** A device that a program of `fence-agents` drives. Each request is a new process, and so a new session. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { ONLY_OUTLET, type RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
+import { type Metadata, metadataOf } from "./agent/metadata.ts";
+import { isYes, objectionsTo, plugOf, presetOf, settingsOf } from "./agent/parameters.ts";
+import { findAgent, type Ran, runAgent } from "./agent/run.ts";
+import type { Deadline, Driver } from "./driver.ts";
+import { readSecret, withoutSecrets } from "./secret.ts";
+
+const EXIT_DONE = 0;
+const EXIT_OFF = 2;
+const SAID_MAX = 300;
+
+export function agentDriver(spec: RemoteDeviceSpec): Driver {
+  const read = async (outlet: string, deadline: Deadline): Promise<"on" | "off"> => {
+    const { code, stdout, stderr, failure } = await ask(spec, outlet, "status", deadline);
+    if (code === EXIT_DONE) return "on";
+    // Shells and Python also exit with 2 when a script is broken, and then they say so (R8).
+    if (code === EXIT_OFF && (/^Status: OFF\b/im.test(stdout) || stderr.trim() === "")) return "off";
+    throw new Error(failure);
+  };
+  return {
+    async switch(outlet, action, deadline) {
+      const { code, failure } = await ask(spec, outlet, action, deadline);
+      if (code !== EXIT_DONE) throw new Error(failure);
+    },
+    async read(outlet, deadline) {
+      const status = await read(outlet, deadline);
+      if (status === "on" || spec.settle === undefined) return { status };
+      await sleep(spec.settle, undefined, { signal: deadline.signal });
+      return { status: await read(outlet, deadline) };
+    },
+  };
+}
+
+/** `failure` describes the run for the case that it has failed. Only that text is free of secrets. */
+async function ask(
+  spec: RemoteDeviceSpec,
+  outlet: string,
+  action: string,
+  deadline: Deadline,
+): Promise<Ran & { readonly failure: string }> {
+  const program = await findAgent(presetOf(spec).agent);
+  const metadata = await metadataOf(program, deadline);
+  // An agent ignores an option that it does not know, and a cluster's first document passes no `apply`.
+  const [objection] = objectionsTo(spec, metadata, [outlet]);
+  if (objection !== undefined) throw new Error(`${objection.field.join(".") || "power"}: ${objection.text}`);
+  const { options, variables, secrets } = await inputOf(spec, metadata);
+  const plug = plugOf(spec, metadata);
+  if (plug !== undefined && outlet !== ONLY_OUTLET) options[plug.name] = outlet;
+  const ran = await runAgent(program, { ...options, action }, deadline, variables);
+  const said = withoutSecrets(ran.stderr.trim() || ran.stdout, secrets)
+    .replace(/^[\d :,-]+ERROR: |Please use '-h' for usage/gm, "")
+    .replace(/[\s\p{Cc}]+/gu, " ")
+    .trim()
+    .slice(-SAID_MAX);
+  const end = ran.code === null ? "did not finish" : `exited with ${ran.code}`;
+  return { ...ran, failure: `${metadata.name} ${end}${said === "" ? "" : `: ${said}`}` };
+}
+
+async function inputOf(spec: RemoteDeviceSpec, metadata: Metadata) {
+  const options: Record<string, string> = {};
+  const variables: Record<string, string> = {};
+  const secrets: string[] = [];
+  for (const { name, value, secret } of settingsOf(spec, metadata)) {
+    const parameter = metadata.parameters.get(name);
+    // Many agents only look whether a flag is there: ssl_insecure=0 would switch verification off.
+    if (parameter?.type === "boolean" && !isYes(value) && !isYes(parameter.default ?? "")) continue;
+    const text = secret ? await readSecret(value) : value;
+    if (secret) secrets.push(text);
+    if (parameter?.current === "password" && metadata.parameters.has("ipmitool_path"))
+      variables.IPMI_PASSWORD = text;
+    // The agents' library strips blanks, and then one pair of quotes.
+    else options[name] = /\s$|^".*"$/.test(text) ? `"${text}"` : text;
+  }
+  if (variables.IPMI_PASSWORD !== undefined) {
+    variables.LEASEHOLD_IPMITOOL = options.ipmitool_path ?? "ipmitool";
+    // Relative to the agent's working directory, because it splits the path at blanks.
+    options.ipmitool_path = "./ipmitool.sh";
+  }
+  return { options, variables, secrets };
+}

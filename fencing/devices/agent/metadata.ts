@@ -1,0 +1,74 @@
+/** What a fence agent says about itself: its parameters and its actions. */
+import { stat } from "node:fs/promises";
+import type { XmlElement } from "@rgrove/parse-xml";
+import type { Deadline } from "../driver.ts";
+import { runAgent } from "./run.ts";
+
+export interface Parameter {
+  readonly name: string;
+  /** The name of today, if this is an old one; else the same. */
+  readonly current: string;
+  readonly required: boolean;
+  readonly type: string;
+  readonly default: string | null;
+  readonly choices: readonly string[];
+  readonly description: string;
+}
+export interface Metadata {
+  readonly name: string;
+  readonly parameters: ReadonlyMap<string, Parameter>;
+  readonly actions: readonly string[];
+  /** It cuts a node off from storage or a network, and leaves it running. */
+  readonly isolates: boolean;
+}
+
+const known = new Map<string, { readonly changedAt: number; readonly metadata: Metadata }>();
+
+/** Asks the agent once for each version of its file. Throws if it gives no metadata. */
+export async function metadataOf(program: string, deadline: Deadline): Promise<Metadata> {
+  const changedAt = (await stat(program)).ctimeMs;
+  const cached = known.get(program);
+  if (cached?.changedAt === changedAt) return cached.metadata;
+  const { stdout, stderr } = await runAgent(program, { action: "metadata" }, deadline);
+  const metadata = await parseMetadata(stdout).catch(() => {
+    const said = stderr.trim().split("\n").at(-1)?.slice(0, 200);
+    throw new Error(
+      `${program} does not answer action=metadata as a fence agent does${said ? `: ${said}` : ""}`,
+    );
+  });
+  known.set(program, { changedAt, metadata });
+  return metadata;
+}
+
+const childrenOf = (parent: XmlElement | undefined, name: string): XmlElement[] =>
+  (parent?.children ?? []).filter(
+    (child): child is XmlElement => "attributes" in child && child.name === name,
+  );
+
+export async function parseMetadata(xml: string): Promise<Metadata> {
+  const { parseXml } = await import("@rgrove/parse-xml");
+  const { root } = parseXml(xml.trim(), { ignoreUndefinedEntities: true });
+  if (root?.name !== "resource-agent") throw new Error("the root element is not resource-agent");
+  const elements = childrenOf(childrenOf(root, "parameters")[0], "parameter");
+  const renamed = new Map(elements.map(({ attributes }) => [attributes.obsoletes, attributes.name]));
+  const parameters = elements.map((element): Parameter => {
+    const { name = "", required } = element.attributes;
+    const [content] = childrenOf(element, "content");
+    return {
+      name,
+      current: renamed.get(name) ?? name,
+      required: required === "1",
+      type: content?.attributes.type ?? "string",
+      default: content?.attributes.default ?? null,
+      choices: childrenOf(content, "option").map(({ attributes }) => attributes.value ?? ""),
+      description: (childrenOf(element, "shortdesc")[0]?.text ?? "").trim().replace(/\s+/g, " "),
+    };
+  });
+  const actions = childrenOf(childrenOf(root, "actions")[0], "action").map(({ attributes }) => attributes);
+  return {
+    name: root.attributes.name ?? "the agent",
+    parameters: new Map(parameters.map((parameter) => [parameter.name, parameter])),
+    actions: actions.map(({ name = "" }) => name),
+    isolates: actions.some(({ name, automatic }) => name === "on" && automatic === "1"),
+  };
+}

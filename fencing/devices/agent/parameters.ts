@@ -1,0 +1,154 @@
+/** Turns the fields of a device into its agent's parameters, and checks them against the metadata. Pure. */
+import { ONLY_OUTLET, type RemoteDeviceSpec, type ShortForm } from "../../../consensus/ledger/devices.ts";
+import type { Metadata, Parameter } from "./metadata.ts";
+
+interface Preset {
+  readonly agent: string;
+  readonly options?: Readonly<Record<string, string>>;
+}
+const PRESETS: Readonly<Record<ShortForm, Preset>> = {
+  // The status is read back anyway, so the agent need not sleep for two seconds after a command.
+  ipmi: { agent: "fence_ipmilan", options: { lanplus: "1", power_wait: "0" } },
+  redfish: { agent: "fence_redfish" },
+  apc: { agent: "fence_apc" },
+  virsh: { agent: "fence_virsh" },
+  proxmox: { agent: "fence_pve" },
+};
+
+export const presetOf = ({ type, agent = "" }: RemoteDeviceSpec): Preset =>
+  type === "agent" || type === "wti" ? { agent } : PRESETS[type];
+
+/** The fields that stand for parameters, with the parameter's name of today and its old one. */
+const FIELDS = {
+  address: ["ip", "ipaddr"],
+  port: ["ipport"],
+  user: ["username", "login"],
+  "password-file": ["password", "passwd"],
+} as const;
+
+const SET_BY_OUTLET = "is set from the outlet in a node's power";
+const RESERVED = new Map([
+  ["action", "is set for each request"],
+  ["plug", SET_BY_OUTLET],
+  ["port", SET_BY_OUTLET],
+  ["help", "makes the agent do nothing"],
+  ["version", "makes the agent do nothing"],
+  ["missing_as_off", "would let a misspelt outlet count as off (R8)"],
+  ...["verbose", "verbose_level", "debug", "debug_file"].map(
+    (name) => [name, "makes the agent log its dialogue, which can hold the password"] as const,
+  ),
+]);
+
+export interface Setting {
+  /** Its place in the device's entry. */
+  readonly field: readonly string[];
+  readonly name: string;
+  /** Of a secret: the path of its file. */
+  readonly value: string;
+  readonly secret: boolean;
+}
+export interface Objection {
+  readonly field: readonly string[];
+  readonly text: string;
+}
+
+export function settingsOf(spec: RemoteDeviceSpec, { parameters }: Metadata): Setting[] {
+  const short = (field: keyof typeof FIELDS, value: string | number | undefined): Setting[] => {
+    const name = FIELDS[field].find((each) => parameters.has(each)) ?? FIELDS[field][0];
+    return value === undefined
+      ? []
+      : [{ field: [field], name, value: String(value), secret: field === "password-file" }];
+  };
+  const listed = (field: string, values: Readonly<Record<string, string>> = {}): Setting[] =>
+    Object.entries(values).map(([name, value]) => ({
+      field: [field, name],
+      name,
+      value,
+      secret: field === "secret-files",
+    }));
+  return [
+    ...short("address", spec.address),
+    ...short("port", spec.port),
+    ...short("user", spec.user),
+    ...short("password-file", spec.passwordFile),
+    ...listed("options", { ...presetOf(spec).options, ...spec.options }),
+    ...listed("secret-files", spec.secretFiles),
+  ];
+}
+
+export const isYes = (value: string): boolean => /^(?:1|yes|on|true)$/i.test(value);
+
+/** The parameter that names the outlet. Undefined if the agent switches one machine, whatever the outlet. */
+export function plugOf(spec: RemoteDeviceSpec, { parameters }: Metadata): Parameter | undefined {
+  if (parameters.has("port_as_ip") && !isYes(spec.options?.port_as_ip ?? "")) return undefined;
+  return parameters.get("plug") ?? parameters.get("port");
+}
+
+/** Why the agent cannot be used so. `outlets`: those that the document's nodes have on this device. */
+export function objectionsTo(
+  spec: RemoteDeviceSpec,
+  metadata: Metadata,
+  outlets: readonly string[],
+): Objection[] {
+  const unfit = whyNoProof(spec, metadata);
+  if (unfit !== null) return [{ field: ["agent"], text: `${metadata.name} ${unfit}` }];
+  const found: Objection[] = [];
+  const given = new Map<string, string>();
+  for (const setting of settingsOf(spec, metadata)) {
+    const { field, name } = setting;
+    const current = metadata.parameters.get(name)?.current ?? name;
+    const text = given.has(current) ? `is set by ${given.get(current)} already` : whyWrong(setting, metadata);
+    if (text !== null) found.push({ field, text });
+    given.set(current, field.join("."));
+  }
+  for (const { name, current, required, default: usual, description } of metadata.parameters.values()) {
+    if (!required || usual !== null || name !== current || given.has(name) || RESERVED.has(name)) continue;
+    const short = Object.entries(FIELDS).find(([, names]) => names.some((each) => each === name))?.[0];
+    found.push({
+      field: short === undefined ? ["options", name] : [short],
+      text: `is missing; ${metadata.name} needs it: "${description}"`,
+    });
+  }
+  const plug = plugOf(spec, metadata);
+  if (plug === undefined && outlets.length > 1)
+    found.push({ field: [], text: `${metadata.name} switches one machine; give each node its own device` });
+  if (plug?.required === true && outlets.includes(ONLY_OUTLET))
+    found.push({
+      field: [],
+      text: `${metadata.name} needs an outlet in each node's power: "${plug.description}"`,
+    });
+  return found;
+}
+
+function whyNoProof({ settle }: RemoteDeviceSpec, { name, actions, isolates }: Metadata): string | null {
+  const lacking = ["off", "status"].find((action) => !actions.includes(action));
+  if (lacking !== undefined)
+    return `has no action "${lacking}", so it cannot show that a machine is off (R8); use another agent`;
+  if (isolates)
+    return "cuts a machine off and leaves it running, which proves no stop (R8); use an agent that switches power";
+  if (name === "fence_sbd" && settle === undefined)
+    return "reads as off before the machine has stopped (R8); set settle to the msgwait of `sbd dump`";
+  return null;
+}
+
+function whyWrong({ name, value, secret }: Setting, metadata: Metadata): string | null {
+  const parameter = metadata.parameters.get(name);
+  const reserved = RESERVED.get(parameter?.current ?? name);
+  if (reserved !== undefined) return `${reserved}; leave it out`;
+  if (parameter === undefined) {
+    const names = new Set([...metadata.parameters.values()].map(({ current }) => current));
+    return `${metadata.name} has no parameter ${name}; it has ${[...names].filter((each) => !RESERVED.has(each)).join(", ")}`;
+  }
+  const expected = secret ? null : unmetBy(value, parameter);
+  return expected === null
+    ? null
+    : `expected ${expected}, not "${value}"; ${metadata.name} says: "${parameter.description}"`;
+}
+
+function unmetBy(value: string, { type, choices }: Parameter): string | null {
+  if (type === "boolean") return isYes(value) || /^(?:0|no|off|false)$/i.test(value) ? null : "true or false";
+  if (type === "integer") return /^-?\d+$/.test(value) ? null : "a whole number";
+  if (type === "second") return /^\d+$/.test(value) ? null : "a whole number of seconds";
+  const fits = choices.length === 0 || choices.some((choice) => choice.toLowerCase() === value.toLowerCase());
+  return fits ? null : choices.join(" or ");
+}

@@ -1,0 +1,62 @@
+/** Holds a document's devices against this machine: their agents' metadata, and their secret files. */
+import { stat } from "node:fs/promises";
+import { isDeepStrictEqual } from "node:util";
+import type { ApplyVerdict } from "../../configuration/apply.ts";
+import { fieldName, type Problem, type Source } from "../../configuration/yaml.ts";
+import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
+import type { ClusterDocument } from "../../consensus/ledger/types.ts";
+import { messageOf } from "../../errors.ts";
+import { metadataOf } from "./agent/metadata.ts";
+import { type Objection, objectionsTo, presetOf } from "./agent/parameters.ts";
+import { findAgent } from "./agent/run.ts";
+import { readSecret } from "./secret.ts";
+
+const METADATA_MS = 15_000;
+
+/** Contacts no device. A fault of an unchanged device only warns, so that it blocks no other change. */
+export async function withDeviceChecks(
+  verdict: ApplyVerdict,
+  source: Source,
+  current: ClusterDocument | null,
+): Promise<ApplyVerdict> {
+  if (!verdict.ok) return verdict;
+  const problems: Problem[] = [];
+  const warnings = [...verdict.warnings];
+  for (const [i, spec] of (verdict.document.devices ?? []).entries()) {
+    if (spec.type === "lab") continue;
+    const outlets = outletsOn(verdict.document, spec.name);
+    const unchanged =
+      current?.devices?.some((each) => isDeepStrictEqual(each, spec)) &&
+      isDeepStrictEqual(outletsOn(current, spec.name), outlets);
+    for (const { field, text } of await agentObjections(spec, outlets)) {
+      const path = ["fencing", "devices", i, ...field];
+      if (unchanged) warnings.push(`${fieldName(path)}: ${text}`);
+      else problems.push({ line: source.lineOf(path), field: fieldName(path), text });
+    }
+    for (const file of [spec.passwordFile ?? [], Object.values(spec.secretFiles ?? {})].flat()) {
+      const doubt = await doubtAbout(file).catch(messageOf);
+      if (doubt !== null) warnings.push(`fence device ${spec.name}: ${doubt}`);
+    }
+  }
+  return problems.length > 0 ? { ok: false, problems } : { ...verdict, warnings };
+}
+
+const outletsOn = ({ nodes }: ClusterDocument, name: string): string[] =>
+  nodes
+    .flatMap(({ power = [] }) => power.flat())
+    .flatMap(({ device, outlet }) => (device === name ? [outlet] : []));
+
+async function agentObjections(spec: RemoteDeviceSpec, outlets: readonly string[]): Promise<Objection[]> {
+  if (spec.type === "wti") return [];
+  try {
+    const deadline = { signal: AbortSignal.timeout(METADATA_MS), left: () => METADATA_MS };
+    return objectionsTo(spec, await metadataOf(await findAgent(presetOf(spec).agent), deadline), outlets);
+  } catch (error) {
+    return [{ field: [spec.type === "agent" ? "agent" : "type"], text: messageOf(error) }];
+  }
+}
+
+async function doubtAbout(file: string): Promise<string | null> {
+  await readSecret(file);
+  return ((await stat(file)).mode & 0o004) === 0 ? null : `every user can read ${file}; run chmod 600 on it`;
+}

@@ -1,0 +1,89 @@
+/** What all devices share: one request at a time, a deadline that includes the wait, and no exceptions. */
+import type { Millis } from "../../consensus/core/types.ts";
+import { messageOf } from "../../errors.ts";
+import type { InspectableDevice, OutletState } from "../port.ts";
+
+export interface Deadline {
+  /** Aborted when the request must end. */
+  readonly signal: AbortSignal;
+  /** The time that is left. Throws if there is none, so that nothing is sent late (T4). */
+  left(): Millis;
+}
+
+/** The protocol of one type of device. Each call is a new session. An error says why, without secrets. */
+export interface Driver {
+  switch(outlet: string, action: "off" | "on", deadline: Deadline): Promise<void>;
+  read(outlet: string, deadline: Deadline): Promise<OutletState>;
+}
+
+const GAVE_WAY = new Error("the device is busy with a shot");
+
+export function deviceOf(name: string, driver: Driver): InspectableDevice {
+  let queue: Promise<unknown> = Promise.resolve();
+  let trouble: string | null = null;
+  const inspections = new Set<AbortController>();
+
+  function request<T>(
+    timeout: Millis,
+    work: (deadline: Deadline) => Promise<T>,
+    stop = new AbortController(),
+  ): Promise<T> {
+    const { signal } = stop;
+    const end = performance.now() + timeout;
+    const expire = (): void => stop.abort(new Error(`no answer within ${Math.round(timeout)} ms`));
+    const timer = setTimeout(expire, timeout);
+    const left = (): Millis => {
+      const ms = end - performance.now();
+      if (ms <= 0) expire(); // After a stall, I/O may be handled before the timer.
+      signal.throwIfAborted();
+      return ms;
+    };
+    const before = queue;
+    const answer = new Promise<T>((resolve, reject) => {
+      signal.addEventListener("abort", () => reject(signal.reason));
+      before
+        .then(left)
+        .then(() => work({ signal, left }))
+        .then(resolve, reject);
+    }).finally(() => clearTimeout(timer));
+    queue = Promise.allSettled([before, answer]).then(() => {});
+    return answer;
+  }
+
+  /** A scheduled query that hangs must not use up the time of a shot. */
+  async function urgent<T>(timeout: Millis, work: (deadline: Deadline) => Promise<T>): Promise<T | null> {
+    for (const each of inspections) each.abort(GAVE_WAY);
+    try {
+      const answer = await request(timeout, work);
+      trouble = null;
+      return answer;
+    } catch (error) {
+      // The last query of a shot has hardly any time, so the first failure says more.
+      trouble ??= messageOf(error);
+      return null;
+    }
+  }
+
+  return {
+    name,
+    trouble: () => trouble,
+    async command(outlet, action, timeout) {
+      trouble = null;
+      return (await urgent(timeout, (deadline) => driver.switch(outlet, action, deadline))) !== null;
+    },
+    async status(outlet, timeout) {
+      return (await urgent(timeout, (deadline) => driver.read(outlet, deadline)))?.status ?? null;
+    },
+    async inspect(outlet, timeout) {
+      const stop = new AbortController();
+      inspections.add(stop);
+      try {
+        return await request(timeout, (deadline) => driver.read(outlet, deadline), stop);
+      } catch (error) {
+        return { status: null, trouble: messageOf(error), gaveWay: error === GAVE_WAY };
+      } finally {
+        inspections.delete(stop);
+      }
+    },
+  };
+}

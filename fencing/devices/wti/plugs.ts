@@ -1,0 +1,33 @@
+/** Reads the table that a WTI switch prints for /S. Models differ in their columns. */
+
+export interface Plug {
+  readonly id: string;
+  readonly name: string;
+  /** In lower case. Only exactly "off" is off. */
+  readonly status: string;
+}
+
+export function plugsOf(listing: string): Plug[] {
+  const rows = listing
+    .toLowerCase()
+    .split(/[\r\n]+/)
+    .map((line) => line.split("|").map((cell) => cell.trim()));
+  const header = rows.find(
+    (cells) => cells[0] === "plug" && cells.includes("name") && cells.includes("status"),
+  );
+  if (header === undefined) return [];
+  return rows.slice(rows.indexOf(header)).flatMap((cells) => {
+    const [id = "", name, status] = ["plug", "name", "status"].map((column) => cells[header.indexOf(column)]);
+    return /^[a-z]?\d+$/.test(id) && name !== undefined && status !== undefined ? [{ id, name, status }] : [];
+  });
+}
+
+/** The plug with that number, or all plugs with that name: a machine may have two supplies. */
+export function plugsFor(plugs: readonly Plug[], outlet: string): Plug[] {
+  const wanted = outlet.toLowerCase();
+  const numbered = plugs.filter(({ id }) => id === wanted);
+  const found = numbered.length > 0 ? numbered : plugs.filter(({ name }) => name === wanted);
+  if (found.length > 0) return found;
+  const there = plugs.map(({ id, name }) => `${id} ${name}`).join(", ");
+  throw new Error(`the switch has no outlet ${outlet}; it lists ${there || "none"}`);
+}
