@@ -1,4 +1,5 @@
 /** Leasehold in a lab: a daemon per machine, a web service on a floating address, and daemon faults. */
+
 import {
   copyFileSync,
   existsSync,
@@ -16,6 +17,8 @@ import type { Timing } from "../../consensus/ledger/types.ts";
 import { clusterDocument, GROUP, nodeDocument, program, WEB_PORT } from "./documents.ts";
 import { Lab, type SmallDisk } from "./lab.ts";
 import type { NodeName, NodePlan } from "./plan.ts";
+import { type DeviceKind, type Rack, raiseRack } from "./power/rack.ts";
+import { grantsAfterProofs } from "./power/recorder.ts";
 import { type LogLine, parseLogLine, type Status, whatIsMissing } from "./reading.ts";
 import { inside, type Ran, run, sleep, tryRun, until } from "./shell.ts";
 import type { Mains } from "./switching.ts";
@@ -37,6 +40,8 @@ export interface ClusterOptions {
   readonly witness?: NodeName;
   /** Two machines that go by arbitration: alpha and beta. */
   readonly pair?: PairKind;
+  /** What switches the machines. Absent: the lab's own device in a pair, and none in a larger cluster. */
+  readonly device?: DeviceKind;
   /** Uses timeouts so long that a busy test machine expires no session. For tests that measure no times. */
   readonly patient?: boolean;
   /** A checkout with a build that every machine has installed at first; absent: this build, run where it lies. */
@@ -59,6 +64,7 @@ export class Cluster {
   /** Where the files of a checkout's build are, as they are installed. */
   readonly #builds = new Map<string, string>();
   #pair: PairLab | null = null;
+  #rack: Rack | null = null;
   readonly #patient: boolean;
   /** Serializes the changes to the machines' power. */
   #power: Promise<unknown> = Promise.resolve();
@@ -80,7 +86,10 @@ export class Cluster {
     const lab = await Lab.build({ ...(nodes && { nodes }), ...(smallDisk && { smallDisk }) });
     const cluster = new Cluster(lab, options);
     try {
-      if (options.pair !== undefined) cluster.#pair = await raisePairLab(options.pair, lab, cluster.#mains());
+      const switched =
+        options.pair === undefined ? options.device !== undefined : !options.pair.startsWith("risk");
+      if (switched) cluster.#rack = await raiseRack(options.device ?? "lab", lab, cluster.#mains());
+      if (options.pair !== undefined) cluster.#pair = await raisePairLab(options.pair, lab, cluster.#rack);
       if (options.installed !== undefined)
         for (const node of cluster.names) await cluster.install(node, options.installed);
       await cluster.#prepare();
@@ -99,6 +108,22 @@ export class Cluster {
   get pair(): PairLab {
     if (this.#pair === null) throw new Error("this cluster is no pair");
     return this.#pair;
+  }
+
+  /** Throws where there are no fence devices. */
+  get rack(): Rack {
+    if (this.#rack === null) throw new Error("this cluster has no fence devices");
+    return this.#rack;
+  }
+
+  /** Throws if a grant from `since` (ms since 1970) on preceded its device's proof. Else describes them. */
+  grantsAfterProofs(since: number): string[] {
+    if (this.#rack === null) return [];
+    return grantsAfterProofs(
+      this.names.flatMap((node) => this.log(node, 0)),
+      this.#rack.readings,
+      since,
+    );
   }
 
   /** What a power switch does to a machine: one that is switched on boots, and starts its daemon by itself. */
@@ -224,7 +249,7 @@ export class Cluster {
       patient: this.#patient,
       witness: this.#witness,
       groups: this.groups,
-      pair: this.#pair,
+      pair: this.#pair ?? this.#rack,
     });
   }
 
@@ -452,6 +477,7 @@ export class Cluster {
   }
 
   async close(): Promise<void> {
+    await this.#rack?.close();
     await this.#pair?.close();
     await this.lab.close();
   }

@@ -2,12 +2,14 @@
  * `npm run demo`: a cluster keeps an address served while its holder loses power, freezes, crashes or is
  * isolated.
  */
+
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import type { ProfileName } from "../../configuration/profiles.ts";
 import { ALL, chooseScenarios } from "./choose.ts";
 import type { Cluster } from "./cluster.ts";
 import { GROUP } from "./documents.ts";
+import { type DeviceKind, deviceKindOf } from "./power/rack.ts";
 import { CONTROL, type Run, type Scenario } from "./scenarios.ts";
 import { playAll, type Summary, verdict } from "./series.ts";
 import { judgeBound, ms, printStory, tellStory } from "./story.ts";
@@ -18,6 +20,7 @@ const USAGE = `npm run demo -- [options]
   --runs N                 play each scenario N times (1)
   --times N                a scenario that can repeat its fault does so N times in each run (4)
   --profile fast|default   the cluster's timing (fast)
+  --device lab|ipmi|wti    the fence devices of the scenarios that have any (lab)
   --keep                   leave the cluster up at the end and say what to try
   --json                   one JSON object on stdout, the timeline on stderr`;
 
@@ -26,6 +29,7 @@ interface DemoOptions {
   readonly runs: number;
   readonly times: number;
   readonly profile: ProfileName;
+  readonly device: DeviceKind;
   readonly keep: boolean;
   readonly json: boolean;
 }
@@ -37,6 +41,7 @@ function readOptions(): DemoOptions {
       runs: { type: "string", default: "1" },
       times: { type: "string", default: "4" },
       profile: { type: "string", default: "fast" },
+      device: { type: "string" },
       keep: { type: "boolean", default: false },
       json: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
@@ -57,7 +62,15 @@ function readOptions(): DemoOptions {
   const chosen = chooseScenarios(values.scenario);
   if (!chosen.ok) throw new Error(`--scenario: ${chosen.reason}`);
   const { profile, keep, json } = values;
-  return { scenarios: chosen.scenarios, runs, times, profile, keep, json };
+  return {
+    scenarios: chosen.scenarios,
+    runs,
+    times,
+    profile,
+    keep,
+    json,
+    device: deviceKindOf(values.device),
+  };
 }
 
 class Narrator {

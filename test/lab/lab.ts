@@ -23,6 +23,7 @@ export class Lab {
   readonly #record: RunRecord;
   readonly #machines = new Map<NodeName, Machine>();
   readonly #processes = new Set<{ kill(signal: NodeJS.Signals): unknown }>();
+  readonly #wirings: ((node: NodePlan) => Promise<void>)[] = [];
   #closing: Promise<void> | null = null;
 
   private constructor(plan: LabPlan, record: RunRecord) {
@@ -107,9 +108,16 @@ export class Lab {
   async powerOn(name: NodeName): Promise<Machine> {
     const node = this.node(name);
     await wireNode(this.plan, node);
+    for (const wire of this.#wirings) await wire(node);
     const machine = await powerOn(`/run/netns/${node.namespace}`, join(this.#record.cgroup, name));
     this.#machines.set(name, machine);
     return machine;
+  }
+
+  /** More cables: for each machine that is on now, and whenever one boots. */
+  async atEveryBoot(wire: (node: NodePlan) => Promise<void>): Promise<void> {
+    this.#wirings.push(wire);
+    for (const name of this.#machines.keys()) await wire(this.node(name));
   }
 
   /** Pulls one cable of a node at the switch. The interface loses its carrier. */

@@ -6,9 +6,9 @@ import { bootNow } from "../../network/kernel/clock.ts";
 import { GROUP } from "./documents.ts";
 import { oneWay, partition } from "./faults.ts";
 import type { NodeName } from "./plan.ts";
+import { BOUND_MS } from "./power/rack.ts";
 import type { Stage } from "./scenarios.ts";
 import { sleep, until } from "./shell.ts";
-import { BOUND_MS } from "./twolab.ts";
 import { must, paired, SERVED_WITHIN_MS } from "./twostage.ts";
 import { delayOf } from "./twotimes.ts";
 

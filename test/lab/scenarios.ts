@@ -352,6 +352,7 @@ export async function playScenario(cluster: Cluster, scenario: Scenario, times =
   await sleep(300);
   const probe = await prober.stop();
   const other = (await second?.stop()) ?? null;
+  seen.push(...cluster.grantsAfterProofs(beganWall));
   const group = webOf(after);
   return {
     scenario: scenario.name,

@@ -1,7 +1,9 @@
 /** Repeats scenarios, retries void runs and sums up the results, for the demo and the benchmark. */
+
 import type { ProfileName } from "../../configuration/profiles.ts";
 import { releasedBuild } from "../upgrade/released.ts";
 import { Cluster } from "./cluster.ts";
+import type { DeviceKind } from "./power/rack.ts";
 import { playScenario, type Run, type Scenario } from "./scenarios.ts";
 import type { PairKind } from "./twolab.ts";
 
@@ -43,6 +45,8 @@ export interface SeriesOptions {
   readonly runs: number;
   /** How often a scenario that can repeat its fault does so within one run (1). */
   readonly times?: number;
+  /** The fence devices of the scenarios that have any (lab). */
+  readonly device?: DeviceKind;
 }
 
 export interface Listener {
@@ -145,6 +149,7 @@ export async function playAll(
     const cluster = await Cluster.raise({
       profile: options.profile,
       ...needs,
+      ...(needs.pair && options.device && { device: options.device }),
       ...(installed && { installed: await releasedBuild() }),
     });
     try {

@@ -22,7 +22,15 @@ export interface Throw {
   readonly on: readonly NodeName[];
 }
 
+/** The answer to a status query. `wall`: ms since 1970, as in the daemons' logs. */
+export interface Reading {
+  readonly wall: number;
+  readonly node: NodeName;
+  readonly status: "on" | "off";
+}
+
 export interface PowerSwitch {
+  readonly readings: readonly Reading[];
   /** What happened to the power by this switch, oldest first. */
   readonly throws: readonly Throw[];
   behave(behaviour: Behaviour): Promise<void>;
@@ -40,6 +48,7 @@ export async function startSwitch(
   const script = fileURLToPath(new URL("./switch.js", import.meta.url));
   const child = fork(script, [JSON.stringify(options)], { stdio: ["ignore", "ignore", "inherit", "ipc"] });
   const throws: Throw[] = [];
+  const readings: Reading[] = [];
   let acting: Promise<unknown> = Promise.resolve();
   const tell = (message: ToSwitch): void => {
     if (child.connected) child.send(message);
@@ -60,7 +69,9 @@ export async function startSwitch(
       acting = mine.catch(() => {});
       await mine;
     }
-    tell({ type: "done", id, status: mains.isOn(node) ? "on" : "off" });
+    const status = mains.isOn(node) ? "on" : "off";
+    if (what === "status") readings.push({ wall: Date.now(), node, status });
+    tell({ type: "done", id, status });
   };
   const waiting: { type: FromSwitch["type"]; resolve: () => void }[] = [];
   const hears = (type: FromSwitch["type"]): Promise<void> =>
@@ -80,6 +91,7 @@ export async function startSwitch(
   if (child.exitCode !== null) throw new Error(`the lab's switch at ${socket} did not start`);
   return {
     throws,
+    readings,
     process: child,
     async behave(behaviour) {
       const heard = hears("behaving");

@@ -1,9 +1,9 @@
 /** A pair's power switch and serial line in the lab, and their settings. */
-import { join } from "node:path";
 import type { Lab } from "./lab.ts";
 import { type NullModem, plugNullModem } from "./nullmodem.ts";
 import type { NodeName } from "./plan.ts";
-import { type Mains, type PowerSwitch, startSwitch } from "./switching.ts";
+import type { Rack } from "./power/rack.ts";
+import type { PowerSwitch } from "./switching.ts";
 
 export const PAIR_NAMES = ["alpha", "beta"] as const;
 /**
@@ -15,9 +15,6 @@ export const PAIR_NAMES = ["alpha", "beta"] as const;
  */
 export type PairKind = "switch" | "calm" | "serial" | "risk" | "risk-serial";
 
-/** What the document says that the switch takes at most, milliseconds; when it is well it takes a tenth. */
-export const BOUND_MS = 1000;
-export const DEVICE_MS = 100;
 export const PING_TIMEOUT_MS = 300;
 
 export interface PairLab {
@@ -38,11 +35,7 @@ export interface PairLab {
   close(): Promise<void>;
 }
 
-export async function raisePairLab(kind: PairKind, lab: Lab, mains: Mains): Promise<PairLab> {
-  const socket = join(lab.folder, "pdu");
-  const outlets = Object.fromEntries(PAIR_NAMES.map((node, i) => [String(i + 1), node]));
-  const pdu = kind.startsWith("risk") ? null : await startSwitch(socket, outlets, mains);
-  if (pdu !== null) lab.adopt(pdu.process);
+export async function raisePairLab(kind: PairKind, lab: Lab, pdu: Rack | null): Promise<PairLab> {
   const modem = kind.endsWith("serial") ? await plugNullModem() : null;
   if (modem !== null) lab.adopt(modem);
   const there = <T>(thing: T | null): T => {
@@ -64,10 +57,7 @@ export async function raisePairLab(kind: PairKind, lab: Lab, mains: Mains): Prom
       const peer = PAIR_NAMES.find((name) => name !== node);
       return [`serial: {device: ${port}, baud: 115200, peer: ${peer}}`];
     },
-    power(node) {
-      const outlet = [...PAIR_NAMES].indexOf(node as (typeof PAIR_NAMES)[number]) + 1;
-      return pdu === null ? "" : `, power: [{device: pdu, outlet: ${outlet}}]`;
-    },
+    power: (node) => pdu?.power(node) ?? "",
     documentLines: () => [
       "arbitration:",
       `  targets: [${lab.plan.targets.join(", ")}]`,
@@ -75,13 +65,7 @@ export async function raisePairLab(kind: PairKind, lab: Lab, mains: Mains): Prom
       `  timeout: ${PING_TIMEOUT_MS}ms`,
       "  returnAfter: 3s",
       `  acceptNonTransitiveRisk: ${kind.startsWith("risk")}`,
-      ...(pdu === null
-        ? []
-        : [
-            "fencing:",
-            "  devices:",
-            `    - {name: pdu, type: lab, socket: ${socket}, bound: ${BOUND_MS}ms, timeout: 2s}`,
-          ]),
+      ...(pdu?.documentLines() ?? []),
     ],
     neverBothOff(since) {
       for (const { at, node, to, on } of pdu?.throws ?? []) {
@@ -90,7 +74,6 @@ export async function raisePairLab(kind: PairKind, lab: Lab, mains: Mains): Prom
       }
     },
     async close() {
-      await pdu?.close();
       await modem?.close();
     },
   };

@@ -2,10 +2,11 @@
  * Scenarios for two nodes. Each must end with both in contact and exactly one serving. A failed assertion on
  * the way fails the run.
  */
+
+import { DEVICE_MS } from "./power/rack.ts";
 import { playRaces } from "./races.ts";
 import type { Scenario } from "./scenarios.ts";
 import { sleep, until } from "./shell.ts";
-import { DEVICE_MS } from "./twolab.ts";
 import {
   gaveUp,
   must,

@@ -3,8 +3,9 @@ import { type NodeId, nodeId } from "../../consensus/core/types.ts";
 import { shotDelay } from "../../fencing/arbitration.ts";
 import { detectionSkew } from "../../fencing/shotorder.ts";
 import type { Cluster } from "./cluster.ts";
+import { BOUND_MS, DEVICE_MS } from "./power/rack.ts";
 import type { Bound } from "./scenarios.ts";
-import { BOUND_MS, DEVICE_MS, PING_TIMEOUT_MS } from "./twolab.ts";
+import { PING_TIMEOUT_MS } from "./twolab.ts";
 
 /** The second shooter's configured delay after detection, in ms, while no device time is measured. */
 export function delayOf({ timing, names }: Cluster): number {
