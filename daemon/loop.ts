@@ -20,6 +20,7 @@ import type { Alarm } from "../network/kernel/alarm.ts";
 import { advance, wakesAt } from "../services/holder.ts";
 import { neighboursOf } from "../services/neighbours.ts";
 import type { HandedOver, HolderAction, HolderEvent } from "../services/types.ts";
+import { CommitNotices, hasOnlyLocks } from "./commitnotices.ts";
 import { Lines } from "./lines.ts";
 import { type Outcome, Outcomes } from "./outcomes.ts";
 import {
@@ -45,6 +46,11 @@ export class EventLoop {
   private readonly lines = new Lines();
   /** Results of this turn's actions go before all queued events. The gate's answers need that (G1). */
   private readonly urgent: HolderEvent[] = [];
+  private readonly notices = new CommitNotices((to, envelope) => {
+    if (this.stopped) return;
+    this.parts.streams.send(to, envelope);
+    this.parts.alsoSend?.(to, envelope);
+  });
   private readonly outcomes = new Outcomes();
   private readonly listeners = new Set<() => void>();
   private readonly drainedListeners: ((clean: boolean) => void)[] = [];
@@ -239,7 +245,9 @@ export class EventLoop {
   private handle(next: Event): void {
     const { replica, holder, now } = this.parts;
     if (next.to === "replica") {
-      for (const effect of replica.handle(next.event, now())) this.performEffect(effect);
+      const effects = replica.handle(next.event, now());
+      this.notices.foresee(effects);
+      for (const effect of effects) this.performEffect(effect);
     } else {
       this.pace.ranAt = now();
       for (const action of advance(holder, next.event, now())) this.performAction(action);
@@ -248,7 +256,7 @@ export class EventLoop {
   }
 
   private performEffect(effect: ReplicaEffect): void {
-    const { store, streams, heartbeats, replica, log } = this.parts;
+    const { store, heartbeats, replica, log } = this.parts;
     if (isSnapshotEffect(effect)) {
       this.parts.snapshots.perform(effect);
       return;
@@ -275,8 +283,7 @@ export class EventLoop {
         return;
       }
       case "send":
-        streams.send(effect.to, effect.envelope);
-        this.parts.alsoSend?.(effect.to, effect.envelope);
+        this.notices.send(effect.to, effect.envelope);
         return;
       case "probe":
       case "listen":
@@ -296,7 +303,8 @@ export class EventLoop {
           if (event.type === "restart-wanted" && event.node === this.parts.self)
             this.restartWanted(event.by, effect.index);
         }
-        if (ledgerHasChanged(this.pace, replica.ledger))
+        // Locks change nothing for the holder, which would look at all its groups again.
+        if (!hasOnlyLocks(effect.batch) && ledgerHasChanged(this.pace, replica.ledger))
           this.toHolder({ type: "ledger", ledger: replica.ledger });
         this.changed();
         return;
