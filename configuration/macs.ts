@@ -1,6 +1,8 @@
 /** MAC addresses in both files: `mac` of a floating address, and `macTakeover` of a node. */
+
 import { createHash } from "node:crypto";
 import { type FloatingMac, isMac, macFault } from "../consensus/ledger/addressoptions.ts";
+import type { MacTakeover } from "../network/port.ts";
 import { type FieldLocation, type FieldReader, isGiven, UniqueValues } from "./fieldreader.ts";
 
 /** A locally administered unicast address. Clients cache it, so the derivation must never change. */
@@ -54,16 +56,6 @@ export function readFloatingMac(
       `address, such as one that begins with 02. If it is yours, write {address: "${address}", insist: true}`,
   );
   return null;
-}
-
-/** An interface that has a floating MAC address from the factory, or is dedicated to taking it over. */
-export interface MacTakeover {
-  readonly card: string;
-  readonly mac: string;
-  /** What the interface uses instead, if `mac` is its factory address (E5). */
-  readonly substitute: string;
-  /** It is not under `cards`, so it has no traffic of its own and may take `mac` itself. */
-  readonly dedicated: boolean;
 }
 
 /** `used` names the interfaces under `cards`. Leaves out an entry after reporting its problem. */

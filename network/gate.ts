@@ -2,6 +2,7 @@
  * The gate. While the sets `live` are empty, this machine does not answer for any managed address. The kernel
  * expires their elements by the end of the lease, even if the daemon is dead or paused.
  */
+
 import { LeaseholdError } from "../errors.ts";
 import {
   blockTableOf,
@@ -25,6 +26,7 @@ import { changeElements, dropTable, readElements, type TableSpec, tableDiffers }
 import { listAddresses, openRoute } from "./kernel/rtnetlink.ts";
 import { KernelError } from "./kernel/syscalls.ts";
 import { presentInterfaces } from "./links.ts";
+import { addMacFilter, isMac, MACS, refuseOwnMacs, withMacFilter } from "./mac/gate.ts";
 import type { Gate, GateAnswer, GateOperation } from "./port.ts";
 
 export interface GateOptions {
@@ -110,7 +112,11 @@ class NftablesGate implements KernelGate {
     const interfaces = guardedInterfaces(this.#names);
     // An interface that was made anew has a new index, and may have lost its chains with the old one.
     const replaced = this.#sets !== null && !sameInterfaces(interfaces, this.#cards);
-    const specs = gateSpecs(this.#name, interfaces);
+    const specs = this.#withMacs(
+      gateSpecs(this.#name, interfaces),
+      addresses.filter(isMac),
+      keep && !replaced,
+    );
     const contents = contentsOf(addresses, interfaces);
     const kept = keep && !replaced && this.#adjust(specs, contents);
     if (!kept) {
@@ -120,6 +126,17 @@ class NftablesGate implements KernelGate {
     this.#cards = interfaces;
     this.#sets = gateSets(this.#name, interfaces);
     return kept ? "kept" : "made";
+  }
+
+  /** The filter for MAC addresses comes with the first of them (E1). It stays while the table is kept. */
+  #withMacs(specs: readonly TableSpec[], macs: readonly string[], keep: boolean): readonly TableSpec[] {
+    refuseOwnMacs(macs);
+    const netdev = specs[0]!;
+    const filters = keep && setExists(this.#socket, netdev.table, MACS);
+    if (!filters && macs.length === 0) return specs;
+    if (!filters && keep && tableDiffers(this.#socket, netdev) === null)
+      perform(this.#socket, addMacFilter(netdev), "guarding MAC addresses");
+    return specs.map(withMacFilter);
   }
 
   /**

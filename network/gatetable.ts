@@ -2,6 +2,7 @@
  * The gate's tables as data. Each guarded interface has a netdev hook, which sees every frame. An inet and an
  * arp table cover this machine's own traffic on all other interfaces (G5).
  */
+
 import {
   type Expression,
   equals,
@@ -23,6 +24,7 @@ import {
   type TableSpec,
 } from "./kernel/nftables.ts";
 import { presentInterfaces } from "./links.ts";
+import { isMac, MACS, macElements } from "./mac/gate.ts";
 
 /** The name of a node's tables. */
 export const gateTable = (node: string): string => `leasehold-${node.replaceAll(/[^A-Za-z0-9_.-]/g, "_")}`;
@@ -264,11 +266,12 @@ const keyed = (keys: readonly Buffer[]): ReadonlyMap<string, Buffer> =>
 
 /** Throws LeaseholdError "invalid-argument" for what is no address. */
 export function contentsOf(managed: readonly string[], interfaces: readonly GuardedInterface[]): Contents {
-  const keys = managed.map(addressBytes);
+  const keys = managed.filter((each) => !isMac(each)).map(addressBytes);
   const judged = [LOOPBACK, ...interfaces];
   return {
     [MANAGED[4]]: keyed(keys.filter((key) => key.length === 4)),
     [MANAGED[6]]: keyed(keys.filter((key) => key.length === 16)),
+    [MACS]: macElements(managed.filter(isMac)),
     cards: keyed(judged.map(({ index }) => indexKey(index))),
     names: keyed(judged.map(({ name }) => Buffer.concat([Buffer.from(name), Buffer.alloc(16)], 16))),
   };

@@ -14,6 +14,35 @@ export interface NetworkInterface {
   readonly stationary: Cidr;
   /** All its fixed addresses, IPv4 and IPv6, the first one included. */
   readonly addresses: readonly Cidr[];
+  /** Further subnets on its network, in which it has no stationary address. */
+  readonly carries?: readonly Cidr[];
+}
+
+/** The subnets whose floating addresses go on this interface. */
+export const subnetsOf = ({ addresses, carries }: NetworkInterface): readonly Cidr[] =>
+  carries === undefined ? addresses : [...addresses, ...carries];
+
+/** An interface that has a floating MAC address from the factory, or is dedicated to taking it over. */
+export interface MacTakeover {
+  readonly card: string;
+  readonly mac: string;
+  /** What the interface uses instead, if `mac` is its factory address (E5). */
+  readonly substitute: string;
+  /** It is not under `cards`, so it has no traffic of its own and may take `mac` itself. */
+  readonly dedicated: boolean;
+}
+
+/** What the machine sets up with a floating address that has options. */
+export interface AddressSetup {
+  readonly mac: string | null;
+  /** A person chose the MAC address, so another machine may have it. */
+  readonly macIsChosen: boolean;
+  readonly routes: readonly { readonly to: Cidr; readonly via?: string }[];
+  readonly source: boolean;
+  /** The hosts to which `source` does not apply. */
+  readonly exempt: readonly string[];
+  /** The neighbours to ping with this announcement. */
+  readonly refresh: readonly string[];
 }
 
 /** An operation on the gate, one nfnetlink batch each. The kernel counts a timeout from execution. */
@@ -38,7 +67,7 @@ export type GateAnswer =
  */
 export interface Gate {
   /**
-   * Armed for exactly these addresses, IPv4 and IPv6, on every interface. `keep`: tables that are as they
+   * Armed for exactly these addresses, IP and MAC, on every interface. `keep`: tables that are as they
    * should be stay, with what is open ("kept"); addresses that have come or gone are added or taken out.
    * Otherwise, and where anything else differs, everything is made anew with `live` empty ("made"). One
    * transaction either way.

@@ -58,7 +58,17 @@ sub found {
   });
   return sort { $a->[0] <=> $b->[0] } @found;
 }
-sub sweep {
+# Sets down each interface whose alias marks it as having the MAC address of one of our addresses (E3).
+sub silence {
+  my @marked;
+  ask(18, 0x301, "\\0" x 16, sub {
+    my ($index, $flags) = unpack('x4 L L', $_[0]);
+    push @marked, $index if $flags & 1 && $_[0] =~ /\\x14\\0leasehold ([0-9a-f]+) / && $ours{$1};
+  });
+  ask(16, 5, pack('x4 L L L', $_, 0, 1)) for @marked;
+}
+sub sweep { remove(); silence() }
+sub remove {
   my @found = found() or return;
   my $promote = '/proc/sys/net/ipv4/conf/all/promote_secondaries';
   my $before = get($promote);

@@ -3,6 +3,7 @@
  * silences them only until the packet filter is flushed. This runs at the daemon's exit, from its unit
  * afterwards, and at the next start before any step that can fail.
  */
+
 import { readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { readSettings } from "../../configuration/node.ts";
@@ -10,6 +11,7 @@ import { messageOf } from "../../errors.ts";
 import { createAddresses } from "../../network/addresses.ts";
 import { createGate } from "../../network/gate.ts";
 import { addressesOn, readLinks } from "../../network/links.ts";
+import { withdrawUpkeep } from "../../network/upkeep/withdraw.ts";
 import { readRecord, recordIn } from "./ownedaddresses.ts";
 
 /** The runtime folder and the node's name. Each is null if unknown. */
@@ -75,6 +77,7 @@ export function withdraw({ runtime, node }: RuntimeFiles): readonly string[] {
     }
     addresses.close();
   });
+  attempt(() => withdrawUpkeep(ours));
   if (node !== null && problems.length === 0) {
     attempt(() => {
       const gate = createGate({ node, cards: [], guard: "on" });

@@ -23,7 +23,7 @@ function expression(name: string, fields: Readonly<Record<number, Buffer>>): Exp
 }
 
 const META = { protocol: 1, iif: 4, oif: 5, iifname: 6, oifname: 7, nfproto: 15, l4proto: 16 } as const;
-const BASE = { network: 1, transport: 2 } as const;
+const BASE = { link: 0, network: 1, transport: 2 } as const;
 const END = { source: 1, destination: 2 } as const;
 
 /** Loads packet metadata. */

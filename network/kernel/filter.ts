@@ -14,6 +14,7 @@ const LOAD_BYTE = 0x30; // ldb [k]
 const LOAD_LENGTH = 0x80; // ld len
 const IF_EQUAL = 0x15; // jeq #k
 const IF_GREATER = 0x25; // jgt #k
+const IF_AT_LEAST = 0x35; // jge #k
 const RETURN = 0x06; // ret #k: how many bytes to let through
 const ALL = 0x40000;
 /** Where a load finds what the kernel knows of a packet beside its bytes (SKF_AD_IFINDEX, SKF_AD_PKTTYPE). */
@@ -61,6 +62,37 @@ export const frameFilter = (index: number, ethertype: number, at: number, value:
       { code: RETURN, k: 0 },
     ]),
   );
+
+/** A longer list would not fit the memory that the kernel allows a socket's filter. */
+const WORDS_MAX = 128;
+
+/**
+ * Accepts this interface's frames that have one of `words` at one of the `offsets`. Of a long list it accepts
+ * the whole range. With `icmpv6`, the frames are IPv6 and must be ICMP.
+ */
+export function wordFilter(
+  index: number,
+  offsets: readonly number[],
+  words: readonly number[],
+  icmpv6 = false,
+): Buffer {
+  const [accept, drop] = [
+    { code: RETURN, k: ALL },
+    { code: RETURN, k: 0 },
+  ];
+  const tests: readonly Instruction[] =
+    words.length <= WORDS_MAX
+      ? words.flatMap((k) => [{ code: IF_EQUAL, k, no: 1 }, accept])
+      : [
+          { code: IF_GREATER, k: words.reduce((a, b) => Math.max(a, b)), yes: 2 },
+          { code: IF_AT_LEAST, k: words.reduce((a, b) => Math.min(a, b)), no: 1 },
+          accept,
+        ];
+  const protocol = icmpv6 ? [{ code: LOAD_BYTE, k: 20 }, { code: IF_EQUAL, k: 58, yes: 1 }, drop] : [];
+  return assemble(
+    forInterface(index, [...protocol, ...offsets.flatMap((k) => [{ code: LOAD_WORD, k }, ...tests]), drop]),
+  );
+}
 
 /**
  * Keeps netlink datagrams out that begin with a message of this type, or that one of these sockets (by its

@@ -137,7 +137,7 @@ function frame(mac: string, sourceIp: string, destinationIp: string, body: Buffe
 }
 
 /** Over the pseudo header and the message (RFC 4443, 2.3); 0 for a message whose own checksum is right. */
-function checksum(source: Buffer, destination: Buffer, body: Buffer): number {
+export function checksum(source: Buffer, destination: Buffer, body: Buffer): number {
   let sum = body.length + ICMPV6;
   for (const part of [source, destination, body]) {
     for (let i = 0; i + 1 < part.length; i += 2) sum += part.readUInt16BE(i);

@@ -37,6 +37,7 @@ const DELSETELEM = message(14);
 const KEY_TYPES = {
   ipv4: { type: 7, length: 4, own: false },
   ipv6: { type: 8, length: 16, own: false },
+  mac: { type: 9, length: 6, own: false },
   card: { type: 20, length: 4, own: true },
   interfaceName: { type: 41, length: 16, own: true },
   protocol: { type: 2, length: 1, own: false },
@@ -94,7 +95,14 @@ const SET_TIMEOUT = 0x10;
 const OWN_ORDER = Buffer.from([0, 4, 1, 0, 0, 0]);
 
 /** The table as `spec` says, with empty sets, in place of whatever had its name. */
-export function makeTable(spec: TableSpec): Change[] {
+export const makeTable = (spec: TableSpec): Change[] => [
+  ...dropTable(spec.table),
+  create(NEWTABLE, spec.table),
+  ...extendTable(spec),
+];
+
+/** Adds the sets and chains of `spec` to its table. */
+export function extendTable(spec: TableSpec): Change[] {
   const { table } = spec;
   const devices = spec.devices.length === 0 ? [] : [nested(4, ...spec.devices.map((name) => text(1, name)))];
   const chains = spec.chains.flatMap(({ name, hook, priority, rules }) => {
@@ -117,7 +125,7 @@ export function makeTable(spec: TableSpec): Change[] {
     const flags = attribute(3, big32(timeouts ? SET_TIMEOUT : 0));
     return create(NEWSET, table, text(2, name), flags, ...kind);
   });
-  return [...dropTable(table), create(NEWTABLE, table), ...sets, ...chains];
+  return [...sets, ...chains];
 }
 
 /** Elements of one message: an attribute's length is 16 bits. */
@@ -153,7 +161,7 @@ function encodeElements(keys: readonly Buffer[]): Buffer {
   const bytes = Buffer.alloc(prototype.length * keys.length);
   for (const [i, key] of keys.entries()) {
     prototype.copy(bytes, i * prototype.length);
-    key.copy(bytes, (i + 1) * prototype.length - key.length);
+    key.copy(bytes, i * prototype.length + 12); // after three attribute headers
   }
   return bytes;
 }
@@ -179,7 +187,8 @@ export function readElements(
         const type = list.readUInt16LE(field + 2) & 0x3fff;
         if (type === 4) timeout = true;
         // The key is an attribute in an attribute.
-        if (type === 1 && length > 8) keys.add(list.toString("hex", field + 8, field + length));
+        if (type === 1 && length > 8)
+          keys.add(list.toString("hex", field + 8, field + 4 + list.readUInt16LE(field + 4)));
         field += (length + 3) & ~3;
       }
       if (!timeout) lasting = true;

@@ -22,7 +22,7 @@ const RTM_GETRULE = 34;
 /** The multicast groups that report changes of IPv4 and IPv6 rules. */
 export const RULE_EVENTS = 0x80 | (1 << 18);
 const HEADER = 12;
-const FRA = { from: 2, iif: 3, priority: 6, table: 15, oif: 17, protocol: 21 } as const;
+const FRA = { from: 2, iif: 3, priority: 6, suppress: 14, table: 15, oif: 17, protocol: 21 } as const;
 
 export interface Rule {
   readonly family: Family;
@@ -31,6 +31,8 @@ export interface Rule {
   readonly from?: Cidr | null;
   /** Marks the program that added the rule. */
   readonly protocol?: number;
+  /** The table's default route does not count (`suppress_prefixlength 0`). */
+  readonly withoutDefault?: boolean;
 }
 
 export interface RuleRecord extends Required<Rule> {
@@ -72,6 +74,7 @@ export function parseRule({ type, body }: Pick<NetlinkMessage, "type" | "body">)
     table: wordIn(attributes.get(FRA.table)) ?? body[4]!,
     from: ip === null ? null : { ip, prefix: body[2]! },
     protocol: attributes.get(FRA.protocol)?.[0] ?? 0,
+    withoutDefault: wordIn(attributes.get(FRA.suppress)) === 0,
     interfaces: [FRA.iif, FRA.oif].map((each) => attributeText(attributes.get(each))).filter(Boolean),
     body: Buffer.from(body),
   };
@@ -104,6 +107,7 @@ function bodyOf(rule: Rule | RuleRecord): Buffer {
     header,
     word(FRA.priority, rule.priority),
     word(FRA.table, rule.table),
+    ...(rule.withoutDefault ? [word(FRA.suppress, 0)] : []),
     ...(rule.from ? [attribute(FRA.from, addressBytes(rule.from.ip))] : []),
     ...(rule.protocol === undefined ? [] : [attribute(FRA.protocol, Buffer.from([rule.protocol]))]),
   ]);

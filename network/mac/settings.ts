@@ -1,0 +1,34 @@
+/** The kernel settings that let two interfaces of one machine share a subnet. */
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { LeaseholdError, messageOf } from "../../errors.ts";
+import type { Family } from "../kernel/ipv6.ts";
+
+function ensure(family: Family, iface: string, name: string, accepted: readonly number[]): void {
+  const setting = `net/ipv${family}/conf/${iface}/${name}`;
+  const path = `/proc/sys/${setting}`;
+  if (family === 6 && !existsSync(path)) return;
+  try {
+    if (!accepted.includes(Number(readFileSync(path, "utf8")))) writeFileSync(path, String(accepted[0]));
+  } catch (error) {
+    const text = `a floating MAC address needs ${setting}=${accepted[0]}, so /proc/sys must be writable`;
+    throw new LeaseholdError("kernel", `${text}: ${messageOf(error)}`);
+  }
+}
+
+/** By default Linux names any local address in the ARP of any interface, with that interface's MAC address. */
+export function confineArp(iface: string): void {
+  ensure(4, iface, "arp_ignore", [1, 2, 8]);
+  ensure(4, iface, "arp_announce", [2]);
+}
+
+/** The interface sends nothing while it has no address. */
+export function makeQuiet(iface: string): void {
+  ensure(4, iface, "arp_ignore", [1, 2, 8]);
+  ensure(6, iface, "disable_ipv6", [1]);
+}
+
+export function enableFamily(iface: string, family: Family): void {
+  // The strict check drops packets from beyond a router, because the route back uses the other interface.
+  if (family === 4) ensure(4, iface, "rp_filter", [2]);
+  else for (const name of ["accept_ra", "accept_dad", "disable_ipv6"]) ensure(6, iface, name, [0]);
+}

@@ -1,0 +1,236 @@
+/**
+ * Everything that belongs to a floating address beside the address itself: its MAC address and routes, the watch
+ * for conflicts, and its connections once it has left.
+ *
+ * Every action of the holder carries the address's setup. After a restart in place, the first announcement
+ * therefore puts the address under upkeep again.
+ */
+import { LeaseholdError } from "../../errors.ts";
+import { changeLink, findLink, type LinkDetails } from "../kernel/linkcontrol.ts";
+import { tolerating } from "../kernel/routefields.ts";
+import { listLinks, openRoute } from "../kernel/rtnetlink.ts";
+import type { Watch } from "../kernel/syscalls.ts";
+import { MacLinks } from "../mac/links.ts";
+import {
+  type Addresses,
+  type AddressSetup,
+  type Announcer,
+  type Cidr,
+  type MacTakeover,
+  type NetworkInterface,
+  subnetsOf,
+} from "../port.ts";
+import { ClaimWatch } from "./claims.ts";
+import { LostAddresses } from "./connections.ts";
+import { refreshNeighbours } from "./refresh.ts";
+import { contains, hasRoutes, NO_ROUTES, planRoutes, type RoutePlan } from "./routeplan.ts";
+import { install, uninstall, watchRouting } from "./routing.ts";
+
+export interface UpkeepDeps {
+  readonly addresses: Pick<Addresses, "add" | "find">;
+  readonly announcer: Pick<Announcer, "announce"> & { send(iface: string, frame: Buffer): void };
+  readonly takeovers: readonly MacTakeover[];
+  /** The interface that carries the address's subnet now. */
+  readonly interfaceFor: (ip: string) => NetworkInterface | null;
+  /** Runs work between the holder's actions. */
+  readonly inOrder: (work: () => void) => void;
+  /** Another machine has said that it has `ip`. */
+  readonly claimed: (ip: string, mac: string) => void;
+  readonly note: (level: "info" | "warn", text: string) => void;
+}
+
+interface Kept {
+  setup: AddressSetup;
+  plan: RoutePlan;
+  /** A dedicated interface may lose its carrier while it changes its MAC address. That is no failure. */
+  hadCarrier: boolean;
+  /** The last problem that was logged. */
+  problem: string | null;
+}
+
+/** The link is down, or the subnet or the address is missing. Its return causes an event or an action. */
+const PASSING = ["ENETDOWN", "ENETUNREACH", "EHOSTUNREACH", "ENODEV"];
+
+/** Acts in the network namespace of its construction. Methods throw KernelError unless they say otherwise. */
+export class Upkeep {
+  readonly #deps: UpkeepDeps;
+  readonly #socket = openRoute();
+  readonly #links: MacLinks;
+  readonly #claims: ClaimWatch;
+  readonly #lost: LostAddresses;
+  /** The addresses that have routes. */
+  readonly #kept = new Map<string, Kept>();
+  #watch: Watch | null = null;
+
+  constructor(deps: UpkeepDeps) {
+    this.#deps = deps;
+    this.#links = new MacLinks(this.#socket, deps.takeovers, (text) => deps.note("warn", text));
+    this.#claims = new ClaimWatch(() => this.#ownMacs(), deps.claimed);
+    this.#lost = new LostAddresses(deps.note);
+  }
+
+  /** Adds an address in the subnet of `card`. Returns the interface that has it. */
+  add(card: string, ip: string, prefix: number, setup?: AddressSetup): string {
+    this.#lost.returned(ip);
+    if (setup?.mac) this.#links.add({ ip, prefix }, setup.mac, card);
+    else this.#deps.addresses.add(card, ip, prefix);
+    if (setup === undefined) return card;
+    // An IPv6 route outlives its source address, and would stay without one.
+    this.#dropRoutes(ip);
+    const kept = this.#keep(ip, setup);
+    if (kept !== null) tolerating(PASSING, () => this.#route(ip, kept));
+    return this.#linkOf(ip, setup)?.name ?? card;
+  }
+
+  /** Announces the address, and applies a changed setup. */
+  announce(card: string, ip: string, setup?: AddressSetup): void {
+    const { announcer } = this.#deps;
+    this.#claims.watch(ip, card);
+    const kept = this.#keep(ip, setup);
+    if (setup === undefined) {
+      announcer.announce(card, ip);
+      return;
+    }
+    if (kept !== null) this.#logging(ip, kept, () => this.#route(ip, kept));
+    const link = this.#linkOf(ip, setup);
+    if (link === null) return;
+    announcer.announce(link.name, ip);
+    if (setup.refresh.length > 0)
+      refreshNeighbours(this.#socket, link, ip, setup.refresh, (frame) => announcer.send(link.name, frame));
+  }
+
+  /** Call when `ip` is on no interface any more. The removal is complete only if this returns (E3). */
+  removed(ip: string, setup?: AddressSetup): void {
+    const plan = setup === undefined || this.#kept.has(ip) ? null : this.#plan(ip, setup);
+    this.#links.removed(ip);
+    if (plan !== null) uninstall(this.#socket, plan);
+    this.#dropRoutes(ip);
+    this.#claims.forget(ip);
+    this.#lost.lost(ip);
+  }
+
+  /** Call after a local switch. Moves the macvlans and the routes to the interfaces now in use. */
+  follow(): void {
+    const { interfaceFor, announcer } = this.#deps;
+    const moved = this.#links.follow((ip) => interfaceFor(ip)?.name);
+    for (const { ip } of moved) uninstall(this.#socket, this.#kept.get(ip)?.plan ?? NO_ROUTES);
+    for (const [ip, kept] of this.#kept) this.#logging(ip, kept, () => this.#route(ip, kept));
+    for (const { ip, mac } of moved) {
+      const link = this.#links.find(mac);
+      if (link !== null) announcer.announce(link.name, ip);
+    }
+  }
+
+  /** Whether a floating address of this node has this MAC address. */
+  uses(mac: string): boolean {
+    return this.#links.find(mac) !== null;
+  }
+
+  /** Leaves the addresses as they are. Never throws. */
+  close(): void {
+    for (const part of [this.#watch, this.#claims, this.#lost, this.#links, this.#socket]) part?.close();
+  }
+
+  #keep(ip: string, setup: AddressSetup | undefined): Kept | null {
+    if (setup === undefined || !hasRoutes(setup)) {
+      this.#dropRoutes(ip);
+      return null;
+    }
+    const kept = this.#kept.get(ip) ?? { setup, plan: NO_ROUTES, hadCarrier: false, problem: null };
+    kept.setup = setup;
+    this.#kept.set(ip, kept);
+    this.#watch ??= watchRouting(() => this.#deps.inOrder(() => this.#restoreAll()));
+    return kept;
+  }
+
+  #dropRoutes(ip: string): void {
+    const kept = this.#kept.get(ip);
+    if (kept === undefined) return;
+    uninstall(this.#socket, kept.plan);
+    this.#kept.delete(ip);
+  }
+
+  #linkOf(ip: string, { mac }: AddressSetup): LinkDetails | null {
+    if (mac !== null) return this.#links.find(mac);
+    const iface = this.#deps.interfaceFor(ip);
+    return iface && findLink(this.#socket, iface.name);
+  }
+
+  /** Null if the node file has no subnet for the address. An interface that is gone has no routes to remove. */
+  #plan(ip: string, setup: AddressSetup): RoutePlan | null {
+    const iface = this.#deps.interfaceFor(ip);
+    const has = (subnet: Cidr): boolean => contains(subnet, ip);
+    const subnet = iface && subnetsOf(iface).find(has);
+    if (iface === null || !subnet) return null;
+    const stationary = iface.addresses.some(has)
+      ? (findLink(this.#socket, iface.name)?.index ?? NO_INTERFACE)
+      : null;
+    return planRoutes(ip, setup, { subnet, own: this.#linkOf(ip, setup)?.index ?? NO_INTERFACE, stationary });
+  }
+
+  /** Returns how many routes and rules were missing. */
+  #route(ip: string, kept: Kept): number {
+    const plan = this.#plan(ip, kept.setup) ?? NO_ROUTES;
+    uninstall(this.#socket, kept.plan, plan);
+    kept.plan = plan;
+    return install(this.#socket, plan, ip);
+  }
+
+  /** Only the holder adds an address, so one that the sweeper has removed gets nothing back (G11). */
+  #restoreAll(): void {
+    const { addresses, inOrder, note } = this.#deps;
+    if (this.#kept.size === 0) return;
+    tolerating(["EINTR"], () => {
+      for (const { ip } of addresses.find(new Set(this.#kept.keys()))) {
+        inOrder(() => {
+          const kept = this.#kept.get(ip);
+          if (kept === undefined) return;
+          this.#logging(ip, kept, () => {
+            if (this.#restoreLink(ip, kept) && this.#route(ip, kept) > 0)
+              note("warn", `routes of ${ip} were removed; they are back`);
+          });
+        });
+      }
+    });
+  }
+
+  /** Returns whether the address still has an interface. */
+  #restoreLink(ip: string, kept: Kept): boolean {
+    if (kept.setup.mac === null) return true;
+    const link = this.#links.find(kept.setup.mac);
+    if (link === null) return false;
+    if (!link.up) {
+      if (this.#deps.addresses.find(new Set([ip])).length === 0) return false;
+      changeLink(this.#socket, link, { up: true });
+    } else if (link.macvlanOf === null && kept.hadCarrier && !link.carrier) {
+      this.#deps.note("warn", `${link.name} has lost its carrier, so ${ip} is taken off it and added anew`);
+      this.#links.vacate(link);
+      return false;
+    }
+    kept.hadCarrier = link.carrier;
+    return true;
+  }
+
+  /** Logs a lasting problem once. */
+  #logging(ip: string, kept: Kept, act: () => void): void {
+    try {
+      tolerating(["ENETDOWN", "ENODEV"], act);
+      kept.problem = null;
+    } catch (error) {
+      if (!(error instanceof LeaseholdError)) throw error;
+      if (kept.problem !== error.message) this.#deps.note("warn", `${ip} lacks a route: ${error.message}`);
+      kept.problem = error.message;
+    }
+  }
+
+  #ownMacs(): string[] {
+    try {
+      return listLinks(this.#socket).map(({ mac }) => mac);
+    } catch {
+      return []; // the holder verifies every claim with a probe
+    }
+  }
+}
+
+/** An index that no interface has. 0 would mean any interface. */
+const NO_INTERFACE = 0x7fff_ffff;

@@ -1,0 +1,18 @@
+/** What a daemon's exit removes after the addresses themselves (G7). */
+import { tolerating } from "../kernel/routefields.ts";
+import { openRoute } from "../kernel/rtnetlink.ts";
+import { MacLinks } from "../mac/links.ts";
+import { uninstallAll } from "./routing.ts";
+
+/** Removes the MAC addresses (E3) and routes of addresses that are gone. Throws KernelError. */
+export function withdrawUpkeep(ips: Iterable<string>): void {
+  const socket = openRoute();
+  try {
+    const links = new MacLinks(socket, [], () => {});
+    for (const ip of ips) tolerating(["ENODEV"], () => links.removed(ip));
+    uninstallAll(socket);
+    links.close();
+  } finally {
+    socket.close();
+  }
+}
