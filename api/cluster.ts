@@ -1,4 +1,5 @@
 /** The service leasehold.v1.Cluster. It validates requests and passes them to the view. */
+
 import { randomUUID } from "node:crypto";
 import {
   asBytes,
@@ -9,6 +10,7 @@ import {
   streaming,
   unary,
 } from "./calls.ts";
+import { checkFence } from "./fence.ts";
 import type { LogFeed } from "./logfeed.ts";
 import type { GroupWish, NodeWish, Progress } from "./messages.ts";
 import { CLUSTER, type Method } from "./methods.ts";
@@ -112,6 +114,13 @@ export function clusterService(
       };
       return view.changeNodes(checked, (progress) => pass(out, progress));
     }),
+    fence: streaming(context, CLUSTER.fence, (request, out) => {
+      const node = checkName(request.node, "the name of the node");
+      return view.fence({ node, ...checkFence(request), ...common(request) }, (progress) =>
+        pass(out, progress),
+      );
+    }),
+    fenceHistory: unary(context, CLUSTER.fenceHistory, () => view.fenceHistory()),
     confirmStop: streaming(context, CLUSTER.confirmStop, (request, out) => {
       const checked = {
         node: checkName(request.node, "the name of the node"),

@@ -1,6 +1,8 @@
 /** The methods of leasehold.v1. The server and the clients share this table. */
+
 import type { Name } from "../proto/generated/api.js";
 import { codec } from "./codec.ts";
+import type { FenceHistoryReply, FenceRequest } from "./fence.ts";
 import type {
   AcquireReply,
   AcquireRequest,
@@ -84,6 +86,12 @@ export const CLUSTER = {
   start: method<GroupWish, Progress>("Cluster/Start", "GroupWish", "Progress", "reply"),
   maintain: method<MaintainRequest, Progress>("Cluster/Maintain", "MaintainRequest", "Progress", "reply"),
   restart: method<NodeWish, Progress>("Cluster/Restart", "NodeWish", "Progress", "reply"),
+  fence: method<FenceRequest, Progress>("Cluster/Fence", "FenceRequest", "Progress", "reply"),
+  fenceHistory: method<Empty, FenceHistoryReply>(
+    "Cluster/FenceHistory",
+    "FenceHistoryRequest",
+    "FenceHistoryReply",
+  ),
   confirmStop: method<ConfirmStopRequest, Progress>(
     "Cluster/ConfirmStop",
     "ConfirmStopRequest",

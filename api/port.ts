@@ -8,7 +8,9 @@
  * The methods run in the engine and are called from the API thread. Arguments, results and reports are
  * therefore plain data, and a callback or a signal is the last argument.
  */
+
 import type { Gone } from "./cancellation.ts";
+import type { FenceHistoryReply, FenceRequest } from "./fence.ts";
 import type {
   AcquireReply,
   AcquireRequest,
@@ -67,6 +69,10 @@ export interface ClusterView {
 
   /** Changes the cluster's membership. */
   changeNodes(request: ChangeNodesRequest, report: (progress: Progress) => void): () => void;
+
+  /** Switches a node by its fence devices, or tests them. */
+  fence(request: FenceRequest, report: (progress: Progress) => void): () => void;
+  fenceHistory(): Promise<FenceHistoryReply>;
 
   /** Records an operator's confirmation that a node is off. */
   confirmStop(request: ConfirmStopRequest, report: (progress: Progress) => void): () => void;

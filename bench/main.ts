@@ -1,7 +1,9 @@
 /** `npm run bench`: the numbers the project promises, measured as a client sees them. Needs root. */
+
 import { parseArgs } from "node:util";
 import type { ProfileName } from "../configuration/profiles.ts";
 import { chooseScenarios } from "../test/lab/choose.ts";
+import { type DeviceKind, deviceKindOf } from "../test/lab/power/rack.ts";
 import { EVERYDAY, SCENARIOS, type Scenario } from "../test/lab/scenarios.ts";
 import { playAll, type Summary, verdict } from "../test/lab/series.ts";
 import { judgeBound, ms } from "../test/lab/story.ts";
@@ -22,6 +24,7 @@ const USAGE = `npm run bench -- [options]
   --times N         how often a scenario that can repeat its fault does so in one run (4)
   --scenario GLOB   only these scenarios
   --profile fast|default             timing of the cluster (fast; idle and idle-two measure both unless given)
+  --device lab|ipmi|wti              fence devices of the scenarios that have any (lab)
   --minutes M       length of the pauses suite, and of the speed suite's long runs (10)
   --seconds S       length of one measurement of locks (4)
   --groups N        groups of the scale suite (1000)
@@ -55,10 +58,11 @@ async function failover(
   profile: ProfileName,
   runs: number,
   times: number,
+  device: DeviceKind,
 ): Promise<Summary[]> {
   return await playAll(
     scenarios,
-    { profile, runs, times },
+    { profile, runs, times, device },
     {
       played(_cluster, scenario, run) {
         const what = run.void ? `void: the prober paused ${run.probe.paused_ms_max} ms` : `${run.lost} lost`;
@@ -92,6 +96,7 @@ async function main(): Promise<number> {
       suite: { type: "string", default: "all" },
       runs: { type: "string", default: "5" },
       times: { type: "string", default: "4" },
+      device: { type: "string" },
       scenario: { type: "string" },
       profile: { type: "string" },
       minutes: { type: "string", default: "10" },
@@ -143,7 +148,7 @@ async function main(): Promise<number> {
   let good = true;
   const scenarios = wanted(suite, values.scenario);
   if (scenarios.length > 0) {
-    report.scenarios = await failover(scenarios, profile, runs, times);
+    report.scenarios = await failover(scenarios, profile, runs, times, deviceKindOf(values.device));
     for (const summary of report.scenarios) {
       const judged = verdict(summary);
       if (!judged.ok) note(`${summary.name}: ${judged.reason}`);

@@ -1,4 +1,5 @@
 /** The client of leasehold.v1.Cluster, for tools and programs. */
+import type { FenceHistoryReply, FenceRequest } from "../api/fence.ts";
 import type {
   ApplyReply,
   ApplyRequest,
@@ -42,6 +43,8 @@ export interface ClusterClient {
   maintain(request: MaintainRequest, listener: Listen<Progress>): Promise<Progress>;
   restart(request: NodeWish, listener: Listen<Progress>): Promise<Progress>;
   changeNodes(request: ChangeNodesRequest, listener: Listen<Progress>): Promise<Progress>;
+  fence(request: FenceRequest, listener: Listen<Progress>): Promise<Progress>;
+  fenceHistory(): Promise<FenceHistoryReply>;
   confirmStop(request: ConfirmStopRequest, listener: Listen<Progress>): Promise<Progress>;
   finishUpgrade(request: FinishUpgradeRequest, listener: Listen<Progress>): Promise<Progress>;
   apply(request: ApplyRequest): Promise<ApplyReply>;
@@ -90,6 +93,8 @@ export function connectCluster(
     maintain: (request, listener) => follow(CLUSTER.maintain, request, listener),
     restart: (request, listener) => follow(CLUSTER.restart, request, listener),
     changeNodes: (request, listener) => follow(CLUSTER.changeNodes, request, listener),
+    fence: (request, listener) => follow(CLUSTER.fence, request, listener),
+    fenceHistory: () => ask(CLUSTER.fenceHistory, {}, APPLY_TIMEOUT_MS),
     confirmStop: (request, listener) => follow(CLUSTER.confirmStop, request, listener),
     finishUpgrade: (request, listener) => follow(CLUSTER.finishUpgrade, request, listener),
     apply: (request) => ask(CLUSTER.apply, request, APPLY_TIMEOUT_MS),

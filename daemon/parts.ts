@@ -1,4 +1,5 @@
 /** The parts of a node: the replica, the holder, and the I/O that performs their effects. */
+
 import type { Logger } from "pino";
 import type { Millis, NodeId } from "../consensus/core/types.ts";
 import type { Replica } from "../consensus/replica.ts";
@@ -7,6 +8,7 @@ import type { PeerCalls } from "../consensus/transport/calls.ts";
 import type { Dropped } from "../consensus/transport/dropcounters.ts";
 import type { HeartbeatSocket, PeerStreams } from "../consensus/transport/port.ts";
 import type { Envelope } from "../consensus/types.ts";
+import type { DeviceWatch } from "../fencing/edges/devicewatch.ts";
 import type { DeviceFacts } from "../fencing/failoverreadiness.ts";
 import type { Alarm } from "../network/kernel/alarm.ts";
 import type { Holder } from "../services/holder.ts";
@@ -39,6 +41,8 @@ export interface NodeParts {
   readonly dropCounters?: () => readonly { readonly where: string; readonly dropped: readonly Dropped[] }[];
   /** The fence devices, and when each last answered. Absent if there are none. */
   readonly devices?: () => readonly DeviceFacts[];
+  /** Reads the outlets of a node now. */
+  readonly inspectDevices?: DeviceWatch["round"];
   /** The state of this machine's interfaces, clock and log. */
   readonly condition?: Condition;
   /** The drop counters that the peers have reported. */

@@ -1,4 +1,6 @@
 /** Implements the API's view of this node, and routes each request to its operation. */
+
+import type { FenceHistoryReply, FenceRequest } from "../api/fence.ts";
 import type {
   ApplyReply,
   ApplyRequest,
@@ -24,6 +26,7 @@ import { heardOf } from "../consensus/sessions/liveness.ts";
 import { heardByMajority } from "../consensus/sessions/suspicion.ts";
 import { LeaseholdError } from "../errors.ts";
 import { explain } from "../services/placement/explain.ts";
+import { FenceRequests } from "./fence/requests.ts";
 import type { EventLoop } from "./loop.ts";
 import type { AskOwners } from "./operations/addressconflicts.ts";
 import { AppLeases } from "./operations/appleases.ts";
@@ -60,6 +63,7 @@ export class NodeView implements ClusterView {
   private readonly proposer: Deferred;
   private readonly worker = new DocumentWorker();
   private readonly documents: DocumentOperations;
+  private readonly power: FenceRequests;
   private readonly holders: Holders | null;
   private restartRefusal: string | null = null;
 
@@ -67,6 +71,7 @@ export class NodeView implements ClusterView {
     this.options = options;
     const { loop, proposer, parts } = options;
     this.proposer = proposer;
+    this.power = new FenceRequests(parts);
     const { ask } = options;
     this.holders =
       ask === undefined
@@ -144,6 +149,14 @@ export class NodeView implements ClusterView {
     return changeNodes(context, request, report);
   }
 
+  fence(request: FenceRequest, report: (progress: Progress) => void): () => void {
+    return this.power.fence(request, report);
+  }
+
+  fenceHistory(): Promise<FenceHistoryReply> {
+    return this.power.history();
+  }
+
   confirmStop(request: ConfirmStopRequest, report: (progress: Progress) => void): () => void {
     const { loop } = this.options;
     return confirmStop((confirmation, done) => loop.confirmStop(confirmation, done), request, report);
@@ -159,7 +172,8 @@ export class NodeView implements ClusterView {
   }
 
   apply(request: ApplyRequest): Promise<ApplyReply> {
-    return this.documents.apply(request);
+    // New fence devices are asked at once, so that `doctor` knows them.
+    return this.documents.apply(request).finally(this.options.parts.devices);
   }
 
   rollback(request: RollbackRequest): Promise<ApplyReply> {

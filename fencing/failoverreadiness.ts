@@ -52,6 +52,8 @@ export interface DeviceFacts {
   readonly level: number;
   /** When a status query was last answered, by the clock of `now`; null: never. */
   readonly answeredAt: Millis | null;
+  /** Why the newest query failed, if it did. */
+  readonly trouble?: string;
 }
 
 /** Facts that apply to a pair only. */
@@ -243,8 +245,8 @@ function unproven(
   return { dead, of, why };
 }
 
-const isFresh = ({ answeredAt }: DeviceFacts, now: Millis): boolean =>
-  answeredAt !== null && now - answeredAt < DEVICE_STALE_MS;
+const isFresh = ({ answeredAt, trouble }: DeviceFacts, now: Millis): boolean =>
+  trouble === undefined && answeredAt !== null && now - answeredAt < DEVICE_STALE_MS;
 
 /** Groups of `dead` that no other node could take, or none where they have not failed. */
 function stranded({ groups }: ReadinessFacts, dead: NodeId): Obstacle[] {
@@ -274,7 +276,8 @@ function warningsOf({ nodes, devices, pair, foreign, troubles }: ReadinessFacts,
       device.answeredAt === null
         ? "has not answered yet"
         : `has not answered for ${Math.round((now - device.answeredAt) / 60_000)} minutes`;
-    found.push(`fence device ${device.name}, which switches ${device.node} off, ${since}`);
+    const state = device.trouble === undefined ? since : `fails: ${device.trouble}`;
+    found.push(`fence device ${device.name}, which switches ${device.node} off, ${state}`);
   }
   for (const { name, paths, livePaths, heard } of nodes) {
     if (!heard || paths === 0) continue;

@@ -8,7 +8,6 @@ import { version } from "../../configuration/version.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
 import { messageOf } from "../../errors.ts";
-import { openDevice } from "../../fencing/devices/open.ts";
 import type { DeviceWatch } from "../../fencing/edges/devicewatch.ts";
 import { watchDevices } from "../../fencing/edges/devicewatch.ts";
 import type { Identity } from "../../identity/identity.ts";
@@ -25,6 +24,7 @@ import { encodeEnvelopes } from "../../proto/codec.ts";
 import { createHolder } from "../../services/holder.ts";
 import type { HandedOver } from "../../services/types.ts";
 import type { ApiThread } from "../api/thread.ts";
+import { inspectOutlet } from "../fence/outlets.ts";
 import { EventLoop } from "../loop.ts";
 import type { OpenCondition } from "../machine/condition.ts";
 import { openClockWatch, openCondition } from "../machine/condition.ts";
@@ -94,7 +94,12 @@ export async function assemble(
   const document = (): ClusterDocument => replica.ledger.document ?? storage.document;
   const machine = openMachine(deps, gate, fatalExits(deps).onBroken);
   const transports = await openTransports(deps, storage);
-  const deviceWatch = watchDevices({ document, open: openDevice, now: bootNow });
+  const deviceWatch: DeviceWatch = watchDevices({
+    document,
+    inspect: (node, outlet) => inspectOutlet(parts, node, outlet),
+    note,
+    now: bootNow,
+  });
   const reachability = watchIpTraffic(deps, replica, transports);
   const clock = openClockWatch(identity.tls.cert, () => replica.timing.rho);
   const condition = openCondition(file.cards, clock, () => logSink.trouble, note);
@@ -201,6 +206,7 @@ function nodeParts(deps: StartDeps, opened: Opened): NodeParts {
     calls: transports.calls,
     heartbeats,
     devices: () => deviceWatch.facts(),
+    inspectDevices: deviceWatch.round,
     dropCounters: () => [
       { where: "heartbeats", dropped: heartbeats.dropSources() },
       { where: "peers", dropped: streams.dropSources() },

@@ -1,4 +1,5 @@
 /** Builds the status of the cluster as this node sees it. */
+
 import type { StatusReply } from "../../api/messages.ts";
 import { isVoter } from "../../consensus/core/config.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
@@ -19,6 +20,7 @@ import { heardOf } from "../../consensus/sessions/liveness.ts";
 import { type HolderStatus, holderStatus } from "../../services/holder.ts";
 import { describeFailure } from "../../services/placement/failures.ts";
 import { failedOn } from "../../services/placement/place.ts";
+import { unansweredWarnings } from "../fence/unanswered.ts";
 import { tooOldWarnings, upgradeNow } from "../operations/upgrade.ts";
 import type { NodeParts } from "../parts.ts";
 import { describeRemoval, isRemoved } from "../removal.ts";
@@ -62,6 +64,7 @@ export function statusOf(
       ...warningsOf(parts),
       ...tooOldWarnings(levels),
       ...replica.arbitration.warnings,
+      ...unansweredWarnings(parts),
       ...intrusions(dropped, parts.self),
       ...nonMembers(dropped, ledger),
     ],

@@ -1,61 +1,28 @@
 /** Performs the effects of a pair: pings, fence devices, the journal of shots, and the serial line. */
-import { open } from "node:fs/promises";
-import { setTimeout as sleep } from "node:timers/promises";
-import type { Logger } from "pino";
+
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
-import type { ClusterDocument, FenceDeviceSpec } from "../../consensus/ledger/types.ts";
 import type { Envelope, ReplicaEffect, ReplicaEvent } from "../../consensus/types.ts";
 import { SERIAL_BYTES } from "../../consensus/types.ts";
 import { messageOf } from "../../errors.ts";
-import { openDevice } from "../../fencing/devices/open.ts";
-import { carryOut } from "../../fencing/edges/executor.ts";
 import { createPings } from "../../fencing/edges/ping.ts";
-import type { FenceDevice } from "../../fencing/port.ts";
+import { createPower, type Power, type PowerDeps } from "../fence/power.ts";
 import type { IpReachability } from "./ipreachability.ts";
 
-export interface FencingDeps {
-  readonly document: () => ClusterDocument | null;
-  /** The file in which every shot is written down, and synced, before it is fired. */
-  readonly journal: string;
-  readonly log: Logger;
-  readonly now: () => Millis;
-  readonly wallClock: () => number;
+export interface FencingDeps extends PowerDeps {
   readonly feed: (event: ReplicaEvent) => void;
   readonly reachability: Pick<IpReachability, "listen">;
 }
 
 type Effect = Extract<ReplicaEffect, { type: "probe" | "listen" | "power" | "arbitration" }>;
 
-export interface Fencing {
+export interface Fencing extends Power {
   perform(effect: Effect): void;
 }
 
 export function createFencing(parts: FencingDeps): Fencing {
-  const { document, journal, log, now, wallClock, feed, reachability } = parts;
+  const { log, now, feed, reachability } = parts;
   const pings = createPings({ now, trouble: (text) => log.warn(text) });
-  const devices = new Map<string, { readonly spec: FenceDeviceSpec; readonly device: FenceDevice }>();
-  const deviceOf = (name: string) => {
-    const spec = document()?.devices?.find((each) => each.name === name);
-    if (spec === undefined) return null;
-    const known = devices.get(name);
-    const { device } = known?.spec === spec ? known : { device: openDevice(spec) };
-    devices.set(name, { spec, device });
-    return { device, timeout: spec.timeout };
-  };
-  const write = async (line: object): Promise<void> => {
-    try {
-      const file = await open(journal, "a", 0o600);
-      try {
-        await file.appendFile(`${JSON.stringify({ at: wallClock(), ...line })}\n`);
-        await file.sync();
-      } finally {
-        await file.close();
-      }
-    } catch (error) {
-      log.warn(`the journal of shots cannot be written, so no node is fenced: ${messageOf(error)}`);
-      throw error;
-    }
-  };
+  const power = createPower(parts);
   let lastLogged = "";
   let warned: readonly string[] = [];
   const logState = (state: Extract<Effect, { type: "arbitration" }>["state"]): void => {
@@ -68,6 +35,7 @@ export function createFencing(parts: FencingDeps): Fencing {
     log[calm ? "info" : "warn"]({ phase, peer }, `two nodes: ${doing}`);
   };
   return {
+    ...power,
     perform: (effect) => {
       switch (effect.type) {
         case "probe":
@@ -84,18 +52,11 @@ export function createFencing(parts: FencingDeps): Fencing {
           queueMicrotask(() => feed({ type: "listened", heard: reachability.listen(peer, anew) }));
           return;
         }
-        case "power": {
-          const { id, node, action, outlets } = effect;
-          const where = outlets.map(({ device, outlet }) => `${device} (${outlet})`).join(", ");
-          log.warn({ node, action }, `power ${action} of ${node} is asked of ${where}`);
-          const power = { device: deviceOf, now, journal: write, sleep: (ms: Millis) => sleep(ms) };
-          void carryOut(power, effect).then(({ attempts, askedAt }) => {
-            const off = action === "on" ? "" : askedAt === null ? ": not read as off" : ": read as off";
-            log.warn({ node, action, attempts }, `power ${action} of ${node} was asked${off}`);
-            feed({ type: "powered", id, attempts, askedAt });
-          });
+        case "power":
+          void power
+            .power(effect)
+            .then(({ attempts, askedAt }) => feed({ type: "powered", id: effect.id, attempts, askedAt }));
           return;
-        }
         case "arbitration":
           logState(effect.state);
           return;

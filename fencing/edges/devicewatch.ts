@@ -1,23 +1,30 @@
 /** Polls the status of every fence device, to find a dead one before it is needed. Never switches power. */
-import type { Millis } from "../../consensus/core/types.ts";
-import type { ClusterDocument } from "../../consensus/ledger/types.ts";
+import type { Millis, NodeId } from "../../consensus/core/types.ts";
+import type { ClusterDocument, Outlet } from "../../consensus/ledger/types.ts";
+import { messageOf } from "../../errors.ts";
 import type { DeviceFacts } from "../failoverreadiness.ts";
-import type { FenceDevice } from "../port.ts";
+import type { Inspection } from "../port.ts";
 
 export interface DeviceWatchOptions {
   /** The document in force. */
   readonly document: () => ClusterDocument | null;
-  readonly open: (spec: NonNullable<ClusterDocument["devices"]>[number]) => FenceDevice;
+  readonly inspect: (node: NodeId, outlet: Outlet) => Promise<Inspection>;
   /** The daemon's one clock, milliseconds. */
   readonly now: () => Millis;
+  /** Told when an outlet begins to fail, and when it works again. */
+  readonly note?: (level: "info" | "warn", text: string) => void;
   /** Milliseconds between two rounds; when something did not answer, a tenth of it. */
   readonly every?: Millis;
 }
+export interface OutletReading {
+  readonly outlet: Outlet;
+  readonly read: Inspection;
+}
 export interface DeviceWatch {
-  /** One for each outlet that the document names. */
+  /** One for each outlet that the document names. If one is new, the next round begins at once. */
   facts(): readonly DeviceFacts[];
-  /** Asks all of them once; resolves when each has answered or was given up. */
-  round(): Promise<void>;
+  /** Asks all outlets, or those of one node; resolves when each has answered or was given up. */
+  round(only?: NodeId): Promise<OutletReading[]>;
   close(): void;
 }
 
@@ -25,57 +32,81 @@ const EVERY_MS = 5 * 60_000;
 /** Delay of the first round, so that heartbeats and leases settle first. */
 const FIRST_MS = 5000;
 
+/** An answer counts only for the settings with which it was obtained, so they are part of the key. */
+const outletsOf = (document: ClusterDocument | null) =>
+  (document?.nodes ?? []).flatMap(({ name: node, power = [] }) =>
+    power.flatMap((level, i) =>
+      level.map((outlet) => {
+        const spec = document?.devices?.find(({ name }) => name === outlet.device);
+        return { outlet, node, level: i + 1, key: JSON.stringify([node, outlet.outlet, spec]) };
+      }),
+    ),
+  );
+
 /** Starts polling. A round queries one outlet at a time. */
-export function watchDevices({ document, open, now, every = EVERY_MS }: DeviceWatchOptions): DeviceWatch {
-  const answered = new Map<string, Millis>();
-  let timer: NodeJS.Timeout | null = null;
+export function watchDevices({
+  document,
+  inspect,
+  now,
+  note,
+  every = EVERY_MS,
+}: DeviceWatchOptions): DeviceWatch {
+  const answers = new Map<string, Pick<DeviceFacts, "answeredAt" | "trouble">>();
+  let timer: NodeJS.Timeout | undefined;
+  let betweenRounds = false;
   let closed = false;
 
-  const outlets = () =>
-    (document()?.nodes ?? []).flatMap(({ name, power = [] }) =>
-      power.flatMap((level, i) => level.map((outlet) => ({ ...outlet, node: name, level: i + 1 }))),
-    );
-  const keyOf = ({ device, outlet }: { device: string; outlet: string }): string => `${device} ${outlet}`;
-
-  const round = async (): Promise<void> => {
-    const specs = new Map((document()?.devices ?? []).map((spec) => [spec.name, spec]));
-    for (const each of outlets()) {
-      const spec = specs.get(each.device);
-      if (spec === undefined) continue;
-      const status = await open(spec)
-        .status(each.outlet, spec.timeout)
-        .catch(() => null);
-      if (status !== null) answered.set(keyOf(each), now());
+  const round = async (only?: NodeId): Promise<OutletReading[]> => {
+    const readings: OutletReading[] = [];
+    for (const { outlet, node, key } of outletsOf(document())) {
+      if (only !== undefined && node !== only) continue;
+      const read = await inspect(node, outlet).catch(
+        (error: unknown): Inspection => ({ status: null, trouble: messageOf(error), gaveWay: false }),
+      );
+      const before = answers.get(key) ?? { answeredAt: null };
+      const which = `fence device ${outlet.device}, which switches ${node} off,`;
+      if (read.status !== null) {
+        if (before.trouble !== undefined) note?.("info", `${which} works again`);
+        answers.set(key, { answeredAt: now() });
+      } else {
+        if (before.trouble === undefined && !read.gaveWay) note?.("warn", `${which} fails: ${read.trouble}`);
+        answers.set(key, read.gaveWay ? before : { ...before, trouble: read.trouble });
+      }
+      readings.push({ outlet, read });
     }
-    const known = new Set(outlets().map(keyOf));
-    for (const key of answered.keys()) if (!known.has(key)) answered.delete(key);
+    const known = new Set(outletsOf(document()).map(({ key }) => key));
+    for (const key of answers.keys()) if (!known.has(key)) answers.delete(key);
+    return readings;
   };
 
   const later = (ms: Millis): void => {
+    clearTimeout(timer);
     if (closed) return;
-    timer = setTimeout(() => {
-      const began = now();
-      void round().finally(() => {
-        const all = outlets().every((each) => (answered.get(keyOf(each)) ?? -1) >= began);
-        later(all ? every : every / 10);
-      });
-    }, ms);
-    timer.unref();
+    timer = setTimeout(async () => {
+      betweenRounds = false;
+      const readings = await round();
+      betweenRounds = true;
+      later(readings.every(({ read }) => read.status !== null) ? every : every / 10);
+    }, ms).unref();
   };
   later(FIRST_MS);
 
   return {
-    facts: () =>
-      outlets().map((each) => ({
-        name: each.device,
-        node: each.node,
-        level: each.level,
-        answeredAt: answered.get(keyOf(each)) ?? null,
-      })),
+    facts() {
+      const outlets = outletsOf(document());
+      if (betweenRounds && outlets.some(({ key }) => !answers.has(key))) later(0);
+      return outlets.map(({ outlet, node, level, key }) => ({
+        name: outlet.device,
+        node,
+        level,
+        answeredAt: null,
+        ...answers.get(key),
+      }));
+    },
     round,
     close() {
       closed = true;
-      if (timer !== null) clearTimeout(timer);
+      clearTimeout(timer);
     },
   };
 }

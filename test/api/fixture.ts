@@ -1,9 +1,11 @@
 /** A daemon's API over real sockets, with a stub view. */
+
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { FenceHistoryReply, FenceRequest } from "../../api/fence.ts";
 import type {
   AcquireReply,
   AcquireRequest,
@@ -187,6 +189,13 @@ export class FixedView implements ClusterView, LeaseView {
   changeNodes({ requestId }: ChangeNodesRequest, report: (progress: Progress) => void): () => void {
     report({ requestId, stage: "done", text: "it votes", done: true, ok: true });
     return () => {};
+  }
+  fence({ requestId, node, action }: FenceRequest, report: (progress: Progress) => void): () => void {
+    report({ requestId, stage: "done", text: `${action} ${node}`, done: true, ok: true });
+    return () => {};
+  }
+  async fenceHistory(): Promise<FenceHistoryReply> {
+    return { records: [], missing: [] };
   }
   confirmStop(
     { requestId, node, typed }: ConfirmStopRequest,

@@ -125,7 +125,13 @@ function open(
     wallClock: () => Date.now(),
     replayedTo: 0,
     tickGapMax: 20,
-    fencing: { perform: () => {} },
+    fencing: {
+      perform: () => {},
+      journal: "",
+      unanswered: new Map(),
+      keepOff: () => {},
+      power: async () => ({ attempts: [], askedAt: null, trouble: "" }),
+    },
     createAlarm: (ring) => {
       let timer: NodeJS.Timeout | null = null;
       return {

@@ -26,15 +26,11 @@ function watched(power: Record<string, [string, string][][]>) {
   const watch = watchDevices({
     document: () => state.document,
     now: () => state.at,
-    open: ({ name }) => ({
-      name,
-      command: () => assert.fail("it switches nothing"),
-      status: async (outlet) => {
-        asked.push(`${name} ${outlet}`);
-        if (state.broken.has(name)) throw new Error("the device broke");
-        return state.dead.has(name) ? null : "on";
-      },
-    }),
+    inspect: async (_node, { device: name, outlet }) => {
+      asked.push(`${name} ${outlet}`);
+      if (state.broken.has(name)) throw new Error("the device broke");
+      return state.dead.has(name) ? { status: null, trouble: "no answer", gaveWay: false } : { status: "on" };
+    },
   });
   watch.close(); // rounds are the test's
   return { watch, state, asked };

@@ -1,0 +1,77 @@
+/** Reads this node's journal of shots. An order is one line before the devices act, and one after. */
+import { open } from "node:fs/promises";
+import type { FenceRecord } from "../../api/fence.ts";
+import type { FenceAttempt, Outlet } from "../../consensus/ledger/types.ts";
+import { describeOutlet } from "./outlets.ts";
+
+interface Line {
+  readonly at: number;
+  readonly node: string;
+  readonly action: FenceAttempt["action"];
+  readonly by?: string;
+  readonly reason?: string;
+  readonly outlets?: readonly Outlet[];
+  readonly outcome?: readonly FenceAttempt[];
+  readonly off?: boolean;
+}
+
+const TAIL_BYTES = 256 * 1024;
+const RECORDS_MAX = 100;
+
+/** The newest orders to switch, oldest first. `from`: this node. */
+export async function readJournal(path: string, from: string): Promise<FenceRecord[]> {
+  const records: FenceRecord[] = [];
+  const begun = new Map<string, number>();
+  for (const { at, node, action, by = "", reason = "", outlets = [], outcome, off } of await linesOf(path)) {
+    if (action !== "off" && action !== "on") continue;
+    const key = `${node} ${action} ${by}`;
+    const order = { at, node, action, from, by, reason };
+    if (outcome === undefined) {
+      begun.set(key, records.length);
+      records.push({ ...order, ok: false, text: `${outlets.map(describeOutlet).join(", ")}: no result` });
+      continue;
+    }
+    const ok = action === "off" ? off === true : outcome.every(({ accepted }) => accepted);
+    records[begun.get(key) ?? records.length] = { ...order, ok, text: describeAttempts(outcome) };
+    begun.delete(key);
+  }
+  return records.slice(-RECORDS_MAX);
+}
+
+/** The last answer of each outlet, and how long all its attempts took. */
+export function describeAttempts(attempts: readonly FenceAttempt[]): string {
+  const outlets = new Map<string, { answer: string; ms: number }>();
+  for (const attempt of attempts) {
+    const { status, accepted, duration } = attempt;
+    const name = describeOutlet(attempt);
+    const answer = status !== null ? `read as ${status}` : accepted ? "accepted" : "failed";
+    outlets.set(name, { answer, ms: duration + (outlets.get(name)?.ms ?? 0) });
+  }
+  return [...outlets]
+    .map(([name, { answer, ms }]) => `${name} ${answer} after ${Math.round(ms)} ms`)
+    .join(", ");
+}
+
+async function linesOf(path: string): Promise<Line[]> {
+  const file = await open(path).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === "ENOENT") return null;
+    throw error;
+  });
+  if (file === null) return [];
+  try {
+    const position = Math.max(0, (await file.stat()).size - TAIL_BYTES);
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(TAIL_BYTES), 0, TAIL_BYTES, position);
+    return buffer
+      .toString("utf8", 0, bytesRead)
+      .split("\n")
+      .flatMap((line) => {
+        try {
+          return [JSON.parse(line) as Line];
+        } catch {
+          return []; // A power cut or the start of the read has cut this line.
+        }
+      });
+  } finally {
+    await file.close();
+  }
+}

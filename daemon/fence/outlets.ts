@@ -1,0 +1,75 @@
+/** Reads a node's outlets without switching them, and holds the answers against its heartbeats. */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { NodeId } from "../../consensus/core/types.ts";
+import { ONLY_OUTLET } from "../../consensus/ledger/devices.ts";
+import type { Outlet } from "../../consensus/ledger/types.ts";
+import { heardOf, newestOf } from "../../consensus/sessions/liveness.ts";
+import { messageOf } from "../../errors.ts";
+import { openDevice } from "../../fencing/devices/open.ts";
+import type { Inspection } from "../../fencing/port.ts";
+import type { NodeParts } from "../parts.ts";
+
+export const INSPECT = "fence-inspect";
+const RELAY_MS = 2000;
+
+export const describeOutlet = ({ device, outlet }: Outlet): string =>
+  outlet === ONLY_OUTLET ? device : `${device} (${outlet})`;
+
+export function isHeard({ self, replica, now }: NodeParts, node: NodeId): boolean {
+  const heard = heardOf(replica.liveness, node);
+  return node === self || (heard !== null && now() - heard.receivedAt < replica.timing.suspectAfter);
+}
+
+export const namesOf = ({ replica }: NodeParts): NodeId[] =>
+  (replica.ledger.document?.nodes ?? []).map(({ name }) => name);
+
+/** Whether the incarnation that is heard now is still heard when a dead one would have fallen silent. */
+export async function keepsRunning(parts: NodeParts, node: NodeId): Promise<boolean> {
+  const { replica } = parts;
+  if (!isHeard(parts, node)) return false;
+  const incarnation = newestOf(replica.liveness, node);
+  await sleep(2 * replica.timing.suspectAfter);
+  return isHeard(parts, node) && newestOf(replica.liveness, node) === incarnation;
+}
+
+const failed = (trouble: string): Inspection => ({ status: null, trouble, gaveWay: false });
+const specOf = ({ replica }: NodeParts, { device }: Outlet) =>
+  replica.ledger.document?.devices?.find(({ name }) => name === device);
+
+export async function inspectHere(parts: NodeParts, outlet: Outlet): Promise<Inspection> {
+  const spec = specOf(parts, outlet);
+  if (spec === undefined) return failed("the document names no such device");
+  return openDevice(spec).inspect(outlet.outlet, spec.timeout);
+}
+
+/** A peer reads this node's own outlets. It is the peer that must reach them, and many hosts cannot reach their BMC. */
+async function inspectOwn(parts: NodeParts, outlet: Outlet): Promise<Inspection> {
+  const { self, calls, replica } = parts;
+  const peer = replica.ledger.document?.nodes.find(
+    ({ name, role }) => name !== self && role !== "witness" && isHeard(parts, name),
+  )?.name;
+  if (peer === undefined || calls?.isAllowed !== true) return inspectHere(parts, outlet);
+  try {
+    const read = (await calls.ask(
+      peer,
+      INSPECT,
+      outlet,
+      (specOf(parts, outlet)?.timeout ?? 0) + RELAY_MS,
+    )) as Inspection;
+    return read.status === null ? { ...read, trouble: `from ${peer}: ${read.trouble}` } : read;
+  } catch (error) {
+    return { status: null, trouble: messageOf(error), gaveWay: true };
+  }
+}
+
+/** An outlet that cannot be this node's counts as one that does not answer: its proof would be false (R8). */
+export async function inspectOutlet(parts: NodeParts, node: NodeId, outlet: Outlet): Promise<Inspection> {
+  const ranBefore = isHeard(parts, node);
+  const read = await (node === parts.self ? inspectOwn : inspectHere)(parts, outlet);
+  if (read.status === null) return read;
+  if (namesOf(parts).some((name) => name !== node && name === read.label))
+    return failed(`the device calls this outlet ${read.label}; correct the power of ${node}, or that name`);
+  if (read.status === "off" && ranBefore && (await keepsRunning(parts, node)))
+    return failed(`the outlet reads as off while ${node} runs; check that it feeds ${node}`);
+  return read;
+}

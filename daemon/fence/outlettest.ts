@@ -1,0 +1,74 @@
+/** `leasehold fence test`: whether a node's outlets are the right ones. */
+import { strictMajority } from "../../fencing/arbitration.ts";
+import { diskOf } from "../status/disk.ts";
+import { describeOutlet, isHeard } from "./outlets.ts";
+import { awaitTakeover, type Switching, switchOff, switchOn, within } from "./switching.ts";
+
+/** A server can take many minutes to boot. */
+const BOOT_MS = 15 * 60_000;
+const REJOIN_MS = 30_000;
+
+/** Switches nothing. Returns what the readings show, and throws if they contradict the document. */
+export async function testByReading({ parts, node, report }: Switching): Promise<string> {
+  const readings = (await parts.inspectDevices?.(node)) ?? [];
+  for (const { outlet, read } of readings) {
+    const answer =
+      read.status === null
+        ? `fails: ${read.trouble}`
+        : `reads as ${read.status}${read.label === undefined ? "" : `, and is named ${read.label}`}`;
+    report("wanted", `${describeOutlet(outlet)} ${answer}`);
+  }
+  if (readings.some(({ read }) => read.status === null))
+    throw new Error(`not every outlet of ${node} can be relied on; nothing was switched`);
+  if (!isHeard(parts, node))
+    throw new Error(`the devices answer, but ${node} is silent, so its outlets cannot be compared with it`);
+  const named = readings.every(({ read }) => read.status !== null && read.label === node);
+  return (
+    `${node} runs, and its outlets are on${named ? " and carry its name" : ""}. Nothing was switched; ` +
+    "only --really proves the cabling"
+  );
+}
+
+/** Switches the node off and on by each level. */
+export async function testBySwitching(switching: Switching): Promise<string> {
+  const { parts, node, levels, report } = switching;
+  await testByReading(switching);
+  for (const level of levels) {
+    const harm = whyHarmful(switching);
+    if (harm !== null) throw new Error(harm);
+    try {
+      await switchOff(switching, [level]);
+    } catch (error) {
+      // One of two supplies may have gone off.
+      await switchOn(switching).catch(({ message }: Error) => report("wanted", message));
+      throw error;
+    }
+    await awaitTakeover(switching);
+    await switchOn(switching);
+    report("wanted", `waiting up to ${BOOT_MS / 60_000} minutes for ${node} to boot`);
+    if (!(await within(parts, BOOT_MS, () => isHeard(parts, node))))
+      throw new Error(`${node} went off, but is not back; check that it boots when power returns`);
+    await within(parts, REJOIN_MS, () => whyHarmful(switching) === null);
+  }
+  return `${node} went off and came back with its outlets. It stays on standby until: leasehold online ${node}`;
+}
+
+function whyHarmful({ parts, node }: Switching): string | null {
+  const { replica } = parts;
+  const { ledger, arbitration } = replica;
+  if (!ledger.standby.has(node))
+    return `--really cuts the power of ${node}; first run: leasehold standby ${node}`;
+  const held = [...ledger.leases.values()].find(
+    ({ state, holder }) => state !== "vacant" && holder?.node === node,
+  );
+  if (held !== undefined) return `${node} still holds ${held.group}; see: leasehold explain ${held.group}`;
+  const voters = (ledger.document?.nodes ?? []).filter(({ voter }) => voter).map(({ name }) => name);
+  const left = voters.filter(
+    (name) => name !== node && isHeard(parts, name) && diskOf(replica, name) === "certified",
+  );
+  const { peer, phase, eligible, pingQuorum } = arbitration;
+  const maySolo = peer === node && phase === "together" && eligible.ok && pingQuorum.ok;
+  return maySolo || left.length >= strictMajority(voters.length)
+    ? null
+    : `the cluster could decide nothing without ${node}; see: leasehold doctor`;
+}

@@ -1,0 +1,84 @@
+/** Carries out power orders, the cluster's and operators': with the journal of shots, and the log. */
+import { appendFile } from "node:fs/promises";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Logger } from "pino";
+import type { Millis, NodeId } from "../../consensus/core/types.ts";
+import type { ClusterDocument } from "../../consensus/ledger/types.ts";
+import { messageOf } from "../../errors.ts";
+import { openDevice } from "../../fencing/devices/open.ts";
+import { carryOut, type PowerOrder, type PowerOutcome } from "../../fencing/edges/executor.ts";
+
+export interface PowerDeps {
+  readonly document: () => ClusterDocument | null;
+  /** The file in which every shot is written down, and synced, before it is fired. */
+  readonly journal: string;
+  readonly log: Logger;
+  readonly now: () => Millis;
+  readonly wallClock: () => number;
+}
+
+export interface Power {
+  readonly journal: string;
+  /** Nodes for which no device answered the newest order, with what the devices reported. */
+  readonly unanswered: ReadonlyMap<NodeId, { readonly devices: string; readonly at: Millis }>;
+  /** Never rejects. An operator's order has a `cause`. `trouble` is empty unless a device failed. */
+  power(
+    order: PowerOrder,
+    cause?: { readonly by: string; readonly reason: string },
+  ): Promise<PowerOutcome & { readonly trouble: string }>;
+  /** While `holds`, only an operator switches the node on. */
+  keepOff(node: NodeId, holds: () => boolean): void;
+}
+
+export function createPower(deps: PowerDeps): Power {
+  const { document, journal, log, now } = deps;
+  const unanswered = new Map<NodeId, { devices: string; at: Millis }>();
+  const keptOff = new Map<NodeId, () => boolean>();
+  const device = (name: string) => {
+    const spec = document()?.devices?.find((each) => each.name === name);
+    return spec === undefined ? null : { device: openDevice(spec), timeout: spec.timeout };
+  };
+  return {
+    journal,
+    unanswered,
+    keepOff: (node, holds) => void keptOff.set(node, holds),
+    async power(order, cause) {
+      const { node, action, outlets } = order;
+      if (action === "on" && cause === undefined && keptOff.get(node)?.() === true) {
+        log.info({ node }, `${node} is not switched on again, because an operator has switched it off`);
+        return { attempts: [], askedAt: null, trouble: "" };
+      }
+      const where = outlets.map((each) => `${each.device} (${each.outlet})`).join(", ");
+      log.warn({ node, action, ...cause }, `power ${action} of ${node} is asked of ${where}`);
+      const { attempts, askedAt } = await carryOut(
+        { device, now, sleep, journal: (line) => write(deps, { ...line, ...cause }) },
+        order,
+      );
+      const failed = new Set(attempts.filter(({ accepted }) => !accepted).map((each) => each.device));
+      const trouble = [...failed]
+        .map((name) => `${name}: ${device(name)?.device.trouble() ?? "the command failed"}`)
+        .join("; ");
+      if (attempts.some(({ accepted }) => accepted)) unanswered.delete(node);
+      else if (attempts.length > 0) unanswered.set(node, { devices: trouble, at: now() });
+      const off = action === "on" ? "" : askedAt === null ? ": not read as off" : ": read as off";
+      log.warn(
+        { node, action, attempts },
+        `power ${action} of ${node} was asked${off}${trouble && ` (${trouble})`}`,
+      );
+      return { attempts, askedAt, trouble };
+    },
+  };
+}
+
+async function write({ journal, log, wallClock }: PowerDeps, line: object): Promise<void> {
+  try {
+    // With "as", the write returns when it is durable.
+    await appendFile(journal, `${JSON.stringify({ at: wallClock(), ...line })}\n`, {
+      flag: "as",
+      mode: 0o600,
+    });
+  } catch (error) {
+    log.warn(`the journal of shots cannot be written, so no node is fenced: ${messageOf(error)}`);
+    throw error;
+  }
+}

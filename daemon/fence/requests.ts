@@ -1,0 +1,114 @@
+/** Operators' requests about power, and what the daemons ask each other for them. */
+import type { FenceHistoryReply, FenceRecord, FenceRequest } from "../../api/fence.ts";
+import type { Progress } from "../../api/messages.ts";
+import { type NodeId, nodeId } from "../../consensus/core/types.ts";
+import { nodeSpecOf } from "../../consensus/ledger/query.ts";
+import type { Outlet } from "../../consensus/ledger/types.ts";
+import { newestOf } from "../../consensus/sessions/liveness.ts";
+import { messageOf } from "../../errors.ts";
+import type { NodeParts } from "../parts.ts";
+import { readJournal } from "./journal.ts";
+import { INSPECT, inspectHere, isHeard, namesOf } from "./outlets.ts";
+import { testByReading, testBySwitching } from "./outlettest.ts";
+import { awaitTakeover, KEEP_OFF, type Switching, switchOff, switchOn } from "./switching.ts";
+
+const JOURNAL = "fence-journal";
+
+/** Each resolves with the last line for the operator. */
+const ACTIONS: Record<FenceRequest["action"], (switching: Switching) => Promise<string>> = {
+  async off(switching) {
+    await switchOff(switching);
+    await awaitTakeover(switching);
+    return `${switching.node} is off, and stays off until: leasehold fence ${switching.node} --on`;
+  },
+  async on(switching) {
+    await switchOn(switching);
+    return `${switching.node} has power`;
+  },
+  async reboot(switching) {
+    await ACTIONS.off(switching);
+    await switchOn(switching);
+    return `${switching.node} was read as off, and has power again`;
+  },
+  test: testByReading,
+  "test-really": testBySwitching,
+};
+
+export class FenceRequests {
+  readonly #parts: NodeParts;
+  readonly #underway = new Map<NodeId, string>();
+
+  constructor(parts: NodeParts) {
+    this.#parts = parts;
+    const { calls, fencing, replica, self } = parts;
+    calls?.serve(INSPECT, (_from, outlet) => inspectHere(parts, outlet as Outlet));
+    calls?.serve(JOURNAL, () => readJournal(fencing.journal, self));
+    calls?.serve(KEEP_OFF, (_from, body) => {
+      const { node, keep } = body as { node: NodeId; keep: boolean };
+      const incarnation = newestOf(replica.liveness, node);
+      fencing.keepOff(node, () => keep && newestOf(replica.liveness, node) === incarnation);
+    });
+  }
+
+  /** The request runs to its end even if the client leaves, so that a reboot leaves no machine off. */
+  fence(request: FenceRequest, report: (progress: Progress) => void): () => void {
+    let listening = true;
+    const step = (stage: Progress["stage"], text: string): void => {
+      const ok = stage !== "refused";
+      if (listening) report({ requestId: request.requestId, stage, text, done: !ok || stage === "done", ok });
+    };
+    this.#run(request, step).then(
+      (text) => step("done", text),
+      (error: unknown) => step("refused", messageOf(error)),
+    );
+    return () => {
+      listening = false;
+    };
+  }
+
+  async #run({ node: name, action, by, reason }: FenceRequest, report: Switching["report"]): Promise<string> {
+    const parts = this.#parts;
+    const node = nodeId(name);
+    const spec = nodeSpecOf(parts.replica.ledger, node);
+    if (spec === null)
+      throw new Error(`${node} is not a node of the cluster; the nodes are ${namesOf(parts).join(", ")}`);
+    const { power: levels = [] } = spec;
+    if (levels.length === 0)
+      throw new Error(`no device switches ${node}; give it power in the document (docs/fencing.md)`);
+    if (node === parts.self && action !== "test")
+      throw new Error(`${node} cannot switch itself and read the result; run this on another node`);
+    const cause = { by, reason: action === "test-really" ? reason || "fence test --really" : reason };
+    const run = (): Promise<string> => ACTIONS[action]({ parts, node, levels, cause, report });
+    if (action === "test" || action === "on") return run();
+    if (this.#underway.has(node))
+      throw new Error(`${this.#underway.get(node)} is switching ${node} already; wait for that to end`);
+    this.#underway.set(node, by);
+    return run().finally(() => this.#underway.delete(node));
+  }
+
+  /** The ledger has the proofs. Failed shots and operators' orders are only in the journal of the node that acted. */
+  async history(): Promise<FenceHistoryReply> {
+    const parts = this.#parts;
+    const names = namesOf(parts);
+    const journals = await Promise.all(
+      names.map((name) => (isHeard(parts, name) ? parts.calls?.ask(name, JOURNAL).catch(() => null) : null)),
+    );
+    const proofs = parts.replica.ledger.stops.map(
+      ({ at, node, by: from, kind, evidence }): FenceRecord => ({
+        at,
+        node,
+        action: "proof",
+        from,
+        by: "",
+        reason: "",
+        ok: true,
+        text: `${kind}: ${evidence}`,
+      }),
+    );
+    const orders = journals.flatMap((journal) => (journal ?? []) as FenceRecord[]);
+    return {
+      records: [...orders, ...proofs].sort((a, b) => a.at - b.at),
+      missing: names.filter((_, i) => !journals[i]),
+    };
+  }
+}

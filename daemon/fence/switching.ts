@@ -1,0 +1,100 @@
+/**
+ * Switches a node at an operator's request. That records no proof: the cluster loses the node as it would in a
+ * power cut, and obtains its proof by the usual rules.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Millis, NodeId } from "../../consensus/core/types.ts";
+import type { Outlet } from "../../consensus/ledger/types.ts";
+import type { NodeParts } from "../parts.ts";
+import { describeAttempts } from "./journal.ts";
+import { describeOutlet, inspectHere, isHeard, keepsRunning, namesOf } from "./outlets.ts";
+import { isAwaited } from "./unanswered.ts";
+
+export const KEEP_OFF = "fence-keep-off";
+const POLL_MS = 100;
+/** An off command that could not be journalled within this time is not sent. */
+const JOURNAL_MS = 10_000;
+const TAKEOVER_MS = 15_000;
+const ON_TRIES = 3;
+const ON_PAUSE_MS = 2000;
+
+/** One request on its way. A function that takes it throws what the operator is told. */
+export interface Switching {
+  readonly parts: NodeParts;
+  readonly node: NodeId;
+  readonly levels: readonly (readonly Outlet[])[];
+  readonly cause: { readonly by: string; readonly reason: string };
+  readonly report: (stage: "wanted" | "stopped" | "started", text: string) => void;
+}
+
+export async function within({ now }: NodeParts, ms: Millis, holds: () => boolean): Promise<boolean> {
+  for (const end = now() + ms; !holds() && now() < end; ) await sleep(POLL_MS);
+  return holds();
+}
+
+/** Whichever node fences `node` next would switch it on again, so each is told not to. */
+async function keepOff({ parts, node }: Switching, keep: boolean): Promise<void> {
+  const others = namesOf(parts).filter((name) => name !== node && isHeard(parts, name));
+  await Promise.allSettled(others.map((name) => parts.calls?.ask(name, KEEP_OFF, { node, keep })));
+}
+
+const order = ({ parts, node, cause }: Switching, action: "off" | "on", outlets: readonly Outlet[]) =>
+  parts.fencing.power({ node, action, outlets, until: parts.now() + JOURNAL_MS }, cause);
+
+/** Tries the levels in order, until one reads as off and the node has fallen silent. */
+export async function switchOff(switching: Switching, levels = switching.levels): Promise<void> {
+  const { parts, node, report } = switching;
+  await keepOff(switching, true);
+  for (const outlets of levels) {
+    const where = outlets.map(describeOutlet).join(" and ");
+    report("wanted", `switching ${node} off by ${where}`);
+    const { attempts, askedAt, trouble } = await order(switching, "off", outlets);
+    const result = describeAttempts(attempts) || "the journal of shots cannot be written";
+    if (askedAt === null) {
+      report("wanted", trouble === "" ? result : `${result} (${trouble})`);
+      continue;
+    }
+    if (!(await keepsRunning(parts, node))) return report("stopped", `${result}, and ${node} is silent`);
+    await switchOn({ ...switching, levels: [outlets] }).catch(({ message }: Error) =>
+      report("wanted", message),
+    );
+    throw new Error(
+      `${node} kept running while ${where} was off: that is another machine's outlet, or ${node} has ` +
+        "another supply. Correct its power in the document now, because a proof by this outlet is false",
+    );
+  }
+  await keepOff(switching, false);
+  throw new Error(
+    `no device has shown ${node} to be off. If you have seen that it is, run: leasehold fence confirm ${node}`,
+  );
+}
+
+/** A machine that boots before the cluster has its proof would be switched off again. */
+export async function awaitTakeover({ parts, node, report }: Switching): Promise<void> {
+  const { ledger, timing } = parts.replica;
+  const shot = Math.max(0, ...(ledger.document?.devices ?? []).map(({ bound }) => bound));
+  // The survivor of a pair may have the last of four turns (R11).
+  const ms = TAKEOVER_MS + 4 * (shot + 2 * timing.ttl);
+  if (!(await within(parts, ms, () => !isAwaited(parts, node))))
+    report("wanted", `the cluster has not taken over from ${node} yet; \`leasehold status\` says why`);
+}
+
+/** Switches all levels on, since the cluster's own shot may have used another one. */
+export async function switchOn(switching: Switching): Promise<void> {
+  const { parts, node, levels, report } = switching;
+  await keepOff(switching, false);
+  let left = levels.flat();
+  let trouble = "";
+  for (let tries = 0; tries < ON_TRIES && left.length > 0; tries++) {
+    if (tries > 0) await sleep(ON_PAUSE_MS);
+    ({ trouble } = await order(switching, "on", left));
+    const read = await Promise.all(left.map((outlet) => inspectHere(parts, outlet)));
+    left = left.filter((_, i) => read[i]?.status !== "on");
+  }
+  if (left.length > 0)
+    throw new Error(
+      `${left.map(describeOutlet).join(" and ")} did not read as on${trouble && ` (${trouble})`}; ` +
+        `try again with: leasehold fence ${node} --on`,
+    );
+  report("started", `${levels.flat().map(describeOutlet).join(" and ")} read as on`);
+}

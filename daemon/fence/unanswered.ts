@@ -1,0 +1,26 @@
+/** What `status` says when a machine and its fence devices have fallen silent together. */
+import type { NodeId } from "../../consensus/core/types.ts";
+import type { NodeParts } from "../parts.ts";
+import { isHeard } from "./outlets.ts";
+
+/** Whether a group, or the survivor of a pair, still waits for the end of `node`. */
+export function isAwaited({ replica }: NodeParts, node: NodeId): boolean {
+  const { peer, phase } = replica.arbitration;
+  if (peer === node && (phase === "apart" || phase === "together")) return true;
+  return [...replica.ledger.leases.values()].some(
+    ({ state, holder }) => state !== "vacant" && holder?.node === node,
+  );
+}
+
+export function unansweredWarnings(parts: NodeParts): string[] {
+  if (parts.replica.ledger.document?.devices === undefined) return [];
+  return [...parts.fencing.unanswered].flatMap(([node, { devices, at }]) => {
+    const heardAt = parts.replica.liveness.peers.get(node)?.heard?.receivedAt ?? at;
+    if (heardAt > at || isHeard(parts, node) || !isAwaited(parts, node)) return [];
+    return [
+      `${node} is silent, and its fence device does not answer either (${devices}). ` +
+        `Both may have lost power, but nothing proves that. If you have seen that ${node} is off, run: ` +
+        `leasehold fence confirm ${node}`,
+    ];
+  });
+}
