@@ -132,3 +132,14 @@ export function unusable(address: Address, prefix: number): string | null {
 /** Why this cannot be a floating address; null when it can. */
 export const unfloatable = (address: Address, prefix: number): string | null =>
   whyIn(NO_FLOATING, address) ?? unusable(address, prefix);
+
+/** In fe80::/10. Takes canonical text. */
+export const isLinkLocal = (ip: string): boolean => /^fe[89ab][0-9a-f]:/.test(ip);
+
+/** Why this cannot be a node's address on a path; null when it can. */
+export const unfitForPath = (address: Address): string | null =>
+  isLinkLocal(formatAddress(address)) ? null : unusable(address, WIDTH[address.family]);
+
+/** Addresses of different kinds cannot reach each other. Takes canonical text. */
+export const kindOf = (ip: string): string =>
+  isLinkLocal(ip) ? "link-local" : ip.includes(":") ? "IPv6" : "IPv4";

@@ -10,7 +10,7 @@ import {
   servicesOf,
   type Timing,
 } from "../consensus/ledger/types.ts";
-import { formatCidr, parseAddress } from "./addresses.ts";
+import { formatCidr, inSubnet, parseAddress } from "./addresses.ts";
 import { fencingWarnings } from "./arbitration.ts";
 import { DEFAULT_PORTS, type Ports, readDocument, type Written } from "./cluster.ts";
 import { diff } from "./diff.ts";
@@ -113,8 +113,27 @@ function warningsOf(document: ClusterDocument, context: ApplyContext, reach: Rea
     ...fencingWarnings(document),
     ...fencePolicyWarnings(document),
     ...awayWarnings(document, cards),
+    ...document.groups.flatMap((group) => [...sharingWarnings(group), ...needsWarnings(group, cards)]),
     ...new Set(document.groups.flatMap((group) => [...doubtsOf(group, reach), ...slipsOf(group)])),
   ];
+}
+
+const sharingWarnings = ({ name, includes = [] }: GroupSpec): string[] =>
+  includes.map(
+    (other) =>
+      `group ${other} shares an address with ${name}: they start, stop and move together, as ${name}`,
+  );
+
+function needsWarnings({ name, needs = [] }: GroupSpec, interfaces: ApplyContext["cards"]): string[] {
+  return needs.flatMap((subnet) =>
+    [...interfaces]
+      .filter(
+        ([, facts]) => !facts.some(({ addresses }) => addresses.some((own) => inSubnet(subnet.ip, own))),
+      )
+      .map(
+        ([node]) => `group ${name} is not placed on ${node}, which has no interface in ${formatCidr(subnet)}`,
+      ),
+  );
 }
 
 /** Warns about invisible or typographic characters, which the program would receive unchanged. */

@@ -9,7 +9,7 @@ import type {
   Timing,
   WatchdogSpec,
 } from "../consensus/ledger/types.ts";
-import { type Address, formatAddress, parseAddress, unusable } from "./addresses.ts";
+import { type Address, formatAddress, kindOf, parseAddress, unfitForPath } from "./addresses.ts";
 import { checkFencing, readArbitration, readPower, type WrittenPower } from "./arbitration.ts";
 import { readFencing } from "./devices.ts";
 import { readFencePolicy, readWatchdog } from "./fencepolicy.ts";
@@ -22,8 +22,10 @@ import {
   UniqueValues,
 } from "./fieldreader.ts";
 import { defaultAccepts, type GroupReadContext, hardAccepts, readGroup } from "./groups.ts";
+import { readHeartbeats } from "./heartbeats.ts";
 import { PROFILES, type ProfileName, timingProblems } from "./profiles.ts";
 import { type KnownInterfaces, type Reach, reachOf } from "./reach.ts";
+import { SharedAddresses } from "./sharing.ts";
 import { invalid, readYaml, type Source } from "./yaml.ts";
 
 const NODES_MAX = 16;
@@ -81,7 +83,17 @@ export function checkCluster(source: Source, interfaces: KnownInterfaces = null)
   return file;
 }
 
-const KNOWN = ["cluster", "profile", "timing", "ports", "nodes", "arbitration", "fencing", "groups"] as const;
+const KNOWN = [
+  "cluster",
+  "profile",
+  "timing",
+  "ports",
+  "nodes",
+  "arbitration",
+  "fencing",
+  "groups",
+  "heartbeats",
+] as const;
 
 export function readDocument(source: Source, interfaces: KnownInterfaces): Written {
   const reading = new FieldReader(source);
@@ -113,6 +125,7 @@ export function readDocument(source: Source, interfaces: KnownInterfaces): Writt
     hardAccepts: hardAccepts(specs ?? []),
   };
   const groups = readGroups(reading, fields("groups"), cluster ?? "", claims, nodes, reach, proofs);
+  const heartbeats = readHeartbeats(reading, fields("heartbeats"), timing, specs ?? []);
   const document =
     cluster !== null && timing !== null && specs !== undefined && groups !== null
       ? {
@@ -122,6 +135,7 @@ export function readDocument(source: Source, interfaces: KnownInterfaces): Writt
           groups,
           ...given,
           ...(devices === undefined ? {} : { devices }),
+          ...(heartbeats === undefined ? {} : { heartbeats }),
           ...(fencePolicy === undefined ? {} : { fencePolicy }),
         }
       : null;
@@ -180,6 +194,14 @@ function readNodes(
   const [first] = nodes;
   for (const { fields, addresses } of nodes) {
     if (first === undefined || addresses.length === 0 || first.addresses.length === 0) continue;
+    for (const [path, ip] of addresses.entries()) {
+      const other = first.addresses[path] ?? null;
+      if (ip !== null && other !== null && kindOf(ip) !== kindOf(other))
+        reading.complain(
+          fields("addresses"),
+          `${ip} cannot reach ${other}; expected ${kindOf(other)} addresses on path ${path}`,
+        );
+    }
     if (addresses.length !== first.addresses.length) {
       reading.complain(
         fields("addresses"),
@@ -210,11 +232,11 @@ function readNode(
   if (name !== null) claims.take("node", name, owner, fields("name"));
   const items = reading.items(fields("addresses"), "a list of addresses, one for each path", 1, PATHS_MAX);
   const addresses = (items ?? []).map((item): string | null => {
-    const expected = "an IPv4 address such as 10.0.0.1";
-    const text = reading.text(item, expected, (written) => parseAddress(written)?.family === 4);
+    const expected = "an IP address such as 10.0.0.1, fd00::1 or fe80::1 (without a zone)";
+    const text = reading.text(item, expected, (written) => parseAddress(written) !== null);
     const address = text === null ? null : parseAddress(text);
     if (address === null) return null;
-    const why = unusable(address, 32);
+    const why = unfitForPath(address);
     if (why !== null) reading.complain(item, `${text} ${why}; expected ${expected}`);
     else claims.take("address", formatAddress(address), owner, item);
     return formatAddress(address);
@@ -264,7 +286,9 @@ function readGroups(
   const items = reading.items(at, "a list of groups", 0, GROUPS_MAX);
   if (items === null) return null;
   const names = nodes?.map(({ name }) => name) ?? [null];
+  const shared = new SharedAddresses(reading, claims);
   const context = {
+    shared,
     cluster,
     lastMacs: new Map<string, string>(),
     claims,
@@ -276,5 +300,5 @@ function readGroups(
   };
   const groups = items.map((item) => readGroup(reading, item, context));
   const read = groups.filter((group) => group !== null);
-  return read.length === groups.length ? read : null;
+  return read.length === groups.length ? shared.join(read) : null;
 }

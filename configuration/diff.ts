@@ -16,6 +16,7 @@ import { describeCheck } from "./checks.ts";
 import { deviceFields } from "./devices.ts";
 import { formatDuration } from "./duration.ts";
 import { formatWatchdog, POLICY_FIELDS } from "./fencepolicy.ts";
+import { describeHeartbeats } from "./heartbeats.ts";
 import { PROFILES } from "./profiles.ts";
 
 /** Empty if the documents are equivalent. The order of nodes and groups is ignored. */
@@ -23,6 +24,7 @@ export function diff(before: ClusterDocument | null, after: ClusterDocument): st
   return [
     ...change("cluster", before?.cluster, after.cluster),
     ...timingLines(before?.timing, after.timing),
+    ...change("heartbeats:", describeHeartbeats(before?.heartbeats), describeHeartbeats(after.heartbeats)),
     ...listLines(
       before?.nodes ?? [],
       after.nodes,
@@ -157,6 +159,8 @@ const commandLine = (command: readonly string[]): string =>
 
 const shorten = (text: string): string => (text.length > 60 ? `${text.slice(0, 57)}...` : text);
 
+const listed = (texts: readonly string[] = []): string => texts.join(", ") || "nothing";
+
 function groupLines(before: GroupSpec, after: GroupSpec): string[] {
   const what = `group ${after.name}:`;
   return [
@@ -169,6 +173,8 @@ function groupLines(before: GroupSpec, after: GroupSpec): string[] {
     ...orderLines(what, before.members, after.members),
     ...preferenceLines(what, before.prefers, after.prefers),
     ...change(`${what} failback`, failback(before), failback(after)),
+    ...change(`${what} needs`, listed(before.needs?.map(formatCidr)), listed(after.needs?.map(formatCidr))),
+    ...change(`${what} includes`, listed(before.includes), listed(after.includes)),
     ...change(`${what} proofs`, before.proofs ?? "any", after.proofs ?? "any"),
     ...change(`${what} accepts`, before.accepts.join(", "), after.accepts.join(", ")),
   ];

@@ -12,6 +12,8 @@ import { parseDuration } from "./duration.ts";
 import { readHardProofs } from "./fencepolicy.ts";
 import { type FieldLocation, type FieldReader, isGiven, readName } from "./fieldreader.ts";
 import { type MemberReadContext, readMembers, SHORTHAND } from "./members.ts";
+import { MEMBERS_MAX } from "./sharing.ts";
+import { readNeeds } from "./subnets.ts";
 
 const ACCEPTS: readonly ProofKind[] = ["released", "guard", "fenced", "watchdog", "rebooted", "operator"];
 /** The hard proofs, which cannot exist while the previous holder serves. */
@@ -54,7 +56,7 @@ export function readGroup(
   at: FieldLocation,
   context: GroupReadContext,
 ): GroupSpec | null {
-  const known = ["name", "members", "prefers", "failback", "proofs", ...SHORTHAND];
+  const known = ["name", "members", "prefers", "failback", "needs", "includes", "proofs", ...SHORTHAND];
   const fields = reading.fields(at, "a group: a map with name and members", known);
   if (fields === null) return null;
   const name = readName(reading, fields("name"));
@@ -66,8 +68,27 @@ export function readGroup(
   const proofs = readHardProofs(reading, fields("proofs"), members ?? [])
     ? { accepts: context.hardAccepts, proofs: "hard" as const }
     : { accepts: context.accepts };
+  const needs = readNeeds(reading, fields("needs"));
+  const includes = readIncludes(reading, fields("includes"), owner, context);
   if (name === null || members === null || prefers === null || failback === undefined) return null;
-  return { name: groupName(name), members, prefers, failback, ...proofs };
+  return {
+    name: groupName(name),
+    members,
+    prefers,
+    failback,
+    ...(needs.length === 0 ? {} : { needs }),
+    ...(includes.length === 0 ? {} : { includes }),
+    ...proofs,
+  };
+}
+
+/** `leasehold config` prints groups that share an address as one, with the other names in this field. */
+function readIncludes(reading: FieldReader, at: FieldLocation, owner: string, { claims }: GroupReadContext) {
+  const items = isGiven(at) ? reading.items(at, "a list of names", 0, MEMBERS_MAX) : null;
+  return (items ?? []).flatMap((item) => {
+    const name = readName(reading, item);
+    return name !== null && claims.take("group", name, owner, item) ? [groupName(name)] : [];
+  });
 }
 
 /** A list, best first; or a map of weights. */

@@ -1,16 +1,26 @@
 /** The ordered parts of a group: addresses, commands, systemd units. */
 
 import type { CommandMember, MemberSpec, UnitMember } from "../consensus/ledger/types.ts";
-import { type Address, formatAddress, parseAddress, parseCidr, unfloatable } from "./addresses.ts";
+import { type Address, parseAddress, parseCidr, unfloatable } from "./addresses.ts";
 import { ADDRESS_OPTIONS, type OptionsContext, readAddressOptions } from "./addressoptions.ts";
 import { readCheck } from "./checks.ts";
 import { readCommandLine } from "./commandline.ts";
-import { A_NAME, type FieldLocation, type FieldReader, type Fields, isGiven, NAME } from "./fieldreader.ts";
+import {
+  A_NAME,
+  type FieldLocation,
+  type FieldReader,
+  type Fields,
+  isGiven,
+  NAME,
+  UniqueValues,
+} from "./fieldreader.ts";
+import { MEMBERS_MAX, type SharedAddresses } from "./sharing.ts";
 
 /** What the members of all groups are checked against. */
 export interface MemberReadContext extends OptionsContext {
   /** Complains when some node cannot carry the address. */
   checkReach(at: FieldLocation, text: string, address: Address, prefix: number): void;
+  readonly shared: SharedAddresses;
 }
 
 export const DEFAULTS = {
@@ -60,7 +70,7 @@ export function readMembers(
   for (const name of SHORTHAND) {
     if (isGiven(group(name))) reading.complain(group(name), "belongs inside a member when members is given");
   }
-  const items = reading.items(members, "a list of members", 1, 64);
+  const items = reading.items(members, "a list of members", 1, MEMBERS_MAX);
   if (items === null) return null;
   const names = new Set<string>();
   const read = items.map((at) => readMember(reading, at, owner, names, context));
@@ -176,7 +186,7 @@ function readAddress(
   owner: string,
   context: MemberReadContext,
 ): Unnamed | null {
-  const { claims, checkReach } = context;
+  const { shared, checkReach } = context;
   const at = fields("address");
   const expected = "an address with its prefix length, such as 10.0.0.100/24 or fd00::100/64";
   const text = reading.text(at, expected, (written) => parseCidr(written) !== null);
@@ -188,9 +198,10 @@ function readAddress(
     reading.complain(at, `${text} ${why}; expected an address that one machine can have`);
     return null;
   }
-  claims.take("address", formatAddress(address), owner, at, cidr.ip);
+  // A shared address repeats its options, which the first group has claimed.
+  const claims = shared.take(cidr.ip, owner, at) ? new UniqueValues(reading) : context.claims;
   checkReach(at, `${cidr.ip}/${cidr.prefix}`, address, cidr.prefix);
-  const options = readAddressOptions(reading, fields, cidr, owner, context);
+  const options = readAddressOptions(reading, fields, cidr, owner, { ...context, claims });
   return {
     given,
     defaultName: "ip",

@@ -42,7 +42,11 @@ export function reachOf(places: readonly Place[], interfaces: KnownInterfaces): 
     let names = lacking.get(network);
     if (names === undefined) {
       names = carriers
-        .filter(({ paths }) => paths.length > 0 && !paths.some((path) => networkOf(path, prefix) === network))
+        .filter(
+          ({ paths }) =>
+            paths.some(({ family }) => family === 4) &&
+            !paths.some((path) => networkOf(path, prefix) === network),
+        )
         .map(({ node }) => node)
         .join(", ");
       lacking.set(network, names);
@@ -52,7 +56,7 @@ export function reachOf(places: readonly Place[], interfaces: KnownInterfaces): 
   return {
     problems(text, address, prefix) {
       if (interfaces === null) {
-        // Node addresses are IPv4. An IPv6 or /32 address can be checked only against interfaces.
+        // An IPv6 or /32 address, or any address of a node without an IPv4 path, needs the interfaces.
         const names = address.family === 4 && !isAlone(address, prefix) ? withoutPath(address, prefix) : "";
         if (names === "") return [];
         return [

@@ -18,6 +18,7 @@ import { deviceFields } from "./devices.ts";
 import { formatDuration } from "./duration.ts";
 import { fencePolicyLines, formatWatchdog } from "./fencepolicy.ts";
 import { FIRST_WEIGHT } from "./groups.ts";
+import { describeHeartbeats } from "./heartbeats.ts";
 import { PROFILES, type ProfileName } from "./profiles.ts";
 
 const HEADER = [
@@ -32,6 +33,7 @@ export function render(document: ClusterDocument): string {
     "",
     `cluster: ${scalar(document.cluster)}`,
     ...timingLines(document.timing),
+    ...(document.heartbeats === undefined ? [] : [`heartbeats: ${describeHeartbeats(document.heartbeats)}`]),
     "nodes:",
   ];
   for (const { name, addresses, voter, role, power, watchdog } of document.nodes) {
@@ -96,8 +98,10 @@ function deviceLines(devices: readonly FenceDeviceSpec[] = []): string[] {
   ];
 }
 
-function groupLines({ name, members, prefers, failback, proofs }: GroupSpec): string[] {
+function groupLines({ name, members, prefers, failback, needs, includes, proofs }: GroupSpec): string[] {
   const lines = [`  - name: ${scalar(name)}`, "    members:", ...members.flatMap(memberLines)];
+  if (includes !== undefined) lines.push(`    includes: [${includes.map(scalar).join(", ")}]`);
+  if (needs !== undefined) lines.push(`    needs: [${needs.map(formatCidr).map(scalar).join(", ")}]`);
   if (prefers.length > 0) lines.push(`    prefers: ${preferences(prefers)}`);
   if (proofs !== undefined) lines.push(`    proofs: ${proofs}`);
   if (failback === null) lines.push("    failback: never");

@@ -40,6 +40,11 @@ export class Callers {
     this.#onNew();
   }
 
+  /** The address of a peer has changed. */
+  changed(): void {
+    this.#onNew();
+  }
+
   onNew(listener: () => void): void {
     this.#onNew = listener;
   }
@@ -73,9 +78,14 @@ export function followPeers(
     readonly streams: { setPeers(peers: readonly Peer[]): void };
   },
   callers: Callers = new Callers(),
+  current?: { of(node: NodeId): readonly string[] | undefined },
 ): () => void {
   let lastPeers = "";
   let lastInputs = "";
+  const readdressed = ({ node, addresses }: Peer): Peer => ({
+    node,
+    addresses: current?.of(node) ?? addresses,
+  });
   const update = (): void => {
     const { ledger, configurations } = replica;
     const calling = callers.peers.filter(({ node }) => replica.mayCall(node));
@@ -83,8 +93,8 @@ export function followPeers(
     const inputs = `${ledger.revision} ${members} ${JSON.stringify(calling)}`;
     if (inputs === lastInputs) return;
     lastInputs = inputs;
-    const peers = withCallers(peersOf(first, ledger, configurations), calling);
-    const heard = withCallers(peersOf(first, ledger, configurations, true), calling);
+    const peers = withCallers(peersOf(first, ledger, configurations), calling).map(readdressed);
+    const heard = withCallers(peersOf(first, ledger, configurations, true), calling).map(readdressed);
     const peersKey = JSON.stringify(heard) + JSON.stringify(peers);
     if (peersKey === lastPeers) return;
     lastPeers = peersKey;
@@ -92,7 +102,10 @@ export function followPeers(
     transports.streams.setPeers(peers);
   };
   update();
-  callers.onNew(update);
+  callers.onNew(() => {
+    lastInputs = "";
+    update();
+  });
   return onChange(update);
 }
 

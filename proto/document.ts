@@ -6,6 +6,7 @@ import {
   type ClusterDocument,
   type GroupSpec,
   groupName,
+  type HeartbeatSpec,
   type MemberSpec,
   type NodeSpec,
   type Preference,
@@ -47,6 +48,7 @@ export function documentToWire(document: ClusterDocument): leasehold.v1.LedgerDo
     nodes: document.nodes.map(nodeToWire),
     groups: document.groups.map(groupToWire),
     ...arbitrationToWire(document),
+    ...(document.heartbeats && { heartbeats: heartbeatsToWire(document.heartbeats) }),
     ...(document.fencePolicy ? { fencePolicy: document.fencePolicy } : {}),
   };
 }
@@ -58,6 +60,7 @@ export function documentFromWire(wire: leasehold.v1.LedgerDocument): ClusterDocu
     nodes: wire.nodes.map(nodeFromWire),
     groups: wire.groups.map(groupFromWire),
     ...arbitrationFromWire(wire),
+    ...(wire.heartbeats && { heartbeats: heartbeatsFromWire(wire.heartbeats) }),
     ...(wire.fencePolicy ? { fencePolicy: fencePolicyFromWire(wire.fencePolicy) } : {}),
   };
 }
@@ -74,6 +77,21 @@ function timing(from: Timing): Timing {
     electionMax: duration(from.electionMax, "timing.electionMax"),
   };
 }
+
+const heartbeatsToWire = (spec: HeartbeatSpec): leasehold.v1.LedgerHeartbeats.$Properties => ({
+  warnAfter: spec.warnAfter === null ? null : duration(spec.warnAfter, "warnAfter"),
+  encrypt: spec.encrypt,
+  multicast: spec.multicast.map(({ subnet, group }) => ({ subnet: cidrToWire(subnet), group })),
+});
+
+const heartbeatsFromWire = (wire: leasehold.v1.LedgerHeartbeats): HeartbeatSpec => ({
+  warnAfter: wire.warnAfter == null ? null : duration(wire.warnAfter, "warnAfter"),
+  encrypt: wire.encrypt,
+  multicast: wire.multicast.map(({ subnet, group }) => ({
+    subnet: cidrFromWire(required(subnet, "a subnet")),
+    group,
+  })),
+});
 
 function nodeToWire(node: NodeSpec): leasehold.v1.LedgerNodeSpec.$Properties {
   const { role, power } = node;
@@ -106,6 +124,8 @@ function groupToWire(group: GroupSpec): leasehold.v1.LedgerGroupSpec.$Properties
     prefers: group.prefers.map(preferenceToWire),
     failbackAfter: group.failback === null ? null : duration(group.failback.after, "failback.after"),
     accepts: group.accepts.map(proofKind.toWire),
+    needs: (group.needs ?? []).map(cidrToWire),
+    includes: [...(group.includes ?? [])],
     ...(group.proofs === "hard" ? { hardProofs: true } : {}),
   };
 }
@@ -118,6 +138,10 @@ function groupFromWire(wire: leasehold.v1.LedgerGroupSpec): GroupSpec {
     prefers: wire.prefers.map(preferenceFromWire),
     failback: after === null ? null : { after: duration(after, "failback.after") },
     accepts: wire.accepts.map(proofKind.fromWire),
+    ...(wire.needs.length === 0 ? {} : { needs: wire.needs.map(cidrFromWire) }),
+    ...(wire.includes.length === 0
+      ? {}
+      : { includes: wire.includes.map((each) => groupName(name(each, "a group's name"))) }),
     ...(wire.hardProofs ? { proofs: "hard" } : {}),
   };
 }

@@ -4,7 +4,7 @@
  */
 import type { Millis } from "../consensus/core/types.ts";
 import { inSubnet } from "../consensus/ledger/subnet.ts";
-import { addressesOf, type GroupSpec, type InterfaceFact } from "../consensus/ledger/types.ts";
+import { type GroupSpec, type InterfaceFact, subnetsOf } from "../consensus/ledger/types.ts";
 import type { NetworkChange, NetworkInterface } from "../network/port.ts";
 import type { HolderAction } from "./types.ts";
 
@@ -80,7 +80,7 @@ export function brokenInterface(
 ): InterfaceState | null {
   // Fast path: this runs for each group at each turn, and usually no link is down.
   if (!interfaces.some(({ up }) => up === false)) return null;
-  for (const { ip } of addressesOf(spec)) {
+  for (const { ip } of subnetsOf(spec)) {
     const local = interfaces.find(({ card }) => card.addresses.some((address) => inSubnet(ip, address)));
     if (local?.up === false) return local;
   }

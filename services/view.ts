@@ -16,6 +16,7 @@ import {
   type ProofKind,
   type SessionId,
   type SessionRecord,
+  subnetsOf,
   type Token,
 } from "../consensus/ledger/types.ts";
 
@@ -253,6 +254,6 @@ export function takerOf(view: LedgerView, spec: GroupSpec): NodeId | null {
 }
 
 const carries = (interfaces: readonly InterfaceFact[], spec: GroupSpec): boolean =>
-  addressesOf(spec).every(({ ip }) =>
+  subnetsOf(spec).every(({ ip }) =>
     interfaces.some((iface) => iface.up && iface.addresses.some((address) => inSubnet(ip, address))),
   );

@@ -2,7 +2,6 @@
 import type { LogIndex, NodeId } from "../core/types.ts";
 import { inSubnet } from "./subnet.ts";
 import {
-  addressesOf,
   type ClusterDocument,
   compareSessions,
   type GroupName,
@@ -17,6 +16,7 @@ import {
   type SessionRecord,
   sameSession,
   sessionKey,
+  subnetsOf,
   type Token,
   token,
   type Unfit,
@@ -119,7 +119,7 @@ export function interfaceFault(
 ): string | null {
   const interfaces = ledger.cards.get(node);
   if (interfaces === undefined) return null;
-  for (const { ip } of addressesOf(spec)) {
+  for (const { ip } of subnetsOf(spec)) {
     const iface = interfaces.find((c) => c.addresses.some((address) => inSubnet(ip, address)));
     if (iface === undefined) return `has no ${noun} in the subnet of ${ip}`;
     if (!iface.up) return `cannot take it: the ${noun} ${iface.name} is down there`;

@@ -5,6 +5,7 @@ import type { AddressOptions } from "./addressoptions.ts";
 import type { Check } from "./checks.ts";
 import type { FenceDeviceSpec } from "./devices.ts";
 import type { GroupName } from "./ids.ts";
+import type { Cidr } from "./subnet.ts";
 
 /** Times are in milliseconds. `rho` bounds each clock's rate error against real time (0.01 = 1 %). */
 export interface Timing {
@@ -17,6 +18,19 @@ export interface Timing {
   readonly raftHeartbeat: Millis;
   readonly electionMin: Millis;
   readonly electionMax: Millis;
+}
+
+export interface HeartbeatSpec {
+  /** A path is reported as late after this silence. Null: halfway between `heartbeat` and `suspectAfter`. */
+  readonly warnAfter: Millis | null;
+  readonly encrypt: boolean;
+  readonly multicast: readonly MulticastSpec[];
+}
+
+/** The nodes with an address in `subnet` send their heartbeats on that path to the multicast `group`. */
+export interface MulticastSpec {
+  readonly subnet: Cidr;
+  readonly group: string;
 }
 
 export interface NodeSpec {
@@ -146,10 +160,17 @@ export interface GroupSpec {
   readonly accepts: readonly ProofKind[];
   /** The group asks for hard proofs, itself or by a member. `accepts` follows from it. */
   readonly proofs?: "hard";
+  /** Subnets that its node must have working, besides those of its addresses. */
+  readonly needs?: readonly Cidr[];
+  /** The groups of the file that became part of this one, because they share an address with it. */
+  readonly includes?: readonly GroupName[];
 }
 
 export const addressesOf = (spec: GroupSpec): readonly AddressMember[] =>
   spec.members.filter((member) => member.type === "address");
+/** An address in each subnet that the group's node must have working. */
+export const subnetsOf = (spec: GroupSpec): readonly Cidr[] =>
+  spec.needs === undefined ? addressesOf(spec) : [...addressesOf(spec), ...spec.needs];
 export const servicesOf = (spec: GroupSpec): readonly ServiceMember[] =>
   spec.members.filter((member) => member.type !== "address");
 
@@ -164,4 +185,6 @@ export interface ClusterDocument {
   /** Absent: none. */
   readonly devices?: readonly FenceDeviceSpec[];
   readonly fencePolicy?: FencePolicy;
+  /** Absent: signed unicast. */
+  readonly heartbeats?: HeartbeatSpec;
 }

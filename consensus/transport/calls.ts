@@ -37,16 +37,25 @@ export class PeerCalls {
     return this.#options.level() >= CALLS_FROM;
   }
 
+  /** Throws `refused` while the level in force has no calls. */
+  checkLevel(): void {
+    if (this.isAllowed) return;
+    const advice = "once every node runs the newer version, `leasehold upgrade finish` raises it";
+    throw new LeaseholdError("refused", `this needs level ${CALLS_FROM} of the protocol; ${advice}`);
+  }
+
+  /** Asks and ignores the answer. The caller must know that the level has been in force. */
+  tell(to: NodeId, topic: string, body: unknown): void {
+    this.#send(to, { type: "call", kind: "question", id: 0, topic, body: JSON.stringify(body) });
+  }
+
   serve(topic: string, answerer: Answerer): void {
     this.#answerers.set(topic, answerer);
   }
 
   /** Asks a node, which may be this one. Throws `unavailable` without an answer, and otherwise `refused`. */
   async ask(to: NodeId, topic: string, body: unknown = null, timeoutMs = TIMEOUT_MS): Promise<unknown> {
-    if (to !== this.#options.self && !this.isAllowed) {
-      const advice = "once every node runs the newer version, `leasehold upgrade finish` raises it";
-      throw new LeaseholdError("refused", `this needs level ${CALLS_FROM} of the protocol; ${advice}`);
-    }
+    if (to !== this.#options.self) this.checkLevel();
     const id = ++this.#lastId;
     const key = `${to} ${id}`;
     const answer = await new Promise<CallEnvelope | null>((resolve) => {

@@ -5,15 +5,27 @@
  */
 
 import { TokenBucket } from "../../admission/quota.ts";
-import { LeaseholdError } from "../../errors.ts";
 import type { NodeId } from "../core/types.ts";
+import { inSubnet } from "../ledger/subnet.ts";
+import type { ClusterDocument } from "../ledger/types.ts";
 import type { Heartbeat } from "../sessions/types.ts";
 import type { Dropped, Note } from "./dropcounters.ts";
 import { DropCounters } from "./dropcounters.ts";
 import { FloodLimiter } from "./floodlimiter.ts";
+import { MulticastPath } from "./multicast.ts";
 import type { HeartbeatKey } from "./packet.ts";
-import { BODY_BYTES_MAX, MAGIC, PACKET_BYTES_MAX, PacketSeal } from "./packet.ts";
-import type { DatagramSocket, Datagrams, HeartbeatSocket, Peer } from "./port.ts";
+import { BODY_BYTES_MAX, isMulticastEnough, MAGIC, PACKET_BYTES_MAX, PacketSeal } from "./packet.ts";
+import { PathSockets } from "./pathsockets.ts";
+import {
+  measureDelay,
+  newPathRecord,
+  type PathRecord,
+  type PathTimes,
+  PathWatch,
+  pathStateOf,
+  pathTimesOf,
+} from "./pathwatch.ts";
+import type { Datagrams, HeartbeatSocket, PathReport, Peer } from "./port.ts";
 import { ReplayFilter } from "./replay.ts";
 import { type SerialOptions, SerialPath } from "./serialpath.ts";
 
@@ -46,8 +58,7 @@ export interface HeartbeatOptions {
   readonly serial?: SerialOptions;
 }
 
-/** `errno` is the symbolic name, such as EADDRINUSE. */
-type SocketError = Error & { readonly errno?: string };
+type Settings = Pick<ClusterDocument, "nodes" | "timing" | "heartbeats">;
 
 const DROP_REASONS = [
   "malformed",
@@ -67,18 +78,21 @@ const DROP_REASONS = [
 ];
 /** One of each peer, and a few more: copies arrive close together. */
 const RECENT_PACKETS = 8;
-/** The first delay before a failed socket or missing address is bound again. It doubles up to the maximum. */
-const REBIND_MS = 250;
-const REBIND_MAX_MS = 2_000;
 /** Limits signature checks for packets from addresses of non-members. */
 const EXAMINED_PER_SECOND = 200;
-/** Packets read in one turn from one socket: a flood must not hold the event loop. */
-const PACKETS_PER_TURN = 64;
 
 /** The heartbeat port, with queries for the peer streams and for status. */
 export interface OpenHeartbeats extends HeartbeatSocket {
   /** Milliseconds since the peer's last genuine heartbeat by a path; Infinity: never. */
   silenceOf(peer: NodeId, path: number): number;
+  /** This node's address on each path. */
+  readonly addresses: readonly string[];
+  /** Follows the document: this node's addresses, `warnAfter`, encryption and multicast. */
+  configure(document: Settings): void;
+  /** The first signs; all are accepted. */
+  useKeys(keys: readonly HeartbeatKey[]): void;
+  /** Also receives a path's heartbeats at `ip`. Throws if this machine lacks the address. */
+  listenAt(path: number, ip: string): void;
   /** What was dropped, and where it came from. */
   dropSources(): readonly Dropped[];
   /** Over the serial line, at most `MESSAGE_BYTES_MAX` bytes; false: dropped, or there is no line to that node. */
@@ -138,36 +152,39 @@ interface Route {
 
 class Heartbeats implements OpenHeartbeats {
   readonly dropped: Readonly<Record<string, number>>;
+  addresses: readonly string[];
   readonly #options: HeartbeatOptions;
-  readonly #seal: PacketSeal;
   readonly #drops: DropCounters;
   readonly #filter: ReplayFilter;
   readonly #routes = new Map<NodeId, readonly Route[]>();
-  /** When the newest packet of a path came, per peer; -Infinity: never. */
-  readonly #heardAt = new Map<NodeId, number[]>();
+  readonly #paths = new Map<NodeId, readonly PathRecord[]>();
   readonly #recent = new RecentPackets();
-  readonly #opened: ReturnType<Datagrams["together"]>;
-  readonly #sockets: (DatagramSocket | null)[];
-  readonly #retries = new Map<number, NodeJS.Timeout>();
-  /** The current retry delay of each failed path. */
-  readonly #pauses = new Map<number, number>();
+  readonly #sockets: PathSockets;
+  readonly #watch: PathWatch;
   readonly #members = new Set<string>();
-  /** The last reading of each socket's kernel drop counter. */
-  readonly #shed = new WeakMap<DatagramSocket, number>();
   readonly #examined = new TokenBucket(EXAMINED_PER_SECOND, EXAMINED_PER_SECOND);
   readonly #floodLimiter: FloodLimiter;
   readonly #serial: SerialPath | null;
+  readonly #multicast = new Map<number, MulticastPath>();
+  #keys: readonly HeartbeatKey[];
+  #encrypts = false;
+  #seal: PacketSeal;
+  #times: PathTimes | null = null;
+  #lastSent: Heartbeat | null = null;
   #closed = false;
 
   constructor(options: HeartbeatOptions) {
     this.#options = options;
+    this.addresses = options.addresses;
     this.#serial = this.#openSerial();
+    this.#keys = options.keys;
     this.#seal = new PacketSeal(options.cluster, options.keys);
     this.#drops = new DropCounters(DROP_REASONS, options.note, options.now);
     this.dropped = this.#drops.counts;
-    this.#filter = new ReplayFilter(options.addresses.length + (options.serial === undefined ? 0 : 1));
-    this.#opened = options.datagrams.together(() => this.#drain());
-    this.#sockets = options.addresses.map(() => null);
+    // A packet may come once by unicast and once by multicast on each path, and once by the serial line.
+    this.#filter = new ReplayFilter(2 * options.addresses.length + 1);
+    this.#sockets = new PathSockets({ ...options, drops: this.#drops, onPacket: this.#receive.bind(this) });
+    this.#watch = new PathWatch(this.#paths, this.#drops, options.now);
     this.#floodLimiter = new FloodLimiter((shut) => this.#admit(shut));
     this.setPeers(options.peers);
   }
@@ -184,37 +201,61 @@ class Heartbeats implements OpenHeartbeats {
         node,
         paths.map((ip, path) => ({ path, to: datagrams.address(ip, port) })),
       );
-      if (this.#heardAt.has(node)) continue;
-      const count = addresses.length + (node === this.#serial?.peer ? 1 : 0);
-      this.#heardAt.set(node, new Array<number>(count).fill(Number.NEGATIVE_INFINITY));
+      const length = addresses.length + (node === this.#serial?.peer ? 1 : 0);
+      const records = this.#paths.get(node) ?? Array.from({ length }, newPathRecord);
+      for (const path of addresses.keys()) records[path]!.address = paths[path] ?? "no address";
+      this.#paths.set(node, records);
     }
-    for (const node of [...this.#heardAt.keys()]) if (!this.#routes.has(node)) this.#heardAt.delete(node);
+    for (const node of [...this.#paths.keys()]) if (!this.#routes.has(node)) this.#paths.delete(node);
     if (this.#floodLimiter.isShut) this.#admit(true);
   }
 
   bind(): void {
-    const { addresses, port } = this.#options;
-    const failures = addresses.map((_, path) => this.#open(path));
-    for (const [path, failure] of failures.entries()) {
-      if (failure?.errno === "EADDRINUSE") {
-        throw new LeaseholdError(
-          "unavailable",
-          `heartbeats: UDP port ${port} of ${addresses[path]} is taken: is another daemon running on this node?`,
-        );
-      }
-    }
-    if (failures.every((failure) => failure !== null && failure.errno !== "EADDRNOTAVAIL")) {
-      const why = failures.map((failure, path) => `${addresses[path]}: ${failure?.errno}`).join(", ");
-      throw new LeaseholdError(
-        "unavailable",
-        `heartbeats: none of this node's addresses can be bound (${why})`,
+    this.#sockets.bind();
+  }
+
+  listenAt(path: number, ip: string): void {
+    this.#sockets.listenAt(path, ip);
+  }
+
+  useKeys(keys: readonly HeartbeatKey[]): void {
+    this.#keys = keys;
+    this.#seal = new PacketSeal(this.#options.cluster, keys, this.#encrypts);
+    this.#serial?.useKeys(keys, this.#encrypts);
+  }
+
+  configure(document: Settings): void {
+    const { self, datagrams, port } = this.#options;
+    const { nodes, timing, heartbeats } = document;
+    const own = nodes.find(({ name }) => name === self)?.addresses;
+    this.addresses = this.addresses.map((ip, path) => own?.[path] ?? ip);
+    this.#sockets.use(this.addresses);
+    this.#times = pathTimesOf(document);
+    this.#encrypts = heartbeats?.encrypt === true;
+    this.useKeys(this.#keys);
+    for (const [path, ip] of this.addresses.entries()) {
+      const spec = heartbeats?.multicast.find(({ subnet }) => inSubnet(ip, subnet));
+      if (spec?.group !== this.#multicast.get(path)?.group) this.#sockets.join(path, null);
+      this.#multicast.delete(path);
+      if (spec === undefined) continue;
+      const { subnet, group } = spec;
+      const near = nodes.filter(
+        ({ name, addresses }) => name !== self && inSubnet(addresses[path] ?? "", subnet),
+      );
+      const peers = near.map(({ name }) => name);
+      this.#multicast.set(
+        path,
+        new MulticastPath(group, datagrams.address(group, port), peers, timing.heartbeat),
       );
     }
   }
 
   send(to: readonly NodeId[], heartbeat: Heartbeat): void {
     if (this.#closed) return;
-    const packet = this.#seal.seal(this.#options.codec.encodeHeartbeat(heartbeat));
+    const now = this.#multicast.size === 0 ? 0 : this.#options.now();
+    let enough = 0;
+    for (const [path, multicast] of this.#multicast) if (multicast.hearsAll(now)) enough |= 1 << path;
+    const packet = this.#seal.seal(this.#options.codec.encodeHeartbeat(heartbeat), enough);
     if (packet === null) {
       this.#drops.record(
         "too-large",
@@ -224,9 +265,19 @@ class Heartbeats implements OpenHeartbeats {
       return;
     }
     for (const node of to) {
-      for (const route of this.#routes.get(node) ?? []) this.#sendOne(route, packet);
+      for (const { path, to: address } of this.#routes.get(node) ?? []) {
+        const multicast = this.#multicast.get(path);
+        if (!(multicast?.isEnoughFor(node, now) && multicast.isFor(to)))
+          this.#sockets.send(path, packet, address);
+      }
       if (node === this.#serial?.peer) this.#serial.sendHeartbeat(packet, heartbeat.incarnation);
     }
+    for (const [path, multicast] of this.#multicast) {
+      if (multicast.takeJoin(now)) this.#sockets.join(path, multicast.group);
+      if (multicast.isFor(to)) this.#sockets.send(path, packet, multicast.to);
+    }
+    this.#lastSent = heartbeat;
+    if (this.#times !== null) this.#watch.look(this.#times);
   }
 
   sendMessage(to: NodeId, bytes: Uint8Array): boolean {
@@ -253,37 +304,30 @@ class Heartbeats implements OpenHeartbeats {
     return path === this.#options.addresses.length;
   }
 
-  #sendOne({ path, to }: Route, packet: Buffer): void {
-    const socket = this.#sockets[path];
-    if (socket === null || socket === undefined) {
-      this.#drops.count("send-failed");
-      return;
-    }
-    try {
-      socket.send(packet, to);
-    } catch (error) {
-      this.#sendFailed(error as Error);
-    }
-  }
-
-  #sendFailed(error: Error): void {
-    if (this.#closed) return;
-    this.#drops.record("send-failed", "warn", () => `a heartbeat could not be sent: ${error.message}`);
-  }
-
   silenceOf(peer: NodeId, path: number): number {
-    return this.#options.now() - (this.#heardAt.get(peer)?.[path] ?? Number.NEGATIVE_INFINITY);
+    return this.#options.now() - (this.#paths.get(peer)?.[path]?.heardAt ?? Number.NEGATIVE_INFINITY);
   }
 
   silence(now: number): ReadonlyMap<NodeId, readonly number[]> {
-    const silence = new Map<NodeId, readonly number[]>();
-    for (const [node, heardAt] of this.#heardAt) {
-      silence.set(
-        node,
-        heardAt.map((at) => now - at),
-      );
-    }
-    return silence;
+    return new Map(
+      [...this.#paths].map(([node, paths]) => [node, paths.map(({ heardAt }) => now - heardAt)]),
+    );
+  }
+
+  pathsTo(peer: NodeId): PathReport[] {
+    const [times, now] = [this.#times, this.#options.now()];
+    if (times === null) return [];
+    return (this.#paths.get(peer) ?? []).map(({ address = "", heardAt, delay }, path) => {
+      const state = pathStateOf(now - heardAt, times);
+      const silence = this.#multicast.get(path)?.silenceOf(peer, now) ?? null;
+      const mode = silence === null ? "unicast" : silence < times.suspectAfter ? "multicast" : "fallback";
+      return {
+        address,
+        state,
+        mode: this.#isSerial(path) ? "serial" : mode,
+        delayMs: state === "lost" ? -1 : delay,
+      };
+    });
   }
 
   dropSources(): readonly Dropped[] {
@@ -293,69 +337,11 @@ class Heartbeats implements OpenHeartbeats {
   async close(): Promise<void> {
     this.#closed = true;
     this.#floodLimiter.close();
-    for (const timer of this.#retries.values()) clearTimeout(timer);
-    this.#retries.clear();
-    for (const socket of this.#sockets) socket?.close();
-    this.#sockets.fill(null);
+    this.#watch.close();
+    this.#sockets.close();
   }
 
-  /** Binds one path's socket. On failure it schedules a retry and returns the error. */
-  #open(path: number): SocketError | null {
-    try {
-      const { addresses, port } = this.#options;
-      const socket = this.#opened.open(addresses[path]!, port);
-      this.#sockets[path] = socket;
-      if (this.#floodLimiter.isShut) this.#admitAt(socket, true);
-      return null;
-    } catch (error) {
-      this.#retry(path, error as SocketError);
-      return error as SocketError;
-    }
-  }
-
-  /** Reads all sockets in one wake-up, because the copies of a packet arrive together. */
-  #drain(): void {
-    for (let path = 0; path < this.#sockets.length; path++) {
-      try {
-        for (let i = 0; i < PACKETS_PER_TURN; i++) {
-          const datagram = this.#sockets[path]?.receive() ?? null;
-          if (datagram === null) break;
-          this.#receive(datagram.bytes, path, datagram.from);
-        }
-      } catch (error) {
-        if ((error as SocketError).errno === undefined) throw error;
-        this.#broke(path, error as SocketError);
-      }
-    }
-  }
-
-  /** Closes a failed socket and schedules a new one. */
-  #broke(path: number, error: SocketError): void {
-    this.#sockets[path]?.close();
-    this.#sockets[path] = null;
-    this.#retry(path, error);
-  }
-
-  #retry(path: number, error: SocketError): void {
-    if (this.#closed || this.#retries.has(path)) return;
-    const address = this.#options.addresses[path];
-    const before = this.#pauses.get(path);
-    if (before === undefined) {
-      const text = () => `heartbeats on path ${path} (${address}): ${error.message}; trying again`;
-      this.#drops.say(`bind path ${path}`, "warn", text);
-    }
-    const pause = before === undefined ? REBIND_MS : Math.min(2 * before, REBIND_MAX_MS);
-    this.#pauses.set(path, pause);
-    const timer = setTimeout(() => {
-      this.#retries.delete(path);
-      if (this.#open(path) !== null) return;
-      this.#pauses.delete(path);
-      this.#options.note("info", `heartbeats on path ${path} (${address}) work again`);
-    }, pause);
-    this.#retries.set(path, timer);
-  }
-
-  #receive(packet: Buffer, path: number, source: () => string): void {
+  #receive(packet: Buffer, path: number, source: () => string, byMulticast = false): void {
     if (this.#closed) return;
     let heartbeat = this.#recent.find(packet);
     if (heartbeat === null) {
@@ -374,16 +360,23 @@ class Heartbeats implements OpenHeartbeats {
       }
       this.#recent.keep(packet, heartbeat);
     }
-    const heardAt = this.#heardAt.get(heartbeat.from);
-    if (heardAt === undefined || (this.#isSerial(path) && heartbeat.from !== this.#serial?.peer)) {
+    const record = this.#paths.get(heartbeat.from)?.[path];
+    if (record === undefined) {
       this.#drop("unknown-node", path, source);
       if (!this.#isSerial(path) && heartbeat.from !== this.#options.self)
         this.#options.onCaller?.(heartbeat.from, path, source());
       return;
     }
-    const freshness = this.#filter.judge(heartbeat.from, heartbeat.incarnation, heartbeat.seq, path);
+    const lane = byMulticast ? this.addresses.length + 1 + path : path;
+    const freshness = this.#filter.judge(heartbeat.from, heartbeat.incarnation, heartbeat.seq, lane);
     const receivedAt = this.#options.now();
-    if (freshness.latestOnPath) heardAt[path] = receivedAt;
+    if (freshness.latestOnPath) {
+      record.heardAt = receivedAt;
+      if (this.#lastSent !== null) measureDelay(record, heartbeat, this.#lastSent, receivedAt);
+      this.#multicast
+        .get(path)
+        ?.heard(heartbeat.from, byMulticast, isMulticastEnough(packet, path), receivedAt);
+    }
     switch (freshness.type) {
       case "new":
         if (heartbeat.from === this.#serial?.peer) this.#serial.heard(heartbeat.incarnation);
@@ -414,8 +407,9 @@ class Heartbeats implements OpenHeartbeats {
    * In a flood the kernel admits only packets that look like a member's. Others use no CPU or buffer here.
    */
   #admit(shut: boolean): void {
-    let shed = 0;
-    for (const socket of this.#sockets) shed += socket === null ? 0 : this.#admitAt(socket, shut);
+    this.#sockets.admitOnly(
+      shut ? { senders: [...this.#members], magic: MAGIC, bytesMax: PACKET_BYTES_MAX } : null,
+    );
     if (shut)
       this.#drops.say(
         "flood",
@@ -423,21 +417,5 @@ class Heartbeats implements OpenHeartbeats {
         () =>
           "heartbeats: a flood of bad packets is arriving; only the nodes' addresses are accepted for now",
       );
-    if (shed > 0) this.#drops.count("shed", null, shed);
-  }
-
-  /** Returns how many packets the kernel dropped since the last call. */
-  #admitAt(socket: DatagramSocket, shut: boolean): number {
-    const senders = [...this.#members];
-    try {
-      socket.admitOnly(shut ? { senders, magic: MAGIC, bytesMax: PACKET_BYTES_MAX } : null);
-      const before = this.#shed.get(socket) ?? 0;
-      const now = socket.shed();
-      this.#shed.set(socket, now);
-      return now - before;
-    } catch (error) {
-      this.#drops.say("floodgate", "warn", () => `heartbeats: ${(error as Error).message}`);
-      return 0;
-    }
   }
 }

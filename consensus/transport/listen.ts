@@ -26,6 +26,8 @@ export interface ListenOptions {
   readonly self: Hello;
   readonly addresses: readonly string[];
   readonly port: number;
+  /** Adds the zone to a link-local address. */
+  readonly hostOf: (ip: string) => string;
   /** The nodes that may connect. */
   readonly peers: ReadonlySet<NodeId>;
   /** Connections from these addresses bypass the queue for unknown addresses. */
@@ -67,10 +69,12 @@ export class PeerListener {
   readonly #retries = new Set<NodeJS.Timeout>();
   /** The current retry delay of each failed address. */
   readonly #pauses = new Map<string, number>();
+  readonly #wanted: Set<string>;
   #closed = false;
 
   constructor(options: ListenOptions) {
     this.#options = options;
+    this.#wanted = new Set(options.addresses);
     this.#server.on("stream", (stream, headers) => this.#serve(stream, headers[":path"]));
   }
 
@@ -97,6 +101,12 @@ export class PeerListener {
     }
   }
 
+  async add(address: string): Promise<void> {
+    if (this.#closed || this.#wanted.has(address)) return;
+    this.#wanted.add(address);
+    await this.#listen(address);
+  }
+
   async close(): Promise<void> {
     this.#closed = true;
     for (const timer of this.#retries) clearTimeout(timer);
@@ -112,7 +122,7 @@ export class PeerListener {
     const server = createTlsListener({
       tls,
       limits: LIMITS,
-      isKnown: (from) => peerAddresses.has(from),
+      isKnown: (from) => peerAddresses.has(withoutZone(from)),
       now,
       onAdmitted: (socket) => this.#admit(socket),
       onRefused: (reason, from, why) => this.#refused(reason, from, why),
@@ -124,7 +134,12 @@ export class PeerListener {
         this.#retry(address, error);
         resolve(error);
       });
-      const where = { host: address, port: this.#options.port, backlog: BACKLOG, exclusive: true };
+      const where = {
+        host: this.#options.hostOf(address),
+        port: this.#options.port,
+        backlog: BACKLOG,
+        exclusive: true,
+      };
       server.listen(where, () => {
         if (this.#closed) server.close();
         else this.#listening.set(address, server);
@@ -240,7 +255,7 @@ export class PeerListener {
       streams.shift()?.call.end();
     }
     this.#inbound.set(peer, streams);
-    this.#options.onHello(read.hello, call.address);
+    this.#options.onHello(read.hello, withoutZone(call.address));
     return true;
   }
 
@@ -267,3 +282,5 @@ export class PeerListener {
     this.#inbound.set(peer, streams);
   }
 }
+
+const withoutZone = (host: string): string => host.replace(/%.*/, "");

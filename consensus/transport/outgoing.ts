@@ -17,6 +17,8 @@ export interface OutgoingOptions {
   readonly self: Hello;
   readonly peer: Peer;
   readonly port: number;
+  /** Adds the zone to a link-local address. */
+  readonly hostOf: (ip: string, path: number) => string;
   readonly timing: StreamTiming;
   /** The longest pause between two rounds of dials now, milliseconds. */
   readonly retryMax: () => number;
@@ -58,7 +60,7 @@ interface Attempt {
 }
 
 export class OutgoingStream {
-  readonly #options: OutgoingOptions;
+  #options: OutgoingOptions;
   #queue: Envelope[] = [];
   #flushing = false;
   #active: Attempt | null = null;
@@ -81,6 +83,14 @@ export class OutgoingStream {
   get status(): OutgoingStatus {
     const active = this.#active;
     return { path: active?.path ?? null, silent: active?.stream.silent ?? false, queued: this.#queue.length };
+  }
+
+  /** Dials a changed address. The stream to the old one carries messages until the new one is up. */
+  readdress(peer: Peer): void {
+    const before = this.#options.peer.addresses;
+    this.#options = { ...this.#options, peer };
+    const path = this.#active?.path;
+    if (path !== undefined && before[path] !== peer.addresses[path]) this.#dial();
   }
 
   start(): void {
@@ -185,7 +195,7 @@ export class OutgoingStream {
     const stream = new DialledStream({
       self,
       peer: peer.node,
-      address,
+      address: this.#options.hostOf(address, path),
       port,
       secureContext,
       silenceAfter: timing.silenceAfter,

@@ -29,6 +29,8 @@ export interface DatagramSocket {
   admitOnly(like: PacketFilter | null): void;
   /** How many packets the kernel has dropped, by the filter or for a full buffer. */
   shed(): number;
+  /** Prepares this socket to send to a multicast group, and returns one that receives the group on its link. */
+  join(group: string): DatagramSocket;
   close(): void;
 }
 /** The properties of a packet that can be checked without a key. */
@@ -48,6 +50,18 @@ export interface Datagrams {
   address(ip: string, port: number): Buffer;
 }
 
+export type PathState = "up" | "late" | "lost";
+
+/** One path from a peer. Times are milliseconds, and -1 if unknown. */
+export interface PathReport {
+  /** The peer's address; empty for the serial line. */
+  readonly address: string;
+  readonly state: PathState;
+  /** "fallback": multicast is configured and does not arrive. */
+  readonly mode: "unicast" | "multicast" | "fallback" | "serial";
+  readonly delayMs: number;
+}
+
 /** Signed UDP heartbeats on every path. */
 export interface HeartbeatSocket {
   /** Replaces the peers. Heartbeats from other nodes are dropped. */
@@ -55,6 +69,8 @@ export interface HeartbeatSocket {
   send(to: readonly NodeId[], heartbeat: Heartbeat): void;
   /** For status: per peer and path, milliseconds since the last genuine heartbeat (Infinity: never). */
   silence(now: number): ReadonlyMap<NodeId, readonly number[]>;
+  /** For status. Absent if paths are not watched. */
+  pathsTo?(peer: NodeId): readonly PathReport[];
   /** Counters by reason of what was dropped (bad-signature, replayed, foreign-cluster, malformed, wrong-version). */
   readonly dropped: Readonly<Record<string, number>>;
   close(): Promise<void>;

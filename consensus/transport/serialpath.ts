@@ -8,7 +8,7 @@
  */
 import type { NodeId } from "../core/types.ts";
 import type { Incarnation } from "../ledger/types.ts";
-import { BODY_BYTES_MAX, type HeartbeatKey, type OpenedPacket, PacketSeal } from "./packet.ts";
+import { BODY_BYTES_MAX, type HeartbeatKey, IV_BYTES, type OpenedPacket, PacketSeal } from "./packet.ts";
 
 /** A link that delivers whole frames and may lose some. */
 export interface Line {
@@ -39,14 +39,14 @@ const MESSAGE = 2;
 const HEADER_BYTES = 24;
 
 /** Largest message, bytes. */
-export const MESSAGE_BYTES_MAX = BODY_BYTES_MAX - HEADER_BYTES - 1 - 255;
+export const MESSAGE_BYTES_MAX = BODY_BYTES_MAX - IV_BYTES - HEADER_BYTES - 1 - 255;
 
 type Refused = Extract<OpenedPacket, { ok: false }>["reason"] | "unknown-node" | "replayed";
 
 export class SerialPath {
   readonly peer: NodeId;
   readonly #options: SerialPathOptions;
-  readonly #seal: PacketSeal;
+  #seal: PacketSeal;
   readonly #name: Buffer;
   /** Our incarnation, and the peer's newest according to its heartbeats; 0 until known. */
   #ownIncarnation = 0;
@@ -61,6 +61,10 @@ export class SerialPath {
     this.#seal = new PacketSeal(`${options.cluster} messages`, options.keys);
     this.#name = Buffer.from(options.self);
     options.line.onFrame((frame, receivedAt) => this.#arrived(Buffer.from(frame), receivedAt));
+  }
+
+  useKeys(keys: readonly HeartbeatKey[], encrypts: boolean): void {
+    this.#seal = new PacketSeal(`${this.#options.cluster} messages`, keys, encrypts);
   }
 
   /** A heartbeat of this node, sealed. */

@@ -31,6 +31,8 @@ export interface PeerStreamOptions {
   /** Own IP addresses to listen on, one per path, all on `port`; peers listen on the same port. */
   readonly addresses: readonly string[];
   readonly port: number;
+  /** Adds the zone to a link-local address: to an own one, or to that of a peer on `path`. */
+  readonly hostOf?: (ip: string, path?: number) => string;
   /** The other nodes; `self` among them is ignored. */
   readonly peers: readonly Peer[];
   /** PEM: the private authority, and this node's certificate and key. */
@@ -58,6 +60,8 @@ export interface OpenPeerStreams extends PeerStreams {
   readonly dropped: Readonly<Record<string, number>>;
   /** The same counters with their source addresses. */
   dropSources(): readonly Dropped[];
+  /** Listens at one more address, and retries while the machine lacks it. */
+  listenAt(ip: string): Promise<void>;
   status(): ReadonlyMap<NodeId, OutgoingStatus>;
   /** From now on peers that cannot be reached are dialled seldom; one that dials us is still dialled at once. */
   seldom(): void;
@@ -83,7 +87,7 @@ const FRAME_BYTES_MAX = 33 * 1024 * 1024;
 
 /** Listens on every own address and dials every peer. Throws `unavailable` when it cannot listen. */
 export async function openPeerStreams(options: PeerStreamOptions): Promise<OpenPeerStreams> {
-  const { self: node, cluster, incarnation, note } = options;
+  const { self: node, cluster, incarnation, note, hostOf = (ip: string) => ip } = options;
   const self = { cluster, node, incarnation, speaks: NEWEST_LEVEL };
   const drops = new DropCounters(DROP_REASONS, note, options.now);
   const secrets = { ...options.tls, minVersion: "TLSv1.3" } as const;
@@ -107,11 +111,13 @@ export async function openPeerStreams(options: PeerStreamOptions): Promise<OpenP
     peerAddresses.clear();
     for (const [name, peer] of others) {
       for (const address of peer.addresses) peerAddresses.add(address);
+      outgoing.get(name)?.readdress(peer);
       if (outgoing.has(name)) continue;
       const stream = new OutgoingStream({
         self,
         peer,
         port,
+        hostOf,
         timing,
         retryMax: () => retryMax,
         silence,
@@ -131,6 +137,7 @@ export async function openPeerStreams(options: PeerStreamOptions): Promise<OpenP
     self,
     addresses: options.addresses,
     port: options.port,
+    hostOf,
     peers,
     peerAddresses,
     tls: options.tls,
@@ -163,6 +170,7 @@ export async function openPeerStreams(options: PeerStreamOptions): Promise<OpenP
     dropSources: () => drops.dropped,
     send: (to, envelope) => outgoing.get(to)?.send(envelope),
     setPeers,
+    listenAt: (ip) => listener.add(ip),
     poke: () => {
       for (const stream of outgoing.values()) stream.poke();
     },

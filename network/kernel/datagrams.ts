@@ -6,7 +6,7 @@
 import { isIPv6 } from "node:net";
 import { datagramFilter } from "./filter.ts";
 import { ipBytes, ipText } from "./ipv4.ts";
-import { ip6Bytes, ip6Text } from "./ipv6.ts";
+import { ip6Bytes, ip6Text, isLinkLocal } from "./ipv6.ts";
 import {
   AF_INET,
   AF_INET6,
@@ -15,13 +15,17 @@ import {
   closeSocket,
   detachFilter,
   droppedAt,
+  interfaceIndex,
   KernelError,
   makeRoom,
   openSocket,
   receive,
+  SO_BINDTODEVICE,
   SOCK_DGRAM,
   SOCK_NONBLOCK,
+  SOL_SOCKET,
   sendTo,
+  setOption,
   type Watch,
   WatchedSet,
 } from "./syscalls.ts";
@@ -48,6 +52,8 @@ export interface DatagramSocket {
   admitOnly(like: DatagramPattern | null): void;
   /** How many the kernel kept out so far, or had no room for. */
   shed(): number;
+  /** Prepares this socket to send to a multicast group, and returns one that receives the group on its link. */
+  join(group: string): DatagramSocket;
   close(): void;
 }
 
@@ -98,20 +104,59 @@ function addressText(): string {
 /**
  * Opens sockets, each bound to its `ip`; `readable` is called on the event loop while anything waits at any
  * of them, once for all: copies of a packet arrive together, by each path on a socket of its own. `open`
- * throws KernelError (EADDRINUSE, EADDRNOTAVAIL).
+ * throws KernelError (EADDRINUSE, EADDRNOTAVAIL). `zoneOf` names the interface of an IPv6 address.
  */
-export function datagramsOf(readable: () => void): { open(ip: string, port: number): DatagramSocket } {
+export function datagramsOf(
+  readable: () => void,
+  zoneOf: ZoneOf = () => "lo",
+): { open(ip: string, port: number): DatagramSocket } {
   const watched = new WatchedSet(readable);
-  return { open: (ip, port) => openDatagrams(ip, port, watched) };
+  return { open: (ip, port) => openDatagrams(ip, port, watched, zoneOf) };
 }
 
-function openDatagrams(ip: string, port: number, watched: WatchedSet): DatagramSocket {
+type ZoneOf = (ip: string) => string;
+
+const SO_REUSEADDR = 2;
+const IPV4 = { level: 0, loop: 34, join: 35, allGroups: 49 };
+const IPV6 = { level: 41, loop: 19, join: 20, interface: 17 };
+
+/** Makes `receiver` get the group only from the link of `own`, and `sender` send there but not to itself. */
+function joinGroup(sender: number, receiver: number, group: string, own: string, zoneOf: ZoneOf): void {
+  const what = `joining ${group} at ${own}`;
+  // Two paths may use one group.
+  setOption(receiver, SOL_SOCKET, SO_REUSEADDR, 1, what);
+  if (!isIPv6(own)) {
+    // The kernel sends IPv4 multicast by the interface that has the source address.
+    setOption(sender, IPV4.level, IPV4.loop, 0, what);
+    setOption(receiver, IPV4.level, IPV4.allGroups, 0, what);
+    setOption(receiver, IPV4.level, IPV4.join, Buffer.concat([ipBytes(group), ipBytes(own)]), what);
+    return;
+  }
+  const zone = zoneOf(own);
+  const index = Buffer.alloc(4);
+  index.writeUInt32LE(interfaceIndex(zone));
+  setOption(sender, IPV6.level, IPV6.loop, 0, what);
+  setOption(sender, IPV6.level, IPV6.interface, index, what);
+  setOption(receiver, SOL_SOCKET, SO_BINDTODEVICE, Buffer.from(`${zone}\0`), what);
+  setOption(receiver, IPV6.level, IPV6.join, Buffer.concat([ip6Bytes(group), index]), what);
+}
+
+function openDatagrams(
+  ip: string,
+  port: number,
+  watched: WatchedSet,
+  zoneOf: ZoneOf,
+  prepare?: (fd: number) => void,
+): DatagramSocket {
   const what = `the UDP socket of ${ip}:${port}`;
   const address = socketAddress(ip, port);
+  // The scope ties the socket to its interface, so its destinations need none.
+  if (isIPv6(ip) && isLinkLocal(ip6Bytes(ip))) address.writeUInt32LE(interfaceIndex(zoneOf(ip)), 24);
   const fd = openSocket(address.readUInt16LE(0), SOCK_DGRAM | SOCK_NONBLOCK, 0, what);
   let watch: Watch | null = null;
   try {
     makeRoom(fd, "receive", ROOM_BYTES, what);
+    prepare?.(fd);
     bindSocket(fd, address, what);
     watch = watched.add(fd);
   } catch (error) {
@@ -138,6 +183,8 @@ function openDatagrams(ip: string, port: number, watched: WatchedSet): DatagramS
       if (like === null) detachFilter(fd, what);
       else attachFilter(fd, filterOf(like, isIPv6(ip)), what);
     },
+    join: (group) =>
+      openDatagrams(group, port, watched, zoneOf, (receiver) => joinGroup(fd, receiver, group, ip, zoneOf)),
     shed: () => (watch === null ? 0 : droppedAt(fd, what)),
     close() {
       if (watch === null) return;

@@ -4284,6 +4284,9 @@ export namespace leasehold {
             /** LedgerDocument fencePolicy. */
             fencePolicy: (leasehold.v1.LedgerFencePolicy|null);
 
+            /** LedgerDocument heartbeats. */
+            heartbeats: (leasehold.v1.LedgerHeartbeats|null);
+
             /**
              * Creates a new LedgerDocument instance using the specified properties.
              * @param [properties] Properties to set
@@ -4358,6 +4361,9 @@ export namespace leasehold {
                 /** LedgerDocument fencePolicy */
                 fencePolicy?: (leasehold.v1.LedgerFencePolicy.$Properties|null);
 
+                /** LedgerDocument heartbeats */
+                heartbeats?: (leasehold.v1.LedgerHeartbeats.$Properties|null);
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -4371,6 +4377,7 @@ export namespace leasehold {
               arbitration?: leasehold.v1.LedgerArbitration.$Shape|null;
               devices?: leasehold.v1.LedgerFenceDevice.$Shape[];
               fencePolicy?: leasehold.v1.LedgerFencePolicy.$Shape|null;
+              heartbeats?: leasehold.v1.LedgerHeartbeats.$Shape|null;
               $unknowns?: Uint8Array[];
             };
         }
@@ -5636,6 +5643,12 @@ export namespace leasehold {
             /** LedgerGroupSpec hardProofs. */
             hardProofs: boolean;
 
+            /** LedgerGroupSpec needs. */
+            needs: leasehold.v1.LedgerCidr[];
+
+            /** LedgerGroupSpec includes. */
+            includes: string[];
+
             /**
              * Creates a new LedgerGroupSpec instance using the specified properties.
              * @param [properties] Properties to set
@@ -5707,6 +5720,12 @@ export namespace leasehold {
                 /** LedgerGroupSpec hardProofs */
                 hardProofs?: boolean;
 
+                /** LedgerGroupSpec needs */
+                needs?: leasehold.v1.LedgerCidr.$Properties[];
+
+                /** LedgerGroupSpec includes */
+                includes?: string[];
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -5719,6 +5738,8 @@ export namespace leasehold {
               failbackAfter?: number|null;
               accepts?: leasehold.v1.LedgerProofKind[];
               hardProofs?: boolean;
+              needs?: leasehold.v1.LedgerCidr.$Shape[];
+              includes?: string[];
               $unknowns?: Uint8Array[];
             };
         }
@@ -10093,6 +10114,196 @@ export namespace leasehold {
 
             /** Shape of a LedgerProof. */
             type $Shape = leasehold.v1.LedgerProof.$Properties;
+        }
+
+        /**
+         * Properties of a LedgerHeartbeats.
+         * @deprecated Use leasehold.v1.LedgerHeartbeats.$Properties instead.
+         */
+        interface ILedgerHeartbeats extends leasehold.v1.LedgerHeartbeats.$Properties {
+        }
+
+        /** Represents a LedgerHeartbeats. */
+        class LedgerHeartbeats {
+
+            /**
+             * Constructs a new LedgerHeartbeats.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: leasehold.v1.LedgerHeartbeats.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** LedgerHeartbeats warnAfter. */
+            warnAfter: (number|null);
+
+            /** LedgerHeartbeats encrypt. */
+            encrypt: boolean;
+
+            /** LedgerHeartbeats multicast. */
+            multicast: leasehold.v1.LedgerMulticast[];
+
+            /**
+             * Creates a new LedgerHeartbeats instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns LedgerHeartbeats instance
+             */
+            static create(properties: leasehold.v1.LedgerHeartbeats.$Shape): leasehold.v1.LedgerHeartbeats & leasehold.v1.LedgerHeartbeats.$Shape;
+            static create(properties?: leasehold.v1.LedgerHeartbeats.$Properties): leasehold.v1.LedgerHeartbeats;
+
+            /**
+             * Encodes the specified LedgerHeartbeats message. Does not implicitly {@link leasehold.v1.LedgerHeartbeats.verify|verify} messages.
+             * @param message LedgerHeartbeats message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: leasehold.v1.LedgerHeartbeats.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a LedgerHeartbeats message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {leasehold.v1.LedgerHeartbeats & leasehold.v1.LedgerHeartbeats.$Shape} LedgerHeartbeats
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): leasehold.v1.LedgerHeartbeats & leasehold.v1.LedgerHeartbeats.$Shape;
+
+            /**
+             * Creates a LedgerHeartbeats message from a plain object. Also converts values to their respective internal types.
+             * @param object Plain object
+             * @returns LedgerHeartbeats
+             */
+            static fromObject(object: { [k: string]: any }): leasehold.v1.LedgerHeartbeats;
+
+            /**
+             * Creates a plain object from a LedgerHeartbeats message. Also converts values to other types if specified.
+             * @param message LedgerHeartbeats
+             * @param [options] Conversion options
+             * @returns Plain object
+             */
+            static toObject(message: leasehold.v1.LedgerHeartbeats, options?: $protobuf.IConversionOptions): { [k: string]: any };
+
+            /**
+             * Converts this LedgerHeartbeats to JSON.
+             * @returns JSON object
+             */
+            toJSON(): { [k: string]: any };
+        }
+
+        namespace LedgerHeartbeats {
+
+            /** Properties of a LedgerHeartbeats. */
+            interface $Properties {
+
+                /** LedgerHeartbeats warnAfter */
+                warnAfter?: (number|null);
+
+                /** LedgerHeartbeats encrypt */
+                encrypt?: boolean;
+
+                /** LedgerHeartbeats multicast */
+                multicast?: leasehold.v1.LedgerMulticast.$Properties[];
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a LedgerHeartbeats. */
+            type $Shape = leasehold.v1.LedgerHeartbeats.$Properties;
+        }
+
+        /**
+         * Properties of a LedgerMulticast.
+         * @deprecated Use leasehold.v1.LedgerMulticast.$Properties instead.
+         */
+        interface ILedgerMulticast extends leasehold.v1.LedgerMulticast.$Properties {
+        }
+
+        /** Represents a LedgerMulticast. */
+        class LedgerMulticast {
+
+            /**
+             * Constructs a new LedgerMulticast.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: leasehold.v1.LedgerMulticast.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** LedgerMulticast subnet. */
+            subnet: leasehold.v1.LedgerCidr;
+
+            /** LedgerMulticast group. */
+            group: string;
+
+            /**
+             * Creates a new LedgerMulticast instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns LedgerMulticast instance
+             */
+            static create(properties: leasehold.v1.LedgerMulticast.$Shape): leasehold.v1.LedgerMulticast & leasehold.v1.LedgerMulticast.$Shape;
+            static create(properties?: leasehold.v1.LedgerMulticast.$Properties): leasehold.v1.LedgerMulticast;
+
+            /**
+             * Encodes the specified LedgerMulticast message. Does not implicitly {@link leasehold.v1.LedgerMulticast.verify|verify} messages.
+             * @param message LedgerMulticast message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: leasehold.v1.LedgerMulticast.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a LedgerMulticast message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {leasehold.v1.LedgerMulticast & leasehold.v1.LedgerMulticast.$Shape} LedgerMulticast
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): leasehold.v1.LedgerMulticast & leasehold.v1.LedgerMulticast.$Shape;
+
+            /**
+             * Creates a LedgerMulticast message from a plain object. Also converts values to their respective internal types.
+             * @param object Plain object
+             * @returns LedgerMulticast
+             */
+            static fromObject(object: { [k: string]: any }): leasehold.v1.LedgerMulticast;
+
+            /**
+             * Creates a plain object from a LedgerMulticast message. Also converts values to other types if specified.
+             * @param message LedgerMulticast
+             * @param [options] Conversion options
+             * @returns Plain object
+             */
+            static toObject(message: leasehold.v1.LedgerMulticast, options?: $protobuf.IConversionOptions): { [k: string]: any };
+
+            /**
+             * Converts this LedgerMulticast to JSON.
+             * @returns JSON object
+             */
+            toJSON(): { [k: string]: any };
+        }
+
+        namespace LedgerMulticast {
+
+            /** Properties of a LedgerMulticast. */
+            interface $Properties {
+
+                /** LedgerMulticast subnet */
+                subnet?: leasehold.v1.LedgerCidr.$Properties;
+
+                /** LedgerMulticast group */
+                group?: string;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a LedgerMulticast. */
+            type $Shape = leasehold.v1.LedgerMulticast.$Properties;
         }
 
         /**

@@ -12329,6 +12329,7 @@ export const leasehold = $root.leasehold = (() => {
              * @property {leasehold.v1.LedgerArbitration.$Properties|null} [arbitration] LedgerDocument arbitration
              * @property {Array.<leasehold.v1.LedgerFenceDevice.$Properties>} [devices] LedgerDocument devices
              * @property {leasehold.v1.LedgerFencePolicy.$Properties|null} [fencePolicy] LedgerDocument fencePolicy
+             * @property {leasehold.v1.LedgerHeartbeats.$Properties|null} [heartbeats] LedgerDocument heartbeats
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -12350,6 +12351,7 @@ export const leasehold = $root.leasehold = (() => {
              *   arbitration?: leasehold.v1.LedgerArbitration.$Shape|null;
              *   devices?: Array.<leasehold.v1.LedgerFenceDevice.$Shape>;
              *   fencePolicy?: leasehold.v1.LedgerFencePolicy.$Shape|null;
+             *   heartbeats?: leasehold.v1.LedgerHeartbeats.$Shape|null;
              *   $unknowns?: Array.<Uint8Array>;
              * }} leasehold.v1.LedgerDocument.$Shape
              */
@@ -12428,6 +12430,14 @@ export const leasehold = $root.leasehold = (() => {
              */
             LedgerDocument.prototype.fencePolicy = null;
 
+            /**
+             * LedgerDocument heartbeats.
+             * @member {leasehold.v1.LedgerHeartbeats|null} heartbeats
+             * @memberof leasehold.v1.LedgerDocument
+             * @instance
+             */
+            LedgerDocument.prototype.heartbeats = null;
+
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
 
@@ -12440,6 +12450,12 @@ export const leasehold = $root.leasehold = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(LedgerDocument.prototype, "_fencePolicy", {
                 get: $util.oneOfGetter($oneOfFields = ["fencePolicy"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(LedgerDocument.prototype, "_heartbeats", {
+                get: $util.oneOfGetter($oneOfFields = ["heartbeats"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -12492,6 +12508,8 @@ export const leasehold = $root.leasehold = (() => {
                         $root.leasehold.v1.LedgerFenceDevice.encode(message.devices[i], writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
                 if (message.fencePolicy != null && $Object.hasOwnProperty.call(message, "fencePolicy"))
                     $root.leasehold.v1.LedgerFencePolicy.encode(message.fencePolicy, writer.uint32(/* id 40, wireType 2 =*/322).fork(), _depth + 1).ldelim();
+                if (message.heartbeats != null && $Object.hasOwnProperty.call(message, "heartbeats"))
+                    $root.leasehold.v1.LedgerHeartbeats.encode(message.heartbeats, writer.uint32(/* id 41, wireType 2 =*/330).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -12589,6 +12607,13 @@ export const leasehold = $root.leasehold = (() => {
                             message._fencePolicy = "fencePolicy";
                             continue;
                         }
+                    case 41: {
+                            if (wireType !== 2)
+                                break;
+                            message.heartbeats = $root.leasehold.v1.LedgerHeartbeats.decode(reader, reader.size(), $undefined, _depth + 1, message.heartbeats);
+                            message._heartbeats = "heartbeats";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -12672,6 +12697,11 @@ export const leasehold = $root.leasehold = (() => {
                         throw $TypeError(".leasehold.v1.LedgerDocument.fencePolicy: object expected");
                     message.fencePolicy = $root.leasehold.v1.LedgerFencePolicy.fromObject(object.fencePolicy, _depth + 1);
                 }
+                if (object.heartbeats != null) {
+                    if (!$util.isObject(object.heartbeats))
+                        throw $TypeError(".leasehold.v1.LedgerDocument.heartbeats: object expected");
+                    message.heartbeats = $root.leasehold.v1.LedgerHeartbeats.fromObject(object.heartbeats, _depth + 1);
+                }
                 return message;
             };
 
@@ -12724,6 +12754,8 @@ export const leasehold = $root.leasehold = (() => {
                 }
                 if (message.fencePolicy != null && $Object.hasOwnProperty.call(message, "fencePolicy"))
                     object.fencePolicy = $root.leasehold.v1.LedgerFencePolicy.toObject(message.fencePolicy, options, _depth + 1);
+                if (message.heartbeats != null && $Object.hasOwnProperty.call(message, "heartbeats"))
+                    object.heartbeats = $root.leasehold.v1.LedgerHeartbeats.toObject(message.heartbeats, options, _depth + 1);
                 return object;
             };
 
@@ -16357,6 +16389,8 @@ export const leasehold = $root.leasehold = (() => {
              * @property {number|null} [failbackAfter] LedgerGroupSpec failbackAfter
              * @property {Array.<leasehold.v1.LedgerProofKind>} [accepts] LedgerGroupSpec accepts
              * @property {boolean} [hardProofs] LedgerGroupSpec hardProofs
+             * @property {Array.<leasehold.v1.LedgerCidr.$Properties>} [needs] LedgerGroupSpec needs
+             * @property {Array.<string>} [includes] LedgerGroupSpec includes
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -16377,6 +16411,8 @@ export const leasehold = $root.leasehold = (() => {
              *   failbackAfter?: number|null;
              *   accepts?: Array.<leasehold.v1.LedgerProofKind>;
              *   hardProofs?: boolean;
+             *   needs?: Array.<leasehold.v1.LedgerCidr.$Shape>;
+             *   includes?: Array.<string>;
              *   $unknowns?: Array.<Uint8Array>;
              * }} leasehold.v1.LedgerGroupSpec.$Shape
              */
@@ -16393,6 +16429,8 @@ export const leasehold = $root.leasehold = (() => {
                 this.members = [];
                 this.prefers = [];
                 this.accepts = [];
+                this.needs = [];
+                this.includes = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -16446,6 +16484,22 @@ export const leasehold = $root.leasehold = (() => {
              * @instance
              */
             LedgerGroupSpec.prototype.hardProofs = false;
+
+            /**
+             * LedgerGroupSpec needs.
+             * @member {Array.<leasehold.v1.LedgerCidr>} needs
+             * @memberof leasehold.v1.LedgerGroupSpec
+             * @instance
+             */
+            LedgerGroupSpec.prototype.needs = $util.emptyArray;
+
+            /**
+             * LedgerGroupSpec includes.
+             * @member {Array.<string>} includes
+             * @memberof leasehold.v1.LedgerGroupSpec
+             * @instance
+             */
+            LedgerGroupSpec.prototype.includes = $util.emptyArray;
 
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
@@ -16502,6 +16556,12 @@ export const leasehold = $root.leasehold = (() => {
                     writer.uint32(/* id 5, wireType 2 =*/42).int32s(message.accepts);
                 if (message.hardProofs != null && $Object.hasOwnProperty.call(message, "hardProofs") && message.hardProofs !== false)
                     writer.uint32(/* id 40, wireType 0 =*/320).bool(message.hardProofs);
+                if (message.includes != null && message.includes.length)
+                    for (let i = 0; i < message.includes.length; ++i)
+                        writer.uint32(/* id 41, wireType 2 =*/330).string(message.includes[i]);
+                if (message.needs != null && message.needs.length)
+                    for (let i = 0; i < message.needs.length; ++i)
+                        $root.leasehold.v1.LedgerCidr.encode(message.needs[i], writer.uint32(/* id 42, wireType 2 =*/338).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -16599,6 +16659,22 @@ export const leasehold = $root.leasehold = (() => {
                                 message.hardProofs = value;
                             else
                                 delete message.hardProofs;
+                            continue;
+                        }
+                    case 42: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.needs && message.needs.length))
+                                message.needs = [];
+                            message.needs.push($root.leasehold.v1.LedgerCidr.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 41: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.includes && message.includes.length))
+                                message.includes = [];
+                            message.includes.push(reader.stringVerify());
                             continue;
                         }
                     }
@@ -16707,6 +16783,23 @@ export const leasehold = $root.leasehold = (() => {
                 if (object.hardProofs != null)
                     if (object.hardProofs)
                         message.hardProofs = $Boolean(object.hardProofs);
+                if (object.needs) {
+                    if (!$Array.isArray(object.needs))
+                        throw $TypeError(".leasehold.v1.LedgerGroupSpec.needs: array expected");
+                    message.needs = $Array(object.needs.length);
+                    for (let i = 0; i < object.needs.length; ++i) {
+                        if (!$util.isObject(object.needs[i]))
+                            throw $TypeError(".leasehold.v1.LedgerGroupSpec.needs: object expected");
+                        message.needs[i] = $root.leasehold.v1.LedgerCidr.fromObject(object.needs[i], _depth + 1);
+                    }
+                }
+                if (object.includes) {
+                    if (!$Array.isArray(object.includes))
+                        throw $TypeError(".leasehold.v1.LedgerGroupSpec.includes: array expected");
+                    message.includes = $Array(object.includes.length);
+                    for (let i = 0; i < object.includes.length; ++i)
+                        message.includes[i] = $String(object.includes[i]);
+                }
                 return message;
             };
 
@@ -16731,6 +16824,8 @@ export const leasehold = $root.leasehold = (() => {
                     object.members = [];
                     object.prefers = [];
                     object.accepts = [];
+                    object.includes = [];
+                    object.needs = [];
                 }
                 if (options.defaults) {
                     object.name = "";
@@ -16757,6 +16852,16 @@ export const leasehold = $root.leasehold = (() => {
                 }
                 if (message.hardProofs != null && $Object.hasOwnProperty.call(message, "hardProofs"))
                     object.hardProofs = message.hardProofs;
+                if (message.includes && message.includes.length) {
+                    object.includes = $Array(message.includes.length);
+                    for (let j = 0; j < message.includes.length; ++j)
+                        object.includes[j] = message.includes[j];
+                }
+                if (message.needs && message.needs.length) {
+                    object.needs = $Array(message.needs.length);
+                    for (let j = 0; j < message.needs.length; ++j)
+                        object.needs[j] = $root.leasehold.v1.LedgerCidr.toObject(message.needs[j], options, _depth + 1);
+                }
                 return object;
             };
 
@@ -29931,6 +30036,523 @@ export const leasehold = $root.leasehold = (() => {
             };
 
             return LedgerProof;
+        })();
+
+        v1.LedgerHeartbeats = (function() {
+
+            /**
+             * Properties of a LedgerHeartbeats.
+             * @typedef {Object} leasehold.v1.LedgerHeartbeats.$Properties
+             * @property {number|null} [warnAfter] LedgerHeartbeats warnAfter
+             * @property {boolean} [encrypt] LedgerHeartbeats encrypt
+             * @property {Array.<leasehold.v1.LedgerMulticast.$Properties>} [multicast] LedgerHeartbeats multicast
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a LedgerHeartbeats.
+             * @memberof leasehold.v1
+             * @interface ILedgerHeartbeats
+             * @augments leasehold.v1.LedgerHeartbeats.$Properties
+             * @deprecated Use leasehold.v1.LedgerHeartbeats.$Properties instead.
+             */
+
+            /**
+             * Shape of a LedgerHeartbeats.
+             * @typedef {leasehold.v1.LedgerHeartbeats.$Properties} leasehold.v1.LedgerHeartbeats.$Shape
+             */
+
+            /**
+             * Constructs a new LedgerHeartbeats.
+             * @memberof leasehold.v1
+             * @classdesc Represents a LedgerHeartbeats.
+             * @constructor
+             * @param {leasehold.v1.LedgerHeartbeats.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const LedgerHeartbeats = function (properties) {
+                this.multicast = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * LedgerHeartbeats warnAfter.
+             * @member {number|null} warnAfter
+             * @memberof leasehold.v1.LedgerHeartbeats
+             * @instance
+             */
+            LedgerHeartbeats.prototype.warnAfter = null;
+
+            /**
+             * LedgerHeartbeats encrypt.
+             * @member {boolean} encrypt
+             * @memberof leasehold.v1.LedgerHeartbeats
+             * @instance
+             */
+            LedgerHeartbeats.prototype.encrypt = false;
+
+            /**
+             * LedgerHeartbeats multicast.
+             * @member {Array.<leasehold.v1.LedgerMulticast>} multicast
+             * @memberof leasehold.v1.LedgerHeartbeats
+             * @instance
+             */
+            LedgerHeartbeats.prototype.multicast = $util.emptyArray;
+
+            // OneOf field names bound to virtual getters and setters
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(LedgerHeartbeats.prototype, "_warnAfter", {
+                get: $util.oneOfGetter($oneOfFields = ["warnAfter"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            /**
+             * Creates a new LedgerHeartbeats instance using the specified properties.
+             * @function create
+             * @memberof leasehold.v1.LedgerHeartbeats
+             * @static
+             * @param {leasehold.v1.LedgerHeartbeats.$Properties=} [properties] Properties to set
+             * @returns {leasehold.v1.LedgerHeartbeats} LedgerHeartbeats instance
+             * @type {{
+             *   (properties: leasehold.v1.LedgerHeartbeats.$Shape): leasehold.v1.LedgerHeartbeats & leasehold.v1.LedgerHeartbeats.$Shape;
+             *   (properties?: leasehold.v1.LedgerHeartbeats.$Properties): leasehold.v1.LedgerHeartbeats;
+             * }}
+             */
+            LedgerHeartbeats.create = function(properties) {
+                return new LedgerHeartbeats(properties);
+            };
+
+            /**
+             * Encodes the specified LedgerHeartbeats message. Does not implicitly {@link leasehold.v1.LedgerHeartbeats.verify|verify} messages.
+             * @function encode
+             * @memberof leasehold.v1.LedgerHeartbeats
+             * @static
+             * @param {leasehold.v1.LedgerHeartbeats.$Properties} message LedgerHeartbeats message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            LedgerHeartbeats.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.warnAfter != null && $Object.hasOwnProperty.call(message, "warnAfter"))
+                    writer.uint32(/* id 1, wireType 1 =*/9).double(message.warnAfter);
+                if (message.encrypt != null && $Object.hasOwnProperty.call(message, "encrypt") && message.encrypt !== false)
+                    writer.uint32(/* id 2, wireType 0 =*/16).bool(message.encrypt);
+                if (message.multicast != null && message.multicast.length)
+                    for (let i = 0; i < message.multicast.length; ++i)
+                        $root.leasehold.v1.LedgerMulticast.encode(message.multicast[i], writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a LedgerHeartbeats message from the specified reader or buffer.
+             * @function decode
+             * @memberof leasehold.v1.LedgerHeartbeats
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {leasehold.v1.LedgerHeartbeats & leasehold.v1.LedgerHeartbeats.$Shape} LedgerHeartbeats
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            LedgerHeartbeats.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.leasehold.v1.LedgerHeartbeats();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 1)
+                                break;
+                            message.warnAfter = reader.double();
+                            message._warnAfter = "warnAfter";
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.encrypt = value;
+                            else
+                                delete message.encrypt;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.multicast && message.multicast.length))
+                                message.multicast = [];
+                            message.multicast.push($root.leasehold.v1.LedgerMulticast.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Creates a LedgerHeartbeats message from a plain object. Also converts values to their respective internal types.
+             * @function fromObject
+             * @memberof leasehold.v1.LedgerHeartbeats
+             * @static
+             * @param {Object.<string,*>} object Plain object
+             * @returns {leasehold.v1.LedgerHeartbeats} LedgerHeartbeats
+             */
+            LedgerHeartbeats.fromObject = function (object, _depth) {
+                if (object instanceof $root.leasehold.v1.LedgerHeartbeats)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".leasehold.v1.LedgerHeartbeats: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.leasehold.v1.LedgerHeartbeats();
+                if (object.warnAfter != null)
+                    message.warnAfter = $Number(object.warnAfter);
+                if (object.encrypt != null)
+                    if (object.encrypt)
+                        message.encrypt = $Boolean(object.encrypt);
+                if (object.multicast) {
+                    if (!$Array.isArray(object.multicast))
+                        throw $TypeError(".leasehold.v1.LedgerHeartbeats.multicast: array expected");
+                    message.multicast = $Array(object.multicast.length);
+                    for (let i = 0; i < object.multicast.length; ++i) {
+                        if (!$util.isObject(object.multicast[i]))
+                            throw $TypeError(".leasehold.v1.LedgerHeartbeats.multicast: object expected");
+                        message.multicast[i] = $root.leasehold.v1.LedgerMulticast.fromObject(object.multicast[i], _depth + 1);
+                    }
+                }
+                return message;
+            };
+
+            /**
+             * Creates a plain object from a LedgerHeartbeats message. Also converts values to other types if specified.
+             * @function toObject
+             * @memberof leasehold.v1.LedgerHeartbeats
+             * @static
+             * @param {leasehold.v1.LedgerHeartbeats} message LedgerHeartbeats
+             * @param {$protobuf.IConversionOptions} [options] Conversion options
+             * @returns {Object.<string,*>} Plain object
+             */
+            LedgerHeartbeats.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults)
+                    object.multicast = [];
+                if (options.defaults)
+                    object.encrypt = false;
+                if (message.warnAfter != null && $Object.hasOwnProperty.call(message, "warnAfter"))
+                    object.warnAfter = options.json && !$isFinite(message.warnAfter) ? $String(message.warnAfter) : message.warnAfter;
+                if (message.encrypt != null && $Object.hasOwnProperty.call(message, "encrypt"))
+                    object.encrypt = message.encrypt;
+                if (message.multicast && message.multicast.length) {
+                    object.multicast = $Array(message.multicast.length);
+                    for (let j = 0; j < message.multicast.length; ++j)
+                        object.multicast[j] = $root.leasehold.v1.LedgerMulticast.toObject(message.multicast[j], options, _depth + 1);
+                }
+                return object;
+            };
+
+            /**
+             * Converts this LedgerHeartbeats to JSON.
+             * @function toJSON
+             * @memberof leasehold.v1.LedgerHeartbeats
+             * @instance
+             * @returns {Object.<string,*>} JSON object
+             */
+            LedgerHeartbeats.prototype.toJSON = function() {
+                return LedgerHeartbeats.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return LedgerHeartbeats;
+        })();
+
+        v1.LedgerMulticast = (function() {
+
+            /**
+             * Properties of a LedgerMulticast.
+             * @typedef {Object} leasehold.v1.LedgerMulticast.$Properties
+             * @property {leasehold.v1.LedgerCidr.$Properties} [subnet] LedgerMulticast subnet
+             * @property {string} [group] LedgerMulticast group
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a LedgerMulticast.
+             * @memberof leasehold.v1
+             * @interface ILedgerMulticast
+             * @augments leasehold.v1.LedgerMulticast.$Properties
+             * @deprecated Use leasehold.v1.LedgerMulticast.$Properties instead.
+             */
+
+            /**
+             * Shape of a LedgerMulticast.
+             * @typedef {leasehold.v1.LedgerMulticast.$Properties} leasehold.v1.LedgerMulticast.$Shape
+             */
+
+            /**
+             * Constructs a new LedgerMulticast.
+             * @memberof leasehold.v1
+             * @classdesc Represents a LedgerMulticast.
+             * @constructor
+             * @param {leasehold.v1.LedgerMulticast.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const LedgerMulticast = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * LedgerMulticast subnet.
+             * @member {leasehold.v1.LedgerCidr} subnet
+             * @memberof leasehold.v1.LedgerMulticast
+             * @instance
+             */
+            LedgerMulticast.prototype.subnet = null;
+
+            /**
+             * LedgerMulticast group.
+             * @member {string} group
+             * @memberof leasehold.v1.LedgerMulticast
+             * @instance
+             */
+            LedgerMulticast.prototype.group = "";
+
+            /**
+             * Creates a new LedgerMulticast instance using the specified properties.
+             * @function create
+             * @memberof leasehold.v1.LedgerMulticast
+             * @static
+             * @param {leasehold.v1.LedgerMulticast.$Properties=} [properties] Properties to set
+             * @returns {leasehold.v1.LedgerMulticast} LedgerMulticast instance
+             * @type {{
+             *   (properties: leasehold.v1.LedgerMulticast.$Shape): leasehold.v1.LedgerMulticast & leasehold.v1.LedgerMulticast.$Shape;
+             *   (properties?: leasehold.v1.LedgerMulticast.$Properties): leasehold.v1.LedgerMulticast;
+             * }}
+             */
+            LedgerMulticast.create = function(properties) {
+                return new LedgerMulticast(properties);
+            };
+
+            /**
+             * Encodes the specified LedgerMulticast message. Does not implicitly {@link leasehold.v1.LedgerMulticast.verify|verify} messages.
+             * @function encode
+             * @memberof leasehold.v1.LedgerMulticast
+             * @static
+             * @param {leasehold.v1.LedgerMulticast.$Properties} message LedgerMulticast message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            LedgerMulticast.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.subnet != null && $Object.hasOwnProperty.call(message, "subnet"))
+                    $root.leasehold.v1.LedgerCidr.encode(message.subnet, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+                if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.group);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a LedgerMulticast message from the specified reader or buffer.
+             * @function decode
+             * @memberof leasehold.v1.LedgerMulticast
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {leasehold.v1.LedgerMulticast & leasehold.v1.LedgerMulticast.$Shape} LedgerMulticast
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            LedgerMulticast.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.leasehold.v1.LedgerMulticast();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            message.subnet = $root.leasehold.v1.LedgerCidr.decode(reader, reader.size(), $undefined, _depth + 1, message.subnet);
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.group = value;
+                            else
+                                delete message.group;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Creates a LedgerMulticast message from a plain object. Also converts values to their respective internal types.
+             * @function fromObject
+             * @memberof leasehold.v1.LedgerMulticast
+             * @static
+             * @param {Object.<string,*>} object Plain object
+             * @returns {leasehold.v1.LedgerMulticast} LedgerMulticast
+             */
+            LedgerMulticast.fromObject = function (object, _depth) {
+                if (object instanceof $root.leasehold.v1.LedgerMulticast)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".leasehold.v1.LedgerMulticast: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.leasehold.v1.LedgerMulticast();
+                if (object.subnet != null) {
+                    if (!$util.isObject(object.subnet))
+                        throw $TypeError(".leasehold.v1.LedgerMulticast.subnet: object expected");
+                    message.subnet = $root.leasehold.v1.LedgerCidr.fromObject(object.subnet, _depth + 1);
+                }
+                if (object.group != null)
+                    if (typeof object.group !== "string" || object.group.length)
+                        message.group = $String(object.group);
+                return message;
+            };
+
+            /**
+             * Creates a plain object from a LedgerMulticast message. Also converts values to other types if specified.
+             * @function toObject
+             * @memberof leasehold.v1.LedgerMulticast
+             * @static
+             * @param {leasehold.v1.LedgerMulticast} message LedgerMulticast
+             * @param {$protobuf.IConversionOptions} [options] Conversion options
+             * @returns {Object.<string,*>} Plain object
+             */
+            LedgerMulticast.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    object.subnet = null;
+                    object.group = "";
+                }
+                if (message.subnet != null && $Object.hasOwnProperty.call(message, "subnet"))
+                    object.subnet = $root.leasehold.v1.LedgerCidr.toObject(message.subnet, options, _depth + 1);
+                if (message.group != null && $Object.hasOwnProperty.call(message, "group"))
+                    object.group = message.group;
+                return object;
+            };
+
+            /**
+             * Converts this LedgerMulticast to JSON.
+             * @function toJSON
+             * @memberof leasehold.v1.LedgerMulticast
+             * @instance
+             * @returns {Object.<string,*>} JSON object
+             */
+            LedgerMulticast.prototype.toJSON = function() {
+                return LedgerMulticast.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return LedgerMulticast;
         })();
 
         v1.PeerFrame = (function() {

@@ -215,6 +215,7 @@ async function receiver(now: () => number) {
       return next === undefined ? null : { bytes: next.bytes, from: () => next.from };
     },
     admitOnly: (like) => admitted.push(like === null ? null : like.senders.join(" ")),
+    join: () => assert.fail("no multicast is configured"),
     shed: () => shed,
     close: () => {},
   };
