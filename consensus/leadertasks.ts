@@ -20,6 +20,7 @@ import { isNear, type Membership } from "./membership.ts";
 import { type ProposalOrigins, registerOrigin } from "./proposalorigin.ts";
 import type { ReplicaDeps } from "./state.ts";
 import type { OpenSuspects } from "./suspects.ts";
+import { type Absences, resetByWatchdog } from "./watchdogproofs.ts";
 
 export interface LeaderTasksDeps extends ReplicaDeps {
   readonly suspects: OpenSuspects;
@@ -36,6 +37,7 @@ export class LeaderTasks {
   wakeAt: Millis = Number.POSITIVE_INFINITY;
   private readonly deps: LeaderTasksDeps;
   private readonly boots: Boots = new Map();
+  private readonly absences: Absences = new Map();
   private readonly clears = new Map<string, ClearHistory>();
   /** The applied index and the time at which all rules last ran. */
   private lastRun = { applied: 0 as LogIndex, at: Number.NEGATIVE_INFINITY as Millis };
@@ -65,6 +67,8 @@ export class LeaderTasks {
     const blank = view.caughtUp ? certify(view, (node) => isNear(core, node)) : [];
     this.propose([...tasks, ...blank, { key: "lapse", commands: lapsed?.commands ?? [] }], now);
     for (const { key, commands } of view.caughtUp ? rebooted(this.boots, view) : [])
+      this.proposeWithPlan(key, commands, now);
+    for (const { key, commands } of view.caughtUp ? resetByWatchdog(this.absences, view) : [])
       this.proposeWithPlan(key, commands, now);
     if (view.caughtUp) this.considerTransfer(view, now);
     if (view.caughtUp) members.consider(now);

@@ -86,6 +86,11 @@ export class OwnSession {
     return this.deps.state.session;
   }
 
+  /** The deadline, unless jeopardy has extended it. */
+  get confirmedUntil(): Millis {
+    return this.beyond ? Number.NEGATIVE_INFINITY : this.until;
+  }
+
   get lastBeatAt(): Millis {
     return this.schedule.lastAt;
   }

@@ -3,12 +3,14 @@
  * nothing. It remembers only the last contact, the last peer and the state of the race.
  */
 
+import { watchdogMargin } from "../fencing/evidence.ts";
 import type { PairFacts } from "../fencing/pairfacts.ts";
 import { raceState } from "../fencing/shotorder.ts";
 import { NEVER_SEEN } from "../fencing/types.ts";
 import { isMember } from "./core/config.ts";
 import { createRandom, type Random } from "./core/random.ts";
 import type { Entry, LogIndex, Millis, NodeId, Term } from "./core/types.ts";
+import { switchesOn } from "./ledger/fencepolicy.ts";
 import { acceptedFor, currentSession, groupSpecOf, nodeSpecOf, timingsInUse } from "./ledger/query.ts";
 import type {
   Batch,
@@ -31,6 +33,7 @@ export interface PairDeps extends ReplicaDeps {
   readonly seed: number;
   readonly session: () => SessionId;
   readonly timing: () => Timing;
+  readonly wallClock: () => number;
   /** The disk has never been certified, so its whole log came from other nodes (R13.1). */
   readonly blank: () => boolean;
   /** Proposes commands through the current leader. */
@@ -187,6 +190,9 @@ export class PairView {
       ),
       orphanedBy,
       stops: ledger.stops,
+      wallClock: this.deps.wallClock(),
+      switchOn: switchesOn(ledger.document),
+      watchdog: this.watchdogOf(peer, peerIncarnation as Incarnation),
       race: this.race(),
       levels: nodeSpecOf(ledger, peer)?.power ?? [],
       ownLevels: nodeSpecOf(ledger, self)?.power ?? [],
@@ -205,6 +211,32 @@ export class PairView {
     const { core, ledger } = this.deps;
     if (!farewell) return held;
     return heldThrough(ledger, core.entriesFrom((ledger.applied + 1) as LogIndex, core.durableIndex), peer);
+  }
+
+  private watchdogOf(node: NodeId, incarnation: Incarnation): PairFacts["watchdog"] {
+    const { core, ledger, liveness } = this.deps;
+    const record = ledger.watchdogs.get(node);
+    if (record === undefined || record.armed === null) return null;
+    // The peer may know that an entry is committed which disarms its watchdog or lengthens its TTL (F6).
+    const unapplied = core.entriesFrom((ledger.applied + 1) as LogIndex, core.durableIndex);
+    const commands = unapplied.flatMap(({ payload }) =>
+      payload.type === "command" ? (payload.command as Batch).commands : [],
+    );
+    if (commands.some(({ type }) => type === "watchdog" || type === "configure")) return null;
+    const { timeout } = record.armed;
+    const timings = [this.deps.timing(), ...ledger.timings];
+    const rho = Math.max(...timings.map((each) => each.rho));
+    return {
+      node,
+      incarnation,
+      mustDieOnSilence: { incarnation: record.incarnation, timeout },
+      acknowledgedAt: Math.max(
+        lastEchoable(liveness, { node, incarnation, number: Number.MAX_SAFE_INTEGER }),
+        this.contactAt ?? liveness.startedAt,
+      ),
+      timing: { ttl: Math.max(...timings.map(({ ttl }) => ttl)), rho },
+      margin: watchdogMargin(timeout, rho),
+    };
   }
 
   private riskOf(peer: NodeId, known: SessionId | null, now: Millis): PairFacts["risk"] {

@@ -1,4 +1,5 @@
 /** Makes the parts of a replica. Each part knows the shared state and only parts that are made before it. */
+
 import type { Millis, NodeId } from "./core/types.ts";
 import { CoreDriver } from "./coredriver.ts";
 import { DiskCertification, doubtOf, type StartedStore } from "./diskcertification.ts";
@@ -10,6 +11,7 @@ import { Membership } from "./membership.ts";
 import { OwnSession } from "./ownsession.ts";
 import { PairDriver } from "./pairdriver.ts";
 import { Requests } from "./requests.ts";
+import { ShotDriver } from "./shotdriver.ts";
 import { Snapshots } from "./snapshots.ts";
 import type { ReplicaState } from "./state.ts";
 import type { ReplicaOptions } from "./types.ts";
@@ -22,6 +24,7 @@ export interface Parts {
   readonly levels: Levels;
   readonly leaderTasks: LeaderTasks;
   readonly pairDriver: PairDriver;
+  readonly shotDriver: ShotDriver;
   readonly ownSession: OwnSession;
   readonly coreDriver: CoreDriver;
 }
@@ -81,6 +84,7 @@ export function createParts(state: ReplicaState, store: StartedStore | null, now
       incarnation: options.incarnation,
       seed: options.seed,
       session: () => state.session,
+      wallClock: () => state.wallClock,
       timing,
       blank: () => certification.isBlank,
       propose: (commands, at) => requests.proposeOwn(commands, at),
@@ -122,6 +126,7 @@ export function createParts(state: ReplicaState, store: StartedStore | null, now
     leaderTasks,
     pairDriver,
     ownSession,
+    shotDriver: new ShotDriver(state, ownSession, requests),
     coreDriver,
   };
 }

@@ -35,6 +35,7 @@ import type { Requests } from "./requests.ts";
 import { heardOf, newestOf, type PeerLiveness } from "./sessions/liveness.ts";
 import { count, startTerm } from "./sessions/silence.ts";
 import type { Heartbeat, StoreDoubt } from "./sessions/types.ts";
+import type { ShotDriver } from "./shotdriver.ts";
 import type { Snapshots } from "./snapshots.ts";
 import { ReplicaState } from "./state.ts";
 import type {
@@ -58,6 +59,7 @@ export class Replica {
   private readonly levels: Levels;
   private readonly leaderTasks: LeaderTasks;
   private readonly pairDriver: PairDriver;
+  private readonly shotDriver: ShotDriver;
   private readonly certification: DiskCertification;
   private readonly ownSession: OwnSession;
   private readonly coreDriver: CoreDriver;
@@ -78,6 +80,7 @@ export class Replica {
     this.levels = parts.levels;
     this.leaderTasks = parts.leaderTasks;
     this.pairDriver = parts.pairDriver;
+    this.shotDriver = parts.shotDriver;
     this.ownSession = parts.ownSession;
     this.coreDriver = parts.coreDriver;
   }
@@ -106,6 +109,14 @@ export class Replica {
   /** Until when this node may serve what it holds, by the clock of `now`. */
   get validUntil(): Millis {
     return this.ownSession.until;
+  }
+  /** Like `validUntil`, but without jeopardy. */
+  get confirmedUntil(): Millis {
+    return this.ownSession.confirmedUntil;
+  }
+  /** What has gone wrong with this node's shots as a successor, for status. */
+  get shotWarnings(): readonly string[] {
+    return this.shotDriver.warnings;
   }
   /** The state of the pair, for status. */
   get arbitration(): ArbitrationState {
@@ -172,9 +183,12 @@ export class Replica {
       case "transfer":
         this.run({ type: "transfer", to: event.to }, now);
         break;
+      case "powered":
+        this.shotDriver.answered(event, now);
+        this.pairDriver.take(event, now);
+        break;
       case "probed":
       case "listened":
-      case "powered":
       case "clock-gap":
         this.pairDriver.take(event, now);
         break;
@@ -210,6 +224,7 @@ export class Replica {
     this.snapshots.consider(now);
     this.considerPair(now);
     this.ownSession.renew(now);
+    if (this.shotDriver.act(now)) this.drain(now);
     return this.state.takeEffects();
   }
 

@@ -146,7 +146,8 @@ export class Requests {
       this.answer(id, { ok: false, reason: "term-changed" }); // The proposer retries.
       return;
     }
-    const follows = (c: Command): boolean => c.type === "release" || c.type === "move";
+    const follows = (c: Command): boolean =>
+      c.type === "release" || c.type === "move" || (c.type === "prove-stop" && c.kind === "fenced");
     if (commands.length === 0 || !commands.every(follows) || core.role !== "leader") {
       this.offer(id, term, commands, now);
       return;

@@ -45,6 +45,8 @@ export interface NodeParts {
   readonly inspectDevices?: DeviceWatch["round"];
   /** The state of this machine's interfaces, clock and log. */
   readonly condition?: Condition;
+  /** Problems with the watchdog, and stops that have failed for good. */
+  readonly selfFence?: { troubles(): string[] };
   /** The drop counters that the peers have reported. */
   readonly peerCounters?: PeerCounters;
   readonly perform: (action: MachineAction) => void;

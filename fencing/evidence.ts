@@ -1,8 +1,11 @@
 /** Proofs that one incarnation of a node has stopped (R1, R8, R9). */
 import type { Millis, NodeId } from "../consensus/core/types.ts";
-import type { Incarnation, ProofKind, Timing } from "../consensus/ledger/types.ts";
+import type { Incarnation, Outlet, ProofKind, Timing } from "../consensus/ledger/types.ts";
 import { waitFor } from "../consensus/sessions/arithmetic.ts";
 import { allow, type Evidence, type Judged, NEVER_SEEN, refuse, type Verdict } from "./types.ts";
+
+export const describeOutlets = (outlets: readonly Outlet[]): string =>
+  outlets.map(({ device, outlet }) => `${device} (${outlet})`).join(" and ");
 
 /** The result of a power command. Only the status that was read back counts as evidence. */
 export interface PowerReport {
@@ -65,6 +68,10 @@ export const watchdogWait = (
   { ttl, rho }: Pick<Timing, "ttl" | "rho">,
   margin: Millis,
 ): Millis => waitFor({ ttl: timeout + ttl, rho }) + margin;
+
+/** Allows for a feed after a stall, for the kernel's feed at a crash, and for coarse hardware (F5). */
+export const watchdogMargin = (timeout: Millis, rho: number): Millis =>
+  waitFor({ ttl: 2 * timeout, rho }) + 1000;
 
 /** Only against a node that runs under a watchdog, and only after the whole wait (R9). */
 export function watchdogEvidence(facts: WatchdogFacts, now: Millis): Judged<Evidence> {

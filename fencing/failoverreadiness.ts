@@ -15,6 +15,8 @@ export interface NodeFacts {
   readonly heard: boolean;
   /** Its disk is certified, so it may vote (R13). */
   readonly counts: boolean;
+  /** Its watchdog is on record (R9). */
+  readonly watchdog?: boolean;
   /** The paths to it, including a serial line, and how many are live. For this node: 0 of 0. */
   readonly paths: number;
   readonly livePaths: number;
@@ -37,6 +39,8 @@ export interface GroupFacts {
   readonly holder: NodeId | null;
   /** An operator has stopped it, or keeps it under maintenance: it is not expected to move. */
   readonly resting: boolean;
+  /** It does not accept the proof `guard`. */
+  readonly hard?: boolean;
   /** Why it does not work, though it runs; null: it does, as far as its checks tell. */
   readonly failing: string | null;
   /** What its holder does instead of serving it, and why; null: it serves, or is about to as planned. */
@@ -164,7 +168,15 @@ function together(obstacles: readonly Obstacle[]): string[] {
 
 function obstaclesTo(facts: ReadinessFacts, dead: NodeId, now: Millis): Obstacle[] {
   const decided = undecided(facts, dead, now);
-  return decided !== null ? [decided] : stranded(facts, dead);
+  return decided !== null ? [decided] : [...stranded(facts, dead), ...unfenced(facts, dead, now)];
+}
+
+/** Where a majority decides: the groups of `dead` that need a proof which nothing could give. */
+function unfenced(facts: ReadinessFacts, dead: NodeId, now: Millis): Obstacle[] {
+  if (facts.pair !== null) return [];
+  return facts.groups
+    .filter(({ holder, hard, resting }) => holder === dead && hard === true && !resting)
+    .flatMap(({ name }) => withoutProof(facts, dead, `${name} stays down`, now) ?? []);
 }
 
 /** Why nothing could be decided without `dead`; null when it could. */
@@ -203,12 +215,13 @@ function minority(voters: readonly NodeFacts[], half: readonly NodeId[], dead: N
 
 /** Two voters: why `survivor` could not go solo without `dead`. */
 function unproven(
-  { devices, self }: ReadinessFacts,
+  facts: ReadinessFacts,
   { arbitration, eligible, alone }: PairFacts,
   dead: NodeId,
   survivor: NodeFacts,
   now: Millis,
 ): Obstacle | null {
+  const { self } = facts;
   const of = `${survivor.name} takes nothing over`;
   if (alone && dead !== self) return null; // A solo node decides without its peer.
   if (alone)
@@ -228,6 +241,19 @@ function unproven(
   }
   if (survivor.name === self && eligible?.ok === false) return { dead, of, why: eligible.reason };
   if (arbitration.acceptNonTransitiveRisk) return null;
+  if (survivor.watchdog === true && facts.devices.every(({ node }) => node !== dead))
+    return { dead, of, why: "its own watchdog resets it when it loses its peer" };
+  return withoutProof(facts, dead, of, now);
+}
+
+/** Why neither a watchdog nor a device could prove that `dead` has stopped; null when one could. */
+function withoutProof(
+  { nodes, devices }: ReadinessFacts,
+  dead: NodeId,
+  of: string,
+  now: Millis,
+): Obstacle | null {
+  if (nodes.some(({ name, watchdog }) => name === dead && watchdog === true)) return null;
   const able = devices.filter(({ node }) => node === dead);
   if (able.length === 0) {
     const unconfirmed = `${of} until an operator confirms it (leasehold fence confirm ${dead})`;

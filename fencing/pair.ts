@@ -10,17 +10,27 @@ import type { FenceAttempt, Incarnation, Outlet } from "../consensus/ledger/type
 import { compareRound } from "./arbitration.ts";
 import {
   afterContact,
+  describeOutlets,
   type Farewell,
   farewellEvidence,
   operatorEvidence,
   powerEvidence,
+  watchdogEvidence,
 } from "./evidence.ts";
 import { guardEvidence, judgeRisk } from "./jeopardy.ts";
 import { isSuperseded, nextInquiry } from "./lostproof.ts";
 import type { PairAct, PairFacts, PairPhase } from "./pairfacts.ts";
 import { eligibleNow, judgeNow, type Pair, phaseOf, takeoverPingQuorum, type Underway } from "./pairstate.ts";
 import { afterRound, historyOf, newestScore, nextRoundAt } from "./pingrounds.ts";
-import { judgeShot, judgeStart, nextStep } from "./policy.ts";
+import {
+  judgeShot,
+  judgeStart,
+  nextStep,
+  RETURN_GRACE_MS,
+  recentProofs,
+  SHOT_LIMITS,
+  withRecorded,
+} from "./policy.ts";
 import type { PingAnswer } from "./port.ts";
 import { turnAt } from "./shotorder.ts";
 import {
@@ -33,11 +43,6 @@ import {
 } from "./solo.ts";
 import { listenAct, surrenderActs } from "./surrender.ts";
 import { allow, NEVER_SEEN, refuse, type Verdict } from "./types.ts";
-
-/** At most this many shots at one node within the window. */
-const SHOT_LIMITS = { shots: 3, window: 600_000 };
-/** How long a shot is delayed after a requested restart, or after a farewell that proves nothing. */
-const RETURN_GRACE_MS: Millis = 15_000;
 
 /** An operator needs at least this long to notice a silent node, check it and confirm it as off (R7). */
 const FROZEN_MS: Millis = 10_000;
@@ -54,8 +59,6 @@ export function onContact(pair: Pair, heard: Incarnation): void {
   }
 }
 
-const describeOutlets = (outlets: readonly Outlet[]): string =>
-  outlets.map(({ device, outlet }) => `${device} (${outlet})`).join(" and ");
 const keyOf = ({ device, outlet }: Outlet): string => JSON.stringify([device, outlet]);
 function keysOf(results: Pair["results"]): readonly Outlet[] {
   return [...results].flatMap(([key, result]) => {
@@ -300,6 +303,10 @@ function apartActs(pair: Pair, facts: PairFacts, now: Millis): PairAct[] {
     const left = farewellEvidence(farewellOf(facts), now);
     if (left.ok) pair.evidence = left.value;
   }
+  if (pair.evidence === null && facts.watchdog !== null) {
+    const reset = watchdogEvidence(facts.watchdog, now);
+    if (reset.ok) pair.evidence = reset.value;
+  }
   if (pair.evidence === null) {
     const risk = judgeRisk(facts.risk);
     const { peer: node, peerIncarnation: incarnation } = facts;
@@ -315,7 +322,7 @@ function apartActs(pair: Pair, facts: PairFacts, now: Millis): PairAct[] {
     const stop =
       kind === "guard" || kind === "released" ? null : { kind, incarnation, evidence: description };
     pair.proven = stop;
-    if (kind === "fenced" && facts.arbitration.switchOn) {
+    if (kind === "fenced" && facts.arbitration.switchOn && facts.switchOn) {
       pair.toSwitchOn = {
         outlets: facts.levels.flat().filter((each) => pair.results.has(keyOf(each))),
         tries: 3,
@@ -394,7 +401,7 @@ export function judgeShotNow(pair: Pair, facts: PairFacts, now: Millis): Verdict
       lateness: pair.lateness,
       ttl: timing.ttl,
       executor: self, // a split pair cannot commit an executor; turns keep the shots apart (R11)
-      shots: pair.shots,
+      shots: withRecorded(pair.shots, recentProofs(facts.stops, peer, facts.wallClock), now),
       limits: SHOT_LIMITS,
       shootUnseen: false,
     },

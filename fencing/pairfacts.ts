@@ -1,4 +1,5 @@
 /** The inputs and outputs of `pair.ts`. `consensus/pairdriver.ts` supplies fresh facts for each decision. */
+
 import type { LogIndex, Millis, NodeId, PlacedConfiguration } from "../consensus/core/types.ts";
 import type {
   Arbitration,
@@ -11,6 +12,7 @@ import type {
   Timing,
 } from "../consensus/ledger/types.ts";
 import type { ArbitrationReport } from "../consensus/sessions/types.ts";
+import type { WatchdogFacts } from "./evidence.ts";
 import type { RiskFacts } from "./jeopardy.ts";
 import type { LeaderView, Question } from "./solo.ts";
 
@@ -55,6 +57,12 @@ export interface PairFacts {
   /** The peer's incarnation that held an orphaned group for which `fenced` is a proof; null if none did. */
   readonly orphanedBy: Incarnation | null;
   readonly stops: readonly StopRecord[];
+  /** Only to tell the age of `stops` (F4). */
+  readonly wallClock: number;
+  /** `fencing.switchOn` of the document. */
+  readonly switchOn: boolean;
+  /** Null unless the peer has a watchdog on record (R9). */
+  readonly watchdog: WatchdogFacts | null;
   /** `raceState` of this node's ledger. */
   readonly race: number;
   /** How the peer is switched off, and how this node is. */

@@ -190,7 +190,7 @@ export const judgeNow = (pair: Pair, facts: PairFacts): Verdict =>
 /** The current warnings, for status. */
 export function pairWarnings(pair: Pair, facts: PairFacts): readonly string[] {
   const risk = judgeRisk(facts.risk);
-  const none = facts.levels.length === 0 && !risk.ok;
+  const none = facts.levels.length === 0 && !risk.ok && facts.watchdog === null;
   return [
     ...(facts.arbitration.acceptNonTransitiveRisk ? [RISK_SENTENCE] : []),
     ...(none

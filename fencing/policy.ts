@@ -1,6 +1,6 @@
 /** When a shot is allowed, which devices it uses in which order, and when shooting stops. */
 import type { Millis, NodeId } from "../consensus/core/types.ts";
-import type { Incarnation } from "../consensus/ledger/types.ts";
+import type { Incarnation, StopRecord } from "../consensus/ledger/types.ts";
 import { allow, refuse, type Verdict } from "./types.ts";
 
 /** A past shot. `at` is on this node's clock. */
@@ -16,6 +16,26 @@ export interface ShotLimits {
   /** At most this many shots at one node within `window` milliseconds. */
   readonly shots: number;
   readonly window: Millis;
+}
+
+export const SHOT_LIMITS: ShotLimits = { shots: 3, window: 600_000 };
+/** How long a shot is delayed after a requested restart, or after a farewell that proves nothing. */
+export const RETURN_GRACE_MS: Millis = 15_000;
+
+/** The ledger's proofs `fenced` about the node that count towards the limit, whoever fired (F4). */
+export const recentProofs = (stops: readonly StopRecord[], node: NodeId, wallClock: number): StopRecord[] =>
+  stops.filter(
+    (stop) =>
+      stop.node === node && stop.kind === "fenced" && Math.abs(wallClock - stop.at) < SHOT_LIMITS.window,
+  );
+
+/** This process's shots, and those of `proofs` that an earlier process has fired (F4). */
+export function withRecorded(own: readonly Shot[], proofs: readonly StopRecord[], now: Millis): Shot[] {
+  const earlier = proofs.filter((stop) => !own.some(({ incarnation }) => incarnation === stop.incarnation));
+  return [
+    ...earlier.map(({ node, incarnation }) => ({ target: node, at: now, incarnation, verifiedOff: false })),
+    ...own,
+  ];
 }
 
 export interface ShotFacts {

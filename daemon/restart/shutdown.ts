@@ -43,6 +43,7 @@ export interface Shutdown {
   readonly thread: Closes;
   /** The sockets on the interfaces. */
   readonly sockets: readonly Closes[];
+  readonly selfFence?: Closes & { leave(): Promise<void> };
   readonly bootId: string;
   readonly guard: GuardCheck;
   /** Called when the end begins. Snapshot failures are expected afterwards. */
@@ -106,6 +107,7 @@ async function shutDown(parts: Shutdown, why: string): Promise<void> {
   parts.manager.stopping(timeoutMs + CLOSING_MS);
   log.info(`${why}: stopping this node's groups, in reverse order`);
   const clean = await Promise.race([loop.drain(), givenUpAfter(timeoutMs)]);
+  await parts.selfFence?.leave();
   if (clean) {
     // Let packets in flight arrive first. One that arrived after the farewell would void it (R1).
     await new Promise((resolve) => setTimeout(resolve, FAREWELL_DELAY_MS));
@@ -143,6 +145,7 @@ async function handOver(
   loop.stop();
   const halted = parts.thread.close(); // before the next process looks at the machine (M5)
   parts.listeners.close();
+  parts.selfFence?.close();
   // The sockets close by the next turn. Do not wait for the peers.
   for (const transport of parts.transports) void transport.close();
   // Store the commit index, so that the next incarnation need not wait to learn it from a leader.

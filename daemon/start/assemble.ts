@@ -41,6 +41,7 @@ import { awaitAdoption } from "../restart/handover.ts";
 import { keepInherited } from "../restart/inherited.ts";
 import type { Inheritance } from "../restart/nextprocess.ts";
 import { createShutdown, type Started } from "../restart/shutdown.ts";
+import { openSelfFence } from "../selffence/open.ts";
 import { shareCounters } from "../status/droppedtraffic.ts";
 import { summaryOf } from "../status/status.ts";
 import { Snapshots } from "../storage/snapshots.ts";
@@ -104,7 +105,9 @@ export async function assemble(
   const clock = openClockWatch(identity.tls.cert, () => replica.timing.rho);
   const condition = openCondition(file.cards, clock, () => logSink.trouble, note);
   const opened = { storage, replica, document, machine, transports, deviceWatch, reachability, condition };
-  const parts = nodeParts(deps, opened);
+  const basic = nodeParts(deps, opened);
+  const selfFence = openSelfFence(deps, replica, basic.holder);
+  const parts = { ...basic, selfFence };
   loop.connect(parts);
   // The store may fail while no write is pending. That must not stay hidden until the next failover.
   void storage.store.failed.then((error) => parts.onPoisoned(error.message));
@@ -137,6 +140,7 @@ export async function assemble(
     document,
     bootId,
     guard,
+    selfFence,
     onEnding: () => ending.abort(),
   });
   loop.onRestartWanted(

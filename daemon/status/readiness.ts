@@ -1,4 +1,5 @@
 /** Collects the failover readiness and the state of a pair, for the status. */
+
 import type { Outlook, Pair } from "../../api/messages.ts";
 import { isVoter } from "../../consensus/core/config.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
@@ -14,6 +15,7 @@ import {
   type ReadinessFacts,
 } from "../../fencing/failoverreadiness.ts";
 import { pingFindings } from "../../fencing/pingrounds.ts";
+import { mustDieOnSilence, proofWarnings } from "../../fencing/proofstatus.ts";
 import { describeFailure } from "../../services/placement/failures.ts";
 import { fitnessOf } from "../../services/placement/place.ts";
 import { tooOldWarnings } from "../operations/upgrade.ts";
@@ -37,11 +39,19 @@ export function readinessNow(parts: NodeParts, foreign: readonly string[]): Outl
     troubles: [
       ...(parts.condition?.troubles() ?? []),
       ...diskWarnings(parts),
+      ...fencingTroubles(parts),
       ...tooOldWarnings(replica.levelState(now())),
     ],
   };
   return failoverReadinessOf(facts, now());
 }
+
+/** Awaited proofs, failed shots, watchdogs and hopeless stops. */
+export const fencingTroubles = ({ replica, selfFence, wallClock }: NodeParts): string[] => [
+  ...(selfFence?.troubles() ?? []),
+  ...proofWarnings(replica.ledger, wallClock()),
+  ...replica.shotWarnings,
+];
 
 /** The voter sets that each need a majority. Before the founding they come from the document. */
 function halvesOf({ replica }: NodeParts): ReadinessFacts["halves"] {
@@ -65,6 +75,7 @@ function nodesOf({ self, replica, heartbeats, now }: NodeParts): NodeFacts[] {
       voter: voter || (inForce !== undefined && isVoter(inForce, name)),
       heard: name === self || (heard !== null && at - heard.receivedAt < suspectAfter),
       counts: diskOf(replica, name) === "certified",
+      watchdog: mustDieOnSilence(replica.ledger, name),
       paths: paths.length,
       livePaths: paths.filter((ms) => ms < suspectAfter).length,
     };
@@ -91,7 +102,9 @@ function groupsOf({ replica, now }: NodeParts, nodes: readonly NodeFacts[]): Gro
     const resting = ledger.stopped.has(lease.group) || maintainedBy(ledger, lease.group) !== null;
     const failing = holder !== null && lease.report?.failing ? lease.report.reason : null;
     const awaited = holder === null ? null : awaitedOf(lease, holder);
-    return [{ name: lease.group, holder, resting, failing, awaited, others }];
+    return [
+      { name: lease.group, holder, resting, failing, awaited, others, hard: !spec.accepts.includes("guard") },
+    ];
   });
 }
 

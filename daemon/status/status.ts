@@ -27,7 +27,7 @@ import { describeRemoval, isRemoved } from "../removal.ts";
 import { diskOf, diskWarnings } from "./disk.ts";
 import { droppedOf, intrusions, nonMembers } from "./droppedtraffic.ts";
 import type { Part } from "./holders.ts";
-import { pairNow, readinessNow } from "./readiness.ts";
+import { fencingTroubles, pairNow, readinessNow } from "./readiness.ts";
 
 type Seen = HolderStatus["groups"][number];
 
@@ -64,6 +64,7 @@ export function statusOf(
       ...warningsOf(parts),
       ...tooOldWarnings(levels),
       ...replica.arbitration.warnings,
+      ...fencingTroubles(parts),
       ...unansweredWarnings(parts),
       ...intrusions(dropped, parts.self),
       ...nonMembers(dropped, ledger),

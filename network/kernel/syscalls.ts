@@ -37,6 +37,7 @@ const c = {
   epoll_ctl: libc.func("int epoll_ctl(int set, int operation, int fd, const void *event)"),
   read: libc.func("int64_t read(int fd, void *into, size_t length)"),
   fcntl: libc.func("int fcntl(int fd, int what, int value)"),
+  deviceControl: libc.func("int ioctl(int fd, unsigned long request, void *argument)"),
   pipe2: libc.func("int pipe2(void *ends, int flags)"),
   open: libc.func("int open(const char *path, int flags)"),
   setns: libc.func("int setns(int fd, int kind)"),
@@ -106,6 +107,12 @@ const addressLength = Buffer.alloc(4);
 /** A file descriptor that closes on exec. Throws KernelError. */
 export function openSocket(domain: number, type: number, protocol: number, what: string): number {
   return check(c.socket(domain, type | SOCK_CLOEXEC, protocol), () => `opening ${what}`);
+}
+
+/** An ioctl whose `request` encodes the size of its argument. Throws KernelError. */
+export function controlDevice(fd: number, request: number, argument: Buffer, what: string): void {
+  assert(((request >>> 16) & 0x3fff) === argument.length, "an ioctl's argument has the size that it names");
+  check(c.deviceControl(fd, request, argument), () => what);
 }
 
 export function closeSocket(fd: number): void {

@@ -144,6 +144,15 @@ export function place(ledger: Ledger, group: GroupName, context: PlaceContext): 
   return { to: best.session, reason: reasonFor(ledger, best, candidates, spec, lease, unfit) };
 }
 
+/** The session that would get the group once its last holder is proven to have stopped, or null. */
+export function bestSuccessor(ledger: Ledger, lease: Lease, context: PlaceContext): SessionId | null {
+  const spec = groupSpecOf(ledger, lease.group);
+  if (spec === null) return null;
+  const best = (of: Lease) => candidatesFor(ledger, spec, of, context).candidates[0]?.session;
+  // A vacant group is tried again where it has failed, if no other node is left.
+  return best(lease) ?? best({ ...lease, failures: new Map() }) ?? null;
+}
+
 interface Candidates {
   /** Best first. */
   readonly candidates: readonly Candidate[];

@@ -3,6 +3,7 @@
  * moves, forgiveness and failback. The planner remembers only timers, backoff counts and recent proposals.
  * Safety does not depend on it, because the ledger validates each command.
  */
+
 import type { LogIndex, Millis, NodeId, Term } from "../../consensus/core/types.ts";
 import { mayBePromised } from "../../consensus/ledger/promises.ts";
 import { groupSpecOf, maintainedBy, unwantedOn } from "../../consensus/ledger/query.ts";
@@ -28,6 +29,7 @@ import {
   returnsFrom,
   type Strikes,
 } from "./backoff.ts";
+import { claimsForShots } from "./claims.ts";
 import { awaitedFor } from "./newcomers.ts";
 import { FAILBACK, fitnessOf, heldCounts, place, wasMovedByRequest } from "./place.ts";
 import { betterThan, rankOf } from "./preference.ts";
@@ -176,6 +178,7 @@ class Round {
       // A lease that `first` frees ignores `retryAfter`, because a refused entry may be proposed again.
       this.claimAndGrant(then, lease, !untouched, new Set());
     }
+    this.claimForShots(then);
     return this.commands;
   }
 
@@ -193,6 +196,7 @@ class Round {
       } else if (touched) this.considerFailback(spec, lease, live);
       if (lease.failures.size > 0) this.considerForgiveness(spec, lease, live);
     }
+    this.claimForShots(this.ledger);
     for (const key of this.state.since.keys()) if (!live.has(key)) this.state.since.delete(key);
     const { strikes, returns } = this.state;
     forgetOldStrikes(strikes, this.context.now, FAILURES_REMEMBERED_MS);
@@ -245,6 +249,13 @@ class Round {
       this.commands.push({ type: "claim", group, successor: to, fromToken, reason });
     }
     this.commands.push({ type: "grant", group, session: to, fromToken, reason });
+  }
+
+  private claimForShots(ledger: Ledger): void {
+    for (const claim of claimsForShots(ledger, { alive: this.context.alive })) {
+      const what = `${claim.fromToken} ${sessionKey(claim.successor)}`;
+      if (this.fresh(`claim ${claim.group}`, what, false)) this.commands.push(claim);
+    }
   }
 
   /** Promises a moving group to its target, which can then start on the handoff alone (S1). */

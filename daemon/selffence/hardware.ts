@@ -1,0 +1,99 @@
+/** The only code that can reset this machine: its watchdog device, and sysrq. */
+import { closeSync, constants, openSync, readFileSync, writeSync } from "node:fs";
+import { basename } from "node:path";
+import type { WatchdogSpec } from "../../consensus/ledger/types.ts";
+import { controlDevice } from "../../network/kernel/syscalls.ts";
+import { whyKernelIsShared } from "./ownkernel.ts";
+
+/** It keeps running if this process ends without `disarm`. */
+export interface Watchdog {
+  feed(): void;
+  disarm(): void;
+}
+
+/** Both methods throw an error that says why they cannot act. */
+export interface ResetHardware {
+  /** `onRecord`: the device may be running for the cluster, so a failure must not disarm it (F6). */
+  arm(spec: WatchdogSpec, onRecord: boolean): Watchdog;
+  /** Resets at once. It syncs no disk, because a hanging disk may be the cause. */
+  sysrq(): void;
+}
+
+// From linux/watchdog.h.
+const WDIOC_GETSUPPORT = 0x80285700;
+const WDIOC_KEEPALIVE = 0x80045705;
+const WDIOC_SETTIMEOUT = 0xc0045706;
+const WDIOC_GETTIMEOUT = 0x80045707;
+const WDIOF_MAGICCLOSE = 0x100;
+const WDIOF_ALARMONLY = 0x400;
+
+function openOnOwnMachine(path: string): number {
+  const shared = whyKernelIsShared();
+  if (shared !== null)
+    throw new Error(`this daemon runs in a container (${shared}), and must not reset its host`);
+  return openSync(path, constants.O_WRONLY);
+}
+
+/** Opening such a device would reset the machine at the daemon's next stop, so ask before. */
+function hasNoWayOut(device: string): boolean {
+  const name = device === "/dev/watchdog" ? "watchdog0" : basename(device);
+  try {
+    return readFileSync(`/sys/class/watchdog/${name}/nowayout`, "utf8").trim() === "1";
+  } catch {
+    return false; // Not every driver tells.
+  }
+}
+
+function checkKind(fd: number, { software }: WatchdogSpec): void {
+  const info = Buffer.alloc(40);
+  controlDevice(fd, WDIOC_GETSUPPORT, info, "asking what it supports");
+  const options = info.readUInt32LE(0);
+  const [identity = ""] = info.toString("latin1", 8).split("\0");
+  if ((options & WDIOF_MAGICCLOSE) === 0)
+    throw new Error(`a crash would disarm ${identity}; use another device`);
+  if ((options & WDIOF_ALARMONLY) !== 0) throw new Error(`${identity} resets nothing; use another device`);
+  if (/software/i.test(identity) && !software)
+    throw new Error(
+      "it is a software watchdog, which stops when the kernel hangs; to accept that, set software: true",
+    );
+}
+
+function setSeconds(fd: number, seconds: number): void {
+  const value = Buffer.alloc(4);
+  controlDevice(fd, WDIOC_GETTIMEOUT, value, "reading its timeout");
+  // Setting it feeds the device once more, which the margin does not allow for (F5).
+  if (value.readInt32LE() === seconds) return;
+  value.writeInt32LE(seconds);
+  controlDevice(fd, WDIOC_SETTIMEOUT, value, `setting its timeout to ${seconds} s`);
+  const taken = value.readInt32LE();
+  if (taken !== seconds) throw new Error(`it cannot count ${seconds} s; set timeout: ${taken}s`);
+}
+
+export const resetHardware: ResetHardware = {
+  arm(spec, onRecord) {
+    if (hasNoWayOut(spec.device))
+      throw new Error("it could never be disarmed; load its driver with nowayout=0");
+    const fd = openOnOwnMachine(spec.device);
+    const disarm = (): void => {
+      writeSync(fd, "V");
+      closeSync(fd);
+    };
+    try {
+      checkKind(fd, spec);
+      setSeconds(fd, spec.timeout / 1000);
+    } catch (error) {
+      if (onRecord) closeSync(fd);
+      else disarm();
+      throw error;
+    }
+    return { feed: () => controlDevice(fd, WDIOC_KEEPALIVE, Buffer.alloc(4), "feeding it"), disarm };
+  },
+  sysrq() {
+    const fd = openOnOwnMachine("/proc/sysrq-trigger");
+    try {
+      writeSync(fd, "b");
+    } finally {
+      closeSync(fd);
+    }
+  },
+};

@@ -1,0 +1,86 @@
+/** Performs the acts of `fencing/watchdog.ts` on this machine's device. */
+import type { Millis } from "../../consensus/core/types.ts";
+import type { Command } from "../../consensus/ledger/types.ts";
+import type { Replica } from "../../consensus/replica.ts";
+import { messageOf } from "../../errors.ts";
+import { type Armed, considerWatchdog, type WatchdogAct } from "../../fencing/watchdog.ts";
+import type { ResetHardware, Watchdog } from "./hardware.ts";
+
+export interface OwnWatchdogDeps {
+  readonly replica: Pick<Replica, "ledger" | "session" | "confirmedUntil">;
+  readonly hardware: Pick<ResetHardware, "arm">;
+  readonly now: () => Millis;
+  readonly propose: (commands: readonly Command[]) => void;
+  readonly note: (level: "info" | "warn", text: string) => void;
+}
+
+export class OwnWatchdog {
+  /** Why the device is not armed or not fed, or null. */
+  trouble: string | null = null;
+  /** The daemon shuts down, and wants the watchdog off the record. */
+  leaving = false;
+  readonly #deps: OwnWatchdogDeps;
+  #open: { readonly armed: Armed; readonly device: Watchdog } | null = null;
+  #unusable = false;
+
+  constructor(deps: OwnWatchdogDeps) {
+    this.#deps = deps;
+  }
+
+  /** Null unless this process has armed the device. */
+  get timeout(): Millis | null {
+    return this.#open?.armed.spec.timeout ?? null;
+  }
+
+  /** Whether the device may be running, for this process or the one before. */
+  get mayRun(): boolean {
+    return this.#open !== null || this.#isOnRecord();
+  }
+
+  tick(): void {
+    const { replica, now, note } = this.#deps;
+    const { ledger, session, confirmedUntil } = replica;
+    const armed = this.#open?.armed ?? null;
+    const facts = { ledger, session, confirmedUntil, armed, unusable: this.#unusable, leaving: this.leaving };
+    const acts = considerWatchdog(facts, now());
+    let trouble: string | null = null;
+    if (armed !== null && acts.length === 0)
+      trouble = `this node has no valid session, so its watchdog resets the machine within ${armed.spec.timeout} ms`;
+    try {
+      for (const act of acts) this.#perform(act);
+    } catch (error) {
+      const busy = (error as NodeJS.ErrnoException).code === "EBUSY";
+      this.#unusable = !busy;
+      const why = busy ? "another process has it, such as systemd with RuntimeWatchdogSec" : messageOf(error);
+      trouble = `this node cannot use its watchdog: ${why}`;
+    }
+    if (trouble !== null && trouble !== this.trouble) note("warn", trouble);
+    this.trouble = trouble;
+  }
+
+  #isOnRecord(): boolean {
+    const { ledger, session } = this.#deps.replica;
+    return (ledger.watchdogs.get(session.node)?.armed ?? null) !== null;
+  }
+
+  #perform(act: WatchdogAct): void {
+    const { hardware, propose, note } = this.#deps;
+    switch (act.type) {
+      case "arm":
+        this.#open = { armed: act.armed, device: hardware.arm(act.armed.spec, this.#isOnRecord()) };
+        note("info", `the watchdog ${act.armed.spec.device} is armed`);
+        return;
+      case "feed":
+        this.#open?.device.feed();
+        return;
+      case "disarm":
+        this.#open?.device.disarm();
+        this.#open = null;
+        note("info", "the watchdog is disarmed");
+        return;
+      case "watchdog":
+        propose([act]);
+        return;
+    }
+  }
+}

@@ -1,0 +1,154 @@
+/** Keeps the watchdog, and resets the machine when a stop is hopeless: by the watchdog, else by sysrq (F7). */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Millis } from "../../consensus/core/types.ts";
+import { fencesItself } from "../../consensus/ledger/fencepolicy.ts";
+import { messageOf } from "../../errors.ts";
+import { hopelessStop, type Stop } from "../../fencing/selffence.ts";
+import { wantedWatchdog } from "../../fencing/watchdog.ts";
+import type { LocalGroup } from "../../services/localgroup.ts";
+import type { ResetHardware } from "./hardware.ts";
+import { OwnWatchdog, type OwnWatchdogDeps } from "./ownwatchdog.ts";
+
+export interface SelfFenceDeps extends OwnWatchdogDeps {
+  readonly hardware: ResetHardware;
+  readonly groups: () => Iterable<Pick<LocalGroup, "name" | "phase" | "since" | "why">>;
+  /** Writes the reset down. False: there have been too many. Never rejects. */
+  readonly admit: (why: string) => Promise<boolean>;
+}
+
+type Reset =
+  | { readonly type: "recording" }
+  /** The watchdog is no longer fed. */
+  | { readonly type: "awaited"; readonly sysrqAt: Millis }
+  | { readonly type: "impossible"; readonly reason: string };
+
+const TICK_MS = 1_000;
+/** How often a stopping daemon looks whether its watchdog is off the record, and for how long. */
+const LEAVING = { everyMs: 100, times: 100 };
+
+export class SelfFence {
+  readonly #deps: SelfFenceDeps;
+  readonly #watchdog: OwnWatchdog;
+  #timer: NodeJS.Timeout | null = null;
+  #reset: Reset | null = null;
+
+  constructor(deps: SelfFenceDeps) {
+    this.#deps = deps;
+    this.#watchdog = new OwnWatchdog(deps);
+  }
+
+  /** Call when the ledger has changed. No timer runs unless the document asks for one of the two. */
+  follow(): void {
+    if (this.#timer !== null) return;
+    const { ledger, session } = this.#deps.replica;
+    const wanted = wantedWatchdog(ledger, session.node) !== null || this.#watchdog.mayRun;
+    if (!wanted && !this.#isAsked() && this.#watchdog.trouble === null) return;
+    // After a restart the device still counts from the last feed of the previous process, so hurry.
+    const hurry = wanted && this.#watchdog.trouble === null ? TICK_MS : Number.POSITIVE_INFINITY;
+    this.#timer = setTimeout(
+      () => {
+        this.tick();
+        this.#timer = null;
+        this.follow();
+      },
+      Math.min(TICK_MS, (this.#watchdog.timeout ?? hurry) / 5),
+    ).unref();
+  }
+
+  tick(): void {
+    const reset = this.#reset;
+    if (reset?.type === "awaited") {
+      if (this.#deps.now() >= reset.sysrqAt) this.#sysrq();
+      return;
+    }
+    this.#watchdog.tick();
+    if (reset?.type === "recording") return;
+    const why = this.#isAsked() ? this.#hopeless(this.#deps.now()) : null;
+    if (why === null) this.#reset = null;
+    else if (reset === null) void this.#begin(why);
+  }
+
+  /** For status. */
+  troubles(): string[] {
+    const { trouble } = this.#watchdog;
+    const why = this.#hopeless(this.#deps.now());
+    return [
+      ...(trouble === null ? [] : [trouble]),
+      ...(why === null ? [] : [`${why}; ${this.#consequence()}`]),
+    ];
+  }
+
+  /** Call at the end of a shutdown, while the loop still runs. It takes the watchdog off the record (F6). */
+  async leave(): Promise<void> {
+    this.#watchdog.leaving = true;
+    for (let i = 0; i < LEAVING.times && (this.#watchdog.mayRun || this.#mayReset()); i++) {
+      this.tick();
+      await sleep(LEAVING.everyMs);
+    }
+    if (this.#watchdog.timeout !== null)
+      this.#deps.note(
+        "warn",
+        "the cluster still relies on this node's watchdog, so it will reset the machine",
+      );
+  }
+
+  /** Leaves the device as it is. In a restart in place the next process takes it over. */
+  close(): void {
+    // The timer stays set, so that `follow` starts no other.
+    if (this.#timer !== null) clearTimeout(this.#timer);
+  }
+
+  #isAsked(): boolean {
+    const { ledger, session } = this.#deps.replica;
+    return ledger.document !== null && fencesItself(ledger.document, session.node);
+  }
+
+  #mayReset(): boolean {
+    return (
+      this.#isAsked() &&
+      this.#reset?.type !== "impossible" &&
+      this.#hopeless(Number.POSITIVE_INFINITY) !== null
+    );
+  }
+
+  #hopeless(at: Millis): string | null {
+    const stops: Stop[] = [];
+    for (const { name, phase, since, why } of this.#deps.groups())
+      if (phase === "stopping" || phase === "stop-failed")
+        stops.push({ group: name, failed: phase === "stop-failed", since, why });
+    return hopelessStop(this.#deps.replica.ledger, stops, at);
+  }
+
+  #consequence(): string {
+    const impossible = this.#reset?.type === "impossible" ? this.#reset.reason : null;
+    const reason = this.#isAsked() ? impossible : "fencing.selfFence is not on";
+    return reason === null
+      ? "this node resets its machine"
+      : `this node does not reset its machine, because ${reason}. The group stays down: reboot the machine`;
+  }
+
+  async #begin(why: string): Promise<void> {
+    const { admit, note, now } = this.#deps;
+    this.#reset = { type: "recording" };
+    note("warn", `${why}; this machine must be reset`);
+    const admitted = await admit(why);
+    const { timeout } = this.#watchdog;
+    if (!admitted) this.#giveUp("it has done so three times in ten minutes");
+    else if (timeout === null) this.#sysrq();
+    else this.#reset = { type: "awaited", sysrqAt: now() + 2 * timeout };
+  }
+
+  #sysrq(): void {
+    try {
+      this.#deps.hardware.sysrq();
+      this.#giveUp("the kernel has ignored sysrq");
+    } catch (error) {
+      this.#giveUp(`it has neither a watchdog nor sysrq: ${messageOf(error)}`);
+    }
+  }
+
+  #giveUp(reason: string): void {
+    this.#reset = { type: "impossible", reason };
+    this.#deps.note("warn", this.#consequence());
+  }
+}

@@ -1,0 +1,54 @@
+/** What any node can tell from its ledger about awaited proofs and watchdogs, for status. */
+import type { NodeId } from "../consensus/core/types.ts";
+import { currentSession, nodeSpecOf } from "../consensus/ledger/query.ts";
+import type { Ledger } from "../consensus/ledger/types.ts";
+import { awaitsProof, executorOf, neededShots } from "../consensus/ledger/unproven.ts";
+import { recentProofs, SHOT_LIMITS } from "./policy.ts";
+import { wantedWatchdog } from "./watchdog.ts";
+
+/** Whether a watchdog is on record for the node's newest incarnation (R9). */
+export function mustDieOnSilence(ledger: Ledger, node: NodeId): boolean {
+  const record = ledger.watchdogs.get(node);
+  const newest = currentSession(ledger, node)?.id ?? ledger.ended.get(node);
+  return record !== undefined && record.armed !== null && record.incarnation === newest?.incarnation;
+}
+
+export function proofWarnings(ledger: Ledger, wallClock: number): string[] {
+  const nodes = ledger.document?.nodes ?? [];
+  const unarmed = nodes
+    .filter(({ name }) => wantedWatchdog(ledger, name) !== null && currentSession(ledger, name) !== null)
+    .filter(({ name }) => !mustDieOnSilence(ledger, name))
+    .map(({ name }) => `${name} has not armed its watchdog; its own status says why`);
+  // A pair describes its takeover itself.
+  if (nodes.filter(({ voter }) => voter).length < 3) return unarmed;
+  const lost = new Set<NodeId>();
+  for (const lease of ledger.leases.values())
+    if (lease.holder !== null && awaitsProof(ledger, lease, "operator")) lost.add(lease.holder.node);
+  return [...unarmed, ...[...lost].map((node) => describeWait(ledger, node, wallClock))];
+}
+
+function describeWait(ledger: Ledger, node: NodeId, wallClock: number): string {
+  if (currentSession(ledger, node) !== null)
+    return (
+      `${node} is back, but has not released its former groups. ` +
+      `If that lasts, switch it off and run leasehold fence confirm ${node}`
+    );
+  const reset = mustDieOnSilence(ledger, node) ? "; the cluster waits for its watchdog" : "";
+  return (
+    `${node} is not proven to be off: ${describeShot(ledger, node, wallClock)}${reset}. ` +
+    `If you are sure that ${node} is off, run leasehold fence confirm ${node}`
+  );
+}
+
+function describeShot(ledger: Ledger, node: NodeId, wallClock: number): string {
+  if (nodeSpecOf(ledger, node)?.power === undefined) return "it has no fence device";
+  if (recentProofs(ledger.stops, node, wallClock).length >= SHOT_LIMITS.shots)
+    return "it was switched off three times in ten minutes, and is not shot again";
+  const executor = executorOf(
+    ledger,
+    neededShots(ledger).filter(({ target }) => target === node),
+  );
+  return executor === null
+    ? "no node is to take its groups now, so it is not shot"
+    : `no fence device has shown ${executor.node}, its successor, that it is`;
+}

@@ -1,0 +1,30 @@
+/** When a node gives up on stopping a group, and resets its machine (F7). */
+import type { Millis } from "../consensus/core/types.ts";
+import { groupSpecOf, maintainedBy } from "../consensus/ledger/query.ts";
+import { type GroupName, type Ledger, servicesOf } from "../consensus/ledger/types.ts";
+
+/** A group that this node is stopping, for whatever reason: a move, a surrender, the end of its session. */
+export interface Stop {
+  readonly group: GroupName;
+  readonly failed: boolean;
+  /** When this stop began, or began to fail. */
+  readonly since: Millis;
+  readonly why: string;
+}
+
+/** A kill is repeated each second, and a process may leave a slow system call meanwhile. */
+const PATIENCE_MS = 10_000;
+
+/** Describes the first stop that has failed for good or does not end. Null if there is none. */
+export function hopelessStop(ledger: Ledger, stops: readonly Stop[], now: Millis): string | null {
+  for (const { group, failed, since, why } of stops) {
+    if (maintainedBy(ledger, group) !== null) continue;
+    const spec = groupSpecOf(ledger, group);
+    // An orderly stop first waits for a start that is under way.
+    const services = failed || spec === null ? [] : servicesOf(spec);
+    const allowed = services.reduce((sum, each) => sum + each.startTimeout + each.stopTimeout, PATIENCE_MS);
+    if (now - since >= allowed)
+      return `the stop of ${group} ${failed ? "has failed" : "does not end"} (${why})`;
+  }
+  return null;
+}

@@ -1,0 +1,245 @@
+/**
+ * The shots of a successor where three or more nodes vote (F1 to F4). This file takes facts and returns acts.
+ * `consensus/shotdriver.ts` performs them in the same loop iteration.
+ */
+import type { Millis, NodeId } from "../consensus/core/types.ts";
+import type { Command, FenceAttempt, Incarnation, Outlet, StopRecord } from "../consensus/ledger/types.ts";
+import { describeOutlets } from "./evidence.ts";
+import { RETURN_GRACE_MS, recentProofs, SHOT_LIMITS } from "./policy.ts";
+
+type ProveStop = Extract<Command, { type: "prove-stop" }>;
+
+/** A node that this node's committed Claim tells it to switch off. */
+export interface Target {
+  readonly node: NodeId;
+  /** The newest incarnation whose session has ended. */
+  readonly incarnation: Incarnation;
+  readonly levels: readonly (readonly Outlet[])[];
+  /** An operator has requested its restart. */
+  readonly restarting: boolean;
+}
+
+export interface SuccessionFacts {
+  readonly self: NodeId;
+  /** The deadline of this node's session. */
+  readonly validUntil: Millis;
+  readonly targets: readonly Target[];
+  readonly stops: readonly StopRecord[];
+  readonly wallClock: number;
+  readonly switchOn: boolean;
+  readonly hasSession: (node: NodeId) => boolean;
+  /** When this incarnation was last heard; -Infinity if it is not the node's newest. */
+  readonly heardAt: (node: NodeId, incarnation: Incarnation) => Millis;
+}
+
+export interface Order {
+  readonly type: "power";
+  readonly id: number;
+  readonly node: NodeId;
+  readonly action: "off" | "status" | "on";
+  readonly outlets: readonly Outlet[];
+  readonly until: Millis;
+}
+export type SuccessionAct = Order | ProveStop;
+
+export interface PowerAnswer {
+  readonly id: number;
+  readonly attempts: readonly FenceAttempt[];
+  readonly askedAt: Millis | null;
+}
+
+type Step =
+  | { readonly type: "fire"; readonly level: number }
+  | { readonly type: "prove"; readonly proof: ProveStop; readonly askedAt: Millis }
+  | { readonly type: "switch-on"; readonly tries: number };
+
+/** The work on one lost incarnation, from the first order until its machine is on again. */
+interface Case {
+  readonly target: Target;
+  step: Step;
+  notBefore: Millis;
+  underway: Order | null;
+  attempts: readonly FenceAttempt[];
+  /** The outlets that this node has commanded off. */
+  switched: readonly Outlet[];
+}
+
+export interface Succession {
+  readonly cases: Map<NodeId, Case>;
+  /** This node's shots that have brought no proof. The others are in the ledger. */
+  failures: readonly { readonly node: NodeId; readonly at: Millis }[];
+  /** Orders count down, so that their ids differ from those of a pair. */
+  lastId: number;
+}
+
+export const createSuccession = (): Succession => ({ cases: new Map(), failures: [], lastId: 0 });
+
+const PROPOSE_AGAIN_MS = 250;
+const TRY_AGAIN_MS = 2_000;
+const READ_AGAIN_MS = 20_000;
+/** The majority may need the vote of the machine that is off (F4). */
+const COMMIT_PATIENCE_MS = 30_000;
+const SWITCH_ON_TRIES = 3;
+/** A proof stores no more than these, however long the devices have failed. */
+const ATTEMPTS_MAX = 64;
+
+/** Returns the acts that are due. Call it after each event while there is a target or a case. */
+export function considerSuccession(state: Succession, facts: SuccessionFacts, now: Millis): SuccessionAct[] {
+  for (const target of facts.targets) {
+    const known = state.cases.get(target.node);
+    if (known !== undefined && (known.underway !== null || known.target.incarnation === target.incarnation))
+      continue;
+    state.cases.set(target.node, {
+      target,
+      step: { type: "fire", level: 0 },
+      notBefore: target.restarting ? now + RETURN_GRACE_MS : now,
+      underway: null,
+      attempts: [],
+      switched: known?.switched ?? [],
+    });
+  }
+  const acts: SuccessionAct[] = [];
+  for (const open of state.cases.values()) {
+    if (open.underway !== null) continue;
+    if (!advance(state, open, facts, now)) state.cases.delete(open.target.node);
+    else if (now >= open.notBefore) acts.push(...dueActs(state, open, facts, now));
+  }
+  return acts;
+}
+
+function enter(open: Case, step: Step, notBefore: Millis): void {
+  open.step = step;
+  open.notBefore = notBefore;
+}
+
+const targetOf = ({ target }: Case, { targets }: SuccessionFacts): Target | undefined =>
+  targets.find(({ node }) => node === target.node);
+
+/** Follows the ledger and the heartbeats. Returns false when the case is closed. */
+function advance(state: Succession, open: Case, facts: SuccessionFacts, now: Millis): boolean {
+  const { step } = open;
+  const { node, incarnation } = open.target;
+  const switchOn = (): boolean => {
+    enter(open, { type: "switch-on", tries: SWITCH_ON_TRIES }, now);
+    return facts.switchOn && open.switched.length > 0;
+  };
+  const needed = targetOf(open, facts) !== undefined;
+  const stop = facts.stops.find((each) => each.node === node && each.incarnation >= incarnation);
+  switch (step.type) {
+    case "fire":
+      if (needed) return true;
+      // A failed shot may have left a node that is back with one of its two supplies off.
+      return facts.hasSession(node) ? switchOn() : stop === undefined && open.switched.length > 0;
+    case "prove":
+      // After another proof, such as an operator's, the machine may be meant to stay off (F4).
+      if (stop !== undefined && !needed) return stop.evidence === step.proof.evidence && switchOn();
+      // It is heard although it was read as off, so the outlet may be another machine's (F3).
+      if (facts.heardAt(node, incarnation) > step.askedAt) fail(state, open, now);
+      else if (now - step.askedAt > COMMIT_PATIENCE_MS && now >= facts.validUntil) return switchOn();
+      return true;
+    case "switch-on":
+      return step.tries > 0 || !(needed || facts.hasSession(node));
+  }
+}
+
+function dueActs(state: Succession, open: Case, facts: SuccessionFacts, now: Millis): SuccessionAct[] {
+  const { step } = open;
+  switch (step.type) {
+    case "fire": {
+      const target = targetOf(open, facts);
+      if (target === undefined || now >= facts.validUntil) return []; // F1
+      const outlets = target.levels[step.level] ?? target.levels[0] ?? [];
+      const action = isExhausted(state, target.node, facts, now) ? "status" : "off";
+      return order(state, open, { action, outlets, until: facts.validUntil });
+    }
+    case "prove":
+      open.notBefore = now + PROPOSE_AGAIN_MS;
+      return [step.proof];
+    case "switch-on":
+      if (step.tries === 0) return [];
+      return order(state, open, { action: "on", outlets: open.switched, until: Number.MAX_SAFE_INTEGER });
+  }
+}
+
+/** Gives the order, unless one of its devices is busy with another (F2). */
+function order(state: Succession, open: Case, what: Pick<Order, "action" | "outlets" | "until">): Order[] {
+  const busy = [...state.cases.values()].flatMap(({ underway }) => underway?.outlets ?? []);
+  if (what.outlets.some(({ device }) => busy.some((other) => other.device === device))) return [];
+  open.underway = { type: "power", id: --state.lastId, node: open.target.node, ...what };
+  return [open.underway];
+}
+
+const recentFailures = ({ failures }: Succession, now: Millis): Succession["failures"] =>
+  failures.filter(({ at }) => now - at < SHOT_LIMITS.window);
+
+/** Whether the node has had all its shots for now (F4). */
+function isExhausted(state: Succession, node: NodeId, facts: SuccessionFacts, now: Millis): boolean {
+  const failed = recentFailures(state, now).filter((failure) => failure.node === node).length;
+  return failed + recentProofs(facts.stops, node, facts.wallClock).length >= SHOT_LIMITS.shots;
+}
+
+function fail(state: Succession, open: Case, now: Millis): void {
+  state.failures = [...recentFailures(state, now), { node: open.target.node, at: now }];
+  enter(open, { type: "fire", level: 0 }, now + TRY_AGAIN_MS);
+}
+
+/** Records the result of an order. It ignores the answers to other orders. */
+export function onAnswer(state: Succession, answer: PowerAnswer, facts: SuccessionFacts, now: Millis): void {
+  const open = [...state.cases.values()].find(({ underway }) => underway?.id === answer.id);
+  if (open === undefined || open.underway === null) return;
+  const { step, underway } = open;
+  open.underway = null;
+  // No device was asked: the order was too late (T4), or the journal failed.
+  if (answer.attempts.length === 0) open.notBefore = now + PROPOSE_AGAIN_MS;
+  else if (step.type === "fire") {
+    note(open, underway, answer);
+    const { askedAt } = answer;
+    const { levels } = targetOf(open, facts) ?? open.target;
+    if (askedAt !== null)
+      enter(open, { type: "prove", proof: proofOf(open, underway, facts.self), askedAt }, now);
+    else if (step.level + 1 < levels.length) enter(open, { type: "fire", level: step.level + 1 }, now);
+    else if (underway.action === "off") fail(state, open, now);
+    else enter(open, { type: "fire", level: 0 }, now + READ_AGAIN_MS);
+  } else if (step.type === "switch-on") {
+    const refused = answer.attempts.filter(({ accepted }) => !accepted);
+    open.switched = open.switched.filter((outlet) => includes(refused, outlet));
+    if (open.switched.length === 0) state.cases.delete(underway.node);
+    else enter(open, { type: "switch-on", tries: step.tries - 1 }, now + TRY_AGAIN_MS);
+  }
+}
+
+const includes = (outlets: readonly Outlet[], { device, outlet }: Outlet): boolean =>
+  outlets.some((each) => each.device === device && each.outlet === outlet);
+
+function note(open: Case, { action, outlets }: Order, { attempts }: PowerAnswer): void {
+  open.attempts = [...open.attempts, ...attempts].slice(-ATTEMPTS_MAX);
+  if (action === "off")
+    open.switched = [...outlets, ...open.switched.filter((each) => !includes(outlets, each))];
+}
+
+/** The incarnation is the one from before the order, whatever has started since (F3). */
+function proofOf({ target, attempts }: Case, { outlets }: Order, by: NodeId): ProveStop {
+  const { node, incarnation } = target;
+  const evidence = `${describeOutlets(outlets)}: its successor read ${node} as off by an independent query`;
+  return { type: "prove-stop", node, incarnation, kind: "fenced", by, evidence, attempts };
+}
+
+/** What only the successor knows, for its status and its log. */
+export function successionWarnings(state: Succession, facts: SuccessionFacts, now: Millis): string[] {
+  return [...state.cases.values()].flatMap((open) => {
+    const { step, target } = open;
+    const { node } = target;
+    if (step.type === "switch-on" && step.tries === 0)
+      return [
+        `${describeOutlets(open.switched)} did not switch ${node} on again: run leasehold fence ${node} --on`,
+      ];
+    if (step.type !== "fire" || targetOf(open, facts) === undefined) return [];
+    const confirm = `If you are sure that ${node} is off, run leasehold fence confirm ${node}`;
+    if (isExhausted(state, node, facts, now))
+      return [
+        `${node} has had three shots in ten minutes, and gets no more: check it and its fence device. ${confirm}`,
+      ];
+    const failed = open.attempts.length > 0 && state.failures.some((failure) => failure.node === node);
+    return failed ? [`no device has shown ${node} to be off; this node tries again. ${confirm}`] : [];
+  });
+}

@@ -1,0 +1,64 @@
+/** When a node arms, feeds, records and disarms its own watchdog (F5, F6). */
+import { type LogIndex, logIndex, type Millis } from "../consensus/core/types.ts";
+import { nodeSpecOf } from "../consensus/ledger/query.ts";
+import type { Command, Ledger, SessionId, WatchdogSpec } from "../consensus/ledger/types.ts";
+
+/** A watchdog that this process has armed. `after` is the index of the node's record at that time. */
+export interface Armed {
+  readonly spec: WatchdogSpec;
+  readonly after: LogIndex;
+}
+
+export interface OwnWatchdogFacts {
+  readonly ledger: Ledger;
+  readonly session: SessionId;
+  /** The session's deadline by the voters' echoes, without jeopardy. */
+  readonly confirmedUntil: Millis;
+  readonly armed: Armed | null;
+  /** The device could not be armed, and not just because the previous process still has it. */
+  readonly unusable: boolean;
+  /** The daemon shuts down. */
+  readonly leaving: boolean;
+}
+
+export type WatchdogAct =
+  | { readonly type: "arm"; readonly armed: Armed }
+  | { readonly type: "feed" }
+  | { readonly type: "disarm" }
+  | Extract<Command, { type: "watchdog" }>;
+
+/** Maintenance of the whole cluster disarms all watchdogs, so that its nodes can be stopped. */
+export const wantedWatchdog = (ledger: Ledger, node: SessionId["node"]): WatchdogSpec | null =>
+  ledger.maintained.has(null) ? null : (nodeSpecOf(ledger, node)?.watchdog ?? null);
+
+const isSame = (a: WatchdogSpec, b: WatchdogSpec | null): boolean =>
+  a.device === b?.device && a.timeout === b.timeout && a.software === b.software;
+
+/** Returns the acts that are due, in order. Call it several times within a timeout. */
+export function considerWatchdog(facts: OwnWatchdogFacts, now: Millis): WatchdogAct[] {
+  const { ledger, session, armed } = facts;
+  const record = ledger.watchdogs.get(session.node);
+  const recorded = record?.armed ?? null;
+  const replaces = record?.index ?? logIndex(0);
+  const wanted = facts.leaving ? null : wantedWatchdog(ledger, session.node);
+  // The end of the record is committed, and no command in flight can bring it back (F6).
+  const withdrawn = armed !== null && recorded === null && replaces > armed.after;
+  if (withdrawn || (armed !== null && ledger.retired.has(session.node))) return [{ type: "disarm" }];
+  // Opening the device feeds it too (F5).
+  if (now >= facts.confirmedUntil) return [];
+  const put = (spec: WatchdogSpec | null): WatchdogAct => ({
+    type: "watchdog",
+    session,
+    replaces,
+    armed: spec,
+  });
+  if (armed === null) {
+    if (facts.unusable && recorded !== null) return [put(null)];
+    // The previous process may have left it running, and the others wait by its timeout (F6).
+    const spec = recorded ?? wanted;
+    return spec === null ? [] : [{ type: "arm", armed: { spec, after: replaces } }];
+  }
+  if (!isSame(armed.spec, wanted)) return [{ type: "feed" }, put(null)];
+  const known = recorded !== null && record?.incarnation === session.incarnation;
+  return known ? [{ type: "feed" }] : [{ type: "feed" }, put(armed.spec)];
+}
