@@ -128,7 +128,7 @@ function readPreferences(
 }
 
 /** Returns null for "never", and undefined if the value is invalid. */
-function readFailback(reading: FieldReader, at: FieldLocation): GroupSpec["failback"] | undefined {
+export function readFailback(reading: FieldReader, at: FieldLocation): GroupSpec["failback"] | undefined {
   if (!isGiven(at) || at.value === "never") return null;
   if (at.value === "immediate") return { after: 0 };
   // A number without a unit is refused: it is unlikely to mean milliseconds.

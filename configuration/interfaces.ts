@@ -1,37 +1,60 @@
 /** Reads the interfaces (`cards`) of the node file, and finds the one for a floating address. */
+
 import type { Cidr, NetworkInterface } from "../network/port.ts";
 import { formatCidr, inSubnet, parseAddress, parseCidr, unusable } from "./addresses.ts";
-import { type FieldLocation, type FieldReader, isGiven } from "./fieldreader.ts";
+import { type FieldLocation, type FieldReader, type Fields, isGiven } from "./fieldreader.ts";
+import {
+  checkStandbyEntry,
+  claimsStandby,
+  INTERFACE_NAME,
+  POLLING_FIELDS,
+  readPolling,
+  servedBy,
+} from "./standbys.ts";
 
-const INTERFACE_NAME = /^[^\s/]{1,15}$/;
 const STATIONARY = "its stationary address with the prefix length, such as 10.0.0.1/24";
 
 /** An interface, with the locations of its addresses in the file. */
 interface WrittenInterface {
   readonly card: NetworkInterface;
   readonly places: readonly FieldLocation[];
+  readonly fields: Fields;
+  readonly isStandby: boolean;
 }
 
-/** Returns an empty list if the field is absent, and null after reporting a problem. */
+/** Returns the primaries: an empty list if the field is absent, and null after reporting a problem. */
 export function readInterfaces(reading: FieldReader, at: FieldLocation): NetworkInterface[] | null {
   if (!isGiven(at)) return [];
   const items = reading.items(at, "a list of interfaces", 1, 32);
   if (items === null) return null;
   const names = new Set<string>();
-  const read = items.map((item) => readInterface(reading, item, names));
+  const read = items
+    .map((item) => readInterface(reading, item, names, servedBy(item, items)))
+    .filter((iface) => iface !== undefined);
   const interfaces = read.filter((iface) => iface !== null);
   for (const [i, later] of interfaces.entries()) {
     for (const earlier of interfaces.slice(0, i)) checkApart(reading, earlier.card, later);
   }
-  return interfaces.length === read.length ? interfaces.map(({ card }) => card) : null;
+  const own = new Map(interfaces.map(({ card }) => [card.name, card.addresses]));
+  const primaries = interfaces.flatMap(({ card, fields, isStandby }) =>
+    isStandby ? [] : [{ ...card, ...readPolling(reading, fields, card.stationary, own) }],
+  );
+  return interfaces.length === read.length ? primaries : null;
 }
 
-function readInterface(reading: FieldReader, at: FieldLocation, names: Set<string>): WrittenInterface | null {
+/** `served`: the primaries that name it as their standby. Undefined for a standby without an address. */
+function readInterface(
+  reading: FieldReader,
+  at: FieldLocation,
+  names: Set<string>,
+  served: readonly string[],
+): WrittenInterface | null | undefined {
   const fields = reading.fields(at, "an interface: a map with name, role and address", [
     "name",
     "role",
     "address",
     "addresses",
+    ...POLLING_FIELDS,
   ]);
   if (fields === null) return null;
   const name = reading.text(fields("name"), "an interface name such as eth0", (text) =>
@@ -39,8 +62,12 @@ function readInterface(reading: FieldReader, at: FieldLocation, names: Set<strin
   );
   if (name !== null && names.has(name)) reading.complain(fields("name"), `${name} is named twice`);
   if (name !== null) names.add(name);
-  const role = reading.choice(fields("role"), ["primary"], "primary");
+  const isStandby = served.length > 0 || claimsStandby(at);
+  if (isStandby) checkStandbyEntry(reading, fields, served);
+  const role =
+    isStandby || reading.choice(fields("role"), ["primary", "standby"], "primary") ? "primary" : null;
   const several = isGiven(fields("addresses"));
+  if (isStandby && !several && !isGiven(fields("address"))) return undefined;
   if (several && isGiven(fields("address")))
     reading.complain(fields("address"), "cannot be combined with addresses; expected one of the two");
   const places = several ? reading.items(fields("addresses"), STATIONARY, 1, 32) : [fields("address")];
@@ -62,7 +89,7 @@ function readInterface(reading: FieldReader, at: FieldLocation, names: Set<strin
       reading.complain(place, `${text}; expected one IPv4 subnet for an interface`);
     }
   });
-  return { card: { name, role, stationary, addresses: fixed }, places };
+  return { card: { name, role, stationary, addresses: fixed }, places, fields, isStandby };
 }
 
 function readFixed(reading: FieldReader, at: FieldLocation): Cidr | null {

@@ -3,7 +3,7 @@ import { dirname, resolve } from "node:path";
 import { type NodeId, nodeId } from "../consensus/core/types.ts";
 import { addressesOf, type ClusterDocument } from "../consensus/ledger/types.ts";
 import { LeaseholdError } from "../errors.ts";
-import type { NetworkInterface } from "../network/port.ts";
+import { fixedAddresses, type NetworkInterface } from "../network/port.ts";
 import { formatCidr } from "./addresses.ts";
 import { type ClusterFile, readDocument } from "./cluster.ts";
 import { type FieldLocation, FieldReader, type Fields, isGiven, readName } from "./fieldreader.ts";
@@ -176,7 +176,7 @@ function checkPlace(
   }
   checkSerial(reading, fields("serial"), String(name), document);
   if (settings === null || own.role === "witness") return; // A witness needs no `cards`.
-  const fixed = new Set(settings.cards.flatMap(({ addresses }) => addresses.map(({ ip }) => ip)));
+  const fixed = new Set(settings.cards.flatMap(fixedAddresses).map(({ ip }) => ip));
   for (const address of own.addresses.filter((ip) => !fixed.has(ip)))
     reading.complain(
       fields("cards"),

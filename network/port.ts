@@ -14,6 +14,9 @@ export interface NetworkInterface {
   readonly stationary: Cidr;
   /** All its fixed addresses, IPv4 and IPv6, the first one included. */
   readonly addresses: readonly Cidr[];
+  readonly standby?: Standby;
+  /** How long it may be silent before it counts as failed. */
+  readonly downAfter?: Millis;
   /** Further subnets on its network, in which it has no stationary address. */
   readonly carries?: readonly Cidr[];
 }
@@ -43,6 +46,41 @@ export interface AddressSetup {
   readonly exempt: readonly string[];
   /** The neighbours to ping with this announcement. */
   readonly refresh: readonly string[];
+}
+
+/** The interface that takes a primary's addresses when the primary fails. */
+export interface Standby {
+  readonly name: string;
+  /** Its own addresses, in other subnets. They never move. */
+  readonly addresses: readonly Cidr[];
+  /** How long the primary must work before the addresses return; null: they stay. */
+  readonly backAfter: Millis | null;
+}
+
+/** The names of the primaries and of their standbys. The gate is attached to all of them (L1). */
+export const allInterfaceNames = (primaries: readonly NetworkInterface[]): string[] => [
+  ...new Set([
+    ...primaries.map(({ name }) => name),
+    ...primaries.flatMap(({ standby }) => standby?.name ?? []),
+  ]),
+];
+
+/** The stationary addresses of a primary and of its standby. */
+export const fixedAddresses = ({ addresses, standby }: NetworkInterface): readonly Cidr[] =>
+  standby === undefined ? addresses : [...addresses, ...standby.addresses];
+
+/** A primary as the polling sees it. `up`: a working interface carries its addresses. */
+export interface PolledLink {
+  readonly card: string;
+  readonly up: boolean;
+  readonly gone: boolean;
+  /** Null if the polling knows no more than the kernel. The ledger's `PolledFact` describes the fields. */
+  readonly polled: {
+    readonly fault: string;
+    readonly standby: string;
+    readonly standbyFault: string;
+    readonly switched: boolean;
+  } | null;
 }
 
 /** An operation on the gate, one nfnetlink batch each. The kernel counts a timeout from execution. */
@@ -140,9 +178,15 @@ export type NetworkChange =
   | { readonly type: "address-gone"; readonly card: string; readonly ip: string; readonly prefix: number }
   /**
    * `up`: carrier and administratively up. Sent for each watched interface at the start, then on change.
-   * `gone`: the interface itself.
+   * `gone`: the interface itself. `polled` is absent unless the change is a `PolledLink`.
    */
-  | { readonly type: "link"; readonly card: string; readonly up: boolean; readonly gone: boolean }
+  | {
+      readonly type: "link";
+      readonly card: string;
+      readonly up: boolean;
+      readonly gone: boolean;
+      readonly polled?: PolledLink["polled"];
+    }
   /** One of our nftables tables, chains, sets, rules or managed elements was changed by another process. */
   | { readonly type: "gate-disturbed"; readonly detail: string }
   /** Events were lost. The receiver must read the whole state again. */

@@ -127,7 +127,7 @@ test("a wrong interface is refused with line and field", () => {
   );
   assert.match(
     refused(NODE.replace("role: primary", "role: spare"))[0] ?? "",
-    /^node\.yaml:7: cards\[0\]\.role: expected primary, not "spare"/,
+    /^node\.yaml:7: cards\[0\]\.role: expected primary or standby, not "spare"/,
   );
   assert.match(
     refused(NODE.replace("10.0.0.1/24", "10.0.0.1"))[0] ?? "",

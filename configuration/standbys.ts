@@ -1,0 +1,71 @@
+/** Reads the node file's fields for standby interfaces and their polling. */
+import type { Cidr, NetworkInterface } from "../network/port.ts";
+import { type FieldLocation, type FieldReader, type Fields, isGiven } from "./fieldreader.ts";
+import { readFailback } from "./groups.ts";
+
+export const INTERFACE_NAME = /^[^\s/]{1,15}$/;
+export const POLLING_FIELDS = ["standby", "failback", "downAfter"] as const;
+const BACK_AFTER_MS = 30_000;
+const DOWN_AFTER_MS_MIN = 80;
+
+const written = ({ value }: FieldLocation, key: string): unknown =>
+  value instanceof Map ? value.get(key) : undefined;
+
+/** The names of the primaries that the entry's interface stands by for. */
+export const servedBy = (entry: FieldLocation, all: readonly FieldLocation[]): string[] =>
+  all
+    .filter(
+      (other) => other !== entry && written(other, "standby") === (written(entry, "name") ?? Number.NaN),
+    )
+    .map((other) => String(written(other, "name")));
+
+export const claimsStandby = (entry: FieldLocation): boolean => written(entry, "role") === "standby";
+
+/** The fields of a primary. `own`: the addresses of the standbys that have an entry. */
+export function readPolling(
+  reading: FieldReader,
+  fields: Fields,
+  stationary: Cidr,
+  own: ReadonlyMap<string, readonly Cidr[]>,
+): Pick<NetworkInterface, "standby" | "downAfter"> {
+  const [at, back, down] = [fields("standby"), fields("failback"), fields("downAfter")];
+  const downAfter = isGiven(down) ? reading.duration(down, DOWN_AFTER_MS_MIN, 0) : null;
+  const timed = downAfter === null ? {} : { downAfter };
+  if (!isGiven(at)) {
+    if (isGiven(back))
+      reading.complain(back, "has no meaning without a standby; expected standby: NAME beside it");
+    return timed;
+  }
+  const name = reading.text(at, "the name of one interface, such as eth2", (text) =>
+    INTERFACE_NAME.test(text),
+  );
+  if (name === null) return timed;
+  if (name === fields("name").value)
+    reading.complain(at, `${name} cannot stand by for itself; expected another interface`);
+  if (stationary.ip.startsWith("fe80:"))
+    reading.complain(
+      at,
+      `the link-local address ${stationary.ip} cannot leave its interface; expected another address first`,
+    );
+  const backAfter = isGiven(back) ? (readFailback(reading, back)?.after ?? null) : BACK_AFTER_MS;
+  return { ...timed, standby: { name, addresses: own.get(name) ?? [], backAfter } };
+}
+
+/** Reports what a standby's own entry must not say. */
+export function checkStandbyEntry(reading: FieldReader, fields: Fields, served: readonly string[]): void {
+  const name = String(fields("name").value);
+  const because = `${name} is the standby of ${served.join(" and ")}`;
+  if (served.length === 0) {
+    reading.complain(
+      fields("role"),
+      `${name} stands by for no interface; expected standby: ${name} on a primary`,
+    );
+    return;
+  }
+  if (isGiven(fields("role")) && fields("role").value !== "standby")
+    reading.complain(fields("role"), `${because}; expected the role standby, or none`);
+  for (const field of [...POLLING_FIELDS, "carries"]) {
+    if (isGiven(fields(field)))
+      reading.complain(fields(field), `${because}; expected ${field} only on a primary`);
+  }
+}
