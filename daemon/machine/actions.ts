@@ -28,8 +28,8 @@ export interface MachineOptions {
   readonly now: () => Millis;
   /** Returns the result of an action to the holder. */
   readonly feed: (event: HolderEvent) => void;
-  /** Runs one batch of address work, unless the daemon is ending (M5). */
-  readonly runBatch: (batch: () => void) => void;
+  /** Runs one batch of address work in a later turn, unless the daemon is ending (M5). */
+  readonly schedule: (batch: () => void) => void;
 }
 
 /** What the machine does itself; proposals, notes and the end of draining belong to the loop. */
@@ -45,7 +45,7 @@ export class Machine {
 
   constructor(options: MachineOptions) {
     this.options = options;
-    this.queue = new WorkQueue(options.now, options.runBatch);
+    this.queue = new WorkQueue(options.now, options.schedule);
   }
 
   /** Runs `work` after all address work that was asked for so far (M1). */

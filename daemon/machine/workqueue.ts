@@ -11,12 +11,12 @@ export type Work = (() => void) | Iterator<void>;
 export class WorkQueue {
   readonly #queue: { readonly work: Work; readonly deadline: Millis }[] = [];
   readonly #now: () => Millis;
-  readonly #runBatch: (batch: () => void) => void;
+  readonly #runLater: (batch: () => void) => void;
   #scheduled = false;
 
-  constructor(now: () => Millis, runBatch: (batch: () => void) => void) {
+  constructor(now: () => Millis, runLater: (batch: () => void) => void) {
     this.#now = now;
-    this.#runBatch = runBatch;
+    this.#runLater = runLater;
   }
 
   /** `deadline` only sizes the batch. The work itself must read the clock before it acts. */
@@ -32,7 +32,7 @@ export class WorkQueue {
   #schedule(): void {
     if (this.#scheduled || this.#queue.length === 0) return;
     this.#scheduled = true;
-    setImmediate(() => this.#runBatch(() => this.#batch()));
+    this.#runLater(() => this.#batch());
   }
 
   #batch(): void {

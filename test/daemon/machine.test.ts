@@ -45,7 +45,7 @@ function machineAt(now: number, changes: Partial<MachineOptions> = {}) {
     feed: (event) => void said.push(event),
   });
   const machine = new Machine({
-    runBatch: (batch) => batch(),
+    schedule: setImmediate,
     addresses: {
       add: (iface, ip, prefix) => {
         did.push(`add ${ip}/${prefix} ${iface}`);

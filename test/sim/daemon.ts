@@ -28,6 +28,7 @@ import { votesAlone } from "./disk.ts";
 import { createGateEye } from "./invariants/gate.ts";
 import { asNode } from "./judge.ts";
 import { createLoop, type Loop } from "./loop.ts";
+import { isThreadAction, SimulatedThread } from "./machinethread.ts";
 import type { Asker } from "./pair/equipment.ts";
 import { createPending, type ProposalResult } from "./pending.ts";
 import { perform } from "./perform.ts";
@@ -157,7 +158,8 @@ export function startDaemon(around: DaemonDeps): Daemon {
       loop.follow(performs, action);
     }
   };
-  const performs = (action: HolderAction) => perform(action, daemon, around);
+  const performs = (action: HolderAction): void =>
+    thread !== null && isThreadAction(action) ? thread.perform(action) : perform(action, daemon, around);
   const { seen } = judge;
   const handle = (event: ReplicaEvent): boolean => {
     witness.takes(event);
@@ -349,14 +351,19 @@ export function startDaemon(around: DaemonDeps): Daemon {
       if (daemon.watched.get(service) !== runId) return;
       daemon.watched.delete(service);
       const byGuard = why.startsWith("killed by its guard");
-      loop.arrive(() => daemon.feed({ type: "service-exited", ...memberOf(service), why, byGuard }));
+      const event = { type: "service-exited", ...memberOf(service), why, byGuard } as const;
+      if (thread !== null) thread.report(event);
+      else loop.arrive(() => daemon.feed(event));
     },
     letGo: (to, handoff) => {
       const envelope = { type: "let-go", ...handoff } as const;
       witness.leaves({ type: "send", to: asNode(to), envelope });
       wires.letter(name, to, envelope);
     },
-    network: (change) => loop.arrive(() => daemon.feed({ type: "network", change })),
+    network: (change) =>
+      loop.arrive(() =>
+        thread !== null ? thread.notified(change) : daemon.feed({ type: "network", change }),
+      ),
     handOver: (then) => {
       daemon.handedOver = then;
       daemon.feed({ type: "hand-over" });
@@ -387,6 +394,7 @@ export function startDaemon(around: DaemonDeps): Daemon {
     },
     unanswered: asked.unanswered,
   };
+  const thread = scene.threads === true ? new SimulatedThread(daemon, around) : null;
   trace?.(
     `daemon ${pid} starts in boot ${machine.boot} with ${disk.entries.length} entries after index ` +
       `${disk.base.index}, clock ${now().toFixed(3)}`,

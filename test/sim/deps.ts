@@ -21,6 +21,8 @@ export interface ServiceTrouble {
   addressFails: number;
   /** The kernel's answer about the gate is lost; what was asked may be done or not. */
   gateFails: number;
+  /** In the profile `threads`: the machine thread is late, and ends now and then. */
+  threadAils?: boolean;
 }
 /** Everything a daemon finds around it. */
 export interface DaemonDeps {

@@ -21,6 +21,7 @@ const USAGE = `Usage: npm run sim -- [options]
                  beyond-rho: clocks drift more than the document allows, so exclusivity (P1) may fail
                  two-nodes: two voters with power switches, ping targets and a serial line
                  two-releases: daemons of the last release mixed with those of this build
+                 threads: the machine thread is late, out of step and restarted
   --weather A,B  only these faults from weather.ts, in the ordinary profile
   --nodes N      initial number of nodes
   --json         print one JSON object on stdout

@@ -33,13 +33,20 @@ export interface Sabotage extends KernelSabotage {
   readonly drift: number | null;
 }
 /** README.md describes the profiles. */
-export type Profile = "ordinary" | "beyond-rho" | "two-nodes" | "two-releases";
-export const PROFILE_NAMES: readonly Profile[] = ["ordinary", "beyond-rho", "two-nodes", "two-releases"];
+export type Profile = "ordinary" | "beyond-rho" | "two-nodes" | "two-releases" | "threads";
+export const PROFILE_NAMES: readonly Profile[] = [
+  "ordinary",
+  "beyond-rho",
+  "two-nodes",
+  "two-releases",
+  "threads",
+];
 const STATED: Readonly<Record<Profile, ReadonlySet<string>>> = {
   ordinary: new Set(),
   "beyond-rho": new Set(["P1", "P1 right", "N", "G", "lock", "locks"]),
   "two-nodes": new Set(),
   "two-releases": new Set(),
+  threads: new Set(),
 };
 
 export const NO_SABOTAGE: Sabotage = {
@@ -70,6 +77,8 @@ export interface Scene {
   readonly compaction: Compaction;
   readonly piece: number;
   coreOptions(self: NodeId): CoreOptions;
+  /** The machine thread runs beside the engine. Absent: it keeps in step. */
+  readonly threads?: boolean;
   /** Absent: no pair. */
   readonly pair?: PairScene;
 }
@@ -175,8 +184,9 @@ export function drawScene(random: Random, { timing, sabotage, profile, size }: S
     drift: sabotage.drift ?? (profile === "beyond-rho" ? timing.rho + random.between(0.1, 0.4) : timing.rho),
     sabotage,
     // One in ten, and no draw of its own: other seeds stay what they were.
-    proxies: profile === "ordinary" && flow === NARROW && groups.length === 2,
+    proxies: (profile === "ordinary" || profile === "threads") && flow === NARROW && groups.length === 2,
     stated: STATED[profile],
+    threads: profile === "threads",
     // Small, so that it happens often; now and then so rarely that a start reads a long log.
     compaction: {
       entries: random.pick([5, 15, 40, 40, 150]),

@@ -141,7 +141,9 @@ export function playSeed(seed: number, changes: Partial<SeedOptions> = {}): Seed
       const kind = blunders.pick(BLUNDERS);
       timeline.after(blunders.between(0, 0.7) * lasts, () => weather.strike(kind));
     }
+    for (const { trouble } of world.nodes) trouble.threadAils = true;
     if (!world.run(lasts)) return null;
+    for (const { trouble } of world.nodes) trouble.threadAils = false;
     tell("everything heals");
     weather.heal();
     const alone = settle();

@@ -60,10 +60,11 @@ function open({ node, runtime, cards, urgent }: MachineSettings, signals: Signal
     interfaceFor: (ip) => cards.find((iface) => iface.addresses.some((own) => inSubnet(ip, own))) ?? null,
     now: bootNow,
     feed,
-    runBatch: (batch) => {
-      signals.unlessHalted(batch);
-      flush();
-    },
+    schedule: (batch) =>
+      setImmediate(() => {
+        signals.unlessHalted(batch);
+        flush();
+      }),
   });
   const calls: MachineCalls = {
     running: () => runner.running(),

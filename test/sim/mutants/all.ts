@@ -1,6 +1,8 @@
 /** The list of all mutants. */
+
 import { DISK_MUTANTS } from "./disks.ts";
 import { HOLDER_MUTANTS } from "./holder.ts";
+import { MACHINE_MUTANTS } from "./machine.ts";
 import type { Mutant } from "./mutant.ts";
 import { PAIR_MUTANTS } from "./pair.ts";
 import { RAFT_MUTANTS } from "./raft.ts";
@@ -12,4 +14,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...RAFT_MUTANTS,
   ...PAIR_MUTANTS,
   ...DISK_MUTANTS,
+  ...MACHINE_MUTANTS,
 ];
