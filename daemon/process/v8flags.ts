@@ -6,6 +6,9 @@ import { setFlagsFromString } from "node:v8";
 
 // Keep the young generation small. It would grow to three times 16 MiB, and an idle daemon would walk through
 // all of it, missing every cache, before a collection.
-setFlagsFromString("--semi-space-growth-factor=1");
+const keepYoungSmall = (): void => setFlagsFromString("--semi-space-growth-factor=1");
+keepYoungSmall();
+// V8 resets this flag, for the whole process, whenever it makes the heap of a new thread.
+process.on("worker", (worker) => worker.once("online", keepYoungSmall));
 // One thread clears it: waking four others for a megabyte costs more than they save.
 setFlagsFromString("--no-parallel-scavenge");
