@@ -1,6 +1,7 @@
 /** Checks whether a document may replace the one in force, and lists the changes. */
 
 import type { NodeId } from "../consensus/core/types.ts";
+import { shapeOf } from "../consensus/ledger/resources.ts";
 import {
   addressesOf,
   type ClusterDocument,
@@ -225,6 +226,7 @@ function serviceReasons(before: GroupSpec, after: GroupSpec): string[] {
 /** The settings whose change needs a restart of the service. Timeouts and limits apply without one. */
 function contentOf(member: ServiceMember | undefined): string {
   if (member === undefined) return "";
+  if (member.type === "resource") return shapeOf(member);
   if (member.type === "unit") return JSON.stringify(member.unit);
   return JSON.stringify([member.command, Object.entries(member.environment).sort()]);
 }

@@ -1,5 +1,6 @@
 /** Lists the differences between two documents. Values of environment variables are never shown. */
 
+import { describeResource } from "../consensus/ledger/resources.ts";
 import type {
   Arbitration,
   ClusterDocument,
@@ -18,6 +19,7 @@ import { formatDuration } from "./duration.ts";
 import { formatWatchdog, POLICY_FIELDS } from "./fencepolicy.ts";
 import { describeHeartbeats } from "./heartbeats.ts";
 import { PROFILES } from "./profiles.ts";
+import { formatMonitor } from "./resources.ts";
 
 /** Empty if the documents are equivalent. The order of nodes and groups is ignored. */
 export function diff(before: ClusterDocument | null, after: ClusterDocument): string[] {
@@ -145,6 +147,8 @@ function describeMember(member: MemberSpec): string {
   switch (member.type) {
     case "address":
       return formatCidr(member);
+    case "resource":
+      return describeResource(member);
     case "unit":
       return member.unit;
     case "command":
@@ -217,7 +221,12 @@ function bodyLines(what: string, before: MemberSpec, after: MemberSpec): string[
     ...change(`${what}: stopTimeout`, formatDuration(before.stopTimeout), formatDuration(after.stopTimeout)),
     ...change(`${what}: restarts`, restarts(before), restarts(after)),
   ];
-  if (before.type === "unit" || after.type === "unit")
+  if (before.type === "resource" && after.type === "resource")
+    lines.push(
+      ...environmentLines(`${what}:`, before.parameters, after.parameters),
+      ...change(`${what}: monitor`, formatMonitor(before.monitor), formatMonitor(after.monitor)),
+    );
+  if (before.type !== "command" || after.type !== "command")
     return [...change(what, describeMember(before), describeMember(after)), ...lines];
   return [
     ...commandLines(what, before.command, after.command),

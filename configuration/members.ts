@@ -1,5 +1,6 @@
 /** The ordered parts of a group: addresses, commands, systemd units. */
 
+import { RESOURCE_KINDS, type ResourceKind } from "../consensus/ledger/resources.ts";
 import type { CommandMember, MemberSpec, UnitMember } from "../consensus/ledger/types.ts";
 import { type Address, parseAddress, parseCidr, unfloatable } from "./addresses.ts";
 import { ADDRESS_OPTIONS, type OptionsContext, readAddressOptions } from "./addressoptions.ts";
@@ -14,6 +15,7 @@ import {
   NAME,
   UniqueValues,
 } from "./fieldreader.ts";
+import { RESOURCE_SYNTAX, readMonitor } from "./resources.ts";
 import { MEMBERS_MAX, type SharedAddresses } from "./sharing.ts";
 
 /** What the members of all groups are checked against. */
@@ -49,6 +51,7 @@ const MEMBER = [
   ...TIMES,
   ...ADDRESS_OPTIONS,
 ] as const;
+const RESOURCE = ["name", "monitor", "check", ...TIMES] as const;
 const A_MEMBER = "a member: an address, a command or a unit";
 
 /** A member whose name is not final yet. */
@@ -132,7 +135,12 @@ function readMember(
   names: Set<string>,
   context: MemberReadContext,
 ): Unnamed | null {
-  const fields = reading.fields(at, A_MEMBER, MEMBER);
+  const kind = RESOURCE_KINDS.find((each) => at.value instanceof Map && at.value.has(each));
+  const known =
+    kind === undefined
+      ? [...MEMBER, ...RESOURCE_KINDS]
+      : [kind, ...RESOURCE_SYNTAX[kind].fields, ...RESOURCE];
+  const fields = reading.fields(at, A_MEMBER, known);
   if (fields === null) return null;
   let given: string | null = null;
   if (isGiven(fields("name"))) {
@@ -141,6 +149,8 @@ function readMember(
       reading.complain(fields("name"), `${given} is already used by another member of ${owner}`);
     } else if (given !== null) names.add(given);
   }
+  if (kind !== undefined)
+    return checked(reading, readResource(reading, fields, kind, given, owner, context), fields("check"));
   const types = (["address", "command", "unit"] as const).filter((type) => isGiven(fields(type)));
   const [type] = types;
   if (type === undefined || types.length > 1) {
@@ -157,7 +167,7 @@ function readMember(
 function readBody(
   reading: FieldReader,
   fields: Fields,
-  type: MemberSpec["type"],
+  type: keyof typeof ARTICLED,
   given: string | null,
   owner: string,
   context: MemberReadContext,
@@ -259,6 +269,26 @@ function readEnvironment(reading: FieldReader, at: FieldLocation): Record<string
   return ok ? Object.fromEntries(variables) : null;
 }
 
+function readResource(
+  reading: FieldReader,
+  fields: Fields,
+  kind: ResourceKind,
+  given: string | null,
+  owner: string,
+  { claims }: MemberReadContext,
+): Unnamed | null {
+  const body = RESOURCE_SYNTAX[kind].read(reading, fields, owner, claims);
+  const monitor = readMonitor(reading, fields("monitor"));
+  const times = readTimes(reading, fields);
+  if (body === null || monitor === null || times === null) return null;
+  const defaultName = nameFrom(body.subject.replace(/^.*[:/]/, ""));
+  return {
+    given,
+    defaultName,
+    named: (name) => ({ type: "resource", name, kind, ...body, monitor, ...times }),
+  };
+}
+
 const UNIT = /^[A-Za-z0-9:_.\\@-]{1,247}\.service$/;
 
 function readUnit(
@@ -278,13 +308,13 @@ function readUnit(
   }
   claims.take("unit", unit, owner, at);
   if (times === null) return null;
-  return { given, defaultName: nameOfUnit(unit), named: (name) => ({ type: "unit", name, unit, ...times }) };
+  return { given, defaultName: nameFrom(unit), named: (name) => ({ type: "unit", name, unit, ...times }) };
 }
 
 /** `Postgresql@15-main.service` becomes `postgresql-15-main`. */
-function nameOfUnit(unit: string): string {
-  const stem = unit
-    .slice(0, -".service".length)
+function nameFrom(text: string): string {
+  const stem = text
+    .replace(/\.service$/, "")
     .toLowerCase()
     .replace(/[^a-z0-9]+/g, "-")
     .slice(0, 33)

@@ -20,6 +20,7 @@ import { fencePolicyLines, formatWatchdog } from "./fencepolicy.ts";
 import { FIRST_WEIGHT } from "./groups.ts";
 import { describeHeartbeats } from "./heartbeats.ts";
 import { PROFILES, type ProfileName } from "./profiles.ts";
+import { formatMonitor, RESOURCE_SYNTAX } from "./resources.ts";
 
 const HEADER = [
   "# A Leasehold cluster document. Edit it and give it to the cluster with: leasehold apply -f FILE",
@@ -131,6 +132,18 @@ function bodyLines(member: MemberSpec): string[] {
         name,
         ...[...optionFields(member.options, scalar)].map(([key, value]) => `        ${key}: ${value}`),
       ];
+    case "resource": {
+      const own = [
+        ...RESOURCE_SYNTAX[member.kind].write(member, scalar),
+        `monitor: ${formatMonitor(member.monitor)}`,
+      ];
+      return [
+        `      - ${member.kind}: ${scalar(member.subject)}`,
+        name,
+        ...own.map((line) => `        ${line}`),
+        ...timeLines(member),
+      ];
+    }
     case "unit":
       return [`      - unit: ${scalar(member.unit)}`, name, ...timeLines(member)];
     case "command": {

@@ -2,7 +2,9 @@
  * Tracks local proposals. Each is answered once: when its entry is applied, or when it is known or assumed to
  * be lost. A retry is safe, because every command is a compare-and-swap.
  */
+
 import type { LogIndex, Millis, Term } from "./core/types.ts";
+import { shapeOf } from "./ledger/resources.ts";
 import type { Batch, ClusterDocument, LedgerEvent } from "./ledger/types.ts";
 import type { ReplicaEffect } from "./types.ts";
 
@@ -127,7 +129,11 @@ export function estimate(batch: Batch): number {
 const documentBytes = ({ nodes, groups }: ClusterDocument): number =>
   groups.reduce((sum, { members, prefers }) => {
     const services = members.map((member) =>
-      member.type === "command" ? JSON.stringify([member.command, member.environment]).length : 0,
+      member.type === "command"
+        ? JSON.stringify([member.command, member.environment]).length
+        : member.type === "resource"
+          ? shapeOf(member).length
+          : 0,
     );
     return sum + 64 + 32 * prefers.length + services.reduce((all, one) => all + 128 + one, 0);
   }, 128 * nodes.length);

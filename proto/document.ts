@@ -1,6 +1,7 @@
 /** The cluster document: wire <-> core types. */
 
 import { nodeId } from "../consensus/core/types.ts";
+import { RESOURCE_KINDS, type Resource } from "../consensus/ledger/resources.ts";
 import type { Check, CheckMethod, CodeRange } from "../consensus/ledger/types.ts";
 import {
   type ClusterDocument,
@@ -186,6 +187,8 @@ function bodyToWire(member: MemberSpec): leasehold.v1.LedgerMember.$Properties {
       const environment = Object.entries(member.environment).map(([key, value]) => ({ name: key, value }));
       return { name: own, command: { words: [...member.command], environment, timing: service(member) } };
     }
+    case "resource":
+      return { name: own, resource: { ...resourceToWire(member), timing: service(member) } };
     case "unit":
       return { name: own, unit: { unit: member.unit, timing: service(member) } };
     default:
@@ -218,6 +221,15 @@ function bodyFromWire(wire: leasehold.v1.LedgerMember): MemberSpec {
         ...serviceFromWire(timing),
       };
     }
+    case "resource": {
+      const resource = required(wire.resource, "a resource");
+      return {
+        type: "resource",
+        name: own,
+        ...resourceFromWire(resource),
+        ...serviceFromWire(resource.timing),
+      };
+    }
     case "unit": {
       const { unit, timing } = required(wire.unit, "a unit");
       return { type: "unit", name: own, unit, ...serviceFromWire(timing) };
@@ -226,6 +238,30 @@ function bodyFromWire(wire: leasehold.v1.LedgerMember): MemberSpec {
       return refuse(`the member ${own} is of no kind that this version knows`);
   }
 }
+
+const resourceToWire = (resource: Resource): leasehold.v1.LedgerResource.$Properties => ({
+  kind: resource.kind,
+  subject: resource.subject,
+  parameters: Object.entries(resource.parameters).map(([key, value]) => ({ name: key, value })),
+  args: [...resource.args],
+  monitorEvery: duration(resource.monitor.every, "monitor.every"),
+  monitorTimeout: duration(resource.monitor.timeout, "monitor.timeout"),
+  monitorDepth: resource.monitor.depth,
+});
+
+const resourceFromWire = (wire: leasehold.v1.LedgerResource): Resource => ({
+  kind:
+    RESOURCE_KINDS.find((kind) => kind === wire.kind) ??
+    refuse("a resource is of no kind that this version knows"),
+  subject: wire.subject,
+  parameters: environmentFromWire(wire.parameters),
+  args: wire.args,
+  monitor: {
+    every: duration(wire.monitorEvery, "monitor.every"),
+    timeout: duration(wire.monitorTimeout, "monitor.timeout"),
+    depth: wire.monitorDepth,
+  },
+});
 
 type ServiceTiming = Pick<ServiceMember, "startTimeout" | "stopTimeout" | "restarts">;
 

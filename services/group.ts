@@ -7,7 +7,9 @@
  * `stopping.ts` goes the reverse way, and `actionresults.ts` applies each step's result. No plan is kept,
  * so a goal that changes between two steps changes the next step (T4).
  */
+
 import type { Millis } from "../consensus/core/types.ts";
+import { shapeOf } from "../consensus/ledger/resources.ts";
 import { addressesOf, type GroupSpec } from "../consensus/ledger/types.ts";
 import {
   endChecks,
@@ -330,6 +332,11 @@ function run(local: LocalGroup, member: LocalService, context: GroupContext): Ho
 function serviceSpecOf(local: LocalGroup, { spec }: LocalService): ServiceSpec {
   const name = `${local.name}.${spec.name}`;
   const { startTimeout } = spec;
+  if (spec.type === "resource") {
+    const { check, restarts, ...resource } = spec;
+    const position = local.members.findIndex((member) => member.name === spec.name);
+    return { ...resource, name, shape: shapeOf(spec), position };
+  }
   return spec.type === "unit"
     ? { type: "unit", name, unit: spec.unit, startTimeout }
     : { type: "command", name, command: spec.command, environment: spec.environment, startTimeout };

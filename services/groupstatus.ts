@@ -1,5 +1,7 @@
 /** The state of each group on this node, for `status`. Pure. */
+
 import type { Millis } from "../consensus/core/types.ts";
+import { describeResource } from "../consensus/ledger/resources.ts";
 import { type GroupName, NO_TOKEN, type SessionId, type Token } from "../consensus/ledger/types.ts";
 import { describeCheckState } from "./checks.ts";
 import { isLive } from "./gating.ts";
@@ -10,7 +12,7 @@ import type { Holder } from "./state.ts";
 
 export interface MemberStatus {
   readonly name: string;
-  readonly type: "address" | "command" | "unit" | "unknown";
+  readonly type: "address" | "command" | "unit" | "resource" | "unknown";
   /** The address with its prefix length, the program, the unit. */
   readonly what: string;
   readonly state: MemberState;
@@ -80,6 +82,8 @@ function memberStatus(member: LocalMember): MemberStatus {
       return { name, type: "address", what: `${spec.ip}/${spec.prefix}`, state, check };
     case "command":
       return { name, type: "command", what: spec.command.join(" "), state, check };
+    case "resource":
+      return { name, type: "resource", what: describeResource(spec), state, check };
     case "unit":
       return { name, type: "unit", what: spec.unit, state, check };
   }

@@ -1,5 +1,7 @@
 /** The state of one member of a group on this machine: an address or a service. Pure. */
+
 import type { Millis } from "../consensus/core/types.ts";
+import { shapeOf } from "../consensus/ledger/resources.ts";
 import type { AddressMember, GroupSpec, MemberSpec, ServiceMember } from "../consensus/ledger/types.ts";
 import { type CheckHistory, type CheckState, newCheck } from "./checkstate.ts";
 import { absentResource, isGone, isQuiet, type ResourceState } from "./resourcestate.ts";
@@ -117,6 +119,7 @@ export const stateOf = (member: LocalMember): MemberState => {
 const sameMember = (a: MemberSpec, b: MemberSpec): boolean => {
   if (a.name !== b.name) return false;
   if (a.type === "address") return b.type === "address" && a.ip === b.ip && a.prefix === b.prefix;
+  if (a.type === "resource") return b.type === "resource" && shapeOf(a) === shapeOf(b);
   if (a.type === "unit") return b.type === "unit" && a.unit === b.unit;
   return (
     b.type === "command" &&

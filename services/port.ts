@@ -1,5 +1,7 @@
 /** The interfaces through which the daemon runs services and health checks. */
+
 import type { Millis } from "../consensus/core/types.ts";
+import type { Resource } from "../consensus/ledger/resources.ts";
 import type { Check } from "../consensus/ledger/types.ts";
 
 export type { CheckMethod, CodeRange } from "../consensus/ledger/types.ts";
@@ -14,7 +16,20 @@ export type ServiceSpec =
       readonly startTimeout: Millis;
     }
   /** The unit's cgroup is what its guard process kills at the deadline. */
-  | { readonly type: "unit"; readonly name: string; readonly unit: string; readonly startTimeout: Millis };
+  | { readonly type: "unit"; readonly name: string; readonly unit: string; readonly startTimeout: Millis }
+  | ResourceSpec;
+
+export type { Resource };
+export interface ResourceSpec extends Resource {
+  readonly type: "resource";
+  readonly name: string;
+  /** A resource that an earlier daemon left is adopted only if this is the same. */
+  readonly shape: string;
+  /** Among the members of its group. */
+  readonly position: number;
+  readonly startTimeout: Millis;
+  readonly stopTimeout: Millis;
+}
 
 export interface ServiceRunner {
   /**

@@ -2,6 +2,7 @@
  * Starts and stops services, each in its own cgroup and under its own service guard. The guard holds the
  * deadline before the command exists, and ends only after the cgroup is verified empty (G8).
  */
+
 import type { ChildProcess } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, rmdirSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -33,13 +34,14 @@ import {
   filesOf,
   forbidStart,
   forgetStart,
-  groupOf,
+  marksOf,
   permitStart,
   type ServiceFiles,
 } from "./agents/files.ts";
 import { endOtherGuards, type ServiceGuard, startGuard } from "./agents/guard.ts";
 import { closeQuietly, type Output, ServiceOutputs } from "./agents/output.ts";
 import { type Reservation, Reservations } from "./agents/reserved.ts";
+import { ResourceRunner } from "./agents/resources/resourcerunner.ts";
 import { ownTurn, Queues } from "./agents/spawnqueue.ts";
 import { type UnguardedProcess, unguardedOf } from "./agents/unguarded.ts";
 import {
@@ -110,8 +112,28 @@ export interface Runner extends ServiceRunner {
 
 /** Throws LeaseholdError "service" when this machine cannot contain services. */
 export function createRunner(options: RunnerOptions): Runner {
-  return new CgroupRunner(options);
+  const processes = new CgroupRunner(options);
+  const outputs = new ServiceOutputs(options.runtimeDirectory, options.onOutput);
+  const services = new ResourceRunner(processes, { ...options, home: homeOf(options.node), outputs });
+  return {
+    start: (...start) => services.start(...start),
+    extend: (name, deadline) => services.extend(name, deadline),
+    stop: (name, timeout) => services.stop(name, timeout),
+    kill: (name) => services.kill(name),
+    running: () => services.running(),
+    onExit: (listener) => services.onExit(listener),
+    reserve: (units) => processes.reserve(units),
+    units: () => processes.units(),
+    outsiders: () => processes.outsiders(),
+    onReturn: (listener) => processes.onReturn(listener),
+    close: () => {
+      services.close();
+      processes.close();
+    },
+  };
 }
+
+const homeOf = (node: string): string => join(cgroupMount(), "leasehold", checkedName(node));
 
 class CgroupRunner implements Runner {
   readonly #options: RunnerOptions;
@@ -132,7 +154,7 @@ class CgroupRunner implements Runner {
   constructor(options: RunnerOptions) {
     this.#options = options;
     this.#outputs = new ServiceOutputs(options.runtimeDirectory, options.onOutput);
-    this.#home = join(cgroupMount(), "leasehold", checkedName(options.node));
+    this.#home = homeOf(options.node);
     this.#guards = join(this.#home, GUARDS);
     mkdirSync(options.runtimeDirectory, { recursive: true, mode: 0o700 });
     this.#unitCgroups = recallUnitCgroups(options.runtimeDirectory);
@@ -164,12 +186,12 @@ class CgroupRunner implements Runner {
     const cgroups = this.#cgroups(spec.name);
     const [cgroup, ...parts] = cgroups;
     createCgroup(this.#guards);
-    if (spec.type === "command") createCgroup(cgroup);
+    if (spec.type !== "unit") createCgroup(cgroup);
     const opening = spec.type === "command" ? this.#outputs.open(spec.name) : null; // meanwhile
     opening?.catch(() => {});
     const unit = spec.type === "unit" ? spec.unit : "";
     const files = this.#files(spec.name);
-    permitStart(files, this.#marks(spec.name, token));
+    permitStart(files, marksOf(this.#options.node, spec.name, token));
     await ownTurn();
     const until = this.#latest(spec.name, deadline);
     const guarded = { cgroup, parts, home: this.#guards, deadline: until, unit, permit: files.permit };
@@ -186,6 +208,7 @@ class CgroupRunner implements Runner {
     this.#services.set(spec.name, service);
     guard.extend(this.#latest(spec.name, deadline));
     guard.onEnd((why, atDeadline) => this.#guardEnded(spec.name, service, why, atDeadline));
+    if (spec.type === "resource") return; // its agent starts it
     try {
       if (spec.type === "unit") return await this.#runUnit(spec, deadline, service, left !== null);
       const output = await opening!;
@@ -204,7 +227,7 @@ class CgroupRunner implements Runner {
   /** Records a unit's cgroups and returns its state. First ends a different unit of the same service name. */
   async #locate(spec: ServiceSpec): Promise<UnitState | null> {
     const known = this.#unitCgroups.get(spec.name);
-    if (spec.type === "command") {
+    if (spec.type !== "unit") {
       if (known !== undefined) await this.#clear(spec.name);
       return null;
     }
@@ -224,6 +247,7 @@ class CgroupRunner implements Runner {
   #adoptable(spec: ServiceSpec, found: UnitState | null): { readonly main: MainProcess | null } | null {
     if (spec.type === "unit")
       return isPopulated(this.#cgroups(spec.name)) || (found !== null && runs(found)) ? { main: null } : null;
+    if (spec.type === "resource") return { main: null };
     const main = recallMain(this.#files(spec.name).main);
     return main === null ? null : { main };
   }
@@ -279,7 +303,7 @@ class CgroupRunner implements Runner {
     try {
       const child = await startCommand({
         command: spec.command,
-        environment: { ...spec.environment, ...this.#marks(spec.name, token) },
+        environment: { ...spec.environment, ...marksOf(this.#options.node, spec.name, token) },
         cgroup: this.#cgroups(spec.name)[0],
         permit: this.#files(spec.name).permit,
         output: writer,
@@ -346,7 +370,7 @@ class CgroupRunner implements Runner {
   async running(): Promise<string[]> {
     const commands = existsSync(this.#home)
       ? readdirSync(this.#home, { withFileTypes: true })
-          .filter((entry) => entry.isDirectory() && entry.name !== GUARDS)
+          .filter((entry) => entry.isDirectory() && !entry.name.startsWith("@"))
           .map((entry) => entry.name)
       : [];
     const names = [...new Set([...commands, ...this.#unitCgroups.keys()])];
@@ -483,15 +507,6 @@ class CgroupRunner implements Runner {
 
   #files(name: string): ServiceFiles {
     return filesOf(this.#options.runtimeDirectory, name);
-  }
-
-  /** The variables that mark each process of the service. */
-  #marks(name: string, token: bigint): Readonly<Record<string, string>> {
-    return {
-      LEASEHOLD_NODE: this.#options.node,
-      LEASEHOLD_GROUP: groupOf(name),
-      LEASEHOLD_TOKEN: token.toString(),
-    };
   }
 }
 

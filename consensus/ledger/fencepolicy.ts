@@ -10,6 +10,9 @@ export const FENCE_POLICY_FROM = 3;
  */
 export function impliesHardProofs(member: MemberSpec): boolean {
   switch (member.type) {
+    case "resource":
+      // The guard ends processes only, and an agent may have made anything.
+      return member.kind !== "lsb";
     case "address":
     case "command":
     case "unit":

@@ -29,6 +29,8 @@ export function levelNeeded(command: Command): number {
     case "watchdog":
       return FENCE_POLICY_FROM;
     case "configure":
+      if (command.document.groups.some(({ members }) => members.some(({ type }) => type === "resource")))
+        return 3;
       if (command.document.heartbeats !== undefined) return 3;
       if (command.document.groups.some(({ needs, includes }) => (needs ?? includes) !== undefined)) return 3;
       if (hasRemoteDevices(command.document)) return 3;

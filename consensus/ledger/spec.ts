@@ -5,6 +5,7 @@ import type { AddressOptions } from "./addressoptions.ts";
 import type { Check } from "./checks.ts";
 import type { FenceDeviceSpec } from "./devices.ts";
 import type { GroupName } from "./ids.ts";
+import type { Resource } from "./resources.ts";
 import type { Cidr } from "./subnet.ts";
 
 /** Times are in milliseconds. `rho` bounds each clock's rate error against real time (0.01 = 1 %). */
@@ -119,7 +120,8 @@ export type MemberSpec =
   /** Program and arguments, run in the foreground in a cgroup of its own. `environment` is added. */
   | CommandMember
   /** A systemd unit, started and stopped through systemd; it must not be enabled (R15). */
-  | UnitMember;
+  | UnitMember
+  | ResourceMember;
 /** A floating IPv4 or IPv6 address in canonical text. It goes on the primary interface in its subnet. */
 export interface AddressMember extends Checked {
   readonly type: "address";
@@ -140,7 +142,11 @@ export interface UnitMember extends ServiceTiming {
   readonly name: string;
   readonly unit: string;
 }
-export type ServiceMember = CommandMember | UnitMember;
+export interface ResourceMember extends ServiceTiming, Resource {
+  readonly type: "resource";
+  readonly name: string;
+}
+export type ServiceMember = CommandMember | UnitMember | ResourceMember;
 
 /** Greater weights come first; among equal ones the order of the document. Nodes not named weigh 0. */
 export interface Preference {

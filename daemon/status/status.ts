@@ -5,6 +5,7 @@ import { isVoter } from "../../consensus/core/config.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
 import { describeProof } from "../../consensus/ledger/describe.ts";
 import { currentSession } from "../../consensus/ledger/query.ts";
+import { describeResource } from "../../consensus/ledger/resources.ts";
 import {
   addressesOf,
   type GroupName,
@@ -227,6 +228,8 @@ function whatOf(member: MemberSpec): string {
       return `${member.ip}/${member.prefix}`;
     case "command":
       return member.command.join(" ");
+    case "resource":
+      return describeResource(member);
     case "unit":
       return member.unit;
   }

@@ -5775,6 +5775,9 @@ export namespace leasehold {
             /** LedgerMember unit. */
             unit: (leasehold.v1.LedgerUnit|null);
 
+            /** LedgerMember resource. */
+            resource: (leasehold.v1.LedgerResource|null);
+
             /** LedgerMember check. */
             check: (leasehold.v1.LedgerCheck|null);
 
@@ -5782,7 +5785,7 @@ export namespace leasehold {
             options: (leasehold.v1.LedgerAddressOptions|null);
 
             /** LedgerMember body. */
-            body?: ("address"|"command"|"unit");
+            body?: ("address"|"command"|"unit"|"resource");
 
             /**
              * Creates a new LedgerMember instance using the specified properties.
@@ -5849,6 +5852,9 @@ export namespace leasehold {
                 /** LedgerMember unit */
                 unit?: (leasehold.v1.LedgerUnit.$Properties|null);
 
+                /** LedgerMember resource */
+                resource?: (leasehold.v1.LedgerResource.$Properties|null);
+
                 /** LedgerMember check */
                 check?: (leasehold.v1.LedgerCheck.$Properties|null);
 
@@ -5856,7 +5862,7 @@ export namespace leasehold {
                 options?: (leasehold.v1.LedgerAddressOptions.$Properties|null);
 
                 /** LedgerMember body */
-                body?: ("address"|"command"|"unit");
+                body?: ("address"|"command"|"unit"|"resource");
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -5868,11 +5874,12 @@ export namespace leasehold {
               address?: leasehold.v1.LedgerCidr.$Shape|null;
               command?: leasehold.v1.LedgerCommandLine.$Shape|null;
               unit?: leasehold.v1.LedgerUnit.$Shape|null;
+              resource?: leasehold.v1.LedgerResource.$Shape|null;
               check?: leasehold.v1.LedgerCheck.$Shape|null;
               options?: leasehold.v1.LedgerAddressOptions.$Shape|null;
               $unknowns?: Uint8Array[];
             } & (
-              ({ body?: undefined; address?: null; command?: null; unit?: null }|{ body?: "address"; address: leasehold.v1.LedgerCidr.$Shape; command?: null; unit?: null }|{ body?: "command"; address?: null; command: leasehold.v1.LedgerCommandLine.$Shape; unit?: null }|{ body?: "unit"; address?: null; command?: null; unit: leasehold.v1.LedgerUnit.$Shape })
+              ({ body?: undefined; address?: null; command?: null; unit?: null; resource?: null }|{ body?: "address"; address: leasehold.v1.LedgerCidr.$Shape; command?: null; unit?: null; resource?: null }|{ body?: "command"; address?: null; command: leasehold.v1.LedgerCommandLine.$Shape; unit?: null; resource?: null }|{ body?: "unit"; address?: null; command?: null; unit: leasehold.v1.LedgerUnit.$Shape; resource?: null }|{ body?: "resource"; address?: null; command?: null; unit?: null; resource: leasehold.v1.LedgerResource.$Shape })
             );
         }
 
@@ -7043,6 +7050,134 @@ export namespace leasehold {
 
             /** Shape of a LedgerUnit. */
             type $Shape = leasehold.v1.LedgerUnit.$Properties;
+        }
+
+        /**
+         * Properties of a LedgerResource.
+         * @deprecated Use leasehold.v1.LedgerResource.$Properties instead.
+         */
+        interface ILedgerResource extends leasehold.v1.LedgerResource.$Properties {
+        }
+
+        /** Represents a LedgerResource. */
+        class LedgerResource {
+
+            /**
+             * Constructs a new LedgerResource.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: leasehold.v1.LedgerResource.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** LedgerResource kind. */
+            kind: string;
+
+            /** LedgerResource subject. */
+            subject: string;
+
+            /** LedgerResource parameters. */
+            parameters: leasehold.v1.LedgerVariable[];
+
+            /** LedgerResource args. */
+            args: string[];
+
+            /** LedgerResource monitorEvery. */
+            monitorEvery: number;
+
+            /** LedgerResource monitorTimeout. */
+            monitorTimeout: number;
+
+            /** LedgerResource monitorDepth. */
+            monitorDepth: number;
+
+            /** LedgerResource timing. */
+            timing: leasehold.v1.LedgerServiceTiming;
+
+            /**
+             * Creates a new LedgerResource instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns LedgerResource instance
+             */
+            static create(properties: leasehold.v1.LedgerResource.$Shape): leasehold.v1.LedgerResource & leasehold.v1.LedgerResource.$Shape;
+            static create(properties?: leasehold.v1.LedgerResource.$Properties): leasehold.v1.LedgerResource;
+
+            /**
+             * Encodes the specified LedgerResource message. Does not implicitly {@link leasehold.v1.LedgerResource.verify|verify} messages.
+             * @param message LedgerResource message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: leasehold.v1.LedgerResource.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a LedgerResource message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {leasehold.v1.LedgerResource & leasehold.v1.LedgerResource.$Shape} LedgerResource
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): leasehold.v1.LedgerResource & leasehold.v1.LedgerResource.$Shape;
+
+            /**
+             * Creates a LedgerResource message from a plain object. Also converts values to their respective internal types.
+             * @param object Plain object
+             * @returns LedgerResource
+             */
+            static fromObject(object: { [k: string]: any }): leasehold.v1.LedgerResource;
+
+            /**
+             * Creates a plain object from a LedgerResource message. Also converts values to other types if specified.
+             * @param message LedgerResource
+             * @param [options] Conversion options
+             * @returns Plain object
+             */
+            static toObject(message: leasehold.v1.LedgerResource, options?: $protobuf.IConversionOptions): { [k: string]: any };
+
+            /**
+             * Converts this LedgerResource to JSON.
+             * @returns JSON object
+             */
+            toJSON(): { [k: string]: any };
+        }
+
+        namespace LedgerResource {
+
+            /** Properties of a LedgerResource. */
+            interface $Properties {
+
+                /** LedgerResource kind */
+                kind?: string;
+
+                /** LedgerResource subject */
+                subject?: string;
+
+                /** LedgerResource parameters */
+                parameters?: leasehold.v1.LedgerVariable.$Properties[];
+
+                /** LedgerResource args */
+                args?: string[];
+
+                /** LedgerResource monitorEvery */
+                monitorEvery?: number;
+
+                /** LedgerResource monitorTimeout */
+                monitorTimeout?: number;
+
+                /** LedgerResource monitorDepth */
+                monitorDepth?: number;
+
+                /** LedgerResource timing */
+                timing?: leasehold.v1.LedgerServiceTiming.$Properties;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a LedgerResource. */
+            type $Shape = leasehold.v1.LedgerResource.$Properties;
         }
 
         /**

@@ -16888,9 +16888,10 @@ export const leasehold = $root.leasehold = (() => {
              * @property {leasehold.v1.LedgerCidr.$Properties|null} [address] LedgerMember address
              * @property {leasehold.v1.LedgerCommandLine.$Properties|null} [command] LedgerMember command
              * @property {leasehold.v1.LedgerUnit.$Properties|null} [unit] LedgerMember unit
+             * @property {leasehold.v1.LedgerResource.$Properties|null} [resource] LedgerMember resource
              * @property {leasehold.v1.LedgerCheck.$Properties|null} [check] LedgerMember check
              * @property {leasehold.v1.LedgerAddressOptions.$Properties|null} [options] LedgerMember options
-             * @property {"address"|"command"|"unit"} [body] LedgerMember body
+             * @property {"address"|"command"|"unit"|"resource"} [body] LedgerMember body
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -16909,11 +16910,12 @@ export const leasehold = $root.leasehold = (() => {
              *   address?: leasehold.v1.LedgerCidr.$Shape|null;
              *   command?: leasehold.v1.LedgerCommandLine.$Shape|null;
              *   unit?: leasehold.v1.LedgerUnit.$Shape|null;
+             *   resource?: leasehold.v1.LedgerResource.$Shape|null;
              *   check?: leasehold.v1.LedgerCheck.$Shape|null;
              *   options?: leasehold.v1.LedgerAddressOptions.$Shape|null;
              *   $unknowns?: Array.<Uint8Array>;
              * } & (
-             *   ({ body?: undefined; address?: null; command?: null; unit?: null }|{ body?: "address"; address: leasehold.v1.LedgerCidr.$Shape; command?: null; unit?: null }|{ body?: "command"; address?: null; command: leasehold.v1.LedgerCommandLine.$Shape; unit?: null }|{ body?: "unit"; address?: null; command?: null; unit: leasehold.v1.LedgerUnit.$Shape })
+             *   ({ body?: undefined; address?: null; command?: null; unit?: null; resource?: null }|{ body?: "address"; address: leasehold.v1.LedgerCidr.$Shape; command?: null; unit?: null; resource?: null }|{ body?: "command"; address?: null; command: leasehold.v1.LedgerCommandLine.$Shape; unit?: null; resource?: null }|{ body?: "unit"; address?: null; command?: null; unit: leasehold.v1.LedgerUnit.$Shape; resource?: null }|{ body?: "resource"; address?: null; command?: null; unit?: null; resource: leasehold.v1.LedgerResource.$Shape })
              * )} leasehold.v1.LedgerMember.$Shape
              */
 
@@ -16965,6 +16967,14 @@ export const leasehold = $root.leasehold = (() => {
             LedgerMember.prototype.unit = null;
 
             /**
+             * LedgerMember resource.
+             * @member {leasehold.v1.LedgerResource|null} resource
+             * @memberof leasehold.v1.LedgerMember
+             * @instance
+             */
+            LedgerMember.prototype.resource = null;
+
+            /**
              * LedgerMember check.
              * @member {leasehold.v1.LedgerCheck|null} check
              * @memberof leasehold.v1.LedgerMember
@@ -16985,12 +16995,12 @@ export const leasehold = $root.leasehold = (() => {
 
             /**
              * LedgerMember body.
-             * @member {"address"|"command"|"unit"|undefined} body
+             * @member {"address"|"command"|"unit"|"resource"|undefined} body
              * @memberof leasehold.v1.LedgerMember
              * @instance
              */
             $Object.defineProperty(LedgerMember.prototype, "body", {
-                get: $util.oneOfGetter($oneOfFields = ["address", "command", "unit"]),
+                get: $util.oneOfGetter($oneOfFields = ["address", "command", "unit", "resource"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -17050,6 +17060,8 @@ export const leasehold = $root.leasehold = (() => {
                     $root.leasehold.v1.LedgerCheck.encode(message.check, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
                 if (message.options != null && $Object.hasOwnProperty.call(message, "options"))
                     $root.leasehold.v1.LedgerAddressOptions.encode(message.options, writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
+                if (message.resource != null && $Object.hasOwnProperty.call(message, "resource"))
+                    $root.leasehold.v1.LedgerResource.encode(message.resource, writer.uint32(/* id 15, wireType 2 =*/122).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -17124,6 +17136,13 @@ export const leasehold = $root.leasehold = (() => {
                             message.body = "unit";
                             continue;
                         }
+                    case 15: {
+                            if (wireType !== 2)
+                                break;
+                            message.resource = $root.leasehold.v1.LedgerResource.decode(reader, reader.size(), $undefined, _depth + 1, message.resource);
+                            message.body = "resource";
+                            continue;
+                        }
                     case 5: {
                             if (wireType !== 2)
                                 break;
@@ -17191,6 +17210,11 @@ export const leasehold = $root.leasehold = (() => {
                         throw $TypeError(".leasehold.v1.LedgerMember.unit: object expected");
                     message.unit = $root.leasehold.v1.LedgerUnit.fromObject(object.unit, _depth + 1);
                 }
+                if (object.resource != null) {
+                    if (!$util.isObject(object.resource))
+                        throw $TypeError(".leasehold.v1.LedgerMember.resource: object expected");
+                    message.resource = $root.leasehold.v1.LedgerResource.fromObject(object.resource, _depth + 1);
+                }
                 if (object.check != null) {
                     if (!$util.isObject(object.check))
                         throw $TypeError(".leasehold.v1.LedgerMember.check: object expected");
@@ -17244,6 +17268,11 @@ export const leasehold = $root.leasehold = (() => {
                     object.check = $root.leasehold.v1.LedgerCheck.toObject(message.check, options, _depth + 1);
                 if (message.options != null && $Object.hasOwnProperty.call(message, "options"))
                     object.options = $root.leasehold.v1.LedgerAddressOptions.toObject(message.options, options, _depth + 1);
+                if (message.resource != null && $Object.hasOwnProperty.call(message, "resource")) {
+                    object.resource = $root.leasehold.v1.LedgerResource.toObject(message.resource, options, _depth + 1);
+                    if (options.oneofs)
+                        object.body = "resource";
+                }
                 return object;
             };
 
@@ -20540,6 +20569,420 @@ export const leasehold = $root.leasehold = (() => {
             };
 
             return LedgerUnit;
+        })();
+
+        v1.LedgerResource = (function() {
+
+            /**
+             * Properties of a LedgerResource.
+             * @typedef {Object} leasehold.v1.LedgerResource.$Properties
+             * @property {string} [kind] LedgerResource kind
+             * @property {string} [subject] LedgerResource subject
+             * @property {Array.<leasehold.v1.LedgerVariable.$Properties>} [parameters] LedgerResource parameters
+             * @property {Array.<string>} [args] LedgerResource args
+             * @property {number} [monitorEvery] LedgerResource monitorEvery
+             * @property {number} [monitorTimeout] LedgerResource monitorTimeout
+             * @property {number} [monitorDepth] LedgerResource monitorDepth
+             * @property {leasehold.v1.LedgerServiceTiming.$Properties} [timing] LedgerResource timing
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a LedgerResource.
+             * @memberof leasehold.v1
+             * @interface ILedgerResource
+             * @augments leasehold.v1.LedgerResource.$Properties
+             * @deprecated Use leasehold.v1.LedgerResource.$Properties instead.
+             */
+
+            /**
+             * Shape of a LedgerResource.
+             * @typedef {leasehold.v1.LedgerResource.$Properties} leasehold.v1.LedgerResource.$Shape
+             */
+
+            /**
+             * Constructs a new LedgerResource.
+             * @memberof leasehold.v1
+             * @classdesc Represents a LedgerResource.
+             * @constructor
+             * @param {leasehold.v1.LedgerResource.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const LedgerResource = function (properties) {
+                this.parameters = [];
+                this.args = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * LedgerResource kind.
+             * @member {string} kind
+             * @memberof leasehold.v1.LedgerResource
+             * @instance
+             */
+            LedgerResource.prototype.kind = "";
+
+            /**
+             * LedgerResource subject.
+             * @member {string} subject
+             * @memberof leasehold.v1.LedgerResource
+             * @instance
+             */
+            LedgerResource.prototype.subject = "";
+
+            /**
+             * LedgerResource parameters.
+             * @member {Array.<leasehold.v1.LedgerVariable>} parameters
+             * @memberof leasehold.v1.LedgerResource
+             * @instance
+             */
+            LedgerResource.prototype.parameters = $util.emptyArray;
+
+            /**
+             * LedgerResource args.
+             * @member {Array.<string>} args
+             * @memberof leasehold.v1.LedgerResource
+             * @instance
+             */
+            LedgerResource.prototype.args = $util.emptyArray;
+
+            /**
+             * LedgerResource monitorEvery.
+             * @member {number} monitorEvery
+             * @memberof leasehold.v1.LedgerResource
+             * @instance
+             */
+            LedgerResource.prototype.monitorEvery = 0;
+
+            /**
+             * LedgerResource monitorTimeout.
+             * @member {number} monitorTimeout
+             * @memberof leasehold.v1.LedgerResource
+             * @instance
+             */
+            LedgerResource.prototype.monitorTimeout = 0;
+
+            /**
+             * LedgerResource monitorDepth.
+             * @member {number} monitorDepth
+             * @memberof leasehold.v1.LedgerResource
+             * @instance
+             */
+            LedgerResource.prototype.monitorDepth = 0;
+
+            /**
+             * LedgerResource timing.
+             * @member {leasehold.v1.LedgerServiceTiming} timing
+             * @memberof leasehold.v1.LedgerResource
+             * @instance
+             */
+            LedgerResource.prototype.timing = null;
+
+            /**
+             * Creates a new LedgerResource instance using the specified properties.
+             * @function create
+             * @memberof leasehold.v1.LedgerResource
+             * @static
+             * @param {leasehold.v1.LedgerResource.$Properties=} [properties] Properties to set
+             * @returns {leasehold.v1.LedgerResource} LedgerResource instance
+             * @type {{
+             *   (properties: leasehold.v1.LedgerResource.$Shape): leasehold.v1.LedgerResource & leasehold.v1.LedgerResource.$Shape;
+             *   (properties?: leasehold.v1.LedgerResource.$Properties): leasehold.v1.LedgerResource;
+             * }}
+             */
+            LedgerResource.create = function(properties) {
+                return new LedgerResource(properties);
+            };
+
+            /**
+             * Encodes the specified LedgerResource message. Does not implicitly {@link leasehold.v1.LedgerResource.verify|verify} messages.
+             * @function encode
+             * @memberof leasehold.v1.LedgerResource
+             * @static
+             * @param {leasehold.v1.LedgerResource.$Properties} message LedgerResource message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            LedgerResource.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.kind != null && $Object.hasOwnProperty.call(message, "kind") && message.kind !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.kind);
+                if (message.subject != null && $Object.hasOwnProperty.call(message, "subject") && message.subject !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.subject);
+                if (message.parameters != null && message.parameters.length)
+                    for (let i = 0; i < message.parameters.length; ++i)
+                        $root.leasehold.v1.LedgerVariable.encode(message.parameters[i], writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
+                if (message.args != null && message.args.length)
+                    for (let i = 0; i < message.args.length; ++i)
+                        writer.uint32(/* id 4, wireType 2 =*/34).string(message.args[i]);
+                if (message.monitorEvery != null && $Object.hasOwnProperty.call(message, "monitorEvery") && !$Object.is(message.monitorEvery, 0))
+                    writer.uint32(/* id 5, wireType 1 =*/41).double(message.monitorEvery);
+                if (message.monitorTimeout != null && $Object.hasOwnProperty.call(message, "monitorTimeout") && !$Object.is(message.monitorTimeout, 0))
+                    writer.uint32(/* id 6, wireType 1 =*/49).double(message.monitorTimeout);
+                if (message.monitorDepth != null && $Object.hasOwnProperty.call(message, "monitorDepth") && message.monitorDepth !== 0)
+                    writer.uint32(/* id 7, wireType 0 =*/56).uint32(message.monitorDepth);
+                if (message.timing != null && $Object.hasOwnProperty.call(message, "timing"))
+                    $root.leasehold.v1.LedgerServiceTiming.encode(message.timing, writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a LedgerResource message from the specified reader or buffer.
+             * @function decode
+             * @memberof leasehold.v1.LedgerResource
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {leasehold.v1.LedgerResource & leasehold.v1.LedgerResource.$Shape} LedgerResource
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            LedgerResource.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.leasehold.v1.LedgerResource();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.kind = value;
+                            else
+                                delete message.kind;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.subject = value;
+                            else
+                                delete message.subject;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.parameters && message.parameters.length))
+                                message.parameters = [];
+                            message.parameters.push($root.leasehold.v1.LedgerVariable.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.args && message.args.length))
+                                message.args = [];
+                            message.args.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 1)
+                                break;
+                            if (!$Object.is(value = reader.double(), 0))
+                                message.monitorEvery = value;
+                            else
+                                delete message.monitorEvery;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 1)
+                                break;
+                            if (!$Object.is(value = reader.double(), 0))
+                                message.monitorTimeout = value;
+                            else
+                                delete message.monitorTimeout;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.monitorDepth = value;
+                            else
+                                delete message.monitorDepth;
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 2)
+                                break;
+                            message.timing = $root.leasehold.v1.LedgerServiceTiming.decode(reader, reader.size(), $undefined, _depth + 1, message.timing);
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Creates a LedgerResource message from a plain object. Also converts values to their respective internal types.
+             * @function fromObject
+             * @memberof leasehold.v1.LedgerResource
+             * @static
+             * @param {Object.<string,*>} object Plain object
+             * @returns {leasehold.v1.LedgerResource} LedgerResource
+             */
+            LedgerResource.fromObject = function (object, _depth) {
+                if (object instanceof $root.leasehold.v1.LedgerResource)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".leasehold.v1.LedgerResource: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.leasehold.v1.LedgerResource();
+                if (object.kind != null)
+                    if (typeof object.kind !== "string" || object.kind.length)
+                        message.kind = $String(object.kind);
+                if (object.subject != null)
+                    if (typeof object.subject !== "string" || object.subject.length)
+                        message.subject = $String(object.subject);
+                if (object.parameters) {
+                    if (!$Array.isArray(object.parameters))
+                        throw $TypeError(".leasehold.v1.LedgerResource.parameters: array expected");
+                    message.parameters = $Array(object.parameters.length);
+                    for (let i = 0; i < object.parameters.length; ++i) {
+                        if (!$util.isObject(object.parameters[i]))
+                            throw $TypeError(".leasehold.v1.LedgerResource.parameters: object expected");
+                        message.parameters[i] = $root.leasehold.v1.LedgerVariable.fromObject(object.parameters[i], _depth + 1);
+                    }
+                }
+                if (object.args) {
+                    if (!$Array.isArray(object.args))
+                        throw $TypeError(".leasehold.v1.LedgerResource.args: array expected");
+                    message.args = $Array(object.args.length);
+                    for (let i = 0; i < object.args.length; ++i)
+                        message.args[i] = $String(object.args[i]);
+                }
+                if (object.monitorEvery != null)
+                    if (!$Object.is($Number(object.monitorEvery), 0))
+                        message.monitorEvery = $Number(object.monitorEvery);
+                if (object.monitorTimeout != null)
+                    if (!$Object.is($Number(object.monitorTimeout), 0))
+                        message.monitorTimeout = $Number(object.monitorTimeout);
+                if (object.monitorDepth != null)
+                    if ($Number(object.monitorDepth) !== 0)
+                        message.monitorDepth = object.monitorDepth >>> 0;
+                if (object.timing != null) {
+                    if (!$util.isObject(object.timing))
+                        throw $TypeError(".leasehold.v1.LedgerResource.timing: object expected");
+                    message.timing = $root.leasehold.v1.LedgerServiceTiming.fromObject(object.timing, _depth + 1);
+                }
+                return message;
+            };
+
+            /**
+             * Creates a plain object from a LedgerResource message. Also converts values to other types if specified.
+             * @function toObject
+             * @memberof leasehold.v1.LedgerResource
+             * @static
+             * @param {leasehold.v1.LedgerResource} message LedgerResource
+             * @param {$protobuf.IConversionOptions} [options] Conversion options
+             * @returns {Object.<string,*>} Plain object
+             */
+            LedgerResource.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults) {
+                    object.parameters = [];
+                    object.args = [];
+                }
+                if (options.defaults) {
+                    object.kind = "";
+                    object.subject = "";
+                    object.monitorEvery = 0;
+                    object.monitorTimeout = 0;
+                    object.monitorDepth = 0;
+                    object.timing = null;
+                }
+                if (message.kind != null && $Object.hasOwnProperty.call(message, "kind"))
+                    object.kind = message.kind;
+                if (message.subject != null && $Object.hasOwnProperty.call(message, "subject"))
+                    object.subject = message.subject;
+                if (message.parameters && message.parameters.length) {
+                    object.parameters = $Array(message.parameters.length);
+                    for (let j = 0; j < message.parameters.length; ++j)
+                        object.parameters[j] = $root.leasehold.v1.LedgerVariable.toObject(message.parameters[j], options, _depth + 1);
+                }
+                if (message.args && message.args.length) {
+                    object.args = $Array(message.args.length);
+                    for (let j = 0; j < message.args.length; ++j)
+                        object.args[j] = message.args[j];
+                }
+                if (message.monitorEvery != null && $Object.hasOwnProperty.call(message, "monitorEvery"))
+                    object.monitorEvery = options.json && !$isFinite(message.monitorEvery) ? $String(message.monitorEvery) : message.monitorEvery;
+                if (message.monitorTimeout != null && $Object.hasOwnProperty.call(message, "monitorTimeout"))
+                    object.monitorTimeout = options.json && !$isFinite(message.monitorTimeout) ? $String(message.monitorTimeout) : message.monitorTimeout;
+                if (message.monitorDepth != null && $Object.hasOwnProperty.call(message, "monitorDepth"))
+                    object.monitorDepth = message.monitorDepth;
+                if (message.timing != null && $Object.hasOwnProperty.call(message, "timing"))
+                    object.timing = $root.leasehold.v1.LedgerServiceTiming.toObject(message.timing, options, _depth + 1);
+                return object;
+            };
+
+            /**
+             * Converts this LedgerResource to JSON.
+             * @function toJSON
+             * @memberof leasehold.v1.LedgerResource
+             * @instance
+             * @returns {Object.<string,*>} JSON object
+             */
+            LedgerResource.prototype.toJSON = function() {
+                return LedgerResource.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return LedgerResource;
         })();
 
         v1.LedgerServiceTiming = (function() {

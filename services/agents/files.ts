@@ -42,6 +42,13 @@ export const forgetStart = ({ environment }: ServiceFiles): void => rmSync(envir
 /** A service's name is "GROUP.MEMBER". */
 export const groupOf = (name: string): string => name.split(".")[0] ?? name;
 
+/** The variables that mark each process of a service. */
+export const marksOf = (node: string, name: string, token: bigint): Readonly<Record<string, string>> => ({
+  LEASEHOLD_NODE: node,
+  LEASEHOLD_GROUP: groupOf(name),
+  LEASEHOLD_TOKEN: token.toString(),
+});
+
 /** A name that is safe as one part of a path. */
 export function checkedName(name: string): string {
   if (/^[A-Za-z0-9][A-Za-z0-9._-]{0,126}$/.test(name)) return name;

@@ -1,0 +1,55 @@
+/** What each kind of resource implements. */
+
+export interface Ran {
+  /** The exit status, or null after a signal. */
+  readonly status: number | null;
+  /** Standard output and standard error. Empty for `launch`, whose output goes to the log. */
+  readonly output: string;
+  /** For a person: how the program ended, and its last words. */
+  readonly summary: string;
+}
+
+export type RunProgram = (
+  command: readonly string[],
+  environment?: Readonly<Record<string, string>>,
+) => Promise<Ran>;
+
+/**
+ * One start, monitor or stop. An agent does everything that can block by a program, because a dead disk would
+ * hang the thread. When the operation's time is up, its programs are killed and the calls reject.
+ */
+export interface Operation {
+  /** "GROUP.MEMBER". */
+  readonly name: string;
+  /** In milliseconds, for the whole operation. */
+  readonly timeout: number;
+  /** Runs a program that reads or removes. It needs no lease, and what it leaves behind is killed. */
+  readonly run: RunProgram;
+  /** Logs a warning. */
+  warn(text: string): void;
+}
+
+export interface StartOperation extends Operation {
+  /** Runs a program under the service guard, and never after the deadline (T4). Its children stay. */
+  readonly launch: RunProgram;
+}
+
+/** `degraded`: works, but may fail soon. `failed`: may be partly there. `stopped`: nothing of it is there. */
+export interface Health {
+  readonly state: "running" | "degraded" | "failed" | "stopped";
+  readonly why: string;
+}
+
+/** `start` and `stop` throw with the reason, and can be repeated without harm. */
+export interface ResourceAgent {
+  start(operation: StartOperation): Promise<void>;
+  monitor(operation: Operation): Promise<Health>;
+  stop(operation: Operation): Promise<void>;
+}
+
+/** Resolves with the output of a program that has to succeed. */
+export async function succeed(what: string, running: Promise<Ran>): Promise<string> {
+  const { status, output, summary } = await running;
+  if (status !== 0) throw new Error(`${what} ${summary}`);
+  return output;
+}

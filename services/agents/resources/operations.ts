@@ -1,0 +1,113 @@
+/** Runs the programs of one operation, and kills them with their children when its time is up. */
+import { once } from "node:events";
+import { closeSync, fstatSync, openSync, readSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as wait } from "node:timers/promises";
+import type { Millis } from "../../../consensus/core/types.ts";
+import { createCgroup, emptyCgroup, killAll, removeCgroup } from "../cgroup.ts";
+import { plain } from "../checks/answers.ts";
+import { endOf, type Start, startCommand } from "../exec.ts";
+import { filesOf } from "../files.ts";
+import type { ServiceOutputs } from "../output.ts";
+import type { Ran, StartOperation } from "./agent.ts";
+
+export interface OperationDeps {
+  /** The cgroup above those of the services. */
+  readonly home: string;
+  readonly runtimeDirectory: string;
+  readonly outputs: ServiceOutputs;
+  readonly onTrouble: (name: string, text: string) => void;
+}
+
+export interface OperationRequest {
+  readonly name: string;
+  readonly action: "start" | "monitor" | "stop";
+  readonly timeout: Millis;
+  readonly marks: Readonly<Record<string, string>>;
+  readonly cancel?: AbortSignal;
+}
+
+const KILL_MS: Millis = 1000;
+/** How long the last output of a failed program may take through the pipe. */
+const READ_MS: Millis = 10;
+const OUTPUT_MAX = 1 << 20;
+
+export async function operate<T>(
+  deps: OperationDeps,
+  { name, action, timeout, marks, cancel }: OperationRequest,
+  work: (operation: StartOperation) => Promise<T>,
+): Promise<T> {
+  const files = filesOf(deps.runtimeDirectory, name);
+  const guarded = join(deps.home, name);
+  // A stop must work after the deadline, so it runs where the service guard does not kill.
+  const free = join(deps.home, `@operation.${name}`);
+  // An earlier operation, also one of an earlier daemon, must be gone before the next begins.
+  await emptyCgroup(free, KILL_MS);
+  cancel?.throwIfAborted();
+  createCgroup(free);
+  const over = new AbortController();
+  const timer = setTimeout(() => over.abort(`did not end within ${timeout} ms and was killed`), timeout);
+  const cancelled = (): void => over.abort("was cancelled");
+  cancel?.addEventListener("abort", cancelled);
+  try {
+    return await work({
+      name,
+      timeout,
+      warn: (text) => deps.onTrouble(name, text),
+      run: (command, own) =>
+        captured(
+          { command, environment: { ...own, ...marks }, cgroup: free, permit: free },
+          files.output,
+          over.signal,
+        ),
+      launch: async (command, own) => {
+        const output = (await deps.outputs.open(name)).openWriter();
+        deps.outputs.forgetLastLine(name);
+        const start = {
+          command,
+          environment: { ...own, ...marks },
+          cgroup: guarded,
+          permit: files.permit,
+          output,
+        };
+        const { status, summary } = await finished(start, over.signal).finally(() => closeSync(output));
+        if (status !== 0) await wait(READ_MS);
+        return { status, output: "", summary: deps.outputs.explainExit(name, summary) };
+      },
+    });
+  } catch (error) {
+    if (action === "start") killAll(guarded);
+    throw over.signal.aborted ? new Error(`its ${action} ${over.signal.reason}`) : error;
+  } finally {
+    clearTimeout(timer);
+    cancel?.removeEventListener("abort", cancelled);
+    killAll(free);
+    removeCgroup(free);
+  }
+}
+
+/** Does not wait for a program once the operation is over: one that waits for a dead disk cannot be killed. */
+async function finished(start: Start, signal: AbortSignal): Promise<Omit<Ran, "output">> {
+  signal.throwIfAborted();
+  const child = await startCommand(start);
+  child.unref();
+  if (child.exitCode === null && child.signalCode === null) await once(child, "exit", { signal });
+  return { status: child.exitCode, summary: endOf(child.exitCode, child.signalCode) };
+}
+
+/** Collects the output in a file without a name. A pipe would not end while a forgotten child holds it. */
+async function captured(start: Omit<Start, "output">, beside: string, signal: AbortSignal): Promise<Ran> {
+  const file = openSync(`${beside}.operation`, "a+", 0o600);
+  try {
+    rmSync(`${beside}.operation`);
+    const { status, summary } = await finished({ ...start, output: file }, signal);
+    const { size } = fstatSync(file);
+    const tail = Buffer.alloc(Math.min(size, OUTPUT_MAX));
+    readSync(file, tail, 0, tail.length, size - tail.length);
+    const output = tail.toString();
+    const last = plain(output.trimEnd().split("\n").at(-1) ?? "");
+    return { status, output, summary: last === "" ? summary : `${summary}: ${last}` };
+  } finally {
+    closeSync(file);
+  }
+}

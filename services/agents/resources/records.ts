@@ -1,0 +1,47 @@
+/** Records each resource that may be there, so that any later daemon of this boot can stop it (X1). */
+import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { ResourceSpec } from "../../port.ts";
+
+export interface ResourceRecord {
+  readonly spec: ResourceSpec;
+  readonly marks: Readonly<Record<string, string>>;
+}
+
+const SUFFIX = ".resource";
+
+export class ResourceRecords {
+  readonly #folder: string;
+  readonly #records = new Map<string, ResourceRecord>();
+
+  constructor(folder: string) {
+    this.#folder = folder;
+    for (const file of readdirSync(folder).filter((name) => name.endsWith(SUFFIX))) {
+      const record: ResourceRecord = JSON.parse(readFileSync(join(folder, file), "utf8"));
+      this.#records.set(record.spec.name, record);
+    }
+  }
+
+  get(name: string): ResourceRecord | undefined {
+    return this.#records.get(name);
+  }
+
+  /** Within a group, in the order of their start. */
+  names(): string[] {
+    return [...this.#records.values()]
+      .sort((a, b) => a.spec.position - b.spec.position)
+      .map(({ spec }) => spec.name);
+  }
+
+  put(record: ResourceRecord): void {
+    const file = join(this.#folder, record.spec.name + SUFFIX);
+    writeFileSync(`${file}.new`, JSON.stringify(record), { mode: 0o600 });
+    renameSync(`${file}.new`, file);
+    this.#records.set(record.spec.name, record);
+  }
+
+  delete(name: string): void {
+    rmSync(join(this.#folder, name + SUFFIX), { force: true });
+    this.#records.delete(name);
+  }
+}
