@@ -43,7 +43,7 @@ const PROBE_IDLE_MS: Millis = 30_000;
 const ECHO_WINDOW_MS: Millis = 100;
 
 /** Acts in the network namespace of this call. `announce` throws, `probe` rejects with KernelError. */
-export function createAnnouncer(): Announcer & { close(): void } {
+export function createAnnouncer(): Announcer & { send(iface: string, frame: Buffer): void; close(): void } {
   const senders = new Map<string, { readonly index: number; readonly socket: PacketSocket }>();
   /** Probe sockets, by interface and protocol. */
   const probers = new Map<string, { readonly index: number; readonly probing: Probing; usedAt: number }>();
@@ -69,7 +69,8 @@ export function createAnnouncer(): Announcer & { close(): void } {
     const index = interfaceIndex(iface);
     const known = senders.get(iface);
     if (known?.index === index) return known.socket;
-    known?.socket.close();
+    // Closing blocks for milliseconds, and a macvlan is new at every takeover.
+    if (known !== undefined) setTimeout(() => known.socket.close(), 1000).unref();
     senders.delete(iface);
     const socket = openPacketSocket(iface, 0);
     senders.set(iface, { index, socket });
@@ -107,6 +108,7 @@ export function createAnnouncer(): Announcer & { close(): void } {
   }
 
   return {
+    send: (iface, frame) => sender(iface).send(frame),
     announceOnce(iface, ip) {
       const socket = sender(iface);
       const { mac } = socket;

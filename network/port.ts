@@ -22,7 +22,7 @@ export interface NetworkInterface {
 }
 
 /** The subnets whose floating addresses go on this interface. */
-export const subnetsOf = ({ addresses, carries }: NetworkInterface): readonly Cidr[] =>
+export const subnetsOn = ({ addresses, carries }: NetworkInterface): readonly Cidr[] =>
   carries === undefined ? addresses : [...addresses, ...carries];
 
 /** An interface that has a floating MAC address from the factory, or is dedicated to taking it over. */
@@ -189,6 +189,8 @@ export type NetworkChange =
     }
   /** One of our nftables tables, chains, sets, rules or managed elements was changed by another process. */
   | { readonly type: "gate-disturbed"; readonly detail: string }
+  /** Another machine has sent a frame in which it says that it has an address of this node. */
+  | { readonly type: "address-claimed"; readonly ip: string; readonly mac: string }
   /** Events were lost. The receiver must read the whole state again. */
   | { readonly type: "overrun" };
 export interface NetworkWatch {

@@ -2,8 +2,10 @@
  * Applies the results of a group's actions (probes, added addresses, service starts and exits) to its state,
  * and decides when this node gives the group up. Pure.
  */
+
 import type { Millis } from "../consensus/core/types.ts";
 import { checkEnded } from "./checks.ts";
+import { yieldTo } from "./conflicts.ts";
 import { enter, type GroupContext, type LocalGroup, note, serviceDeadline } from "./localgroup.ts";
 import {
   ADDRESS_CONFLICT,
@@ -75,6 +77,8 @@ function probeEnded(
     const late = end.detail === "late";
     const rival = late ? before : end.ok ? null : end.detail;
     member.probe = { ...member.probe, id: null, clear: true, rival };
+    const yielded = rival === null ? null : yieldTo(local, member, rival);
+    if (yielded !== null) return yielded;
     if (rival !== null)
       return rival === before ? [] : [note(local, "warn", `${ADDRESS_CONFLICT}: ${rival} as well`)];
     return late || end.detail === "" ? [] : [note(local, "info", end.detail)];

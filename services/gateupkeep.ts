@@ -1,11 +1,14 @@
 /** Maintains what all groups share: the gate, its tables, stray addresses and service deadlines. Pure. */
+
 import type { Millis } from "../consensus/core/types.ts";
+import { macOf } from "../consensus/ledger/addressoptions.ts";
 import { addressesOf } from "../consensus/ledger/types.ts";
 import { touchAddress } from "./dirtygroups.ts";
 import { armTables, covers, gateStep, isLive, mustWait } from "./gating.ts";
 import type { Right } from "./localgroup.ts";
 import { addressesHere, serviceDeadline } from "./localgroup.ts";
 import { isService } from "./member.ts";
+import { isGone } from "./resourcestate.ts";
 import { ownersOf, sumOf } from "./servedaddresses.ts";
 import { isOurs, mayServe, rightUntil, untilOf } from "./servingright.ts";
 import type { Holder } from "./state.ts";
@@ -120,7 +123,9 @@ export function tablesAreKept(holder: Holder): boolean {
 export function keepTables(holder: Holder, now: Millis, nextId: () => number): HolderAction[] {
   if (tablesAreKept(holder)) return [];
   const here = [...holder.localGroups.values()].flatMap(addressesHere);
+  const members = [...holder.localGroups.values()].flatMap((local) => local.members);
+  const macs = members.flatMap(({ spec, resource }) => (isGone(resource) ? [] : (macOf(spec) ?? [])));
   const strays = holder.strays.map((stray) => stray.ip);
-  const all = [...new Set([...(configuredIn(holder) ?? []), ...here, ...strays])];
+  const all = [...new Set([...(configuredIn(holder) ?? []), ...here, ...strays, ...macs])];
   return armTables(holder.gating, all, now, nextId);
 }

@@ -11,6 +11,7 @@
 import type { Millis } from "../consensus/core/types.ts";
 import { shapeOf } from "../consensus/ledger/resources.ts";
 import { addressesOf, type GroupSpec } from "../consensus/ledger/types.ts";
+import { isMacGated, optionsDiffer, withSetup } from "./addresssetup.ts";
 import {
   endChecks,
   examine,
@@ -25,6 +26,7 @@ import {
   sparedIn,
   takeUpCheck,
 } from "./checks.ts";
+import { yields } from "./conflicts.ts";
 import {
   enter,
   type GroupContext,
@@ -42,6 +44,7 @@ import {
   type LocalAddress,
   type LocalService,
   membersOf,
+  NOT_ANNOUNCED,
 } from "./member.ts";
 import type { ServiceSpec } from "./port.ts";
 import { beginMaking, isQuiet } from "./resourcestate.ts";
@@ -53,6 +56,8 @@ const PROBE_WINDOW_MS: Millis = 10;
 /** The window of a probe that delays nothing. A sleeping host may answer slowly. */
 const SLOW_PROBE_WINDOW_MS: Millis = 1000;
 const ANNOUNCE_AT_MS: readonly Millis[] = [0, 100, 300, 1000, 3000, 10_000];
+/** The neighbours under `refresh` are pinged with this many announcements. */
+const REFRESHES = 5;
 const ANNOUNCE_EVERY_MS: Millis = 60_000;
 
 /** The next steps toward the goal; empty while a result is awaited. */
@@ -169,6 +174,8 @@ function takeUp(local: LocalGroup, spec: GroupSpec): void {
   local.spec = spec;
   local.members = membersOf(spec, local.members);
   for (const member of local.members) takeUpCheck(member, before.get(member) ?? null);
+  // An announcement also applies the new routes.
+  for (const [member, old] of before) if (optionsDiffer(old, member.spec)) member.announced = NOT_ANNOUNCED;
 }
 
 /**
@@ -236,6 +243,7 @@ function addAddress(local: LocalGroup, member: LocalAddress, context: GroupConte
   const { now } = context;
   const { resource } = member;
   if (!isQuiet(resource) || now < resource.retryAt || context.lacksInterface(member.spec.ip)) return [];
+  if (!isMacGated(member.spec, context)) return [];
   const asking = !member.probe.clear && (member.probe.id !== null || now < member.probe.notBefore);
   if (asking) return [];
   // An addition takes the place of its probe, whose answer must not grow old.
@@ -252,7 +260,9 @@ function addAddress(local: LocalGroup, member: LocalAddress, context: GroupConte
   const id = context.nextId();
   beginMaking(resource, id);
   if (local.phase !== "restarting") enter(local, "starting", `adding ${ip}`, now);
-  return [{ type: "add-address", id, group: local.name, ip, prefix, deadline }];
+  return [
+    withSetup({ type: "add-address", id, group: local.name, ip, prefix, deadline }, member.spec, context),
+  ];
 }
 
 /** Whether an address waits for this action before it is up. */
@@ -268,8 +278,16 @@ function sendProbe(
   window: Millis,
 ): HolderAction {
   const id = context.nextId();
-  member.probe = { ...member.probe, id };
-  return { type: "probe", id, group: local.name, ip: member.spec.ip, window, deadline: context.validUntil };
+  member.probe = { ...member.probe, id, claimed: false };
+  const probe: HolderAction = {
+    type: "probe",
+    id,
+    group: local.name,
+    ip: member.spec.ip,
+    window,
+    deadline: context.validUntil,
+  };
+  return withSetup(probe, member.spec, context);
 }
 
 /** The time of an address's next announcement. */
@@ -281,6 +299,10 @@ export function announceAt({ base, count }: LocalAddress["announced"]): Millis {
 /** Announces at once and then at growing intervals, in case a switch or a neighbour missed the first. */
 function announce(local: LocalGroup, member: LocalAddress, context: GroupContext): HolderAction[] {
   const { now } = context;
+  if (member.probe.claimed && member.probe.id === null) {
+    const defence = yields(member) ? [] : [announcementOf(local, member, context, true)];
+    return [...defence, sendProbe(local, member, context, SLOW_PROBE_WINDOW_MS)];
+  }
   if (member.announced.opening !== context.openings) {
     member.announced = { opening: context.openings, base: now, count: 0 };
   }
@@ -293,15 +315,26 @@ function announce(local: LocalGroup, member: LocalAddress, context: GroupContext
     count > last
       ? { ...member.announced, base: base + now - at, count: count + 1 }
       : { ...member.announced, count: count + 1 };
-  const announcement: HolderAction = {
+  const announcement = announcementOf(local, member, context, count < REFRESHES);
+  const searches = count > 0 && member.spec.options?.conflict !== undefined;
+  // The first probe may have been skipped or answered late. Probe again, and while a conflict lasts (G10).
+  const probes = (searches || count === 1 || member.probe.rival !== null) && member.probe.id === null;
+  return probes ? [announcement, sendProbe(local, member, context, SLOW_PROBE_WINDOW_MS)] : [announcement];
+}
+
+function announcementOf(
+  local: LocalGroup,
+  { spec }: LocalAddress,
+  context: GroupContext,
+  refreshes: boolean,
+): HolderAction {
+  const action: HolderAction = {
     type: "announce",
     group: local.name,
-    ip: member.spec.ip,
+    ip: spec.ip,
     deadline: context.validUntil,
   };
-  // The first probe may have been skipped or answered late. Probe again, and while a conflict lasts (G10).
-  const probes = (count === 1 || member.probe.rival !== null) && member.probe.id === null;
-  return probes ? [announcement, sendProbe(local, member, context, SLOW_PROBE_WINDOW_MS)] : [announcement];
+  return withSetup(action, spec, context, refreshes);
 }
 
 function run(local: LocalGroup, member: LocalService, context: GroupContext): HolderAction[] {

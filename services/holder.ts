@@ -5,10 +5,12 @@
  * An event first updates the state. Then every group that it may affect is evaluated afresh. No step relies
  * on an earlier decision, so a lease that ends between two steps prevents the second (T4).
  */
+
 import type { Millis } from "../consensus/core/types.ts";
 import { type GroupName, sameSession } from "../consensus/ledger/types.ts";
 import { assert } from "../errors.ts";
 import { groupEnded, serviceExited, serviceReturned, servicesUnwatched } from "./actionresults.ts";
+import { addressClaimed } from "./conflicts.ts";
 import { groupsToEvaluate, noteDue, touchAddress } from "./dirtygroups.ts";
 import { addressChanged, addressesSeen, documentChanged, noteEnd } from "./externalchanges.ts";
 import { cleanStrays, extendServices, keepGate, keepTables } from "./gateupkeep.ts";
@@ -39,7 +41,7 @@ import {
   reportStranded,
 } from "./ledgerreports.ts";
 import { type GroupContext, type LocalGroup, newLocalGroup } from "./localgroup.ts";
-import { ADDRESS_CONFLICT } from "./member.ts";
+import { ADDRESS_CONFLICT, NOT_ANNOUNCED } from "./member.ts";
 import { proposalEnded } from "./pendingproposals.ts";
 import { isAtRest, noteRest } from "./rest.ts";
 import { recount } from "./servedaddresses.ts";
@@ -97,6 +99,7 @@ function contextFor(
     mayBegin,
     now,
     ttl: basis.ttl,
+    document: basis.view.document,
     gateLive: isLive(gating, now),
     guarded: isGuarded(gating),
     openings: gating.openings,
@@ -136,6 +139,9 @@ function applyEvent(holder: Holder, event: HolderEvent, now: Millis): HolderActi
       return event.events.flatMap((each) => applyEvent(holder, each, now));
     case "machine-restarted":
       for (const local of holder.localGroups.values()) servicesUnwatched(local);
+      // The new thread learns the addresses and their routes from the announcements.
+      for (const { members } of holder.localGroups.values())
+        for (const member of members) member.announced = NOT_ANNOUNCED;
       holder.dirty.inputs = null;
       return [];
     case "done":
@@ -277,6 +283,8 @@ function takeChange(
       return addressChanged(holder, "added", change, now);
     case "address-gone":
       return addressChanged(holder, "gone", change, now);
+    case "address-claimed":
+      return addressClaimed(holder, change.ip, change.mac);
     case "link":
       return takeLink(holder.basis.cards, change, { now, ttl: holder.basis.ttl });
     case "gate-disturbed":

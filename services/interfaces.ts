@@ -5,7 +5,7 @@
 import type { Millis } from "../consensus/core/types.ts";
 import { inSubnet } from "../consensus/ledger/subnet.ts";
 import { type GroupSpec, type InterfaceFact, subnetsOf } from "../consensus/ledger/types.ts";
-import type { NetworkChange, NetworkInterface } from "../network/port.ts";
+import { type NetworkChange, type NetworkInterface, subnetsOn } from "../network/port.ts";
 import type { HolderAction } from "./types.ts";
 
 export interface InterfaceState {
@@ -71,7 +71,7 @@ export const describeInterface = ({ card, gone, up }: InterfaceState): string =>
 /** Whether the interface for this address was deleted or renamed. */
 export const isInterfaceGone = (interfaces: readonly InterfaceState[], ip: string): boolean =>
   interfaces.some(({ gone }) => gone) &&
-  interfaces.find(({ card }) => card.addresses.some((address) => inSubnet(ip, address)))?.gone === true;
+  interfaces.find(({ card }) => subnetsOn(card).some((address) => inSubnet(ip, address)))?.gone === true;
 
 /** The first interface that the group needs and that is known to be down; null if there is none. */
 export function brokenInterface(
@@ -81,7 +81,7 @@ export function brokenInterface(
   // Fast path: this runs for each group at each turn, and usually no link is down.
   if (!interfaces.some(({ up }) => up === false)) return null;
   for (const { ip } of subnetsOf(spec)) {
-    const local = interfaces.find(({ card }) => card.addresses.some((address) => inSubnet(ip, address)));
+    const local = interfaces.find(({ card }) => subnetsOn(card).some((address) => inSubnet(ip, address)));
     if (local?.up === false) return local;
   }
   return null;
@@ -92,7 +92,7 @@ export function factsOf(interfaces: readonly InterfaceState[]): InterfaceFact[] 
   const facts: InterfaceFact[] = [];
   for (const { card, up } of interfaces) {
     if (up === null) return null;
-    facts.push({ name: card.name, role: card.role, addresses: card.addresses, up });
+    facts.push({ name: card.name, role: card.role, addresses: subnetsOn(card), up });
   }
   return facts;
 }
@@ -105,7 +105,7 @@ export function areShown(
   if (facts === null || facts.length !== interfaces.length) return false;
   return interfaces.every(({ card, up }, index) => {
     const fact = facts[index]!;
-    return card.name === fact.name && up === fact.up && sameAddresses(card.addresses, fact.addresses);
+    return card.name === fact.name && up === fact.up && sameAddresses(subnetsOn(card), fact.addresses);
   });
 }
 

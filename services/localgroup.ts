@@ -1,5 +1,7 @@
 /** The state of one group on this node, and the goals that it can have. Pure. */
+
 import type { Millis } from "../consensus/core/types.ts";
+import type { ClusterDocument } from "../consensus/ledger/types.ts";
 import {
   type Command,
   type GroupName,
@@ -75,6 +77,7 @@ export interface GroupContext {
   readonly ttl: Millis;
   /** V: no action that serves may begin after it (T4). */
   readonly validUntil: Millis;
+  readonly document: ClusterDocument | null;
   readonly gateLive: boolean;
   /** The gate's tables are known to be in place. No service starts without them. */
   readonly guarded: boolean;

@@ -1,6 +1,7 @@
 /** The state of one member of a group on this machine: an address or a service. Pure. */
 
 import type { Millis } from "../consensus/core/types.ts";
+import { macOf } from "../consensus/ledger/addressoptions.ts";
 import { shapeOf } from "../consensus/ledger/resources.ts";
 import type { AddressMember, GroupSpec, MemberSpec, ServiceMember } from "../consensus/ledger/types.ts";
 import { type CheckHistory, type CheckState, newCheck } from "./checkstate.ts";
@@ -16,6 +17,8 @@ interface Probe {
   readonly notBefore: Millis;
   /** Describes another machine that answers for the address while it is up here; null if none is known. */
   readonly rival: string | null;
+  /** Another machine has claimed the address, and no probe has followed yet. */
+  readonly claimed: boolean;
 }
 
 export interface LocalMember {
@@ -53,6 +56,7 @@ export const freshProbe = (clear: boolean): Probe => ({
   conflicts: 0,
   notBefore: Number.NEGATIVE_INFINITY,
   rival: null,
+  claimed: false,
 });
 
 export const newMember = (name: string, spec: MemberSpec | null): LocalMember => ({
@@ -118,7 +122,8 @@ export const stateOf = (member: LocalMember): MemberState => {
 
 const sameMember = (a: MemberSpec, b: MemberSpec): boolean => {
   if (a.name !== b.name) return false;
-  if (a.type === "address") return b.type === "address" && a.ip === b.ip && a.prefix === b.prefix;
+  if (a.type === "address")
+    return b.type === "address" && a.ip === b.ip && a.prefix === b.prefix && macOf(a) === macOf(b);
   if (a.type === "resource") return b.type === "resource" && shapeOf(a) === shapeOf(b);
   if (a.type === "unit") return b.type === "unit" && a.unit === b.unit;
   return (

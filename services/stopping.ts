@@ -2,7 +2,9 @@
  * Stops a group's members in reverse order, and verifies each stop. A failed stop is logged and retried, and
  * the lease is not released. Pure.
  */
+
 import type { Millis } from "../consensus/core/types.ts";
+import { withSetup } from "./addresssetup.ts";
 import { enter, type GroupContext, type GroupGoal, isStopped, type LocalGroup, note } from "./localgroup.ts";
 import { isAddress, type LocalMember } from "./member.ts";
 import { beginUndoing, isGone, needsUndoing, type ResourceResult } from "./resourcestate.ts";
@@ -100,7 +102,7 @@ function removeAddress(member: LocalMember, context: GroupContext): HolderAction
   const id = context.nextId();
   beginUndoing(resource, id, "kill");
   const { ip, prefix } = member.spec;
-  return [{ type: "remove-address", id, ip, prefix }];
+  return [withSetup({ type: "remove-address", id, ip, prefix }, member.spec, context)];
 }
 
 /** Kills the group's leftover services that the document no longer names. */

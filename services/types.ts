@@ -11,7 +11,7 @@ import type {
   SessionId,
   Token,
 } from "../consensus/ledger/types.ts";
-import type { GateAnswer, GateOperation, Neighbour, NetworkChange } from "../network/port.ts";
+import type { AddressSetup, GateAnswer, GateOperation, Neighbour, NetworkChange } from "../network/port.ts";
 import type { CheckHistory } from "./checkstate.ts";
 import type { RestartQuestion, ServiceSpec } from "./port.ts";
 
@@ -160,6 +160,7 @@ export type HolderAction =
       readonly id: number;
       readonly group: GroupName;
       readonly ip: string;
+      readonly setup?: AddressSetup;
       readonly window: Millis;
       readonly neighbours?: readonly Neighbour[];
       readonly deadline: Millis;
@@ -169,12 +170,25 @@ export type HolderAction =
       readonly id: number;
       readonly group: GroupName;
       readonly ip: string;
+      readonly setup?: AddressSetup;
       readonly prefix: number;
       readonly deadline: Millis;
     }
   /** Has no deadline, because removal is always safe. Verified by reading back. */
-  | { readonly type: "remove-address"; readonly id: number; readonly ip: string; readonly prefix: number }
-  | { readonly type: "announce"; readonly group: GroupName; readonly ip: string; readonly deadline: Millis }
+  | {
+      readonly type: "remove-address";
+      readonly id: number;
+      readonly ip: string;
+      readonly setup?: AddressSetup;
+      readonly prefix: number;
+    }
+  | {
+      readonly type: "announce";
+      readonly group: GroupName;
+      readonly ip: string;
+      readonly setup?: AddressSetup;
+      readonly deadline: Millis;
+    }
   | {
       readonly type: "start-service";
       readonly id: number;

@@ -1,5 +1,7 @@
 /** One node's view of the ledger. It is a copy, since the replica's object must not be kept across events. */
+
 import type { NodeId } from "../consensus/core/types.ts";
+import { exclusiveTo } from "../consensus/ledger/addressoptions.ts";
 import { FIRST_LEVEL, levelOf } from "../consensus/ledger/levels.ts";
 import { currentSession, needsGuard } from "../consensus/ledger/query.ts";
 import { inSubnet } from "../consensus/ledger/subnet.ts";
@@ -55,9 +57,9 @@ export interface LedgerView {
   readonly revision: number;
   readonly document: ClusterDocument | null;
   readonly groups: ReadonlyMap<GroupName, GroupSpec>;
-  /** Every floating address of the document. */
+  /** Every floating IP and MAC address of the document. */
   readonly addresses: ReadonlySet<string>;
-  /** The group of each of them. */
+  /** The group of each IP address. */
   readonly owners: ReadonlyMap<string, GroupName>;
   readonly leases: ReadonlyMap<GroupName, LeaseView>;
   /** This node's live sessions. */
@@ -139,7 +141,7 @@ function namesOf(document: ClusterDocument | null): Pick<LedgerView, "groups" | 
   );
   return {
     groups: new Map(groups.map((spec) => [spec.name, spec])),
-    addresses: new Set(owned.map(([ip]) => ip)),
+    addresses: new Set(groups.flatMap(exclusiveTo)),
     owners: new Map(owned),
   };
 }

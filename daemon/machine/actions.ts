@@ -8,9 +8,11 @@ import { inSubnet } from "../../consensus/ledger/subnet.ts";
 import { messageOf } from "../../errors.ts";
 import { addressesOn, type LinkState } from "../../network/links.ts";
 import type { Addresses, Announcer, Neighbour, NetworkInterface } from "../../network/port.ts";
+import type { Upkeep } from "../../network/upkeep/upkeep.ts";
 import type { CheckRunner, ServiceRunner } from "../../services/port.ts";
 import type { HolderAction, HolderEvent } from "../../services/types.ts";
 import { add, announce, type Removal, remove } from "./addresswork.ts";
+import { isMacTaken, macOwners, previousHolder } from "./macprobes.ts";
 import { serviceName } from "./names.ts";
 import { whyStationary } from "./stationary.ts";
 import { type Work, WorkQueue } from "./workqueue.ts";
@@ -18,6 +20,8 @@ import { type Work, WorkQueue } from "./workqueue.ts";
 export interface MachineOptions {
   readonly addresses: Pick<Addresses, "add" | "find" | "removePlaced">;
   readonly announcer: Announcer;
+  /** Absent: an address gets no MAC address and no routes. */
+  readonly upkeep?: Upkeep;
   readonly runner: ServiceRunner;
   readonly checkRunner: CheckRunner;
   readonly cards: readonly NetworkInterface[];
@@ -161,12 +165,16 @@ export class Machine {
   }
 
   private async probeAddress(
-    { ip, window, neighbours = [] }: Extract<MachineAction, { type: "probe" }>,
+    { ip, window, setup, neighbours = [] }: Extract<MachineAction, { type: "probe" }>,
     iface: NetworkInterface,
   ): Promise<{ readonly ok: boolean; readonly detail: string }> {
+    const chosen = setup?.macIsChosen === true ? setup.mac : null;
+    if (chosen !== null && (await isMacTaken(chosen, iface, neighbours, window, this.options)))
+      return { ok: false, detail: `another machine has the MAC address ${chosen}` };
     const mac = await this.options.announcer.probe(iface.name, ip, window);
     if (mac === null) return { ok: true, detail: "" };
-    const member = await this.answeredFor({ card: iface, ip, mac, window }, neighbours);
+    const suspects = mac === setup?.mac ? [previousHolder(ip, neighbours)] : neighbours;
+    const member = await this.answeredFor({ card: iface, ip, mac, window }, suspects);
     if (member === null) return { ok: false, detail: `${mac} answers for ${ip}` };
     const detail =
       `the network still answers for ${ip} with the MAC address of ${member} (${mac}), ` +
@@ -177,6 +185,7 @@ export class Machine {
   /**
    * Maps each address that another machine has to that machine's MAC address. Probes those of the first 64
    * that are in a local subnet, in parallel, and verifies the first 8 answers. Takes about 200 ms at most.
+   * A MAC address among `ips` maps to a description of its owner, which takes 100 ms more.
    * Rejects if this machine's addresses cannot be read, or an interface goes down meanwhile.
    */
   async ownersOf(
@@ -205,7 +214,7 @@ export class Machine {
           return member === null ? [[answer.ip, answer.mac] as const] : [];
         }),
     );
-    return new Map(owners.flat());
+    return new Map([...owners.flat(), ...(await macOwners(ips, neighbours, OWNERS_WINDOW_MS, this.options))]);
   }
 
   /** The node on whose behalf the network answered. Null if `mac` may really have the address. */

@@ -8,22 +8,32 @@ type Action<Type> = Extract<ThreadAction, { type: Type }>;
 export type Removal = Action<"remove-address">;
 
 /** Adds the address, and announces it with one frame. The holder asks for the full announcements. */
-export function add({ id, ip, prefix, deadline }: Action<"add-address">, options: MachineOptions): void {
-  const { interfaceFor, cards, addresses, announcer, now, feed } = options;
+export function add(
+  { id, ip, prefix, setup, deadline }: Action<"add-address">,
+  options: MachineOptions,
+): void {
+  const { interfaceFor, cards, addresses, announcer, upkeep, now, feed } = options;
   const iface = interfaceFor(ip);
   let problem: string | null;
   if (iface === null) problem = `no interface of this node is in the subnet of ${ip}`;
   else if (now() >= deadline) problem = "late";
   else {
-    problem = whyStationary(cards, ip) ?? attempt(() => addresses.add(iface.name, ip, prefix));
-    if (problem === null && now() < deadline) attempt(() => announcer.announceOnce?.(iface.name, ip));
+    let link = iface.name;
+    problem =
+      whyStationary(cards, ip) ??
+      attempt(() => {
+        if (upkeep === undefined) addresses.add(link, ip, prefix);
+        else link = upkeep.add(link, ip, prefix, setup);
+      });
+    if (problem === null && now() < deadline) attempt(() => announcer.announceOnce?.(link, ip));
   }
   feed({ type: "done", action: id, ok: problem === null, detail: problem ?? "" });
 }
 
-export function announce({ ip, deadline }: Action<"announce">, options: MachineOptions): void {
+export function announce({ ip, setup, deadline }: Action<"announce">, options: MachineOptions): void {
   const iface = options.interfaceFor(ip);
-  if (iface !== null && options.now() < deadline) attempt(() => options.announcer.announce(iface.name, ip));
+  if (iface !== null && options.now() < deadline)
+    attempt(() => (options.upkeep ?? options.announcer).announce(iface.name, ip, setup));
 }
 
 /**
@@ -48,8 +58,10 @@ export function* remove(actions: readonly Removal[], options: MachineOptions): G
   } catch (error) {
     for (const ip of ips) problems.set(ip, messageOf(error));
   }
-  for (const { id, ip } of actions) {
-    const problem = problems.get(ip) ?? whyStationary(cards, ip);
+  for (const { id, ip, setup } of actions) {
+    if (setup !== undefined) yield;
+    const problem =
+      problems.get(ip) ?? whyStationary(cards, ip) ?? attempt(() => options.upkeep?.removed(ip, setup));
     feed({ type: "done", action: id, ok: problem === null, detail: problem ?? "" });
   }
 }

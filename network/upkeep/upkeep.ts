@@ -18,7 +18,7 @@ import {
   type Cidr,
   type MacTakeover,
   type NetworkInterface,
-  subnetsOf,
+  subnetsOn,
 } from "../port.ts";
 import { ClaimWatch } from "./claims.ts";
 import { LostAddresses } from "./connections.ts";
@@ -160,7 +160,7 @@ export class Upkeep {
   #plan(ip: string, setup: AddressSetup): RoutePlan | null {
     const iface = this.#deps.interfaceFor(ip);
     const has = (subnet: Cidr): boolean => contains(subnet, ip);
-    const subnet = iface && subnetsOf(iface).find(has);
+    const subnet = iface && subnetsOn(iface).find(has);
     if (iface === null || !subnet) return null;
     const stationary = iface.addresses.some(has)
       ? (findLink(this.#socket, iface.name)?.index ?? NO_INTERFACE)

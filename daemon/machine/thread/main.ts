@@ -1,4 +1,5 @@
 /** The entry point of the machine thread. Each import costs every node memory. */
+
 import { type MessagePort, parentPort } from "node:worker_threads";
 import { inSubnet } from "../../../consensus/ledger/subnet.ts";
 import { messageOf } from "../../../errors.ts";
@@ -7,6 +8,8 @@ import { createAnnouncer } from "../../../network/announce.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { rankBelowEngine } from "../../../network/kernel/priority.ts";
 import { readLinks } from "../../../network/links.ts";
+import { subnetsOn } from "../../../network/port.ts";
+import { Upkeep } from "../../../network/upkeep/upkeep.ts";
 import { activatorsOf } from "../../../services/agents/activators.ts";
 import { createCheckRunner } from "../../../services/agents/checkrunner.ts";
 import { unitStates } from "../../../services/agents/unit.ts";
@@ -36,7 +39,7 @@ function post(message: FromMachine): void {
 const log = (level: "info" | "warn", text: string, fields: Record<string, string> = {}): void =>
   post({ type: "log", level, fields, text });
 
-function open({ node, runtime, cards, urgent }: MachineSettings, signals: Signals) {
+function open({ node, runtime, cards, macTakeover = [], urgent }: MachineSettings, signals: Signals) {
   if (urgent) rankBelowEngine();
   const addresses = createAddresses();
   const announcer = createAnnouncer();
@@ -50,14 +53,26 @@ function open({ node, runtime, cards, urgent }: MachineSettings, signals: Signal
   });
   runner.onExit((name, why, byGuard) => feed({ type: "service-exited", ...serviceOf(name), why, byGuard }));
   runner.onReturn((name) => feed({ type: "service-returned", ...serviceOf(name) }));
-  const machine = new Machine({
+  const interfaceFor = (ip: string) =>
+    cards.find((iface) => subnetsOn(iface).some((own) => inSubnet(ip, own))) ?? null;
+  const upkeep = new Upkeep({
+    addresses,
+    announcer,
+    takeovers: macTakeover,
+    interfaceFor,
+    inOrder: (work) => machine.inOrder(work),
+    claimed: (ip, mac) => feed({ type: "network", change: { type: "address-claimed", ip, mac } }),
+    note: log,
+  });
+  const machine: Machine = new Machine({
+    upkeep,
     addresses,
     announcer,
     runner,
     checkRunner,
     cards,
     links: readLinks,
-    interfaceFor: (ip) => cards.find((iface) => iface.addresses.some((own) => inSubnet(ip, own))) ?? null,
+    interfaceFor,
     now: bootNow,
     feed,
     schedule: (batch) =>
@@ -77,6 +92,7 @@ function open({ node, runtime, cards, urgent }: MachineSettings, signals: Signal
   };
   // The process may outlive this thread, and Node.js does not know these sockets.
   process.once("exit", () => {
+    upkeep.close();
     announcer.close();
     addresses.close();
   });

@@ -1,5 +1,5 @@
 /** What crosses between the engine and the machine thread. All of it is plain data. */
-import type { Neighbour, NetworkInterface } from "../../../network/port.ts";
+import type { MacTakeover, Neighbour, NetworkInterface } from "../../../network/port.ts";
 import type { activatorsOf } from "../../../services/agents/activators.ts";
 import type { unitStates } from "../../../services/agents/unit.ts";
 import type { Runner } from "../../../services/runner.ts";
@@ -10,6 +10,7 @@ export interface MachineSettings {
   readonly node: string;
   readonly runtime: string;
   readonly cards: readonly NetworkInterface[];
+  readonly macTakeover?: readonly MacTakeover[];
   readonly urgent: boolean;
 }
 
