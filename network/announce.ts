@@ -28,7 +28,7 @@ import {
   parseEchoReply,
 } from "./kernel/packet.ts";
 import { listLinks, openRoute } from "./kernel/rtnetlink.ts";
-import { interfaceIndex } from "./kernel/syscalls.ts";
+import { interfaceIndexBy } from "./kernel/syscalls.ts";
 import type { Announcer } from "./port.ts";
 import { type Probing, startProbing } from "./probing.ts";
 
@@ -66,7 +66,7 @@ export function createAnnouncer(): Announcer & { send(iface: string, frame: Buff
 
   /** Kept open per interface; an interface that was made anew gets a new socket. */
   function sender(iface: string): PacketSocket {
-    const index = interfaceIndex(iface);
+    const index = interfaceIndexBy(route.fd, iface);
     const known = senders.get(iface);
     if (known?.index === index) return known.socket;
     // Closing blocks for milliseconds, and a macvlan is new at every takeover.
@@ -79,7 +79,7 @@ export function createAnnouncer(): Announcer & { send(iface: string, frame: Buff
 
   /** Cached: closing a socket blocks the event loop, and a takeover probes many addresses. */
   function prober(iface: string, what: Question): Probing {
-    const index = interfaceIndex(iface);
+    const index = interfaceIndexBy(route.fd, iface);
     const key = `${iface} ${what}`;
     const known = probers.get(key);
     if (known?.index === index) {

@@ -216,12 +216,18 @@ const BATCH_MAX = 100;
 
 const REPORT_KINDS: readonly ReportKind[] = ["release/", "report/"];
 
+/** States are reported once no address waits. Each entry costs every node time that a takeover needs. */
+function mayPropose({ proposals, dirty }: Holder, kind: ReportKind, now: Millis): boolean {
+  if (kind === "report/" && dirty.waiting.address.size + dirty.waiting.further.size > 0) return false;
+  return underWay(proposals, kind, now) < IN_FLIGHT_MAX;
+}
+
 /** The groups whose deferred reports can be proposed now. */
 export function deferredNow({ holder, now }: ReportContext): readonly LocalGroup[] {
   const { deferred } = holder.dirty;
   if (deferred["release/"].size === 0 && deferred["report/"].size === 0) return [];
   return REPORT_KINDS.flatMap((kind) => {
-    const waits = deferred[kind].size > 0 && underWay(holder.proposals, kind, now) < IN_FLIGHT_MAX;
+    const waits = deferred[kind].size > 0 && mayPropose(holder, kind, now);
     return waits ? [...deferred[kind]] : [];
   });
 }
@@ -236,7 +242,7 @@ function proposeBatched(
   const { proposals, dirty, basis } = context.holder;
   const actions: HolderAction[] = [];
   let rest = items;
-  while (rest.length > 0 && underWay(proposals, kind, context.now) < IN_FLIGHT_MAX) {
+  while (rest.length > 0 && mayPropose(context.holder, kind, context.now)) {
     const some = rest.slice(0, BATCH_MAX).map(({ item }) => item);
     rest = rest.slice(BATCH_MAX);
     actions.push(

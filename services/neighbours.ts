@@ -3,8 +3,17 @@ import type { NodeId } from "../consensus/core/types.ts";
 import type { Ledger } from "../consensus/ledger/types.ts";
 import type { Neighbour } from "../network/port.ts";
 
+/** Thousands of probes share one list, which then crosses to the machine thread once in each batch. */
+const lists = new WeakMap<Ledger, { readonly key: string; readonly list: readonly Neighbour[] }>();
+
 /** The other nodes and the ping targets. */
 export function neighboursOf(ledger: Ledger, self: NodeId): readonly Neighbour[] {
+  const key = `${self} ${ledger.applied}`;
+  if (lists.get(ledger)?.key !== key) lists.set(ledger, { key, list: listNeighbours(ledger, self) });
+  return lists.get(ledger)!.list;
+}
+
+function listNeighbours(ledger: Ledger, self: NodeId): readonly Neighbour[] {
   const members = [...ledger.cards]
     .filter(([name]) => name !== self)
     .map(([name, interfaces]) => ({

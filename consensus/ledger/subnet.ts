@@ -6,11 +6,15 @@ export interface Cidr {
 }
 type Parts = { readonly size: 8 | 16; readonly parts: readonly number[] };
 
+const DOTTED = /^(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})$/;
+
 /** Splits an address into numbers of 8 bits (IPv4) or 16 bits (IPv6). Null if it is invalid. */
 function partsOf(ip: string): Parts | null {
   if (ip.includes(":")) return partsOf6(ip);
-  const parts = ip.split(".").map((part) => (/^(0|[1-9]\d{0,2})$/.test(part) ? Number(part) : 256));
-  return parts.length === 4 && parts.every((part) => part < 256) ? { size: 8, parts } : null;
+  const found = DOTTED.exec(ip);
+  if (found === null) return null;
+  const parts = [Number(found[1]), Number(found[2]), Number(found[3]), Number(found[4])];
+  return parts.every((part) => part < 256) ? { size: 8, parts } : null;
 }
 
 function partsOf6(ip: string): Parts | null {

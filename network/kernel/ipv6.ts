@@ -64,7 +64,7 @@ export const addressText = (bytes: Uint8Array): string =>
   bytes.length === 4 ? ipText(bytes) : ip6Text(bytes);
 
 /** The address as the kernel would list it. Throws LeaseholdError "invalid-argument". */
-export const canonical = (ip: string): string => addressText(addressBytes(ip));
+export const canonical = (ip: string): string => (isIPv4(ip) ? ip : addressText(addressBytes(ip)));
 
 /** fe80::/10: every interface has one, it belongs to the interface, and never fails over. */
 export const isLinkLocal = (bytes: Uint8Array): boolean =>

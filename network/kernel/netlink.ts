@@ -44,7 +44,7 @@ export interface NetlinkMessage {
 
 /** One message with its header, padded to four bytes. */
 export function buildMessage(type: number, flags: number, sequence: number, body: Buffer): Buffer {
-  const message = Buffer.alloc(align(HEADER + body.length));
+  const message = Buffer.allocUnsafe(align(HEADER + body.length)).fill(0);
   message.writeUInt32LE(HEADER + body.length, 0);
   message.writeUInt16LE(type, 4);
   message.writeUInt16LE(flags, 6);
@@ -100,6 +100,17 @@ export function listAttributes(bytes: Buffer): (readonly [type: number, payload:
 
 /** Attributes by type (flags taken off); of a repeated one the last. Never throws. */
 export const parseAttributes = (bytes: Buffer): Map<number, Buffer> => new Map(listAttributes(bytes));
+
+/** The first attribute of this type from offset `from` on, without parsing the others. Never throws. */
+export function findAttribute(bytes: Buffer, from: number, type: number): Buffer | undefined {
+  for (let at = from; at + 4 <= bytes.length; ) {
+    const length = bytes.readUInt16LE(at);
+    if (length < 4 || at + length > bytes.length) break;
+    if ((bytes.readUInt16LE(at + 2) & 0x3fff) === type) return bytes.subarray(at + 4, at + length);
+    at += align(length);
+  }
+  return undefined;
+}
 
 /** A zero-terminated string attribute; "" when absent. */
 export function attributeText(bytes: Buffer | undefined): string {
@@ -226,7 +237,7 @@ function dumpOnce(socket: NetlinkSocket, type: number, body: Buffer, what: strin
   for (;;) {
     const datagram = socket.receive(what);
     if (datagram === null) throw new KernelError(`${what}: the kernel did not answer`, "EAGAIN");
-    for (const message of parseMessages(datagram)) {
+    for (const message of parseMessages(Buffer.from(datagram))) {
       if (message.sequence !== sequence) continue;
       if ((message.flags & NLM_F_DUMP_INTR) !== 0) torn = true;
       if (message.type === NLMSG_DONE) {
@@ -237,7 +248,7 @@ function dumpOnce(socket: NetlinkSocket, type: number, body: Buffer, what: strin
       }
       const answer = parseAcknowledgement(message);
       if (answer !== null) throw new KernelError(what, answer.errno ?? "EPROTO");
-      found.push({ ...message, body: Buffer.from(message.body) });
+      found.push(message);
     }
   }
 }

@@ -1,7 +1,7 @@
 /** Frames on one interface through AF_PACKET, and the ARP and ICMP echo that go into them. */
 import type { Millis } from "../../consensus/core/types.ts";
 import { bootNow } from "./clock.ts";
-import { ipBytes, ipText, macBytes, macText } from "./ipv4.ts";
+import { ipBytes, ipText, macBytes, macText, writeMac } from "./ipv4.ts";
 import {
   AF_INET,
   AF_PACKET,
@@ -149,19 +149,20 @@ export interface Arp {
 
 /** An Ethernet frame with one ARP packet, padded to the 60 bytes Ethernet asks for. */
 export function buildArp(destination: string, source: string, arp: Arp): Buffer {
-  const frame = Buffer.alloc(60);
-  macBytes(destination).copy(frame, 0);
-  macBytes(source).copy(frame, 6);
+  // From the pool: a small buffer of its own would be moved off the heap for the system call.
+  const frame = Buffer.allocUnsafe(60).fill(0);
+  writeMac(frame, 0, destination);
+  writeMac(frame, 6, source);
   frame.writeUInt16BE(ETH_P_ARP, 12);
   frame.writeUInt16BE(1, 14);
   frame.writeUInt16BE(ETH_P_IP, 16);
   frame[18] = 6;
   frame[19] = 4;
   frame.writeUInt16BE(arp.operation === "request" ? 1 : 2, 20);
-  macBytes(arp.senderMac).copy(frame, 22);
-  ipBytes(arp.senderIp).copy(frame, 28);
-  macBytes(arp.targetMac).copy(frame, 32);
-  ipBytes(arp.targetIp).copy(frame, 38);
+  writeMac(frame, 22, arp.senderMac);
+  frame.set(ipBytes(arp.senderIp), 28);
+  writeMac(frame, 32, arp.targetMac);
+  frame.set(ipBytes(arp.targetIp), 38);
   return frame;
 }
 

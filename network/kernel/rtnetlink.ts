@@ -5,6 +5,7 @@ import {
   attribute,
   attributeText,
   dump,
+  findAttribute,
   listAttributes,
   type NetlinkMessage,
   type NetlinkSocket,
@@ -14,7 +15,7 @@ import {
   parseAttributes,
   request,
 } from "./netlink.ts";
-import { AF_INET, AF_INET6, interfaceIndex } from "./syscalls.ts";
+import { AF_INET, AF_INET6, interfaceIndex, interfaceIndexBy } from "./syscalls.ts";
 
 const NETLINK_ROUTE = 0;
 export const RTM_NEWLINK = 16;
@@ -86,14 +87,14 @@ function neverPreferred(): Buffer {
  */
 export function addAddress(socket: NetlinkSocket, iface: string, ip: string, prefix: number): void {
   const six = addressBytes(ip).length === 16;
-  const body = addressBody(interfaceIndex(iface), ip, prefix, six ? IFA_F_NODAD : 0);
+  const body = addressBody(interfaceIndexBy(socket.fd, iface), ip, prefix, six ? IFA_F_NODAD : 0);
   const whole = six ? Buffer.concat([body, neverPreferred()]) : body;
   request(socket, RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL, whole, `adding ${ip}/${prefix} to ${iface}`);
 }
 
 /** KernelError EADDRNOTAVAIL when it is not there. */
 export function deleteAddress(socket: NetlinkSocket, iface: string, ip: string, prefix: number): void {
-  const body = addressBody(interfaceIndex(iface), ip, prefix, 0);
+  const body = addressBody(interfaceIndexBy(socket.fd, iface), ip, prefix, 0);
   request(socket, RTM_DELADDR, 0, body, `removing ${ip}/${prefix} from ${iface}`);
 }
 
@@ -111,9 +112,8 @@ export function parseAddress(message: NetlinkMessage): AddressRecord | null {
   const { type, body } = message;
   if ((type !== RTM_NEWADDR && type !== RTM_DELADDR) || body.length < 8) return null;
   const family = body[0] === AF_INET ? 4 : body[0] === AF_INET6 ? 6 : null;
-  const attributes = parseAttributes(body.subarray(8));
   // IFA_LOCAL is this machine's address; on a point-to-point link IFA_ADDRESS is the other end's.
-  const ip = attributes.get(2) ?? attributes.get(1);
+  const ip = findAttribute(body, 8, 2) ?? findAttribute(body, 8, 1);
   if (family === null || ip?.length !== (family === 4 ? 4 : 16) || isLinkLocal(ip)) return null;
   return {
     index: body.readUInt32LE(4),

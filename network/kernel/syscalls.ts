@@ -31,6 +31,7 @@ const c = {
   poll: libc.func("int poll(void *fds, uint64_t count, int timeout)"),
   clock_gettime: libc.func("int clock_gettime(int clock, void *out)"),
   if_nametoindex: libc.func("uint32_t if_nametoindex(const char *name)"),
+  askInterface: libc.func("int ioctl(int fd, unsigned long request, void *ifreq)"),
   timerfd_create: libc.func("int timerfd_create(int clock, int flags)"),
   timerfd_settime: libc.func("int timerfd_settime(int fd, int flags, const void *value, void *old)"),
   epoll_create1: libc.func("int epoll_create1(int flags)"),
@@ -243,6 +244,15 @@ export function interfaceIndex(name: string): number {
   const index: number = /^[^\s/\0]{1,15}$/.test(name) ? c.if_nametoindex(name) : 0;
   if (index === 0) throw new KernelError(`looking up the network interface "${name}"`, "ENODEV");
   return index;
+}
+
+const ifreq = Buffer.alloc(40);
+
+/** As `interfaceIndex`, through any open socket. That saves opening and closing one for each address. */
+export function interfaceIndexBy(fd: number, name: string): number {
+  const SIOCGIFINDEX = 0x8933;
+  const fits = ifreq.fill(0).write(name) < 16;
+  return fits && c.askInterface(fd, SIOCGIFINDEX, ifreq) === 0 ? ifreq.readInt32LE(16) : interfaceIndex(name);
 }
 
 const timespec = Buffer.alloc(16);
