@@ -5,6 +5,7 @@
 
 import { watchdogMargin } from "../fencing/evidence.ts";
 import type { PairFacts } from "../fencing/pairfacts.ts";
+import { recentProofs } from "../fencing/policy.ts";
 import { raceState } from "../fencing/shotorder.ts";
 import { NEVER_SEEN } from "../fencing/types.ts";
 import { isMember } from "./core/config.ts";
@@ -190,7 +191,7 @@ export class PairView {
       ),
       orphanedBy,
       stops: ledger.stops,
-      wallClock: this.deps.wallClock(),
+      recentProofs: () => recentProofs(ledger, peer, this.deps.wallClock()),
       switchOn: switchesOn(ledger.document),
       watchdog: this.watchdogOf(peer, peerIncarnation as Incarnation),
       race: this.race(),

@@ -1,4 +1,5 @@
 /** Connects `fencing/succession.ts` to the replica: gathers a successor's facts and performs its acts. */
+import { recentProofs } from "../fencing/policy.ts";
 import {
   considerSuccession,
   createSuccession,
@@ -88,7 +89,7 @@ export class ShotDriver {
       validUntil: this.ownSession.confirmedUntil,
       targets: this.claimed.filter(({ node }) => !this.isReturning(node, now)),
       stops: ledger.stops,
-      wallClock,
+      recentProofs: (node) => recentProofs(ledger, node, wallClock).length,
       switchOn: switchesOn(ledger.document),
       hasSession: (node) => currentSession(ledger, node) !== null,
       heardAt: (node, incarnation) => {

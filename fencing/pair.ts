@@ -22,15 +22,7 @@ import { isSuperseded, nextInquiry } from "./lostproof.ts";
 import type { PairAct, PairFacts, PairPhase } from "./pairfacts.ts";
 import { eligibleNow, judgeNow, type Pair, phaseOf, takeoverPingQuorum, type Underway } from "./pairstate.ts";
 import { afterRound, historyOf, newestScore, nextRoundAt } from "./pingrounds.ts";
-import {
-  judgeShot,
-  judgeStart,
-  nextStep,
-  RETURN_GRACE_MS,
-  recentProofs,
-  SHOT_LIMITS,
-  withRecorded,
-} from "./policy.ts";
+import { judgeShot, judgeStart, nextStep, RETURN_GRACE_MS, SHOT_LIMITS, withRecorded } from "./policy.ts";
 import type { PingAnswer } from "./port.ts";
 import { turnAt } from "./shotorder.ts";
 import {
@@ -401,7 +393,7 @@ export function judgeShotNow(pair: Pair, facts: PairFacts, now: Millis): Verdict
       lateness: pair.lateness,
       ttl: timing.ttl,
       executor: self, // a split pair cannot commit an executor; turns keep the shots apart (R11)
-      shots: withRecorded(pair.shots, recentProofs(facts.stops, peer, facts.wallClock), now),
+      shots: withRecorded(pair.shots, facts.recentProofs(), now),
       limits: SHOT_LIMITS,
       shootUnseen: false,
     },

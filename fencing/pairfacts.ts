@@ -57,8 +57,8 @@ export interface PairFacts {
   /** The peer's incarnation that held an orphaned group for which `fenced` is a proof; null if none did. */
   readonly orphanedBy: Incarnation | null;
   readonly stops: readonly StopRecord[];
-  /** Only to tell the age of `stops` (F4). */
-  readonly wallClock: number;
+  /** Those of `stops` that count as recent shots at the peer (F4). */
+  readonly recentProofs: () => readonly StopRecord[];
   /** `fencing.switchOn` of the document. */
   readonly switchOn: boolean;
   /** Null unless the peer has a watchdog on record (R9). */

@@ -1,6 +1,6 @@
 /** When a shot is allowed, which devices it uses in which order, and when shooting stops. */
 import type { Millis, NodeId } from "../consensus/core/types.ts";
-import type { Incarnation, StopRecord } from "../consensus/ledger/types.ts";
+import type { Incarnation, Ledger, StopRecord } from "../consensus/ledger/types.ts";
 import { allow, refuse, type Verdict } from "./types.ts";
 
 /** A past shot. `at` is on this node's clock. */
@@ -23,11 +23,16 @@ export const SHOT_LIMITS: ShotLimits = { shots: 3, window: 600_000 };
 export const RETURN_GRACE_MS: Millis = 15_000;
 
 /** The ledger's proofs `fenced` about the node that count towards the limit, whoever fired (F4). */
-export const recentProofs = (stops: readonly StopRecord[], node: NodeId, wallClock: number): StopRecord[] =>
-  stops.filter(
+export function recentProofs({ stops, history }: Ledger, node: NodeId, wallClock: number): StopRecord[] {
+  const recent = stops.filter(
     (stop) =>
       stop.node === node && stop.kind === "fenced" && Math.abs(wallClock - stop.at) < SHOT_LIMITS.window,
   );
+  if (recent.length === 0) return recent;
+  // A requested restart shows that an operator has come.
+  const attended = history.findLast(({ event }) => event.type === "restart-wanted")?.index ?? 0;
+  return recent.filter(({ index }) => index > attended);
+}
 
 /** This process's shots, and those of `proofs` that an earlier process has fired (F4). */
 export function withRecorded(own: readonly Shot[], proofs: readonly StopRecord[], now: Millis): Shot[] {

@@ -42,7 +42,7 @@ function describeWait(ledger: Ledger, node: NodeId, wallClock: number): string {
 
 function describeShot(ledger: Ledger, node: NodeId, wallClock: number): string {
   if (nodeSpecOf(ledger, node)?.power === undefined) return "it has no fence device";
-  if (recentProofs(ledger.stops, node, wallClock).length >= SHOT_LIMITS.shots)
+  if (recentProofs(ledger, node, wallClock).length >= SHOT_LIMITS.shots)
     return "it was switched off three times in ten minutes, and is not shot again";
   const executor = executorOf(
     ledger,

@@ -5,7 +5,7 @@
 import type { Millis, NodeId } from "../consensus/core/types.ts";
 import type { Command, FenceAttempt, Incarnation, Outlet, StopRecord } from "../consensus/ledger/types.ts";
 import { describeOutlets } from "./evidence.ts";
-import { RETURN_GRACE_MS, recentProofs, SHOT_LIMITS } from "./policy.ts";
+import { RETURN_GRACE_MS, SHOT_LIMITS } from "./policy.ts";
 
 type ProveStop = Extract<Command, { type: "prove-stop" }>;
 
@@ -25,7 +25,8 @@ export interface SuccessionFacts {
   readonly validUntil: Millis;
   readonly targets: readonly Target[];
   readonly stops: readonly StopRecord[];
-  readonly wallClock: number;
+  /** How many of `stops` count as recent shots at the node (F4). */
+  readonly recentProofs: (node: NodeId) => number;
   readonly switchOn: boolean;
   readonly hasSession: (node: NodeId) => boolean;
   /** When this incarnation was last heard; -Infinity if it is not the node's newest. */
@@ -175,7 +176,7 @@ const recentFailures = ({ failures }: Succession, now: Millis): Succession["fail
 /** Whether the node has had all its shots for now (F4). */
 function isExhausted(state: Succession, node: NodeId, facts: SuccessionFacts, now: Millis): boolean {
   const failed = recentFailures(state, now).filter((failure) => failure.node === node).length;
-  return failed + recentProofs(facts.stops, node, facts.wallClock).length >= SHOT_LIMITS.shots;
+  return failed + facts.recentProofs(node) >= SHOT_LIMITS.shots;
 }
 
 function fail(state: Succession, open: Case, now: Millis): void {
@@ -190,7 +191,7 @@ export function onAnswer(state: Succession, answer: PowerAnswer, facts: Successi
   const { step, underway } = open;
   open.underway = null;
   // No device was asked: the order was too late (T4), or the journal failed.
-  if (answer.attempts.length === 0) open.notBefore = now + PROPOSE_AGAIN_MS;
+  if (step.type === "fire" && answer.attempts.length === 0) open.notBefore = now + PROPOSE_AGAIN_MS;
   else if (step.type === "fire") {
     note(open, underway, answer);
     const { askedAt } = answer;

@@ -40,7 +40,7 @@ export class Scene {
     peerStillHolds: 0,
     orphanedBy: null,
     stops: [],
-    wallClock: 1e12,
+    recentProofs: () => [],
     switchOn: true,
     watchdog: null,
     race: 9,

@@ -1,11 +1,20 @@
 /** Selects scenarios by the pattern on the command line. Pure. */
+
 import { UPGRADE } from "../upgrade/scenario.ts";
 import { CONTROL, EVERYDAY, SCENARIOS, type Scenario } from "./scenarios.ts";
+import { THREE_FENCED } from "./threefenced.ts";
 import { TWO_NODES } from "./twonodes.ts";
 import { TWO_RISKING } from "./tworisk.ts";
 
 /** Those of three machines, then those of two. */
-export const ALL: readonly Scenario[] = [...SCENARIOS, ...EVERYDAY, UPGRADE, ...TWO_NODES, ...TWO_RISKING];
+export const ALL: readonly Scenario[] = [
+  ...SCENARIOS,
+  ...EVERYDAY,
+  UPGRADE,
+  ...THREE_FENCED,
+  ...TWO_NODES,
+  ...TWO_RISKING,
+];
 
 /** The default selection. The upgrade and the scenarios for two nodes run only when named. */
 const USUAL: readonly Scenario[] = [...SCENARIOS, ...EVERYDAY];

@@ -42,6 +42,8 @@ export interface ClusterOptions {
   readonly pair?: PairKind;
   /** What switches the machines. Absent: the lab's own device in a pair, and none in a larger cluster. */
   readonly device?: DeviceKind;
+  /** The first group has `proofs: hard`. */
+  readonly hard?: boolean;
   /** Uses timeouts so long that a busy test machine expires no session. For tests that measure no times. */
   readonly patient?: boolean;
   /** A checkout with a build that every machine has installed at first; absent: this build, run where it lies. */
@@ -66,6 +68,7 @@ export class Cluster {
   #pair: PairLab | null = null;
   #rack: Rack | null = null;
   readonly #patient: boolean;
+  readonly #hard: boolean;
   /** Serializes the changes to the machines' power. */
   #power: Promise<unknown> = Promise.resolve();
 
@@ -76,6 +79,7 @@ export class Cluster {
     this.groups = options.groups ?? "one";
     this.#witness = options.witness ?? null;
     this.#founders = options.founders ?? lab.plan.nodes.length;
+    this.#hard = options.hard === true;
     this.#patient = options.patient === true;
   }
 
@@ -247,6 +251,7 @@ export class Cluster {
     return clusterDocument(this.lab.plan, nodes, {
       profile: this.profile,
       patient: this.#patient,
+      hard: this.#hard,
       witness: this.#witness,
       groups: this.groups,
       pair: this.#pair ?? this.#rack,

@@ -49,6 +49,7 @@ export function clusterDocument(
   of: {
     readonly profile: ProfileName;
     readonly patient: boolean;
+    readonly hard?: boolean;
     readonly witness: NodeName | null;
     readonly groups: "one" | "pair";
     readonly pair: Pick<PairLab, "power" | "documentLines"> | null;
@@ -68,6 +69,7 @@ export function clusterDocument(
     ...(of.pair?.documentLines() ?? []),
     "groups:",
     `  - name: ${GROUP}`,
+    ...(of.hard ? ["    proofs: hard"] : []),
     `    address: ${plan.floating}/${plan.prefix}`,
     `    command: ${JSON.stringify(command)}`,
     `    prefers: [${nodes.flatMap(({ name }) => (name === of.witness ? [] : [name])).join(", ")}]`,

@@ -53,6 +53,8 @@ export interface Scenario {
   readonly groups?: "one" | "pair";
   /** Two machines that go by arbitration, and what they have beside their networks. */
   readonly pair?: PairKind;
+  /** Three machines with fence devices, and a group with `proofs: hard`. */
+  readonly hard?: true;
   /** Every machine has the released build installed at first. */
   readonly installed?: "released";
   /** The client's numbers say nothing here, so that a pause of its prober voids no run. */
@@ -321,7 +323,7 @@ const SHOTS_COUNT_FOR_MS = 600_000;
 async function seenBySomebody(cluster: Cluster): Promise<void> {
   for (const node of cluster.names) {
     const log = cluster.log(node, Date.now() - SHOTS_COUNT_FOR_MS);
-    const start = log.findLastIndex(({ msg }) => /^leaseholdd \S+ is up/.test(msg));
+    const start = log.findLastIndex(({ msg }) => /^a restart was requested/.test(msg));
     const shots = log.slice(start + 1).filter(({ msg }) => /^power off of \S+ is asked/.test(msg));
     if (shots.length < 2) continue;
     await cluster.restart(node, node);
@@ -331,7 +333,7 @@ async function seenBySomebody(cluster: Cluster): Promise<void> {
 
 /** Plays one scenario once on a cluster that has settled, and leaves it settled. */
 export async function playScenario(cluster: Cluster, scenario: Scenario, times = 1): Promise<Run> {
-  if (scenario.pair !== undefined) await seenBySomebody(cluster);
+  if (scenario.pair !== undefined || scenario.hard) await seenBySomebody(cluster);
   const { holder, leader, prober, second } = await onStage(cluster, scenario);
   await sleep(300);
   const deeds: Deed[] = [];

@@ -115,12 +115,14 @@ const KINDS: readonly {
   readonly guard: "on" | "off";
   readonly groups: "one" | "pair";
   readonly pair?: PairKind;
+  readonly hard?: true;
   readonly installed?: "released";
 }[] = [
   { guard: "on", groups: "one" },
   { guard: "on", groups: "one", installed: "released" },
   { guard: "on", groups: "pair" },
   { guard: "off", groups: "one" },
+  { guard: "on", groups: "one", hard: true },
   { guard: "on", groups: "one", pair: "switch" },
   { guard: "on", groups: "one", pair: "serial" },
   { guard: "on", groups: "one", pair: "risk" },
@@ -140,6 +142,7 @@ export async function playAll(
   const fits = (scenario: Scenario, kind: (typeof KINDS)[number]): boolean =>
     scenario.guard === kind.guard &&
     (scenario.groups ?? "one") === kind.groups &&
+    scenario.hard === kind.hard &&
     scenario.pair === kind.pair &&
     scenario.installed === kind.installed;
   const kinds = KINDS.filter((kind) => scenarios.some((scenario) => fits(scenario, kind)));
@@ -150,6 +153,7 @@ export async function playAll(
       profile: options.profile,
       ...needs,
       ...(needs.pair && options.device && { device: options.device }),
+      ...(needs.hard && { device: options.device ?? "lab" }),
       ...(installed && { installed: await releasedBuild() }),
     });
     try {

@@ -2,6 +2,7 @@
  * A virtual machine on a lab's switch, run by qemu without acceleration. Commands use a serial line, so that
  * its network can be cut. It is several times slower than a real machine, so tests must not assert times.
  */
+import { readFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { join } from "node:path";
 import { cgroupRoot, type Machine as Place, powerOn } from "../lab/machine.ts";
@@ -52,6 +53,8 @@ function qemu({ images, folder, name, disk, wires }: VirtualMachineOptions): str
       "-serial",
       `file:${join(folder, name)}.console`,
     ],
+    // The watchdog is idle until its driver is loaded. A reset ends qemu, so that a test sees it.
+    ...["-device", "i6300esb", "-no-reboot"],
     ...["-kernel", images.kernel, "-initrd", images.initramfs, "-append", COMMAND_LINE],
     ...drive(images.system, "readonly=on"),
     ...drive(images.project, "readonly=on"),
@@ -114,6 +117,16 @@ export class VirtualMachine {
     const machine = new VirtualMachine(options, place, pid, line);
     await machine.run("true", BOOT_MS);
     return machine;
+  }
+
+  /** It was reset or has lost power. */
+  get hasEnded(): boolean {
+    return this.#line.destroyed;
+  }
+
+  /** What its kernel has printed in this boot. */
+  console(): string {
+    return readFileSync(join(this.#options.folder, `${this.name}.console`), "utf8");
   }
 
   #hear(text: string): void {

@@ -1,16 +1,31 @@
 /**
  * `npm run test:vm`: runs the scenes on virtual machines, or with `--short` only the one of `npm test`. If a
- * prerequisite is missing, it names it and exits with 2.
+ * prerequisite is missing, it names it and exits with 2. `--scene NAME` chooses scenes, and `--losses N` the
+ * number of power losses.
  */
+
 import { spawnSync } from "node:child_process";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { parseArgs } from "node:util";
 import { prepareImages } from "./images.ts";
 import { NoMachines } from "./needs.ts";
 
 const SHORT = ["ways"];
-const SCENES = [...SHORT, "guard", "three"];
+const SCENES = [...SHORT, "guard", "three", "watchdog", "powerloss"];
 
+const { values } = parseArgs({
+  options: {
+    short: { type: "boolean" },
+    scene: { type: "string", multiple: true },
+    losses: { type: "string", default: "20" },
+  },
+});
+if (values.scene?.some((name) => !SCENES.includes(name)) || !/^[1-9]\d?$/.test(values.losses)) {
+  process.stderr.write(`Expected --scene ${SCENES.join("|")}, and --losses from 1 to 99.\n`);
+  process.exit(2);
+}
+process.env.LEASEHOLD_POWER_LOSSES = values.losses;
 if (process.getuid?.() !== 0) {
   process.stderr.write(
     "Virtual machines stand in network namespaces, which needs root: run `sudo npm run test:vm`.\n",
@@ -25,7 +40,7 @@ try {
   process.exit(2);
 }
 const here = dirname(fileURLToPath(import.meta.url));
-const scenes = (process.argv.includes("--short") ? SHORT : SCENES).map((name) =>
+const scenes = (values.scene ?? (values.short ? SHORT : SCENES)).map((name) =>
   join(here, `${name}.scene.js`),
 );
 const argv = ["--test", "--test-reporter=spec", "--test-concurrency=1", ...scenes];
