@@ -129,6 +129,9 @@ export function clusterService(
       };
       return view.confirmStop(checked, (progress) => pass(out, progress));
     }),
+    rotateKeys: streaming(context, CLUSTER.rotateKeys, (request, out) =>
+      view.rotateKeys(common(request), (progress) => pass(out, progress)),
+    ),
     finishUpgrade: streaming(context, CLUSTER.finishUpgrade, (request, out) =>
       view.finishUpgrade(common(request), (progress) => pass(out, progress)),
     ),

@@ -42,6 +42,7 @@ export class Listeners {
   readonly #servers = new Set<NetServer>();
   readonly #sockets = new Set<Socket>();
   readonly #retries = new Set<NodeJS.Timeout>();
+  readonly #added = new Set<string>();
   #closed = false;
   #localConnections = 0;
 
@@ -77,6 +78,15 @@ export class Listeners {
         `the API cannot listen on ${address}:${port} yet: no interface has that address; trying again`,
       );
       this.#retry(address, port);
+    }
+  }
+
+  add(addresses: readonly string[]): void {
+    const { addresses: first, port } = this.#options;
+    for (const address of addresses) {
+      if (this.#closed || first.includes(address) || this.#added.has(address)) continue;
+      this.#added.add(address);
+      void this.#openTcp(address, port).then((failure) => failure === null || this.#retry(address, port));
     }
   }
 

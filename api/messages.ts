@@ -16,6 +16,7 @@ export interface StatusReply {
     readonly voter: boolean;
     readonly alive: boolean;
     readonly silenceMs: readonly number[];
+    readonly paths?: readonly Path[];
     readonly session: string;
     readonly ready: boolean;
     readonly reason: string;
@@ -44,6 +45,7 @@ export interface StatusReply {
     readonly stopped: string;
     readonly maintained: string;
     readonly trouble: string;
+    readonly includes?: readonly string[];
   }[];
   readonly session: {
     readonly incarnation: number;
@@ -57,6 +59,12 @@ export interface StatusReply {
   /** Null unless the node belongs to a pair. */
   readonly pair: Pair | null;
   readonly upgrade: Upgrade | null;
+}
+export interface Path {
+  readonly address: string;
+  readonly state: string;
+  readonly mode: string;
+  readonly delayMs: number;
 }
 export interface Upgrade {
   readonly level: number;
@@ -174,6 +182,10 @@ export interface ConfirmStopRequest {
   readonly requestId: string;
   readonly by: string;
 }
+export interface RotateKeysRequest {
+  readonly requestId: string;
+  readonly by: string;
+}
 export interface FinishUpgradeRequest {
   readonly requestId: string;
   readonly by: string;
@@ -189,7 +201,7 @@ export interface GroupWish {
   readonly by: string;
 }
 export interface ChangeNodesRequest {
-  readonly action: "add" | "remove" | "promote" | "demote" | "replace" | "readmit";
+  readonly action: "add" | "remove" | "promote" | "demote" | "replace" | "readmit" | "address";
   readonly node: string;
   /** The new node's IP addresses, one for each path. */
   readonly addresses: readonly string[];

@@ -30,6 +30,7 @@ import type {
   ReleaseReply,
   ReleaseRequest,
   RollbackRequest,
+  RotateKeysRequest,
   StatusReply,
 } from "./messages.ts";
 
@@ -95,6 +96,12 @@ export const CLUSTER = {
   confirmStop: method<ConfirmStopRequest, Progress>(
     "Cluster/ConfirmStop",
     "ConfirmStopRequest",
+    "Progress",
+    "reply",
+  ),
+  rotateKeys: method<RotateKeysRequest, Progress>(
+    "Cluster/RotateKeys",
+    "RotateKeysRequest",
     "Progress",
     "reply",
   ),

@@ -32,6 +32,7 @@ import type {
   ReleaseReply,
   ReleaseRequest,
   RollbackRequest,
+  RotateKeysRequest,
   StatusReply,
 } from "./messages.ts";
 
@@ -79,6 +80,7 @@ export interface ClusterView {
 
   /** Brings the next protocol level into force. */
   finishUpgrade(request: FinishUpgradeRequest, report: (progress: Progress) => void): () => void;
+  rotateKeys(request: RotateKeysRequest, report: (progress: Progress) => void): () => void;
 
   apply(request: ApplyRequest): Promise<ApplyReply>;
   rollback(request: RollbackRequest): Promise<ApplyReply>;

@@ -38,6 +38,8 @@ export interface ApiOptions {
   readonly isBusy?: () => boolean;
 }
 export interface Api {
+  /** Also listens at these addresses, as soon as the machine has them. */
+  listenAt(addresses: readonly string[]): void;
   close(): Promise<void>;
 }
 
@@ -114,6 +116,7 @@ export async function serveApi(options: ApiOptions): Promise<Api> {
   });
   await listeners.open();
   return {
+    listenAt: (addresses) => listeners.add(addresses),
     close: () =>
       new Promise((resolve) => {
         listeners.stop();

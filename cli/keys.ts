@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import type { Command } from "commander";
 import { LeaseholdError } from "../errors.ts";
 import { print } from "./output.ts";
+import { addRotate } from "./rotate.ts";
 
 interface Options {
   readonly client?: boolean;
@@ -12,6 +13,7 @@ interface Options {
 
 export function addKeys(program: Command): void {
   const keys = program.command("keys").description("certificates and keys, made where `leasehold init` ran");
+  addRotate(program, keys);
   keys
     .command("add <name> [address...]")
     .description("make the keys of a new machine, or with --client those of a tool or application")

@@ -52,6 +52,12 @@ export function addNode(program: Command): void {
       run({ action, node: name }, options),
     );
   }
+  add(
+    "address <name> <address...>",
+    "change a node's own addresses, one for each path, while it works",
+  ).action((name: string, addresses: string[], options: Options) =>
+    run({ action: "address", node: name, addresses }, options),
+  );
   add("replace <old> <new> [address...]", "add a node, and remove the old one once the new one votes").action(
     (old: string, other: string, addresses: string[], options: Options) =>
       run({ action: "replace", node: old, other, addresses }, options),

@@ -6,6 +6,7 @@ import { spawnSync } from "node:child_process";
 import { createInterface, type Interface } from "node:readline/promises";
 import { fileURLToPath } from "node:url";
 import type { Command } from "commander";
+import { withZone } from "../configuration/zones.ts";
 import { LeaseholdError } from "../errors.ts";
 import { print, requester } from "./output.ts";
 
@@ -69,10 +70,11 @@ async function checkLost(config: string, survivor: Survivor, lost: readonly stri
   const { loadIdentity } = await import("../identity/identity.ts");
   const { tls } = loadIdentity(readSettings(config).secrets);
   const others = survivor.nodes.filter(({ name }) => name !== survivor.node);
+  const own = survivor.nodes.find(({ name }) => name === survivor.node)?.addresses ?? [];
   const answers = await Promise.all(
     others.map(async ({ name, addresses }) => {
       const leader = await Promise.all(
-        addresses.map((ip) => leaderKnownAt(`${ip}:${survivor.apiPort}`, tls)),
+        addresses.map((ip, path) => leaderKnownAt(`${withZone(ip, own[path])}:${survivor.apiPort}`, tls)),
       );
       return { name, leader: leader.find((each) => each !== null) ?? null };
     }),

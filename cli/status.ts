@@ -80,6 +80,7 @@ export function render(status: StatusReply): string {
       ]),
     ),
     ...status.members.flatMap((m) => objections(m, groups)),
+    ...pathLines(status.members),
     "",
     ...table(
       ["GROUP", "ADDRESS", "HOLDER", "STATE", "TOKEN", "WHY"],
@@ -137,6 +138,19 @@ function runs(scores: readonly number[]): string {
 type Member = StatusReply["members"][number];
 type Group = StatusReply["groups"][number];
 
+function pathLines(members: readonly Member[]): string[] {
+  const rows = members.flatMap(({ name, paths = [] }) =>
+    paths.map(({ address, state, delayMs, mode }) => [
+      address || "serial line",
+      name,
+      state === "up" ? state : state.toUpperCase(),
+      delayMs < 0 ? "" : `${delayMs.toFixed(1)} ms`,
+      mode === "fallback" ? "unicast: multicast does not arrive" : mode,
+    ]),
+  );
+  return rows.length === 0 ? [] : ["", ...table(["PATH", "TO", "STATE", "DELAY", "BY"], rows)];
+}
+
 /** A voter with an uncertified disk does not vote. */
 function votes({ voter, disk }: Member): string {
   if (!voter) return "no";
@@ -169,6 +183,7 @@ function groupRows(group: Group, leaderless: boolean): string[][] {
   const state = [
     group.state,
     ...(group.state === "running" && group.trouble !== "" ? ["does not work"] : []),
+    ...(group.includes ?? []).map((name) => `with ${name}`),
     ...(group.movingTo === "" ? [] : [`moving to ${group.movingTo}`]),
     ...(group.stopped === "" ? [] : [`stopped by ${group.stopped}`]),
     ...(group.maintained === "" ? [] : [`maintained by ${group.maintained}`]),

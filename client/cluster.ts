@@ -17,6 +17,7 @@ import type {
   NodeWish,
   Progress,
   RollbackRequest,
+  RotateKeysRequest,
   StatusReply,
 } from "../api/messages.ts";
 import { CLUSTER, type Method } from "../api/methods.ts";
@@ -47,6 +48,8 @@ export interface ClusterClient {
   fenceHistory(): Promise<FenceHistoryReply>;
   confirmStop(request: ConfirmStopRequest, listener: Listen<Progress>): Promise<Progress>;
   finishUpgrade(request: FinishUpgradeRequest, listener: Listen<Progress>): Promise<Progress>;
+  /** Replaces the heartbeat key on all nodes. */
+  rotateKeys(request: RotateKeysRequest, listener: Listen<Progress>): Promise<Progress>;
   apply(request: ApplyRequest): Promise<ApplyReply>;
   rollback(request: RollbackRequest): Promise<ApplyReply>;
   document(revision: number): Promise<GetDocumentReply>;
@@ -96,6 +99,7 @@ export function connectCluster(
     fence: (request, listener) => follow(CLUSTER.fence, request, listener),
     fenceHistory: () => ask(CLUSTER.fenceHistory, {}, APPLY_TIMEOUT_MS),
     confirmStop: (request, listener) => follow(CLUSTER.confirmStop, request, listener),
+    rotateKeys: (request, listener) => follow(CLUSTER.rotateKeys, request, listener),
     finishUpgrade: (request, listener) => follow(CLUSTER.finishUpgrade, request, listener),
     apply: (request) => ask(CLUSTER.apply, request, APPLY_TIMEOUT_MS),
     rollback: (request) => ask(CLUSTER.rollback, request, APPLY_TIMEOUT_MS),

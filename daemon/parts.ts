@@ -14,6 +14,7 @@ import type { Alarm } from "../network/kernel/alarm.ts";
 import type { Holder } from "../services/holder.ts";
 import type { MachineAction } from "./machine/actions.ts";
 import type { Condition } from "./machine/condition.ts";
+import type { KeyExchange } from "./paths/keyexchange.ts";
 import type { PeerCounters } from "./status/peercounters.ts";
 import type { AuditLine } from "./storage/audit.ts";
 import type { SnapshotEffect } from "./storage/snapshots.ts";
@@ -36,6 +37,8 @@ export interface NodeParts {
   readonly streams: PeerStreams;
   /** Questions to other daemons. */
   readonly calls?: PeerCalls;
+  /** The heartbeat keys. */
+  readonly keys?: KeyExchange;
   readonly heartbeats: HeartbeatSocket;
   /** Dropped and refused traffic, by port. Absent if nothing is counted. */
   readonly dropCounters?: () => readonly { readonly where: string; readonly dropped: readonly Dropped[] }[];

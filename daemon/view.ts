@@ -15,6 +15,7 @@ import type {
   MoveRequest,
   Progress,
   RollbackRequest,
+  RotateKeysRequest,
   StatusReply,
 } from "../api/messages.ts";
 import type { ClusterView, OperatorRequest, Serving } from "../api/port.ts";
@@ -34,8 +35,11 @@ import { confirmStop } from "./operations/confirmstop.ts";
 import type { Deferred } from "./operations/deferred.ts";
 import { DocumentOperations } from "./operations/document.ts";
 import { DocumentWorker, type Ports } from "./operations/documentworker.ts";
+import { wholeGroupOf } from "./operations/includedgroups.ts";
 import { changeNodes } from "./operations/membership.ts";
+import { tryAddresses } from "./operations/nodeaddress.ts";
 import { move, operate } from "./operations/requests.ts";
+import { rotateKeys } from "./operations/rotatekeys.ts";
 import { finishUpgrade } from "./operations/upgrade.ts";
 import type { NodeParts } from "./parts.ts";
 import { type AskGroups, apiOf, Holders } from "./status/holders.ts";
@@ -144,6 +148,8 @@ export class NodeView implements ClusterView {
       proposer: this.proposer,
       configurations: () => replica.configurations,
       levels: () => replica.levelState(now()),
+      tryAddresses: (node: NodeId, addresses: readonly string[]) =>
+        tryAddresses(this.options.parts, node, addresses),
       generationOf: (node: NodeId) => heardOf(replica.liveness, node)?.newest.store?.generation ?? null,
     };
     return changeNodes(context, request, report);
@@ -160,6 +166,10 @@ export class NodeView implements ClusterView {
   confirmStop(request: ConfirmStopRequest, report: (progress: Progress) => void): () => void {
     const { loop } = this.options;
     return confirmStop((confirmation, done) => loop.confirmStop(confirmation, done), request, report);
+  }
+
+  rotateKeys(request: RotateKeysRequest, report: (progress: Progress) => void): () => void {
+    return rotateKeys(this.options.parts, request, report);
   }
 
   finishUpgrade(request: FinishUpgradeRequest, report: (progress: Progress) => void): () => void {
@@ -188,8 +198,9 @@ export class NodeView implements ClusterView {
     return this.documents.history();
   }
 
-  async explain(group: string): Promise<ExplainReply> {
+  async explain(name: string): Promise<ExplainReply> {
     const { ledger } = this.options.parts.replica;
+    const group = wholeGroupOf(ledger, name);
     const explained = this.explained(groupName(group));
     if (explained === null) {
       const names = (ledger.document?.groups ?? []).map((spec) => spec.name);
@@ -209,7 +220,7 @@ export class NodeView implements ClusterView {
       const ready = record?.ready?.revision === ledger.revision && sameSession(record?.id ?? null, session);
       return ready && valid ? "serving" : "not-serving";
     }
-    const lease = ledger.leases.get(groupName(group));
+    const lease = ledger.leases.get(groupName(wholeGroupOf(ledger, group)));
     if (lease === undefined) return "unknown";
     const here = lease.state === "held" && sameSession(lease.holder, session);
     const works = lease.report?.state === "running" && lease.report.failing !== true;

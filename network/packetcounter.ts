@@ -3,7 +3,7 @@
  * last, so a counted packet has passed the driver and every firewall rule.
  *
  * IPv6 is not counted: the peer has IPv6 addresses that no document names, and would look like another host.
- * Every configured interface has IPv4.
+ * A node with an IPv6-only interface does not use the counter.
  */
 import { gateTable } from "./gatetable.ts";
 import { perform } from "./guardselftest.ts";

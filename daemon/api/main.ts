@@ -43,6 +43,7 @@ bridge.offer({
   api: {
     ready: () => {},
     open,
+    listenAt: (addresses) => server?.listenAt(addresses),
     askGroups: async (target) => (await otherApis?.ask(target)) ?? [],
     close: async () => {
       otherApis?.close();

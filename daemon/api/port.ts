@@ -16,6 +16,8 @@ export interface ApiObjects {
     /** Does nothing. Its answer shows that the thread has loaded its code. */
     ready(): void;
     open(settings: ApiSettings): Promise<void>;
+    /** Also listens at these addresses. */
+    listenAt(addresses: readonly string[]): void;
     /** Asks the API of another node. */
     readonly askGroups: AskGroups;
     close(): Promise<void>;

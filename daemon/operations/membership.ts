@@ -9,7 +9,8 @@ import { type Configuration, type NodeId, nodeId } from "../../consensus/core/ty
 import { currentSession } from "../../consensus/ledger/query.ts";
 import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
 import type { LevelState } from "../../consensus/levels.ts";
-import { messageOf } from "../../errors.ts";
+import { LeaseholdError, messageOf } from "../../errors.ts";
+import { checkAddresses } from "./nodeaddress.ts";
 import { type Proposer, proposeAndWait, refusalIn } from "./proposal.ts";
 import { tooOldWarnings } from "./upgrade.ts";
 
@@ -19,6 +20,8 @@ export interface MembershipContext {
   readonly levels: () => LevelState;
   /** The store generation in a node's heartbeats. Null if none has arrived. */
   readonly generationOf: (node: NodeId) => string | null;
+  /** Throws if the new addresses do not work. False or absent: they cannot be tried. */
+  readonly tryAddresses?: (node: NodeId, addresses: readonly string[]) => Promise<boolean>;
 }
 
 type Say = (stage: Progress["stage"], text: string) => void;
@@ -49,7 +52,8 @@ export function changeNodes(
   perform(context, request, (stage, text) => say(stage, text), cancel.signal).then(
     (text) => say("done", text, true),
     (error: unknown) => {
-      if (error instanceof Refusal) say("refused", error.message, true, false);
+      if (error instanceof Refusal || error instanceof LeaseholdError)
+        say("refused", error.message, true, false);
       else say("refused", `the change failed: ${messageOf(error)}`, true, false);
     },
   );
@@ -79,6 +83,8 @@ async function perform(
     case "remove":
       await work.remove(node);
       return `${node} is not a node of the cluster any more; its name cannot be used again`;
+    case "address":
+      return work.readdress(node, request.addresses);
     case "readmit":
       await work.readmit(node);
       return `${node} may use its new disk: it votes once the leader has certified the disk`;
@@ -90,7 +96,7 @@ async function perform(
     }
     default:
       throw new Refusal(
-        `expected add, remove, promote, demote, readmit or replace, not "${request.action as string}"`,
+        `expected add, address, remove, promote, demote, readmit or replace, not "${request.action as string}"`,
       );
   }
 }
@@ -170,6 +176,24 @@ class MembershipChange {
       () => this.#every((each) => isVoter(each, node) === votes && each.outgoing === null),
       votes ? node : null,
     );
+  }
+
+  async readdress(node: NodeId, typed: readonly string[]): Promise<string> {
+    const addresses = checkAddresses(this.#ledger.document, node, typed);
+    const list = addresses.join(", ");
+    if (this.#spec(node)?.addresses.join(", ") === list) return `${node} has the addresses ${list} already`;
+    const tried = await this.#context.tryAddresses?.(node, addresses);
+    this.#say(
+      "moving",
+      tried ? `the other nodes reach ${node} at ${list}` : `${node} is away: ${list} cannot be tried`,
+    );
+    await this.#edit(`change the addresses of node ${node}`, (document) => {
+      checkAddresses(document, node, addresses);
+      const nodes = document.nodes.map((each) => (each.name === node ? { ...each, addresses } : each));
+      return { ...document, nodes };
+    });
+    const next = tried ? "reload its daemon, then remove the old address" : "then start its daemon";
+    return `${node} has the addresses ${list}; write them into its node file and its bootstrap document, ${next}`;
   }
 
   /** Admits only the store generation that the node reports now (R13.5). */

@@ -11,6 +11,7 @@ import {
   type SessionId,
 } from "../../consensus/ledger/types.ts";
 import { describeFailureHistory } from "../../services/placement/failures.ts";
+import { wholeGroupOf, whyNotAlone } from "./includedgroups.ts";
 import { follow, type OperationPlan, type Proposer, type Step } from "./proposal.ts";
 
 type Stage = Exclude<Progress["stage"], "wanted" | "refused">;
@@ -33,6 +34,12 @@ export function operate(
   refusalOf: RefusalOf = () => null,
 ): () => void {
   const { requestId } = request;
+  const refusal =
+    "group" in request ? whyNotAlone(proposer.ledger(), request.group ?? "", request.type) : null;
+  if (refusal !== null) {
+    report({ requestId, ...undone(refusal) });
+    return () => {};
+  }
   return follow(proposer, planOf(request, why, refusalOf, proposer.ledger()), (step) =>
     report({ requestId, ...step }),
   );
@@ -238,7 +245,7 @@ export function move(
   report: (progress: MoveProgress) => void,
 ): () => void {
   const { requestId } = request;
-  const group = groupName(request.group);
+  const group = groupName(wholeGroupOf(proposer.ledger(), request.group));
   const to = nodeId(request.to);
   const failedBefore = proposer.ledger().leases.get(group)?.failures.get(to);
   let arrived = false;

@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import type { Logger } from "pino";
+import { kindOf } from "../../configuration/addresses.ts";
 import { writeExitReason } from "../../configuration/exitreason.ts";
 import type { NodeFile } from "../../configuration/node.ts";
 import { version } from "../../configuration/version.ts";
@@ -34,7 +35,7 @@ import { whyStationary } from "../machine/stationary.ts";
 import { watchForSuspend } from "../machine/suspend.ts";
 import { bootId as readBootId } from "../machine/withdraw.ts";
 import type { NodeParts } from "../parts.ts";
-import { followPeers } from "../peers.ts";
+import { type FollowedPaths, followPaths } from "../paths/follow.ts";
 import { keepNotifying, type ServiceManager } from "../process/servicemanager.ts";
 import { reportRemoval } from "../removal.ts";
 import { awaitAdoption } from "../restart/handover.ts";
@@ -95,6 +96,7 @@ export async function assemble(
   const document = (): ClusterDocument => replica.ledger.document ?? storage.document;
   const machine = openMachine(deps, gate, fatalExits(deps).onBroken);
   const transports = await openTransports(deps, storage);
+  const paths = followPaths(deps, storage, replica, transports);
   const deviceWatch: DeviceWatch = watchDevices({
     document,
     inspect: (node, outlet) => inspectOutlet(parts, node, outlet),
@@ -104,7 +106,17 @@ export async function assemble(
   const reachability = watchIpTraffic(deps, replica, transports);
   const clock = openClockWatch(identity.tls.cert, () => replica.timing.rho);
   const condition = openCondition(file.cards, clock, () => logSink.trouble, note);
-  const opened = { storage, replica, document, machine, transports, deviceWatch, reachability, condition };
+  const opened = {
+    paths,
+    storage,
+    replica,
+    document,
+    machine,
+    transports,
+    deviceWatch,
+    reachability,
+    condition,
+  };
   const basic = nodeParts(deps, opened);
   const selfFence = openSelfFence(deps, replica, basic.holder);
   const parts = { ...basic, selfFence };
@@ -158,6 +170,7 @@ interface Opened {
   readonly document: () => ClusterDocument;
   readonly machine: MachineParts;
   readonly transports: Transports;
+  readonly paths: FollowedPaths;
   readonly deviceWatch: DeviceWatch;
   readonly reachability: IpReachability;
   readonly condition: OpenCondition;
@@ -172,7 +185,11 @@ function watchIpTraffic(
 ): IpReachability {
   return createIpReachability({
     document: () => replica.ledger.document,
-    count: file.guard === "off" ? null : (near) => countPackets(file.node, interfaceNames(file), near),
+    // Only IPv4 is counted, so a node that lives by IPv6 would appear to receive nothing (R10a).
+    count:
+      file.guard === "off" || file.cards.some(({ stationary }) => kindOf(stationary.ip) === "IPv6")
+        ? null
+        : (near) => countPackets(file.node, interfaceNames(file), near),
     silenceOf: (peer) =>
       Math.min(Number.POSITIVE_INFINITY, ...ownAddresses.map((_, path) => heartbeats.silenceOf(peer, path))),
     now: bootNow,
@@ -208,6 +225,7 @@ function nodeParts(deps: StartDeps, opened: Opened): NodeParts {
     createAlarm,
     streams,
     calls: transports.calls,
+    keys: opened.paths.keys,
     heartbeats,
     devices: () => deviceWatch.facts(),
     inspectDevices: deviceWatch.round,
@@ -317,9 +335,9 @@ async function initializeHolder(
 
 /** Starts to follow changes of the network, the machine and the membership. */
 async function startWatchers({ file, log, loop }: StartDeps, opened: Opened, parts: NodeParts) {
-  const { storage, replica, document, condition } = opened;
+  const { replica, document, condition } = opened;
   const { gate, thread, ours, actions } = opened.machine;
-  const { heartbeats, streams, callers } = opened.transports;
+  const { streams } = opened.transports;
   const watch = openWatch({
     cards: interfaceNames(file),
     gate: gate.watched,
@@ -333,7 +351,7 @@ async function startWatchers({ file, log, loop }: StartDeps, opened: Opened, par
   const foreign = await patrol(file, document, thread, ours, loop, log);
   const stopCounters = shareCounters(parts);
   const onChange = (listener: () => void) => loop.onChange(listener);
-  const stopPeers = followPeers(storage.document, replica, onChange, { heartbeats, streams }, callers);
+  const stopPeers = opened.paths.stop;
   const stopRemoval = reportRemoval(file.node, replica, onChange, streams, log);
   return { watch, foreign, stopCounters, stopPeers, stopRemoval };
 }

@@ -1,10 +1,13 @@
 /** Opens the storage, sockets and helper processes of a node. `assemble.ts` decides the order. */
 
 import { randomInt } from "node:crypto";
+import { EventEmitter } from "node:events";
 import { join } from "node:path";
 import type { Logger } from "pino";
 import { REFUSALS } from "../../admission/tlslistener.ts";
 import type { NodeFile } from "../../configuration/node.ts";
+import { withZone, zoneOf } from "../../configuration/zones.ts";
+import type { NodeId } from "../../consensus/core/types.ts";
 import { incarnation as incarnationOf } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
 import { createReplica } from "../../consensus/replica.ts";
@@ -168,7 +171,10 @@ export async function openTransports(deps: StartDeps, { document, incarnation }:
     peers,
     keys: identity.heartbeatKeys,
     codec: { encodeHeartbeat, decodeHeartbeat },
-    datagrams: { together: datagramsOf, address: socketAddress },
+    datagrams: {
+      together: (readable) => datagramsOf(readable, (ip) => zoneOf(ip, file.cards)),
+      address: socketAddress,
+    },
     onHeartbeat: (heartbeat) => loop.toReplica({ type: "heartbeat", heartbeat }),
     onCaller: (from, path, ip) => callers.called(from, path, ip),
     note,
@@ -177,6 +183,8 @@ export async function openTransports(deps: StartDeps, { document, incarnation }:
   });
   const peerCounters = new PeerCounters();
   const keyring = new Keyring(identity.heartbeatKeys);
+  keyring.onChange((keys) => heartbeats.useKeys(keys));
+  const events = new EventEmitter<{ hello: [node: NodeId, speaks: number]; addresses: [] }>();
   const calls: PeerCalls = new PeerCalls({
     self,
     send: (to, envelope) => streams.send(to, envelope),
@@ -188,12 +196,16 @@ export async function openTransports(deps: StartDeps, { document, incarnation }:
     incarnation,
     addresses: ownAddresses,
     port: ports.peer,
+    hostOf: (ip, path) => withZone(ip, path === undefined ? ip : heartbeats.addresses[path], file.cards),
     peers,
     tls: identity.tls,
     timing: streamTimingOf(timing),
     silence: (peer, path) => heartbeats.silenceOf(peer, path),
     codec: { encodeEnvelopes, decodeEnvelopes },
-    onSpoke: (from, spoken) => loop.toReplica({ type: "spoke", from, spoken }),
+    onSpoke: (from, spoken) => {
+      loop.toReplica({ type: "spoke", from, spoken });
+      events.emit("hello", from, spoken.speaks);
+    },
     onEnvelope: (from, envelope) => {
       if (envelope.type === "counters") peerCounters.take(from, envelope, bootNow());
       else if (envelope.type === "call") calls.receive(from, envelope);
@@ -204,14 +216,25 @@ export async function openTransports(deps: StartDeps, { document, incarnation }:
     now: bootNow,
   });
   const apiDrops = new DropCounters([...REFUSALS, "unread"], note, bootNow);
-  return { ownAddresses, serial, callers, heartbeats, streams, calls, keyring, peerCounters, apiDrops };
+  return {
+    ownAddresses,
+    serial,
+    callers,
+    heartbeats,
+    streams,
+    calls,
+    keyring,
+    events,
+    peerCounters,
+    apiDrops,
+  };
 }
 
 export async function openApi(
   { file, identity, log, note, loop }: StartDeps,
   parts: NodeParts,
   machine: MachineParts,
-  { ownAddresses, apiDrops }: Transports,
+  { heartbeats, events, apiDrops }: Transports,
   apiThread: ApiThread,
 ) {
   const { ports } = file.cluster;
@@ -238,12 +261,16 @@ export async function openApi(
       ),
     processBehind,
   };
+  const addresses = () => heartbeats.addresses.map((ip) => withZone(ip, ip, file.cards));
   await apiThread.open({ view, leases: view.leases, daemon }, () => ({
     socket: join(file.runtime, "api.sock"),
-    addresses: ownAddresses,
+    addresses: addresses(),
     port: ports.api,
     tls: { ca: identity.tls.ca, certificate: identity.tls.cert, key: identity.tls.key },
   }));
+  // A thread that is down reads the addresses at its next start. A link-local address may appear late.
+  const listen = (): void => void Promise.allSettled([apiThread.calls.listenAt(addresses())]);
+  events.on("addresses", listen).on("hello", listen);
   const close = async (): Promise<void> => {
     view.close();
     await apiThread.close();

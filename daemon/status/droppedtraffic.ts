@@ -2,6 +2,8 @@
  * Dropped traffic in the status: counters for tools, and warnings about possible attacks. Each node sends its
  * counters to its peers, so that any node can show all of them.
  */
+
+import { isIP } from "node:net";
 import type { Dropped } from "../../api/messages.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
 import type { Ledger } from "../../consensus/ledger/types.ts";
@@ -68,7 +70,9 @@ const ADDRESS_LENGTH_MAX = 64;
 export function shareCounters(parts: NodeParts): () => void {
   const reports = new CounterReports();
   const { self, replica, streams, peerCounters, now } = parts;
+  const logAlerts = alertLog(parts);
   const timer = setInterval(() => {
+    logAlerts();
     const nodes = (replica.ledger.document?.nodes ?? []).map(({ name }) => name);
     peerCounters?.keep(new Set(nodes));
     const envelope = reports.next(countersOf(parts), now());
@@ -78,10 +82,45 @@ export function shareCounters(parts: NodeParts): () => void {
   return () => clearInterval(timer);
 }
 
+/** Logs the alerts of all nodes. One whose count grows is repeated once a minute. */
+function alertLog(parts: NodeParts): () => void {
+  const logged = new Map<string, { readonly count: number; readonly at: number }>();
+  return () => {
+    for (const dropped of suspicious(parts)) {
+      const { node, where, reason, count } = dropped;
+      const [subject, at] = [`${node} ${where} ${reason}`, parts.now()];
+      const last = logged.get(subject);
+      if (last !== undefined && (last.count === count || at - last.at < RESEND_MS)) continue;
+      logged.set(subject, { count, at });
+      for (const text of intrusions([dropped], parts.self)) parts.log.warn({ about: "intrusion" }, text);
+    }
+  };
+}
+
+/** A node that has missed a rotation signs with an unknown key until its first stream is up. */
+function suspicious(parts: NodeParts): Dropped[] {
+  const isMember = (ip: string): boolean =>
+    parts.replica.ledger.revisions.some(({ document }) =>
+      document.nodes.some(({ addresses }) => addresses.includes(ip)),
+    );
+  return droppedOf(parts).flatMap((dropped) => {
+    if (dropped.reason !== "unknown-key") return [dropped];
+    const from = dropped.from.filter(({ address }) => isIP(address) !== 0 && !isMember(address));
+    return from.length === 0
+      ? []
+      : [{ ...dropped, from, count: from.reduce((sum, { count }) => sum + count, 0) }];
+  });
+}
+
+/** The alerts of this node and of its peers. */
+export const intrusionsAt = (parts: NodeParts): string[] => intrusions(suspicious(parts), parts.self);
+
 /** The drop reasons that suggest an attack, with their singular and plural labels. */
 const ATTEMPTS: Readonly<Record<string, Readonly<Record<string, readonly [string, string]>>>> = {
   heartbeats: {
     "bad-signature": ["packet with a wrong signature", "packets with a wrong signature"],
+    "unknown-key": ["packet signed with an unknown key", "packets signed with an unknown key"],
+    unsigned: ["packet without a signature", "packets without a signature"],
     replayed: ["replayed packet", "replayed packets"],
   },
   peers: {

@@ -3,6 +3,7 @@
  * shows a status asks over the holder's API, and only on demand.
  */
 import type { StatusReply } from "../../api/messages.ts";
+import { withZone } from "../../configuration/zones.ts";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import type { NodeParts } from "../parts.ts";
 
@@ -27,14 +28,21 @@ export interface HoldersOptions {
 }
 
 /** Where a node's API is reached, by the path on which it was heard last; null: it is not heard. */
-export function apiOf({ replica, heartbeats, now }: NodeParts, node: NodeId, port: number): string | null {
+export function apiOf(
+  { self, replica, heartbeats, now }: NodeParts,
+  node: NodeId,
+  port: number,
+): string | null {
   const spec = replica.ledger.document?.nodes.find(({ name }) => name === node);
   const addresses = spec?.addresses ?? [];
   const silence = (heartbeats.silence(now()).get(node) ?? []).slice(0, addresses.length);
   const best = Math.min(Number.POSITIVE_INFINITY, ...silence);
   const address = addresses[silence.indexOf(best)];
   if (address === undefined || best >= replica.timing.suspectAfter) return null;
-  return address.includes(":") ? `[${address}]:${port}` : `${address}:${port}`;
+  const own = replica.ledger.document?.nodes.find(({ name }) => name === self)?.addresses[
+    silence.indexOf(best)
+  ];
+  return address.includes(":") ? `[${withZone(address, own)}]:${port}` : `${address}:${port}`;
 }
 
 interface HolderReply {

@@ -21,6 +21,8 @@ import { fitnessOf } from "../../services/placement/place.ts";
 import { tooOldWarnings } from "../operations/upgrade.ts";
 import type { NodeParts } from "../parts.ts";
 import { diskOf, diskWarnings } from "./disk.ts";
+import { intrusionsAt } from "./droppedtraffic.ts";
+import { heartbeatFindings } from "./paths.ts";
 
 /** `foreign`: what serves on this machine without a lease (R15). */
 export function readinessNow(parts: NodeParts, foreign: readonly string[]): Outlook {
@@ -39,6 +41,8 @@ export function readinessNow(parts: NodeParts, foreign: readonly string[]): Outl
     troubles: [
       ...(parts.condition?.troubles() ?? []),
       ...diskWarnings(parts),
+      ...heartbeatFindings(parts),
+      ...intrusionsAt(parts),
       ...fencingTroubles(parts),
       ...tooOldWarnings(replica.levelState(now())),
     ],

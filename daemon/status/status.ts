@@ -17,7 +17,6 @@ import {
   type Readiness,
 } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
-import { heardOf } from "../../consensus/sessions/liveness.ts";
 import { type HolderStatus, holderStatus } from "../../services/holder.ts";
 import { describeFailure } from "../../services/placement/failures.ts";
 import { failedOn } from "../../services/placement/place.ts";
@@ -26,8 +25,9 @@ import { tooOldWarnings, upgradeNow } from "../operations/upgrade.ts";
 import type { NodeParts } from "../parts.ts";
 import { describeRemoval, isRemoved } from "../removal.ts";
 import { diskOf, diskWarnings } from "./disk.ts";
-import { droppedOf, intrusions, nonMembers } from "./droppedtraffic.ts";
+import { droppedOf, intrusionsAt, nonMembers } from "./droppedtraffic.ts";
 import type { Part } from "./holders.ts";
+import { isHeard } from "./paths.ts";
 import { fencingTroubles, pairNow, readinessNow } from "./readiness.ts";
 
 type Seen = HolderStatus["groups"][number];
@@ -67,7 +67,7 @@ export function statusOf(
       ...replica.arbitration.warnings,
       ...fencingTroubles(parts),
       ...unansweredWarnings(parts),
-      ...intrusions(dropped, parts.self),
+      ...intrusionsAt(parts),
       ...nonMembers(dropped, ledger),
     ],
     members: membersOf(parts),
@@ -123,11 +123,6 @@ function warningsOf(parts: NodeParts): string[] {
   return found;
 }
 
-function isHeard({ replica, now }: NodeParts, node: NodeId): boolean {
-  const heard = heardOf(replica.liveness, node);
-  return heard !== null && now() - heard.receivedAt < replica.timing.suspectAfter;
-}
-
 function membersOf(parts: NodeParts): StatusReply["members"] {
   const { replica, heartbeats, now, self, condition } = parts;
   const { ledger } = replica;
@@ -140,8 +135,9 @@ function membersOf(parts: NodeParts): StatusReply["members"] {
     return {
       name,
       voter: inForce !== undefined && isVoter(inForce, name),
-      alive: name === self || isHeard(parts, name),
+      alive: isHeard(parts, name),
       silenceMs: (silence.get(name) ?? []).map((ms) => (Number.isFinite(ms) ? ms : -1)),
+      paths: heartbeats.pathsTo?.(name) ?? [],
       session: record === null ? "none" : record.suspect === null ? "open" : "suspected",
       ready: ready !== null && ready.revision === ledger.revision,
       reason: ready === null ? "" : ready.guard ? describeUnfit(ready) : ready.reason,
@@ -209,6 +205,7 @@ function groupStatus(
     })),
     stopped: ledger.stopped.get(spec.name) ?? "",
     maintained,
+    includes: spec.includes ?? [],
     trouble: lease === undefined ? "" : troubleOf(lease),
   };
 }

@@ -22,6 +22,7 @@ import type {
   MoveRequest,
   Progress,
   RollbackRequest,
+  RotateKeysRequest,
   StatusReply,
 } from "../../api/messages.ts";
 import type { ClusterView, LeaseView, OperatorRequest, Serving } from "../../api/port.ts";
@@ -54,6 +55,7 @@ export const STATUS: StatusReply = {
       voter: true,
       alive: true,
       silenceMs: [],
+      paths: [],
       session: "open",
       ready: true,
       reason: "",
@@ -70,6 +72,7 @@ export const STATUS: StatusReply = {
       voter: false,
       alive: false,
       silenceMs: [12.5, -1],
+      paths: [],
       session: "none",
       ready: false,
       reason: "no guard",
@@ -96,6 +99,7 @@ export const STATUS: StatusReply = {
       ],
       stopped: "",
       maintained: "root@alpha",
+      includes: [],
       trouble: "it failed on beta (server: exited with status 1)",
     },
   ],
@@ -203,6 +207,10 @@ export class FixedView implements ClusterView, LeaseView {
   ): () => void {
     const ok = node === typed;
     report({ requestId, stage: ok ? "done" : "refused", text: `"${typed}" was typed`, done: true, ok });
+    return () => {};
+  }
+  rotateKeys({ requestId }: RotateKeysRequest, report: (progress: Progress) => void): () => void {
+    report({ requestId, stage: "done", text: "the heartbeat key is replaced", done: true, ok: true });
     return () => {};
   }
   finishUpgrade({ requestId }: FinishUpgradeRequest, report: (progress: Progress) => void): () => void {

@@ -1,0 +1,68 @@
+/** The checks of `leasehold node address`. A wrong address in the document would cut the node off. */
+import { formatAddress, kindOf, parseAddress, unfitForPath } from "../../configuration/addresses.ts";
+import type { NodeId } from "../../consensus/core/types.ts";
+import { addressesOf, type ClusterDocument } from "../../consensus/ledger/types.ts";
+import { LeaseholdError, messageOf } from "../../errors.ts";
+import type { NodeParts } from "../parts.ts";
+import { LISTEN, REACH } from "../paths/nodeaddresses.ts";
+import { isHeard } from "../status/paths.ts";
+
+function refuse(text: string): never {
+  throw new LeaseholdError("refused", text);
+}
+
+/** Returns the node's new addresses in canonical text. Throws `refused`. */
+export function checkAddresses(
+  document: ClusterDocument | null,
+  node: NodeId,
+  typed: readonly string[],
+): string[] {
+  const before = document?.nodes.find(({ name }) => name === node)?.addresses;
+  if (document === null || before === undefined) refuse(`${node} is not a node of the cluster`);
+  if (typed.length !== before.length)
+    refuse(`expected one address for each path, changed or not; ${node} has ${before.join(" ")}`);
+  const owners = new Map([
+    ...document.nodes.flatMap(({ name, addresses }) => addresses.map((ip) => [ip, `node ${name}`] as const)),
+    ...document.groups.flatMap((group) =>
+      addressesOf(group).map(({ ip }) => [ip, `group ${group.name}`] as const),
+    ),
+    ...(document.arbitration?.targets ?? []).map((ip) => [ip, "the ping targets"] as const),
+  ]);
+  return typed.map((text, path) => {
+    const address =
+      parseAddress(text) ?? refuse(`expected an IP address without prefix length or zone, not "${text}"`);
+    const [ip, old] = [formatAddress(address), before[path]!];
+    const why = unfitForPath(address);
+    if (why !== null) refuse(`${ip} ${why}`);
+    if (kindOf(ip) !== kindOf(old))
+      refuse(`path ${path} has ${kindOf(old)} addresses, which ${ip} cannot reach`);
+    if (ip !== old && owners.has(ip)) refuse(`${ip} is already used by ${owners.get(ip)}`);
+    owners.set(ip, `node ${node}`);
+    return ip;
+  });
+}
+
+/**
+ * Has the node listen at its new addresses, and all nodes that are heard connect to them. Returns false if the
+ * node is away, so that nothing can be tried. Throws `refused`.
+ */
+export async function tryAddresses(
+  parts: NodeParts,
+  node: NodeId,
+  addresses: readonly string[],
+): Promise<boolean> {
+  const { calls, replica } = parts;
+  calls?.checkLevel();
+  if (calls === undefined || !isHeard(parts, node)) return false;
+  const nodes = replica.ledger.document?.nodes ?? [];
+  const before = nodes.find(({ name }) => name === node)?.addresses ?? [];
+  const changed = addresses.map((ip, path) => (ip === before[path] ? null : ip));
+  const others = nodes.filter(({ name }) => name !== node && isHeard(parts, name));
+  try {
+    await calls.ask(node, LISTEN, changed);
+    await Promise.all(others.map(({ name }) => calls.ask(name, REACH, changed)));
+  } catch (error) {
+    refuse(`${messageOf(error)}. Nothing was changed`);
+  }
+  return true;
+}
