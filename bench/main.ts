@@ -1,7 +1,7 @@
 /** `npm run bench`: the numbers the project promises, measured as a client sees them. Needs root. */
 
 import { parseArgs } from "node:util";
-import type { ProfileName } from "../configuration/profiles.ts";
+import { isProfileName, type ProfileName } from "../configuration/profiles.ts";
 import { chooseScenarios } from "../test/lab/choose.ts";
 import { type DeviceKind, deviceKindOf } from "../test/lab/power/rack.ts";
 import { EVERYDAY, SCENARIOS, type Scenario } from "../test/lab/scenarios.ts";
@@ -23,7 +23,7 @@ const USAGE = `npm run bench -- [options]
   --runs N          runs of each scenario, or of each kind of load (5)
   --times N         how often a scenario that can repeat its fault does so in one run (4)
   --scenario GLOB   only these scenarios
-  --profile fast|default             timing of the cluster (fast; idle and idle-two measure both unless given)
+  --profile swift|fast|default       timing of the cluster (fast; idle and idle-two measure both unless given)
   --device lab|ipmi|wti              fence devices of the scenarios that have any (lab)
   --minutes M       length of the pauses suite, and of the speed suite's long runs (10)
   --seconds S       length of one measurement of locks (4)
@@ -117,8 +117,7 @@ async function main(): Promise<number> {
   const { suite, profile = "fast" } = values;
   const runs = Number(values.runs);
   const minutes = Number(values.minutes);
-  if (profile !== "fast" && profile !== "default")
-    throw new Error(`--profile ${profile}: expected fast or default`);
+  if (!isProfileName(profile)) throw new Error(`--profile ${profile}: expected swift, fast or default`);
   if (
     ![
       "failover",
@@ -143,7 +142,7 @@ async function main(): Promise<number> {
     note("The bench builds network namespaces, which needs root: run `sudo npm run bench`.");
     return 1;
   }
-  const usual: ProfileName = values.profile === "fast" ? "fast" : "default";
+  const usual: ProfileName = values.profile === undefined ? "default" : profile;
   const report: Report = { profile };
   let good = true;
   const scenarios = wanted(suite, values.scenario);

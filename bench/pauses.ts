@@ -1,12 +1,11 @@
-/** Every daemon is stopped for a random 0 to 100 ms about once a second: no such pause may cause a takeover. */
-import type { ProfileName } from "../configuration/profiles.ts";
+/** Stops every daemon about once a second, for up to its profile's tolerated pause. None may cause a takeover. */
+import { type ProfileName, TOLERATED_PAUSE_MS } from "../configuration/profiles.ts";
 import { Cluster } from "../test/lab/cluster.ts";
 import { GROUP } from "../test/lab/documents.ts";
 import { whoHas } from "../test/lab/plan.ts";
 import { startProber } from "../test/lab/probing.ts";
 import { sleep } from "../test/lab/shell.ts";
 
-const PAUSE_MAX_MS = 100;
 /** Time between two pauses of one daemon: 800 to 1200 ms. */
 const BETWEEN_MS = 800;
 const BETWEEN_SPREAD_MS = 400;
@@ -17,6 +16,7 @@ export interface Pauses {
   readonly seed: number;
   readonly minutes: number;
   readonly pauses: number;
+  readonly pause_ms_max: number;
   /** Changes of holder or of fencing token. */
   readonly takeovers: number;
   readonly lost: number;
@@ -52,7 +52,7 @@ export async function measurePauses(
         await sleep(BETWEEN_MS + draw() * BETWEEN_SPREAD_MS);
         cluster.freeze(node);
         try {
-          await sleep(draw() * PAUSE_MAX_MS);
+          await sleep(draw() * TOLERATED_PAUSE_MS[profile]);
         } finally {
           cluster.thaw(node);
         }
@@ -81,6 +81,7 @@ export async function measurePauses(
       seed,
       minutes,
       pauses,
+      pause_ms_max: TOLERATED_PAUSE_MS[profile],
       takeovers: again + (again === 0 ? moved : 0),
       lost,
       dual_active_ms: dual,

@@ -2,6 +2,16 @@
 import type { Timing } from "../consensus/ledger/types.ts";
 
 export const PROFILES = {
+  /** For machines with cores to spare on a quiet wired network: a tenth of a second. */
+  swift: {
+    ttl: 75,
+    rho: 0.01,
+    heartbeat: 10,
+    suspectAfter: 55,
+    raftHeartbeat: 10,
+    electionMin: 46,
+    electionMax: 70,
+  },
   /** For machines on a quiet wired network: a lost holder is replaced in about a quarter of a second. */
   fast: {
     ttl: 200,
@@ -26,6 +36,15 @@ export const PROFILES = {
 
 export type ProfileName = keyof typeof PROFILES;
 
+export const isProfileName = (name: string): name is ProfileName => Object.hasOwn(PROFILES, name);
+
+/** A daemon may pause for this many milliseconds without losing a lease. */
+export const TOLERATED_PAUSE_MS: Readonly<Record<ProfileName, number>> = {
+  swift: 25,
+  fast: 100,
+  default: 500,
+};
+
 /** Why a timing cannot be safe or cannot work; empty when it can. One sentence each. */
 export function timingProblems(timing: Timing): string[] {
   const problems: string[] = [];
@@ -34,7 +53,7 @@ export function timingProblems(timing: Timing): string[] {
   };
   const { ttl, rho, heartbeat, suspectAfter, raftHeartbeat, electionMin, electionMax } = timing;
   need(rho >= 0.001 && rho <= 0.1, `rho is ${rho}; expected 0.001 to 0.1 (0.1 % to 10 % clock rate error)`);
-  need(ttl >= 100, `ttl is ${ttl} ms; expected at least 100 ms`);
+  need(ttl >= 75, `ttl is ${ttl} ms; expected at least 75 ms`);
   need(heartbeat * 5 <= ttl, `heartbeat is ${heartbeat} ms; expected at most a fifth of ttl (${ttl / 5} ms)`);
   need(
     suspectAfter >= 3 * heartbeat && suspectAfter <= 0.8 * ttl,

@@ -54,7 +54,8 @@ export function render(document: ClusterDocument): string {
 
 /** The profile that is nearest, and what differs from it. */
 function timingLines(timing: Timing): string[] {
-  const names = Object.keys(PROFILES) as ProfileName[];
+  // Earlier releases do not know `swift`, and can read any timing with a TTL from 100 ms on.
+  const names: ProfileName[] = timing.ttl < 100 ? ["swift"] : ["fast"];
   const fields = Object.keys(PROFILES.default) as (keyof Timing)[];
   const differing = (name: ProfileName): (keyof Timing)[] =>
     fields.filter((field) => timing[field] !== PROFILES[name][field]);

@@ -50,6 +50,9 @@ const armedFor = (ttl: Millis): Millis => Math.floor(Math.max(TIMEOUT_MS_MIN, tt
  */
 const worthwhile = (ttl: Millis): Millis => Math.max(TIMEOUT_MS_MIN, ttl / 10);
 
+/** With a very short TTL, waiting for a gain of the shortest timeout would leave no margin for a pause. */
+const leastGain = (ttl: Millis): Millis => (ttl < 5 * TIMEOUT_MS_MIN ? ttl / 10 : worthwhile(ttl));
+
 /** The shortest reliable timeout: kernel timers count in ticks of up to 10 ms. */
 const TIMEOUT_MS_MIN: Millis = 20;
 
@@ -86,7 +89,8 @@ export function nextGateOperation(guard: Guard, right: GuardRight): GateOperatio
       if (now >= guard.dies) return arm(right);
       const timeout = lifetime(right, guard.dies);
       // The bound V - B could shorten the element's lifetime. Renew only when that extends it.
-      return now + timeout - guard.dies >= worthwhile(ttl) ? { type: "renew", timeout } : null;
+      const gains = now + timeout - guard.dies >= leastGain(ttl);
+      return gains && timeout >= TIMEOUT_MS_MIN ? { type: "renew", timeout } : null;
     }
   }
 }

@@ -255,7 +255,7 @@ function addAddress(local: LocalGroup, member: LocalAddress, context: GroupConte
   const deadline = context.validUntil;
   if (!member.probe.clear) {
     enter(local, "probing", `probing whether another machine answers for ${ip}`, now);
-    return [sendProbe(local, member, context, PROBE_WINDOW_MS)];
+    return [sendProbe(local, member, context, Math.min(PROBE_WINDOW_MS, Math.floor(context.ttl / 10)))];
   }
   const id = context.nextId();
   beginMaking(resource, id);

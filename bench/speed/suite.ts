@@ -1,5 +1,7 @@
 /** `--suite speed`: the promised rates, times and costs. Each part says whether it has met its target. */
+
 import { measureIdle } from "../idle.ts";
+import { measureAddresses, measureMoves, measureSwift } from "./failover.ts";
 import { measureLoad } from "./load.ts";
 import { measureLocks } from "./locks.ts";
 import { IDLE_MIB_MAX, IDLE_PERCENT_MAX, type Note, type SpeedOptions } from "./options.ts";
@@ -9,6 +11,9 @@ export type Speed = Record<string, { readonly good: boolean }>;
 const PARTS: Readonly<Record<string, (options: SpeedOptions, note: Note) => Promise<Speed[string]>>> = {
   locks: measureLocks,
   load: measureLoad,
+  move: measureMoves,
+  addresses: measureAddresses,
+  swift: measureSwift,
   idle: measureRest,
 };
 export const SPEED_PARTS = Object.keys(PARTS);

@@ -5,7 +5,7 @@
 
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
-import type { ProfileName } from "../../configuration/profiles.ts";
+import { isProfileName, type ProfileName } from "../../configuration/profiles.ts";
 import { ALL, chooseScenarios } from "./choose.ts";
 import type { Cluster } from "./cluster.ts";
 import { GROUP } from "./documents.ts";
@@ -19,7 +19,7 @@ const USAGE = `npm run demo -- [options]
   --scenario GLOB          only these: ${[...ALL, CONTROL].map((scenario) => scenario.name).join(", ")}
   --runs N                 play each scenario N times (1)
   --times N                a scenario that can repeat its fault does so N times in each run (4)
-  --profile fast|default   the cluster's timing (fast)
+  --profile NAME           the cluster's timing: swift, fast or default (fast)
   --device lab|ipmi|wti    the fence devices of the scenarios that have any (lab)
   --keep                   leave the cluster up at the end and say what to try
   --json                   one JSON object on stdout, the timeline on stderr`;
@@ -56,8 +56,8 @@ function readOptions(): DemoOptions {
   const times = Number(values.times);
   if (!Number.isInteger(times) || times < 1)
     throw new Error(`--times ${values.times}: expected a number from 1`);
-  if (values.profile !== "fast" && values.profile !== "default") {
-    throw new Error(`--profile ${values.profile}: expected fast or default`);
+  if (!isProfileName(values.profile)) {
+    throw new Error(`--profile ${values.profile}: expected swift, fast or default`);
   }
   const chosen = chooseScenarios(values.scenario);
   if (!chosen.ok) throw new Error(`--scenario: ${chosen.reason}`);

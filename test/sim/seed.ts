@@ -2,6 +2,7 @@
  * Runs one seed as a series of acts in one cluster, until enough events have occurred. Each act injects
  * faults and repairs them. The cluster must then serve every group (P4) and keep serving.
  */
+import { PROFILES } from "../../configuration/profiles.ts";
 import type { Timing } from "../../consensus/ledger/types.ts";
 import type { Violation } from "./judge.ts";
 import { judgeHistories } from "./locks.ts";
@@ -64,7 +65,8 @@ export function playSeed(seed: number, changes: Partial<SeedOptions> = {}): Seed
   const options = { ...STANDARD, ...changes };
   if (options.profile === "two-nodes") return playPair(seed, options);
   const random = createRandom(seed);
-  const timing = options.timing ?? drawTiming(random);
+  const swift = options.profile === "threads" && seed % 4 === 0;
+  const timing = options.timing ?? (swift ? PROFILES.swift : drawTiming(random));
   // One act in four targets the session rules. Half of the seeds that begin with one have five voters.
   const drill = options.climate === null && options.profile === "ordinary" ? drillOf(seed) : null;
   // Another stream of chance, so that seeds without a blunder stay what they were.
