@@ -18,6 +18,7 @@ export type ErrorCode =
   | "unavailable"
   | "unreachable"
   | "refused"
+  | "forbidden"
   | "busy"
   | "not-found"
   | "lease-lost"

@@ -2,6 +2,7 @@
  * The handling that all API calls share. A request is size-checked and decoded within the loop budget. An
  * error becomes a gRPC status. A stream is dropped when its client does not read the replies.
  */
+
 import {
   type MethodDefinition,
   type ServerDuplexStream,
@@ -11,6 +12,7 @@ import {
   status,
 } from "@grpc/grpc-js";
 import { LeaseholdError } from "../errors.ts";
+import type { Access } from "./access.ts";
 import type { LoopBudget } from "./loopbudget.ts";
 import type { Method } from "./methods.ts";
 import type { Subscription } from "./port.ts";
@@ -28,6 +30,7 @@ const OPEN_MAX = 1024;
 
 export interface CallContext {
   readonly turns: LoopBudget;
+  readonly access: Access;
   /** Logs an unexpected error. */
   readonly note: (text: string) => void;
   /** One function for each open stream, which ends it with an error. */
@@ -82,7 +85,7 @@ export function unary<Request, Reply>(
       const send = (value: Reply | Buffer): void =>
         reply(null, Buffer.isBuffer(value) ? value : method.responseSerialize(value));
       try {
-        const given = answer(decode(method, call.request, bytesMax), gone.signal);
+        const given = answer(admitted(context, call, method, call.request, bytesMax), gone.signal);
         if (given instanceof Promise) given.then(send).catch(refuse);
         else send(given);
       } catch (error) {
@@ -116,7 +119,7 @@ export function streaming<Request, Reply>(
     const taken = context.turns.run(() => {
       if (opened.isOver()) return;
       try {
-        opened.whenOver(begin(decode(method, call.request, REQUEST_BYTES_MAX), opened.out));
+        opened.whenOver(begin(admitted(context, call, method, call.request), opened.out));
       } catch (error) {
         opened.out.fail(error);
       }
@@ -156,7 +159,7 @@ export function bidirectional<Request, Reply>(
       const taken = context.turns.run(() => {
         if (opened.isOver()) return;
         try {
-          answer(decode(method, bytes, REQUEST_BYTES_MAX))
+          answer(admitted(context, call, method, bytes))
             .then((reply) => {
               if (opened.isOver()) return;
               out.send(reply);
@@ -228,6 +231,15 @@ export function openStream<Request, Reply>(
   };
 }
 
+/** The decoded request, if the client may make it. */
+const admitted = <Request, Reply>(
+  context: CallContext,
+  call: { getPeer(): string },
+  method: Method<Request, Reply>,
+  bytes: Buffer,
+  bytesMax = REQUEST_BYTES_MAX,
+): Request => context.access.admit(call.getPeer(), method, decode(method, bytes, bytesMax));
+
 const tooLarge = (length: number, max: number): LeaseholdError =>
   invalid(`the request has ${length} bytes; expected at most ${max}`);
 
@@ -261,6 +273,8 @@ export function refusalOf(context: CallContext, error: unknown): Refusal {
       return { code: status.NOT_FOUND, details };
     case "refused":
       return { code: status.FAILED_PRECONDITION, details };
+    case "forbidden":
+      return { code: status.PERMISSION_DENIED, details };
     case "busy":
       return { code: status.RESOURCE_EXHAUSTED, details };
     default:

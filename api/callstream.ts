@@ -50,17 +50,29 @@ export function callStreams(context: CallContext, handlers: Handlers): (stream: 
   const quota = new Quota();
   return (stream) => {
     const client = stream.getPeer();
+    const admit = <Request>(kind: keyof Handlers, request: Request): Request =>
+      context.access.admit(client, LEASES[kind], request);
     serve(context, stream, async ({ id, acquire, release, keepAlive }, gone) => {
       if ([acquire, release, keepAlive].filter(Boolean).length > 1)
         throw invalid("a call has one request, not several");
       if (acquire)
-        return { id, acquire: await quota.within(client, "acquire", () => handlers.acquire(acquire, gone)) };
+        return {
+          id,
+          acquire: await quota.within(client, "acquire", () =>
+            handlers.acquire(admit("acquire", acquire), gone),
+          ),
+        };
       if (release)
-        return { id, release: await quota.within(client, "release", () => handlers.release(release)) };
+        return {
+          id,
+          release: await quota.within(client, "release", () => handlers.release(admit("release", release))),
+        };
       if (keepAlive)
         return {
           id,
-          keepAlive: await quota.within(client, "keepAlive", () => handlers.keepAlive(keepAlive)),
+          keepAlive: await quota.within(client, "keepAlive", () =>
+            handlers.keepAlive(admit("keepAlive", keepAlive)),
+          ),
         };
       throw invalid("the call has no request that this daemon knows; check the client's version");
     });

@@ -11,6 +11,7 @@ import {
   unary,
 } from "./calls.ts";
 import { checkFence } from "./fence.ts";
+import { keyMethods } from "./keys.ts";
 import type { LogFeed } from "./logfeed.ts";
 import type { GroupWish, NodeWish, Progress } from "./messages.ts";
 import { CLUSTER, type Method } from "./methods.ts";
@@ -64,6 +65,7 @@ export function clusterService(
         throw invalid("a move needs the group's name and the node it should go to");
       }
       checkName(request.group, "the name of the group");
+      checkText(request.by ?? "", "the requester");
       checkName(request.to, "the name of the node");
       const requestId = checkName(request.requestId, "the request's id", true) || randomUUID();
       return view.move({ ...request, requestId }, (progress) => pass(out, progress));
@@ -110,6 +112,7 @@ export function clusterService(
         addresses: addresses.map((address) => checkName(address, "an address")),
         other: checkName(other, "the name of the other node", action !== "replace"),
         learner,
+        witness: request.witness === true,
         ...common(request),
       };
       return view.changeNodes(checked, (progress) => pass(out, progress));
@@ -135,6 +138,7 @@ export function clusterService(
     finishUpgrade: streaming(context, CLUSTER.finishUpgrade, (request, out) =>
       view.finishUpgrade(common(request), (progress) => pass(out, progress)),
     ),
+    ...keyMethods(context, view),
     standby: operation(CLUSTER.standby, nodeRequest("standby")),
     online: operation(CLUSTER.online, nodeRequest("online")),
     restart: operation(CLUSTER.restart, nodeRequest("restart")),

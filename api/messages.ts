@@ -113,6 +113,7 @@ export interface MoveRequest {
   readonly group: string;
   readonly to: string;
   readonly requestId: string;
+  readonly by?: string;
 }
 export interface MoveProgress {
   readonly requestId: string;
@@ -211,6 +212,7 @@ export interface ChangeNodesRequest {
   readonly learner: boolean;
   readonly requestId: string;
   readonly by: string;
+  readonly witness?: boolean;
 }
 export interface MaintainRequest {
   /** Empty: all groups. */
@@ -242,6 +244,8 @@ export interface AcquireRequest {
   readonly ttlMs: number;
   readonly waitMs: number;
   readonly note: string;
+  /** Not on the wire: the API adds the name of the client's key. */
+  readonly by?: string;
 }
 export interface AcquireReply {
   readonly acquired: boolean;

@@ -3,6 +3,7 @@
 import type { Name } from "../proto/generated/api.js";
 import { codec } from "./codec.ts";
 import type { FenceHistoryReply, FenceRequest } from "./fence.ts";
+import type { ChangeKeyRequest, KeyList } from "./keymessages.ts";
 import type {
   AcquireReply,
   AcquireRequest,
@@ -117,6 +118,8 @@ export const CLUSTER = {
     "Progress",
     "reply",
   ),
+  listKeys: method<Empty, KeyList>("Cluster/ListKeys", "ListKeysRequest", "KeyList"),
+  changeKey: method<ChangeKeyRequest, KeyList>("Cluster/ChangeKey", "ChangeKeyRequest", "KeyList"),
   explain: method<{ group: string }, ExplainReply>("Cluster/Explain", "ExplainRequest", "ExplainReply"),
 } as const;
 

@@ -11,6 +11,7 @@
 
 import type { Gone } from "./cancellation.ts";
 import type { FenceHistoryReply, FenceRequest } from "./fence.ts";
+import type { ChangeKeyRequest, KeyList } from "./keymessages.ts";
 import type {
   AcquireReply,
   AcquireRequest,
@@ -81,6 +82,11 @@ export interface ClusterView {
   /** Brings the next protocol level into force. */
   finishUpgrade(request: FinishUpgradeRequest, report: (progress: Progress) => void): () => void;
   rotateKeys(request: RotateKeysRequest, report: (progress: Progress) => void): () => void;
+
+  listKeys(): KeyList;
+  /** Reports the list at once, and then each change. */
+  watchKeys(listener: (list: KeyList) => void): () => void;
+  changeKey(request: ChangeKeyRequest): Promise<KeyList>;
 
   apply(request: ApplyRequest): Promise<ApplyReply>;
   rollback(request: RollbackRequest): Promise<ApplyReply>;

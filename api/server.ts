@@ -1,8 +1,10 @@
 /** Serves the node's gRPC services, within limits that protect clients from each other. */
+
 import type { Socket } from "node:net";
 import { Server, ServerCredentials, type UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { Refusal } from "../admission/tlslistener.ts";
 import { LeaseholdError } from "../errors.ts";
+import { Access } from "./access.ts";
 import { type CallContext, MESSAGE_BYTES_MAX } from "./calls.ts";
 import { type ClientLimits, Clients } from "./clients.ts";
 import { CLUSTER_DEFINITION, clusterService } from "./cluster.ts";
@@ -61,7 +63,11 @@ export async function serveApi(options: ApiOptions): Promise<Api> {
     ...options.limits,
     onUnread: (client, why) => onRefused("unread", client, why),
   });
-  const context: CallContext = { turns: new LoopBudget(), note, open: new Set() };
+  const access = new Access();
+  // No client connects before the revoked keys are known.
+  access.learn(await options.view.listKeys());
+  const stopKeys = options.view.watchKeys((list) => access.learn(list));
+  const context: CallContext = { access, turns: new LoopBudget(), note, open: new Set() };
   const server = new Server({
     "grpc.max_receive_message_length": MESSAGE_BYTES_MAX,
     "grpc.max_concurrent_streams": CALLS_MAX,
@@ -101,6 +107,7 @@ export async function serveApi(options: ApiOptions): Promise<Api> {
         socket.destroy();
         return;
       }
+      access.connect(client, socket);
       connections.add(socket);
       socket.once("close", () => {
         left();
@@ -130,6 +137,7 @@ export async function serveApi(options: ApiOptions): Promise<Api> {
           onLastClosed = () => {};
           context.turns.close();
           inflow.close();
+          stopKeys();
           feed.close();
           logs.close();
           server.forceShutdown();

@@ -23,7 +23,7 @@ export interface Where {
   readonly secrets?: string;
 }
 
-const USUAL_CONFIG = "/etc/leasehold/node.yaml";
+export const USUAL_CONFIG = "/etc/leasehold/node.yaml";
 
 /** The default of --config. */
 export const usualConfig = (): string => process.env.LEASEHOLD_CONFIG ?? USUAL_CONFIG;
@@ -101,7 +101,9 @@ async function runtimeOf(config: string): Promise<string> {
     text = readFileSync(config, "utf8");
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause);
-    const hint = "expected this node's file (--config), or --socket, or --endpoint with --secrets";
+    const hint =
+      "expected this node's file (--config), or --socket, or --endpoint with --secrets. " +
+      "`leasehold create` or `leasehold join` makes this machine a node";
     throw new LeaseholdError("unreachable", `${config}: cannot be read: ${why}; ${hint}`, { cause });
   }
   const found = [...text.matchAll(PLAIN)];

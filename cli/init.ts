@@ -3,7 +3,6 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Command } from "commander";
 import { LeaseholdError } from "../errors.ts";
-import { clientLines } from "./keys.ts";
 import { print } from "./output.ts";
 
 export function addInit(program: Command): void {
@@ -16,6 +15,7 @@ export function addInit(program: Command): void {
     .action(async (options: { cluster: string; out: string; client: string }) => {
       const { readCluster } = await import("../configuration/cluster.ts");
       const { authorityIn, issueClient, issueNode, makeIssuer } = await import("../identity/issuing.ts");
+      const { clientLine } = await import("./keys/issue.ts");
       const { writePermit } = await import("../identity/permit.ts");
       const { document } = readCluster(options.cluster);
       const out = resolve(options.out);
@@ -34,7 +34,7 @@ export function addInit(program: Command): void {
         if (founders.length === 1 && founders[0]?.name === name) writePermit(made);
         print(`${made}: copy to ${name}, as its secrets directory`);
       }
-      for (const line of clientLines(await issueClient(issuer, options.client))) print(line);
+      print(clientLine(await issueClient(issuer, options.client)));
       print(`${authorityIn(out)}: keep it off the nodes; its key can issue certificates for this cluster`);
     });
 }

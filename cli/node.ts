@@ -1,8 +1,10 @@
 /** `leasehold node`: changes the cluster's membership. */
+
 import { randomUUID } from "node:crypto";
 import type { Command } from "commander";
 import type { ChangeNodesRequest } from "../api/messages.ts";
 import { withCluster } from "./connect.ts";
+import { addInvite } from "./joining/commands.ts";
 import { reportSteps } from "./operations.ts";
 import { requester } from "./output.ts";
 
@@ -10,6 +12,7 @@ interface Options {
   readonly json?: boolean;
   readonly requestId?: string;
   readonly learner?: boolean;
+  readonly witness?: boolean;
 }
 
 export function addNode(program: Command): void {
@@ -28,6 +31,7 @@ export function addNode(program: Command): void {
       addresses: [],
       other: "",
       learner: options.learner === true,
+      witness: options.witness === true,
       requestId: options.requestId ?? randomUUID(),
       by: requester(),
       ...change,
@@ -37,8 +41,10 @@ export function addNode(program: Command): void {
     );
   };
 
+  addInvite(program, node);
   add("add <name> <address...>", "add a node, with one address for each path; it votes when it has caught up")
     .option("--learner", "it takes the log and may hold groups, and does not vote")
+    .option("--witness", "it holds no group")
     .action((name: string, addresses: string[], options: Options) =>
       run({ action: "add", node: name, addresses }, options),
     );

@@ -12,6 +12,10 @@ interface Part {
 
 /** In the order of --help. */
 export const PARTS: readonly Part[] = [
+  {
+    commands: ["create", "join"],
+    load: async () => (await import("./joining/commands.ts")).addCreateAndJoin,
+  },
   { commands: ["status"], load: async () => (await import("./status.ts")).addStatus },
   { commands: ["doctor"], load: async () => (await import("./doctor.ts")).addDoctor },
   { commands: ["explain"], load: async () => (await import("./explain.ts")).addExplain },
@@ -44,7 +48,7 @@ export async function programOf(parts: readonly Part[]): Promise<Command> {
     .option("-c, --config <file>", "this node's file", usualConfig())
     .option("--socket <path>", "ask the daemon behind this Unix socket")
     .option("--endpoint <host:port>", "ask a daemon over TLS; needs --secrets")
-    .option("--secrets <dir>", "this client's certificate and key, as `leasehold init` makes them")
+    .option("--secrets <dir>", "this client's certificate and key, as `leasehold keys add` makes them")
     .showHelpAfterError("(leasehold --help lists the commands)")
     .addHelpText("after", "\nExit codes: 0 done, 1 refused, 2 wrong usage, 3 no daemon could be reached.")
     .exitOverride();

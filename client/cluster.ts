@@ -1,5 +1,7 @@
 /** The client of leasehold.v1.Cluster, for tools and programs. */
+
 import type { FenceHistoryReply, FenceRequest } from "../api/fence.ts";
+import type { ChangeKeyRequest, KeyList } from "../api/keymessages.ts";
 import type {
   ApplyReply,
   ApplyRequest,
@@ -28,7 +30,7 @@ type Listen<Step> = (step: Step) => void;
 
 /**
  * A failed call rejects with a LeaseholdError: `unreachable` (no daemon answered), `unavailable` (for
- * example, there is no leader), `invalid-argument`, `not-found`, `refused` or `busy`.
+ * example, there is no leader), `invalid-argument`, `not-found`, `refused`, `forbidden` or `busy`.
  */
 export interface ClusterClient {
   status(): Promise<StatusReply>;
@@ -55,6 +57,8 @@ export interface ClusterClient {
   document(revision: number): Promise<GetDocumentReply>;
   history(): Promise<HistoryReply>;
   explain(group: string): Promise<ExplainReply>;
+  listKeys(): Promise<KeyList>;
+  changeKey(request: ChangeKeyRequest): Promise<KeyList>;
   close(): void;
 }
 
@@ -106,6 +110,8 @@ export function connectCluster(
     document: (revision) => ask(CLUSTER.getDocument, { revision }, APPLY_TIMEOUT_MS),
     history: () => ask(CLUSTER.history, {}, APPLY_TIMEOUT_MS),
     explain: (group) => ask(CLUSTER.explain, { group }),
+    listKeys: () => ask(CLUSTER.listKeys, {}),
+    changeKey: (request) => ask(CLUSTER.changeKey, request, APPLY_TIMEOUT_MS),
     close: () => wire.close(),
   };
 }

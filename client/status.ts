@@ -6,6 +6,7 @@ const CODES: Readonly<Record<number, ErrorCode>> = {
   3: "invalid-argument",
   4: "unavailable",
   5: "not-found",
+  7: "forbidden",
   8: "busy",
   9: "refused",
   14: "unavailable",

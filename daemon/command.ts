@@ -7,6 +7,7 @@ import { noteVersion } from "../configuration/running.ts";
 import { version } from "../configuration/version.ts";
 import { LeaseholdError, messageOf } from "../errors.ts";
 import { ApiThread } from "./api/thread.ts";
+import { renewIfDue } from "./keys/renewal.ts";
 import { preloadMachineThread } from "./machine/thread/handle.ts";
 import { pidFile, runningDaemon, runtimeFilesIn, withdraw } from "./machine/withdraw.ts";
 import { openLog } from "./process/log.ts";
@@ -93,6 +94,9 @@ function printFindings({ problems, warnings }: Preflight): void {
 async function run(file: NodeFile): Promise<void> {
   const problem = rootProblem();
   if (problem !== null) throw new LeaseholdError("not-root", problem);
+  // A machine that was off for years needs a new certificate before any peer accepts it.
+  const note = (_: string, text: string): void => void process.stderr.write(`leaseholdd: ${text}\n`);
+  await renewIfDue({ secrets: file.secrets, wallClock: Date.now, note });
   const identity = ownIdentity(file);
   mkdirSync(file.data, { recursive: true, mode: 0o700 });
   mkdirSync(file.runtime, { recursive: true, mode: 0o700 });

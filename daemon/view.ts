@@ -1,6 +1,7 @@
 /** Implements the API's view of this node, and routes each request to its operation. */
 
 import type { FenceHistoryReply, FenceRequest } from "../api/fence.ts";
+import type { ChangeKeyRequest, KeyList } from "../api/keymessages.ts";
 import type {
   ApplyReply,
   ApplyRequest,
@@ -19,7 +20,7 @@ import type {
   StatusReply,
 } from "../api/messages.ts";
 import type { ClusterView, OperatorRequest, Serving } from "../api/port.ts";
-import type { NodeId } from "../consensus/core/types.ts";
+import type { Entry, NodeId } from "../consensus/core/types.ts";
 import { forDisplay } from "../consensus/ledger/display.ts";
 import { currentSession } from "../consensus/ledger/query.ts";
 import { type Decision, type GroupName, groupName, sameSession } from "../consensus/ledger/types.ts";
@@ -28,6 +29,7 @@ import { heardByMajority } from "../consensus/sessions/suspicion.ts";
 import { LeaseholdError } from "../errors.ts";
 import { explain } from "../services/placement/explain.ts";
 import { FenceRequests } from "./fence/requests.ts";
+import { KeyRegister } from "./keys/register.ts";
 import type { EventLoop } from "./loop.ts";
 import type { AskOwners } from "./operations/addressconflicts.ts";
 import { AppLeases } from "./operations/appleases.ts";
@@ -65,16 +67,19 @@ export class NodeView implements ClusterView {
   readonly leases: AppLeases;
   private readonly options: ViewOptions;
   private readonly proposer: Deferred;
+  private readonly keys: KeyRegister;
   private readonly worker = new DocumentWorker();
   private readonly documents: DocumentOperations;
   private readonly power: FenceRequests;
   private readonly holders: Holders | null;
   private restartRefusal: string | null = null;
 
-  constructor(options: ViewOptions) {
+  /** `stored` is the log as this daemon found it on its disk. */
+  constructor(options: ViewOptions, stored: readonly Entry[] = []) {
     this.options = options;
     const { loop, proposer, parts } = options;
     this.proposer = proposer;
+    this.keys = new KeyRegister(proposer, stored);
     this.power = new FenceRequests(parts);
     const { ask } = options;
     this.holders =
@@ -179,6 +184,18 @@ export class NodeView implements ClusterView {
       return heard === null || now() - heard.receivedAt >= replica.timing.suspectAfter;
     };
     return finishUpgrade(this.proposer, () => replica.levelState(now()), isAway, request, report);
+  }
+
+  listKeys(): KeyList {
+    return this.keys.list();
+  }
+
+  watchKeys(listener: (list: KeyList) => void): () => void {
+    return this.keys.watch(listener);
+  }
+
+  changeKey(request: ChangeKeyRequest): Promise<KeyList> {
+    return this.keys.change(request);
   }
 
   apply(request: ApplyRequest): Promise<ApplyReply> {

@@ -14,7 +14,7 @@ import {
   writeSecretFile,
 } from "./secrets.ts";
 
-/** The private CA of one cluster. `key` signs certificates and stays on the machine where `init` ran. */
+/** The private CA of one cluster. docs/security.md says where its `key` is kept. */
 export interface Authority {
   readonly certificate: string;
   readonly key: string;
@@ -33,6 +33,12 @@ const NAME = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;
  * `invalid-argument` when there is one already, `certificate` when openssl is missing or fails.
  */
 export async function makeAuthority(dir: string): Promise<Authority> {
+  const authority = await newAuthority();
+  writeAuthority(dir, authority);
+  return authority;
+}
+
+export async function newAuthority(): Promise<Authority> {
   const key = makePrivateKey();
   const certificate = await signCertificate({
     commonName: `Leasehold authority ${randomBytes(4).toString("hex")}`,
@@ -45,11 +51,13 @@ export async function makeAuthority(dir: string): Promise<Authority> {
     key,
     issuer: null,
   });
-  // Write last, so that a failure of openssl leaves no partial authority.
+  return { certificate, key };
+}
+
+export function writeAuthority(dir: string, { certificate, key }: Authority): void {
   makePrivateDirectory(dir);
   writeSecretFile(join(dir, "ca.key"), key);
   writePublicFile(join(dir, "ca.crt"), certificate);
-  return { certificate, key };
 }
 
 /** The authority that `makeAuthority` left in `dir`. Throws `secret-not-private` or `certificate`. */
@@ -65,6 +73,7 @@ export async function makeNodeCertificate(
   authority: Authority,
   node: string,
   addresses: readonly string[],
+  until?: number,
 ): Promise<CertifiedKey> {
   checkName("a node's name", node);
   for (const address of addresses) {
@@ -73,17 +82,31 @@ export async function makeNodeCertificate(
     }
   }
   const names = [`DNS:${tlsNameOf(node)}`, ...addresses.map((address) => `IP:${address}`)];
-  return leaf(authority, node, NODE_ORGANIZATION, [
-    "extendedKeyUsage = serverAuth,clientAuth",
-    `subjectAltName = ${names.join(",")}`,
-  ]);
+  return leaf(
+    authority,
+    node,
+    NODE_ORGANIZATION,
+    ["extendedKeyUsage = serverAuth,clientAuth", `subjectAltName = ${names.join(",")}`],
+    until,
+  );
 }
 
 /** A certificate for a tool or an application: O = leasehold-client and no node's name, so it is never a peer. */
-export async function makeClientCertificate(authority: Authority, name: string): Promise<CertifiedKey> {
+export async function makeClientCertificate(
+  authority: Authority,
+  name: string,
+  altNames: readonly string[] = [],
+): Promise<CertifiedKey> {
   checkName("a client's name", name);
-  return leaf(authority, name, CLIENT_ORGANIZATION, ["extendedKeyUsage = clientAuth"]);
+  const named = altNames.length === 0 ? [] : [`subjectAltName = ${altNames.join(",")}`];
+  return leaf(authority, name, CLIENT_ORGANIZATION, ["extendedKeyUsage = clientAuth", ...named]);
 }
+
+export const INVITER_ORGANIZATION = "leasehold-inviter";
+
+/** Proves to a joining machine that it talks to the authority's owner. No daemon accepts it. */
+export const makeInviterCertificate = (authority: Authority): Promise<CertifiedKey> =>
+  leaf(authority, "inviter", INVITER_ORGANIZATION, ["extendedKeyUsage = serverAuth"]);
 
 /** Makes a shared heartbeat key. Its id (1 to 2^32-1) distinguishes the keys during a rotation. */
 export function makeHeartbeatKey(): HeartbeatKey {
@@ -95,6 +118,7 @@ async function leaf(
   commonName: string,
   organization: string,
   extensions: readonly string[],
+  until?: number,
 ): Promise<CertifiedKey> {
   const key = makePrivateKey();
   const certificate = await signCertificate({
@@ -108,6 +132,7 @@ async function leaf(
     ],
     key,
     issuer: authority,
+    until,
   });
   return { certificate, key };
 }

@@ -23,6 +23,8 @@ const AUTHORITY = "authority";
 const HEARTBEAT = "heartbeat.key";
 
 export const authorityIn = (directory: string): string => join(directory, AUTHORITY);
+export const hasAuthority = (directory: string): boolean =>
+  existsSync(join(authorityIn(directory), "ca.key"));
 
 /** A new authority, and the heartbeat key of its nodes. Throws `invalid-argument` when there is one already. */
 export async function makeIssuer(directory: string): Promise<Issuer> {
@@ -33,7 +35,7 @@ export async function makeIssuer(directory: string): Promise<Issuer> {
 
 /** Throws `invalid-argument` if the directory has no authority. */
 export function openIssuer(directory: string): Issuer {
-  if (!existsSync(join(authorityIn(directory), "ca.key"))) {
+  if (!hasAuthority(directory)) {
     throw new LeaseholdError(
       "invalid-argument",
       `${authorityIn(directory)}: no authority is here; expected the directory that \`leasehold init\` wrote (--out)`,
@@ -63,7 +65,8 @@ export async function issueClient({ directory, authority }: Issuer, name: string
   return made;
 }
 
-function free(directory: string): string {
+/** Returns the path. Throws if it exists. */
+export function free(directory: string): string {
   if (!existsSync(directory)) return directory;
   throw new LeaseholdError(
     "invalid-argument",

@@ -15,11 +15,13 @@ export interface CertificateRequest {
   readonly key: string;
   /** Null: signed with its own key, a root. */
   readonly issuer: { readonly certificate: string; readonly key: string } | null;
+  /** Milliseconds since 1970. If absent, the certificate lasts. */
+  readonly until?: number | undefined;
 }
 
 /**
- * Certificates are valid at any realistic date. A machine with a dead clock battery must still join, and an
- * expiry must not stop a cluster. Revoking a certificate takes a new authority.
+ * Certificates are valid from 1970, because a machine with a dead clock battery must still join. An expiry must
+ * not stop a cluster, so only a certificate that renews itself ends before 2099.
  */
 const VALID_FROM = "19700101000000Z";
 const VALID_UNTIL = "20991231235959Z";
@@ -62,6 +64,8 @@ export async function signCertificate(request: CertificateRequest): Promise<stri
   }
 }
 
+const dateOf = (at: number): string => `${new Date(at).toISOString().replace(/\D/g, "").slice(0, 14)}Z`;
+
 function configuration(dir: string, request: CertificateRequest): string {
   return `[req]
 prompt = no
@@ -78,7 +82,7 @@ serial = ${join(dir, "serial")}
 new_certs_dir = ${dir}
 default_md = sha256
 default_startdate = ${VALID_FROM}
-default_enddate = ${VALID_UNTIL}
+default_enddate = ${request.until === undefined ? VALID_UNTIL : dateOf(request.until)}
 policy = policy
 x509_extensions = extensions
 [policy]

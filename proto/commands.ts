@@ -136,7 +136,14 @@ function leaseCommandToWire(c: LeaseCommand): leasehold.v1.LedgerCommand.$Proper
       return { report: { group: about, session, token: held, state, reason: c.reason, ...failing } };
     }
     case "move":
-      return { move: { group: about, to: name(c.to, "a move's target"), requestId: c.requestId } };
+      return {
+        move: {
+          group: about,
+          to: name(c.to, "a move's target"),
+          requestId: c.requestId,
+          ...(c.by && { by: c.by }),
+        },
+      };
     case "cancel-move":
       return { cancelMove: { group: about, requestId: c.requestId, reason: c.reason } };
     case "forgive":
@@ -276,7 +283,8 @@ function leaseCommandFromWire(wire: leasehold.v1.LedgerCommand): Command {
     }
     case "move": {
       const to = nodeId(name(body(wire.move).to, "a move's target"));
-      return { type: "move", group: group(body(wire.move).group), to, requestId: body(wire.move).requestId };
+      const { requestId, by } = body(wire.move);
+      return { type: "move", group: group(body(wire.move).group), to, requestId, ...(by && { by }) };
     }
     case "cancelMove": {
       const { requestId, reason } = body(wire.cancelMove);

@@ -11,6 +11,7 @@ import {
 import { cidrFromWire, cidrToWire } from "./document.ts";
 import { watchdogCommandFromWire, watchdogCommandToWire } from "./fencepolicy.ts";
 import type { leasehold } from "./generated/leasehold.js";
+import { keyCommandFromWire, keyCommandToWire } from "./keys.ts";
 import { sessionFromWire, sessionToWire } from "./session.ts";
 import {
   duration,
@@ -40,6 +41,7 @@ const KINDS = [
   "watchdog",
   "recover",
   "raise-level",
+  "key",
 ] as const;
 export type RequestCommand = Extract<Command, { readonly type: (typeof KINDS)[number] }>;
 export const isRequest = (c: Command): c is RequestCommand => (KINDS as readonly string[]).includes(c.type);
@@ -68,6 +70,8 @@ export function requestToWire(c: RequestCommand): leasehold.v1.LedgerCommand.$Pr
     }
     case "recover":
       return { recover: { survivor: name(c.survivor, "a survivor"), lost: [...c.lost], by: c.by } };
+    case "key":
+      return { key: keyCommandToWire(c) };
     case "raise-level":
       return { raiseLevel: { to: toUint32(c.to, "a level"), by: c.by } };
     case "watchdog":
@@ -78,7 +82,7 @@ export function requestToWire(c: RequestCommand): leasehold.v1.LedgerCommand.$Pr
       return { cards: { session: sessionToWire(c.session), cards: c.cards.map(interfaceToWire) } };
     case "acquire": {
       const ttl = duration(c.ttl, "a lease's ttl");
-      return { acquire: { name: c.name, owner: c.owner, ttl, note: c.note } };
+      return { acquire: { name: c.name, owner: c.owner, ttl, note: c.note, ...(c.by && { by: c.by }) } };
     }
     case "yield":
       return { yield: { name: c.name, owner: c.owner, token: toToken(c.token, "a token") } };
@@ -132,6 +136,8 @@ export function requestFromWire(wire: leasehold.v1.LedgerCommand): RequestComman
       const gone = lost.map((each) => nodeId(name(each, "a lost node")));
       return { type: "recover", survivor: nodeId(name(survivor, "a survivor")), lost: gone, by };
     }
+    case "key":
+      return keyCommandFromWire(body(wire.key));
     case "raiseLevel": {
       const { to, by } = body(wire.raiseLevel);
       return { type: "raise-level", to: level(to), by };
@@ -150,8 +156,15 @@ export function requestFromWire(wire: leasehold.v1.LedgerCommand): RequestComman
 function appFromWire(wire: leasehold.v1.LedgerCommand): RequestCommand | null {
   switch (wire.body) {
     case "acquire": {
-      const { name: lease, owner, ttl, note } = body(wire.acquire);
-      return { type: "acquire", name: lease, owner, ttl: duration(ttl, "a lease's ttl"), note };
+      const { name: lease, owner, ttl, note, by } = body(wire.acquire);
+      return {
+        type: "acquire",
+        name: lease,
+        owner,
+        ttl: duration(ttl, "a lease's ttl"),
+        note,
+        ...(by && { by }),
+      };
     }
     case "yield": {
       const { name: lease, owner } = body(wire.yield);

@@ -21,6 +21,7 @@ import { documentFromWire, documentToWire, proofKind } from "./document.ts";
 import { watchdogRecordFromWire, watchdogRecordToWire } from "./fencepolicy.ts";
 import { stopFromWire, stopToWire } from "./fencing.ts";
 import type { leasehold } from "./generated/leasehold.js";
+import { copyKeyRecord } from "./keys.ts";
 import { proofFromWire, proofToWire } from "./proofs.ts";
 import { interfaceFromWire, interfaceToWire } from "./requests.ts";
 import { sessionFromWire, sessionToWire } from "./session.ts";
@@ -58,6 +59,7 @@ export function* recordsOf(ledger: Ledger): Generator<RecordToWire> {
   yield* each(ledger.stores, storeToWire);
   yield* each(ledger.stops, (stop) => ({ stop: stopToWire(stop) }));
   yield* each(ledger.watchdogs, (entry) => ({ watchdog: watchdogRecordToWire(...entry) }));
+  yield* each(ledger.keys ?? [], (key) => ({ key: copyKeyRecord(key) }));
   yield* each(ledger.history, (decision) => ({ decision: decisionToWire(decision) }));
 }
 
@@ -113,6 +115,9 @@ export function takeRecord(ledger: Ledger, wire: Wire): void {
   switch (wire.body) {
     case "revision":
       ledger.revisions.push(revisionFromWire(body(wire.revision)));
+      return;
+    case "key":
+      ledger.keys = [...(ledger.keys ?? []), copyKeyRecord(body(wire.key))];
       return;
     case "timing": {
       const { revision, ttl, rho } = body(wire.timing);

@@ -48,7 +48,7 @@ export function acquire(ledger: Ledger, at: EntryPosition, command: CommandOf<"a
   }
   const lease: AppLease = { name, owner, token: tokenOf(ledger.epoch, at.index), ttl, note };
   ledger.appLeases.set(name, lease);
-  return [{ type: "acquired", lease, repeated: false }];
+  return [{ type: "acquired", lease, repeated: false, ...(command.by && { by: command.by }) }];
 }
 
 /** Returns the lease with this name and token, or a refusal. */

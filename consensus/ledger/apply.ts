@@ -14,7 +14,7 @@ import { describe } from "./describe.ts";
 import { adopt, claim, grant, release, report } from "./leases.ts";
 import { FIRST_LEVEL, raiseLevel, refuseTooNew } from "./levels.ts";
 import { cancelMove, forgive, move } from "./moves.ts";
-import { cards, maintain, restart, standby, want } from "./operations.ts";
+import { cards, changeKey, maintain, restart, standby, want } from "./operations.ts";
 import { promise } from "./promises.ts";
 import { recover } from "./recovery.ts";
 import type { EntryPosition } from "./refuse.ts";
@@ -81,6 +81,9 @@ const ofApplication = ({ type }: { readonly type: string }): boolean =>
   type === "acquired" || type === "yielded";
 
 function decided(event: LedgerEvent): DecidedEvent {
+  // The text names the requester. A snapshot does not keep it in the event.
+  if (event.type === "acquired" && event.by !== undefined)
+    return { type: event.type, lease: event.lease, repeated: event.repeated };
   if (event.type === "acquired" || event.type === "yielded") return event;
   return { type: event.type, group: "group" in event ? event.group : null };
 }
@@ -173,6 +176,8 @@ function applyOne(ledger: Ledger, at: EntryPosition, command: Command): LedgerEv
       return proveStop(ledger, at, command);
     case "watchdog":
       return recordWatchdog(ledger, at, command);
+    case "key":
+      return changeKey(ledger, at, command);
     case "raise-level":
       return raiseLevel(ledger, command);
   }

@@ -1,6 +1,8 @@
 /** The ledger's commands, and the proofs that a holder has stopped. */
+
 import type { LogIndex, Millis, NodeId, Term } from "../core/types.ts";
 import type { GroupName, Incarnation, SessionId, Token } from "./ids.ts";
+import type { KeyCommand } from "./keys.ts";
 import type { ClusterDocument, WatchdogSpec } from "./spec.ts";
 
 /** A group that a node must not be granted, because a member of it is there without a lease (R15). */
@@ -92,6 +94,7 @@ export interface InterfaceFact {
 }
 
 export type Command =
+  | KeyCommand
   | {
       readonly type: "configure";
       readonly baseRevision: number;
@@ -122,6 +125,8 @@ export type Command =
       readonly owner: string;
       readonly ttl: Millis;
       readonly note: string;
+      /** The key that asked, if the client came over TLS. */
+      readonly by?: string;
     }
   | { readonly type: "yield"; readonly name: string; readonly owner: string; readonly token: Token }
   /**
@@ -236,7 +241,13 @@ export type Command =
    * Requests a move: the holder stops and releases the group, and `to` gets it. `requestId` makes a repeat a
    * no-op.
    */
-  | { readonly type: "move"; readonly group: GroupName; readonly to: NodeId; readonly requestId: string }
+  | {
+      readonly type: "move";
+      readonly group: GroupName;
+      readonly to: NodeId;
+      readonly requestId: string;
+      readonly by?: string;
+    }
   /** Take back a move that cannot go on (its target went away). */
   | {
       readonly type: "cancel-move";

@@ -26,6 +26,7 @@ export const copyLedger = (ledger: Ledger, history: Decision[] = [...ledger.hist
   applied: ledger.applied,
   appliedTerm: ledger.appliedTerm,
   history,
+  ...(ledger.keys && { keys: ledger.keys }),
 });
 
 /** Replaces the contents in place, so that references to `ledger` stay valid. Do not use `other` again. */

@@ -5,11 +5,14 @@
  * and all releases must compute the same one. Changing a sentence therefore needs a new level.
  * To change only what people read, use display.ts.
  */
+
 import { forDisplay } from "./display.ts";
+import { describeKeyChange } from "./keys.ts";
 import type { GroupName, Ledger, LedgerEvent, Proof, StopKind } from "./types.ts";
 
 /** Removes the final full stop, so that the text fits inside a sentence. */
 const bare = (text: string): string => (/[.\s]$/.test(text) ? text.replace(/[.\s]+$/, "") : text);
+const askedBy = ({ by }: { readonly by?: string }): string => (by === undefined ? "" : `, asked by ${by}`);
 const because = (reason: string): string => {
   const text = bare(reason);
   return text === "" ? "." : `: ${text}.`;
@@ -115,7 +118,7 @@ export function describe(event: LedgerEvent, ledger: Ledger): string {
     case "reported":
       return `${event.group} is ${event.state} on ${event.session.node}${because(event.reason)}`;
     case "move-wanted":
-      return `${event.group} is to move to ${event.to} (request ${event.requestId}).`;
+      return `${event.group} is to move to ${event.to} (request ${event.requestId})${askedBy(event)}.`;
     case "move-ended":
       return `The move ${event.requestId} of ${event.group} is over${because(event.reason)}`;
     case "forgiven":
@@ -141,6 +144,8 @@ export function describe(event: LedgerEvent, ledger: Ledger): string {
       return event.on
         ? `${event.node} is on standby, by ${event.by}: it is to hold nothing.`
         : `${event.node} is online again, by ${event.by}.`;
+    case "key-changed":
+      return describeKeyChange(event);
     case "level-raised": {
       const by = event.by === "" ? "" : `, by ${event.by}`;
       return `Level ${event.level} is in force${by}: every member speaks it.`;
@@ -167,7 +172,7 @@ export function describe(event: LedgerEvent, ledger: Ledger): string {
       const { name, token, note } = event.lease;
       return (
         `The lease "${name}" was ${event.repeated ? "asked for again" : "granted"} with token ${token}` +
-        `${because(note)}`
+        `${askedBy(event)}${because(note)}`
       );
     }
     case "yielded":

@@ -1,7 +1,9 @@
 /** The events that applying a command produces, including refusals. */
+
 import type { LogIndex, NodeId } from "../core/types.ts";
 import type { AppLease, Command, GroupState, Proof, StopKind } from "./commands.ts";
 import type { GroupName, Incarnation, SessionId, Token } from "./ids.ts";
+import type { KeyEvent } from "./keys.ts";
 
 export type RefusalCode =
   | "unknown-session"
@@ -38,6 +40,7 @@ export type RefusalCode =
   | "invalid";
 
 export type LedgerEvent =
+  | KeyEvent
   | { readonly type: "configured"; readonly revision: number }
   | { readonly type: "opened"; readonly session: SessionId }
   | {
@@ -132,6 +135,7 @@ export type LedgerEvent =
       readonly group: GroupName;
       readonly to: NodeId;
       readonly requestId: string;
+      readonly by?: string;
     }
   | {
       readonly type: "move-ended";
@@ -173,7 +177,7 @@ export type LedgerEvent =
       readonly by: string;
     }
   | { readonly type: "cards"; readonly session: SessionId; readonly down: readonly string[] }
-  | { readonly type: "acquired"; readonly lease: AppLease; readonly repeated: boolean }
+  | { readonly type: "acquired"; readonly lease: AppLease; readonly repeated: boolean; readonly by?: string }
   | {
       readonly type: "yielded";
       readonly name: string;

@@ -9,6 +9,7 @@ import { hasAddressOptions } from "./addressoptions.ts";
 import { hasChecks } from "./checks.ts";
 import { hasRemoteDevices } from "./devices.ts";
 import { FENCE_POLICY_FROM, hasFencePolicy } from "./fencepolicy.ts";
+import { KEYS_FROM_LEVEL, REQUESTER_FROM_LEVEL } from "./keys.ts";
 import { type CommandOf, refuse } from "./refuse.ts";
 import type { Command, Ledger, LedgerEvent } from "./types.ts";
 
@@ -37,6 +38,11 @@ export function levelNeeded(command: Command): number {
       if (hasFencePolicy(command.document)) return FENCE_POLICY_FROM;
       if (hasAddressOptions(command.document)) return 3;
       return hasChecks(command.document) ? 2 : FIRST_LEVEL;
+    case "key":
+      return KEYS_FROM_LEVEL;
+    case "move":
+    case "acquire":
+      return command.by === undefined ? FIRST_LEVEL : REQUESTER_FROM_LEVEL;
     case "report":
       return command.failing === true ? FAILING_FROM : FIRST_LEVEL;
     default:

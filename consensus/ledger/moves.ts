@@ -55,7 +55,7 @@ export function move(ledger: Ledger, command: CommandOf<"move">): LedgerEvent[] 
   const failures = new Map(lease.failures);
   if (failures.delete(to)) events.push({ type: "forgiven", group, node: to });
   putLease(ledger, { ...lease, move: { to, requestId }, lastMoveRequest: requestId, failures });
-  return [...events, { type: "move-wanted", group, to, requestId }];
+  return [...events, { type: "move-wanted", group, to, requestId, ...(command.by && { by: command.by }) }];
 }
 
 export function cancelMove(ledger: Ledger, command: CommandOf<"cancel-move">): LedgerEvent[] {

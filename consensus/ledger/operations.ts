@@ -1,8 +1,9 @@
 /** Operator requests about nodes and groups, and a node's report of its interfaces. Each is idempotent. */
 
+import { changeKeys } from "./keys.ts";
 import { currentSession, leaseOf, nodeSpecOf } from "./query.ts";
 import { putLease } from "./records.ts";
-import { type CommandOf, liveOr, nameOf, refuse } from "./refuse.ts";
+import { type CommandOf, type EntryPosition, liveOr, nameOf, refuse } from "./refuse.ts";
 import { unknownGroup } from "./succession.ts";
 import { type InterfaceFact, type Ledger, type LedgerEvent, sameSession } from "./types.ts";
 
@@ -114,3 +115,10 @@ const textOf = (iface: InterfaceFact): string =>
   JSON.stringify([iface.name, iface.role, iface.up, iface.addresses.map((a) => [a.ip, a.prefix])]);
 const sameInterfaces = (a: readonly InterfaceFact[], b: readonly InterfaceFact[]): boolean =>
   a.map(textOf).join() === b.map(textOf).join();
+
+export function changeKey(ledger: Ledger, { at }: EntryPosition, command: CommandOf<"key">): LedgerEvent[] {
+  const outcome = changeKeys(ledger.keys ?? [], command, at);
+  if ("code" in outcome) return refuse(command, outcome.code, outcome.detail);
+  ledger.keys = outcome.keys;
+  return [{ ...command, type: "key-changed" }];
+}

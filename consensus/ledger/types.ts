@@ -2,6 +2,7 @@
  * The replicated state. The ledger reads no clock. Dates for display arrive as `at` in a batch, and no
  * decision depends on them (T1, T2).
  */
+
 import type { LogIndex, Millis, NodeId, Term } from "../core/types.ts";
 import type {
   AppLease,
@@ -14,6 +15,7 @@ import type {
 } from "./commands.ts";
 import type { DecidedEvent } from "./events.ts";
 import type { GroupName, Incarnation, SessionId, Token } from "./ids.ts";
+import type { KeyRecord } from "./keys.ts";
 import type { ClusterDocument, ProofKind, WatchdogSpec } from "./spec.ts";
 
 export * from "./checks.ts";
@@ -134,6 +136,8 @@ export interface Ledger {
   appliedTerm: Term;
   /** The newest decisions, oldest first, bounded; for `leasehold log` and `explain`. */
   readonly history: Decision[];
+  /** The clients' keys. Absent until there is one. The list is replaced, never changed. */
+  keys?: readonly KeyRecord[];
 }
 
 export interface WatchdogRecord {

@@ -43,6 +43,15 @@ export function describeWrongDate({ from, to }: Validity, wallClock: number): st
   return `this machine's clock is wrong: it says ${day(wallClock)}, and ${valid}; ${until}`;
 }
 
+/** A certificate is renewed long before this. */
+const EXPIRY_WARNING_MS = 180 * 24 * 3_600_000;
+
+function describeNearExpiry({ to }: Validity, wallClock: number): string | null {
+  if (to - wallClock > EXPIRY_WARNING_MS) return null;
+  const day = new Date(to).toISOString().slice(0, 10);
+  return `this node's certificate expires on ${day}; run \`leasehold keys renew\` on it, and restart its daemon`;
+}
+
 const percent = (rate: number): string => `${Number((100 * Math.abs(rate)).toPrecision(2))} %`;
 
 /** The advised limit in parts per million. It is half of `rho`, because the oscillator has an error too. */
@@ -117,7 +126,8 @@ export class ClockWatch {
     const { validity, wallClock, rho } = this.#options;
     const seen = describeClockRate(this.#worst.rate, rho());
     const allowed = this.#limit === null ? null : describeSlewLimit(this.#limit, rho());
+    const date = describeWrongDate(validity, wallClock()) ?? describeNearExpiry(validity, wallClock());
     // A measured error takes precedence over a possible one.
-    return [describeWrongDate(validity, wallClock()), seen ?? allowed].filter((text) => text !== null);
+    return [date, seen ?? allowed].filter((text) => text !== null);
   }
 }

@@ -2,6 +2,7 @@
  * Serves leases for applications. Clients queue on this node, which proposes for them when the name is free.
  * The ledger decides who holds a lease, and the leader decides until when (N1).
  */
+
 import type { Gone } from "../../api/cancellation.ts";
 import type {
   AcquireReply,
@@ -19,7 +20,7 @@ import type { KeepAliveResult } from "../../consensus/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { LeaseWatch } from "./leasewatch.ts";
 import { Pool } from "./pool.ts";
-import { type Proposer, propose, proposeAndWait, refusalIn, type Verdict } from "./proposal.ts";
+import { type Proposer, propose, proposeAndWait, refusalIn, requesterOf, type Verdict } from "./proposal.ts";
 
 /** Renews a lease at the leader. Calls back at most once. */
 export type KeepAlive = (
@@ -146,7 +147,7 @@ export class AppLeases implements LeaseView {
     waiter.giveUp = () => {};
     const giveUp = propose(
       this.#proposer,
-      [{ type: "acquire", name, owner, ttl: ttlMs, note }],
+      [{ type: "acquire", name, owner, ttl: ttlMs, note, ...requesterOf(this.#proposer, waiter.request) }],
       (verdict) => this.#answered(waiter, verdict),
       timeoutMs,
     );

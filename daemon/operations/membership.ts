@@ -70,7 +70,7 @@ async function perform(
   const node = nodeId(request.node);
   switch (request.action) {
     case "add":
-      await work.add(node, request.addresses, !request.learner);
+      await work.add(node, request.addresses, !request.learner, request.witness);
       return request.learner
         ? `${node} is a learner: it receives the log and does not vote`
         : `${node} votes`;
@@ -114,7 +114,7 @@ class MembershipChange {
     this.#signal = signal;
   }
 
-  async add(node: NodeId, addresses: readonly string[], votes: boolean): Promise<void> {
+  async add(node: NodeId, addresses: readonly string[], votes: boolean, witness = false): Promise<void> {
     if (!NAME.test(node))
       throw new Refusal(`"${node}" is not a valid node name: expected letters, digits and hyphens`);
     if (this.#ledger.retired.has(node)) {
@@ -137,7 +137,15 @@ class MembershipChange {
         throw new Refusal(`${taken.name} has one of the addresses ${addresses.join(", ")}`);
       return {
         ...document,
-        nodes: [...document.nodes, { name: node, addresses: [...addresses], voter: false }],
+        nodes: [
+          ...document.nodes,
+          {
+            name: node,
+            addresses: [...addresses],
+            voter: false,
+            ...(witness && { role: "witness" as const }),
+          },
+        ],
       };
     });
     this.#say(

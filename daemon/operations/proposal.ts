@@ -1,6 +1,8 @@
 /** Proposes a client's request until a leader accepts it, then follows its progress in the ledger. */
+
 import type { RefusalReason } from "../../consensus/core/types.ts";
 import { refusalForDisplay } from "../../consensus/ledger/display.ts";
+import { REQUESTER_FROM_LEVEL } from "../../consensus/ledger/keys.ts";
 import type { Command, Ledger, LedgerEvent } from "../../consensus/ledger/types.ts";
 
 /** What the API's services need of a node. */
@@ -82,6 +84,10 @@ export const proposeAndWait = (
   new Promise((resolve) => {
     propose(proposer, commands, resolve, timeoutMs);
   });
+
+/** The `by` of a Move or an Acquire, if the level in force has that field. */
+export const requesterOf = (proposer: Proposer, { by }: { readonly by?: string }): { by?: string } =>
+  by && proposer.ledger().level >= REQUESTER_FROM_LEVEL ? { by } : {};
 
 type Refused = Extract<LedgerEvent, { type: "refused" }>;
 

@@ -12,7 +12,7 @@ import {
 } from "../../consensus/ledger/types.ts";
 import { describeFailureHistory } from "../../services/placement/failures.ts";
 import { wholeGroupOf, whyNotAlone } from "./includedgroups.ts";
-import { follow, type OperationPlan, type Proposer, type Step } from "./proposal.ts";
+import { follow, type OperationPlan, type Proposer, requesterOf, type Step } from "./proposal.ts";
 
 type Stage = Exclude<Progress["stage"], "wanted" | "refused">;
 type MoveStage = Exclude<MoveProgress["stage"], "wanted" | "refused">;
@@ -250,7 +250,7 @@ export function move(
   const failedBefore = proposer.ledger().leases.get(group)?.failures.get(to);
   let arrived = false;
   const plan: OperationPlan<MoveStage> = {
-    commands: [{ type: "move", group, to, requestId }],
+    commands: [{ type: "move", group, to, requestId, ...requesterOf(proposer, request) }],
     wanted: `${group} should go to ${to}`,
     look: (ledger) => {
       const lease = ledger.leases.get(group);

@@ -26,6 +26,7 @@ import { createHolder } from "../../services/holder.ts";
 import type { HandedOver } from "../../services/types.ts";
 import type { ApiThread } from "../api/thread.ts";
 import { inspectOutlet } from "../fence/outlets.ts";
+import { keepRenewing } from "../keys/renewal.ts";
 import { EventLoop } from "../loop.ts";
 import type { OpenCondition } from "../machine/condition.ts";
 import { openClockWatch, openCondition } from "../machine/condition.ts";
@@ -159,6 +160,11 @@ export async function assemble(
     (by) =>
       void started.restart(`a restart was requested by ${by}`, (reason) => api.view.restartRefused(reason)),
   );
+  const restart = (): void => {
+    const request = { node: self, requestId: `renewal-${wallClock()}`, by: "certificate renewal" };
+    api.view.operate({ type: "restart", ...request }, () => {});
+  };
+  keepRenewing({ secrets: file.secrets, wallClock, note }, identity.tls.cert, restart, ending.signal);
   return started;
 }
 

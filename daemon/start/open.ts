@@ -246,7 +246,10 @@ export async function openApi(
   const proposer = new Deferred(loop, (error) =>
     log.error(`the API had an internal error: ${error instanceof Error ? error.stack : String(error)}`),
   );
-  const view = new NodeView({ loop, proposer, parts, ports, warnings, ask, askOwners });
+  const view = new NodeView(
+    { loop, proposer, parts, ports, warnings, ask, askOwners },
+    parts.store.contents.entries,
+  );
   const daemon: EngineObjects["daemon"] = {
     note: (text) => note("warn", text),
     onRefused: (reason, from, why) =>

@@ -59,5 +59,9 @@ export type Name =
   | "MoveProgress"
   | "LogRequest"
   | "LogReply"
-  | "Decision";
+  | "Decision"
+  | "ListKeysRequest"
+  | "KeyList"
+  | "ListedKey"
+  | "ChangeKeyRequest";
 export const api: Tables<Name>;

@@ -2807,8 +2807,9 @@ export const leasehold = $root.leasehold = (() => {
              * @property {leasehold.v1.LedgerCommand.Readmit.$Properties|null} [readmit] LedgerCommand readmit
              * @property {leasehold.v1.LedgerCommand.Promise.$Properties|null} [promise] LedgerCommand promise
              * @property {leasehold.v1.LedgerCommand.RaiseLevel.$Properties|null} [raiseLevel] LedgerCommand raiseLevel
+             * @property {leasehold.v1.LedgerKeyChange.$Properties|null} [key] LedgerCommand key
              * @property {leasehold.v1.LedgerWatchdogCommand.$Properties|null} [watchdog] LedgerCommand watchdog
-             * @property {"configure"|"open"|"ready"|"suspect"|"clear"|"expire"|"claim"|"grant"|"release"|"adopt"|"report"|"move"|"cancelMove"|"forgive"|"standby"|"want"|"maintain"|"restart"|"cards"|"acquire"|"yield"|"lapse"|"proveStop"|"recover"|"certify"|"readmit"|"promise"|"raiseLevel"|"watchdog"} [body] LedgerCommand body
+             * @property {"configure"|"open"|"ready"|"suspect"|"clear"|"expire"|"claim"|"grant"|"release"|"adopt"|"report"|"move"|"cancelMove"|"forgive"|"standby"|"want"|"maintain"|"restart"|"cards"|"acquire"|"yield"|"lapse"|"proveStop"|"recover"|"certify"|"readmit"|"promise"|"raiseLevel"|"key"|"watchdog"} [body] LedgerCommand body
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -2851,10 +2852,11 @@ export const leasehold = $root.leasehold = (() => {
              *   readmit?: leasehold.v1.LedgerCommand.Readmit.$Shape|null;
              *   promise?: leasehold.v1.LedgerCommand.Promise.$Shape|null;
              *   raiseLevel?: leasehold.v1.LedgerCommand.RaiseLevel.$Shape|null;
+             *   key?: leasehold.v1.LedgerKeyChange.$Shape|null;
              *   watchdog?: leasehold.v1.LedgerWatchdogCommand.$Shape|null;
              *   $unknowns?: Array.<Uint8Array>;
              * } & (
-             *   ({ body?: undefined; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "configure"; configure: leasehold.v1.LedgerCommand.Configure.$Shape; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "open"; configure?: null; open: leasehold.v1.LedgerCommand.Open.$Shape; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "ready"; configure?: null; open?: null; ready: leasehold.v1.LedgerCommand.Ready.$Shape; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "suspect"; configure?: null; open?: null; ready?: null; suspect: leasehold.v1.LedgerCommand.Suspect.$Shape; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "clear"; configure?: null; open?: null; ready?: null; suspect?: null; clear: leasehold.v1.LedgerCommand.Clear.$Shape; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "expire"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire: leasehold.v1.LedgerCommand.Expire.$Shape; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "claim"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim: leasehold.v1.LedgerCommand.Claim.$Shape; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "grant"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant: leasehold.v1.LedgerCommand.Grant.$Shape; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "release"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release: leasehold.v1.LedgerCommand.Release.$Shape; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "adopt"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt: leasehold.v1.LedgerCommand.Adopt.$Shape; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "report"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report: leasehold.v1.LedgerCommand.Report.$Shape; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "move"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move: leasehold.v1.LedgerCommand.Move.$Shape; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "cancelMove"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove: leasehold.v1.LedgerCommand.CancelMove.$Shape; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "forgive"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive: leasehold.v1.LedgerCommand.Forgive.$Shape; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "standby"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby: leasehold.v1.LedgerCommand.Standby.$Shape; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "want"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want: leasehold.v1.LedgerCommand.Want.$Shape; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "maintain"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain: leasehold.v1.LedgerCommand.Maintain.$Shape; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "restart"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart: leasehold.v1.LedgerCommand.Restart.$Shape; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "cards"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards: leasehold.v1.LedgerCommand.Cards.$Shape; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "acquire"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire: leasehold.v1.LedgerCommand.Acquire.$Shape; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "yield"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield": leasehold.v1.LedgerCommand.Yield.$Shape; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "lapse"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse: leasehold.v1.LedgerCommand.Lapse.$Shape; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "proveStop"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop: leasehold.v1.LedgerCommand.ProveStop.$Shape; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "recover"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover: leasehold.v1.LedgerCommand.Recover.$Shape; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "certify"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify: leasehold.v1.LedgerCommand.Certify.$Shape; readmit?: null; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "readmit"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit: leasehold.v1.LedgerCommand.Readmit.$Shape; promise?: null; raiseLevel?: null; watchdog?: null }|{ body?: "promise"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise: leasehold.v1.LedgerCommand.Promise.$Shape; raiseLevel?: null; watchdog?: null }|{ body?: "raiseLevel"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel: leasehold.v1.LedgerCommand.RaiseLevel.$Shape; watchdog?: null }|{ body?: "watchdog"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; watchdog: leasehold.v1.LedgerWatchdogCommand.$Shape })
+             *   ({ body?: undefined; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "configure"; configure: leasehold.v1.LedgerCommand.Configure.$Shape; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "open"; configure?: null; open: leasehold.v1.LedgerCommand.Open.$Shape; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "ready"; configure?: null; open?: null; ready: leasehold.v1.LedgerCommand.Ready.$Shape; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "suspect"; configure?: null; open?: null; ready?: null; suspect: leasehold.v1.LedgerCommand.Suspect.$Shape; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "clear"; configure?: null; open?: null; ready?: null; suspect?: null; clear: leasehold.v1.LedgerCommand.Clear.$Shape; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "expire"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire: leasehold.v1.LedgerCommand.Expire.$Shape; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "claim"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim: leasehold.v1.LedgerCommand.Claim.$Shape; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "grant"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant: leasehold.v1.LedgerCommand.Grant.$Shape; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "release"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release: leasehold.v1.LedgerCommand.Release.$Shape; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "adopt"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt: leasehold.v1.LedgerCommand.Adopt.$Shape; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "report"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report: leasehold.v1.LedgerCommand.Report.$Shape; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "move"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move: leasehold.v1.LedgerCommand.Move.$Shape; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "cancelMove"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove: leasehold.v1.LedgerCommand.CancelMove.$Shape; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "forgive"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive: leasehold.v1.LedgerCommand.Forgive.$Shape; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "standby"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby: leasehold.v1.LedgerCommand.Standby.$Shape; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "want"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want: leasehold.v1.LedgerCommand.Want.$Shape; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "maintain"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain: leasehold.v1.LedgerCommand.Maintain.$Shape; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "restart"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart: leasehold.v1.LedgerCommand.Restart.$Shape; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "cards"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards: leasehold.v1.LedgerCommand.Cards.$Shape; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "acquire"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire: leasehold.v1.LedgerCommand.Acquire.$Shape; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "yield"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield": leasehold.v1.LedgerCommand.Yield.$Shape; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "lapse"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse: leasehold.v1.LedgerCommand.Lapse.$Shape; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "proveStop"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop: leasehold.v1.LedgerCommand.ProveStop.$Shape; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "recover"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover: leasehold.v1.LedgerCommand.Recover.$Shape; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "certify"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify: leasehold.v1.LedgerCommand.Certify.$Shape; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "readmit"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit: leasehold.v1.LedgerCommand.Readmit.$Shape; promise?: null; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "promise"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise: leasehold.v1.LedgerCommand.Promise.$Shape; raiseLevel?: null; key?: null; watchdog?: null }|{ body?: "raiseLevel"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel: leasehold.v1.LedgerCommand.RaiseLevel.$Shape; key?: null; watchdog?: null }|{ body?: "key"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key: leasehold.v1.LedgerKeyChange.$Shape; watchdog?: null }|{ body?: "watchdog"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog: leasehold.v1.LedgerWatchdogCommand.$Shape })
              * )} leasehold.v1.LedgerCommand.$Shape
              */
 
@@ -3098,6 +3100,14 @@ export const leasehold = $root.leasehold = (() => {
             LedgerCommand.prototype.raiseLevel = null;
 
             /**
+             * LedgerCommand key.
+             * @member {leasehold.v1.LedgerKeyChange|null} key
+             * @memberof leasehold.v1.LedgerCommand
+             * @instance
+             */
+            LedgerCommand.prototype.key = null;
+
+            /**
              * LedgerCommand watchdog.
              * @member {leasehold.v1.LedgerWatchdogCommand|null} watchdog
              * @memberof leasehold.v1.LedgerCommand
@@ -3110,12 +3120,12 @@ export const leasehold = $root.leasehold = (() => {
 
             /**
              * LedgerCommand body.
-             * @member {"configure"|"open"|"ready"|"suspect"|"clear"|"expire"|"claim"|"grant"|"release"|"adopt"|"report"|"move"|"cancelMove"|"forgive"|"standby"|"want"|"maintain"|"restart"|"cards"|"acquire"|"yield"|"lapse"|"proveStop"|"recover"|"certify"|"readmit"|"promise"|"raiseLevel"|"watchdog"|undefined} body
+             * @member {"configure"|"open"|"ready"|"suspect"|"clear"|"expire"|"claim"|"grant"|"release"|"adopt"|"report"|"move"|"cancelMove"|"forgive"|"standby"|"want"|"maintain"|"restart"|"cards"|"acquire"|"yield"|"lapse"|"proveStop"|"recover"|"certify"|"readmit"|"promise"|"raiseLevel"|"key"|"watchdog"|undefined} body
              * @memberof leasehold.v1.LedgerCommand
              * @instance
              */
             $Object.defineProperty(LedgerCommand.prototype, "body", {
-                get: $util.oneOfGetter($oneOfFields = ["configure", "open", "ready", "suspect", "clear", "expire", "claim", "grant", "release", "adopt", "report", "move", "cancelMove", "forgive", "standby", "want", "maintain", "restart", "cards", "acquire", "yield", "lapse", "proveStop", "recover", "certify", "readmit", "promise", "raiseLevel", "watchdog"]),
+                get: $util.oneOfGetter($oneOfFields = ["configure", "open", "ready", "suspect", "clear", "expire", "claim", "grant", "release", "adopt", "report", "move", "cancelMove", "forgive", "standby", "want", "maintain", "restart", "cards", "acquire", "yield", "lapse", "proveStop", "recover", "certify", "readmit", "promise", "raiseLevel", "key", "watchdog"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -3209,6 +3219,8 @@ export const leasehold = $root.leasehold = (() => {
                     $root.leasehold.v1.LedgerCommand.RaiseLevel.encode(message.raiseLevel, writer.uint32(/* id 31, wireType 2 =*/250).fork(), _depth + 1).ldelim();
                 if (message.watchdog != null && $Object.hasOwnProperty.call(message, "watchdog"))
                     $root.leasehold.v1.LedgerWatchdogCommand.encode(message.watchdog, writer.uint32(/* id 40, wireType 2 =*/322).fork(), _depth + 1).ldelim();
+                if (message.key != null && $Object.hasOwnProperty.call(message, "key"))
+                    $root.leasehold.v1.LedgerKeyChange.encode(message.key, writer.uint32(/* id 50, wireType 2 =*/402).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3449,6 +3461,13 @@ export const leasehold = $root.leasehold = (() => {
                             message.body = "raiseLevel";
                             continue;
                         }
+                    case 50: {
+                            if (wireType !== 2)
+                                break;
+                            message.key = $root.leasehold.v1.LedgerKeyChange.decode(reader, reader.size(), $undefined, _depth + 1, message.key);
+                            message.body = "key";
+                            continue;
+                        }
                     case 40: {
                             if (wireType !== 2)
                                 break;
@@ -3631,6 +3650,11 @@ export const leasehold = $root.leasehold = (() => {
                         throw $TypeError(".leasehold.v1.LedgerCommand.raiseLevel: object expected");
                     message.raiseLevel = $root.leasehold.v1.LedgerCommand.RaiseLevel.fromObject(object.raiseLevel, _depth + 1);
                 }
+                if (object.key != null) {
+                    if (!$util.isObject(object.key))
+                        throw $TypeError(".leasehold.v1.LedgerCommand.key: object expected");
+                    message.key = $root.leasehold.v1.LedgerKeyChange.fromObject(object.key, _depth + 1);
+                }
                 if (object.watchdog != null) {
                     if (!$util.isObject(object.watchdog))
                         throw $TypeError(".leasehold.v1.LedgerCommand.watchdog: object expected");
@@ -3800,6 +3824,11 @@ export const leasehold = $root.leasehold = (() => {
                     object.watchdog = $root.leasehold.v1.LedgerWatchdogCommand.toObject(message.watchdog, options, _depth + 1);
                     if (options.oneofs)
                         object.body = "watchdog";
+                }
+                if (message.key != null && $Object.hasOwnProperty.call(message, "key")) {
+                    object.key = $root.leasehold.v1.LedgerKeyChange.toObject(message.key, options, _depth + 1);
+                    if (options.oneofs)
+                        object.body = "key";
                 }
                 return object;
             };
@@ -6499,6 +6528,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {string} [owner] Acquire owner
                  * @property {number} [ttl] Acquire ttl
                  * @property {string} [note] Acquire note
+                 * @property {string} [by] Acquire by
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
 
@@ -6563,6 +6593,14 @@ export const leasehold = $root.leasehold = (() => {
                 Acquire.prototype.note = "";
 
                 /**
+                 * Acquire by.
+                 * @member {string} by
+                 * @memberof leasehold.v1.LedgerCommand.Acquire
+                 * @instance
+                 */
+                Acquire.prototype.by = "";
+
+                /**
                  * Creates a new Acquire instance using the specified properties.
                  * @function create
                  * @memberof leasehold.v1.LedgerCommand.Acquire
@@ -6602,6 +6640,8 @@ export const leasehold = $root.leasehold = (() => {
                         writer.uint32(/* id 3, wireType 1 =*/25).double(message.ttl);
                     if (message.note != null && $Object.hasOwnProperty.call(message, "note") && message.note !== "")
                         writer.uint32(/* id 4, wireType 2 =*/34).string(message.note);
+                    if (message.by != null && $Object.hasOwnProperty.call(message, "by") && message.by !== "")
+                        writer.uint32(/* id 5, wireType 2 =*/42).string(message.by);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -6682,6 +6722,15 @@ export const leasehold = $root.leasehold = (() => {
                                     delete message.note;
                                 continue;
                             }
+                        case 5: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.by = value;
+                                else
+                                    delete message.by;
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -6729,6 +6778,9 @@ export const leasehold = $root.leasehold = (() => {
                     if (object.note != null)
                         if (typeof object.note !== "string" || object.note.length)
                             message.note = $String(object.note);
+                    if (object.by != null)
+                        if (typeof object.by !== "string" || object.by.length)
+                            message.by = $String(object.by);
                     return message;
                 };
 
@@ -6754,6 +6806,7 @@ export const leasehold = $root.leasehold = (() => {
                         object.owner = "";
                         object.ttl = 0;
                         object.note = "";
+                        object.by = "";
                     }
                     if (message.name != null && $Object.hasOwnProperty.call(message, "name"))
                         object.name = message.name;
@@ -6763,6 +6816,8 @@ export const leasehold = $root.leasehold = (() => {
                         object.ttl = options.json && !$isFinite(message.ttl) ? $String(message.ttl) : message.ttl;
                     if (message.note != null && $Object.hasOwnProperty.call(message, "note"))
                         object.note = message.note;
+                    if (message.by != null && $Object.hasOwnProperty.call(message, "by"))
+                        object.by = message.by;
                     return object;
                 };
 
@@ -10741,6 +10796,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {string} [group] Move group
                  * @property {string} [to] Move to
                  * @property {string} [requestId] Move requestId
+                 * @property {string} [by] Move by
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
 
@@ -10797,6 +10853,14 @@ export const leasehold = $root.leasehold = (() => {
                 Move.prototype.requestId = "";
 
                 /**
+                 * Move by.
+                 * @member {string} by
+                 * @memberof leasehold.v1.LedgerCommand.Move
+                 * @instance
+                 */
+                Move.prototype.by = "";
+
+                /**
                  * Creates a new Move instance using the specified properties.
                  * @function create
                  * @memberof leasehold.v1.LedgerCommand.Move
@@ -10834,6 +10898,8 @@ export const leasehold = $root.leasehold = (() => {
                         writer.uint32(/* id 2, wireType 2 =*/18).string(message.to);
                     if (message.requestId != null && $Object.hasOwnProperty.call(message, "requestId") && message.requestId !== "")
                         writer.uint32(/* id 3, wireType 2 =*/26).string(message.requestId);
+                    if (message.by != null && $Object.hasOwnProperty.call(message, "by") && message.by !== "")
+                        writer.uint32(/* id 4, wireType 2 =*/34).string(message.by);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -10905,6 +10971,15 @@ export const leasehold = $root.leasehold = (() => {
                                     delete message.requestId;
                                 continue;
                             }
+                        case 4: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.by = value;
+                                else
+                                    delete message.by;
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -10949,6 +11024,9 @@ export const leasehold = $root.leasehold = (() => {
                     if (object.requestId != null)
                         if (typeof object.requestId !== "string" || object.requestId.length)
                             message.requestId = $String(object.requestId);
+                    if (object.by != null)
+                        if (typeof object.by !== "string" || object.by.length)
+                            message.by = $String(object.by);
                     return message;
                 };
 
@@ -10973,6 +11051,7 @@ export const leasehold = $root.leasehold = (() => {
                         object.group = "";
                         object.to = "";
                         object.requestId = "";
+                        object.by = "";
                     }
                     if (message.group != null && $Object.hasOwnProperty.call(message, "group"))
                         object.group = message.group;
@@ -10980,6 +11059,8 @@ export const leasehold = $root.leasehold = (() => {
                         object.to = message.to;
                     if (message.requestId != null && $Object.hasOwnProperty.call(message, "requestId"))
                         object.requestId = message.requestId;
+                    if (message.by != null && $Object.hasOwnProperty.call(message, "by"))
+                        object.by = message.by;
                     return object;
                 };
 
@@ -22521,8 +22602,9 @@ export const leasehold = $root.leasehold = (() => {
              * @property {leasehold.v1.LedgerStateRecord.NodeStore.$Properties|null} [store] LedgerStateRecord store
              * @property {Long|null} [end] LedgerStateRecord end
              * @property {leasehold.v1.LedgerStateRecord.Stop.$Properties|null} [stop] LedgerStateRecord stop
+             * @property {leasehold.v1.LedgerKey.$Properties|null} [key] LedgerStateRecord key
              * @property {leasehold.v1.LedgerWatchdogRecord.$Properties|null} [watchdog] LedgerStateRecord watchdog
-             * @property {"revision"|"timing"|"standby"|"stopped"|"maintained"|"cards"|"appLease"|"restart"|"session"|"ended"|"lease"|"decision"|"retired"|"store"|"end"|"stop"|"watchdog"} [body] LedgerStateRecord body
+             * @property {"revision"|"timing"|"standby"|"stopped"|"maintained"|"cards"|"appLease"|"restart"|"session"|"ended"|"lease"|"decision"|"retired"|"store"|"end"|"stop"|"key"|"watchdog"} [body] LedgerStateRecord body
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -22553,10 +22635,11 @@ export const leasehold = $root.leasehold = (() => {
              *   store?: leasehold.v1.LedgerStateRecord.NodeStore.$Shape|null;
              *   end?: Long|null;
              *   stop?: leasehold.v1.LedgerStateRecord.Stop.$Shape|null;
+             *   key?: leasehold.v1.LedgerKey.$Shape|null;
              *   watchdog?: leasehold.v1.LedgerWatchdogRecord.$Shape|null;
              *   $unknowns?: Array.<Uint8Array>;
              * } & (
-             *   ({ body?: undefined; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "revision"; revision: leasehold.v1.LedgerStateRecord.Revision.$Shape; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "timing"; revision?: null; timing: leasehold.v1.LedgerStateRecord.Timing.$Shape; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "standby"; revision?: null; timing?: null; standby: leasehold.v1.LedgerStateRecord.NodeWord.$Shape; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "stopped"; revision?: null; timing?: null; standby?: null; stopped: leasehold.v1.LedgerStateRecord.GroupWord.$Shape; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "maintained"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained: leasehold.v1.LedgerStateRecord.GroupWord.$Shape; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "cards"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards: leasehold.v1.LedgerStateRecord.NodeCards.$Shape; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "appLease"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease: leasehold.v1.LedgerStateRecord.AppLease.$Shape; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "restart"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart: leasehold.v1.LedgerStateRecord.NodeRestart.$Shape; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "session"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session: leasehold.v1.LedgerStateRecord.SessionState.$Shape; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "ended"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended: leasehold.v1.LedgerSession.$Shape; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "lease"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease: leasehold.v1.LedgerStateRecord.LeaseState.$Shape; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "decision"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision: leasehold.v1.LedgerStateRecord.Decision.$Shape; retired?: null; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "retired"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired: string; store?: null; end?: null; stop?: null; watchdog?: null }|{ body?: "store"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store: leasehold.v1.LedgerStateRecord.NodeStore.$Shape; end?: null; stop?: null; watchdog?: null }|{ body?: "end"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end: Long; stop?: null; watchdog?: null }|{ body?: "stop"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop: leasehold.v1.LedgerStateRecord.Stop.$Shape; watchdog?: null }|{ body?: "watchdog"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; watchdog: leasehold.v1.LedgerWatchdogRecord.$Shape })
+             *   ({ body?: undefined; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "revision"; revision: leasehold.v1.LedgerStateRecord.Revision.$Shape; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "timing"; revision?: null; timing: leasehold.v1.LedgerStateRecord.Timing.$Shape; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "standby"; revision?: null; timing?: null; standby: leasehold.v1.LedgerStateRecord.NodeWord.$Shape; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "stopped"; revision?: null; timing?: null; standby?: null; stopped: leasehold.v1.LedgerStateRecord.GroupWord.$Shape; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "maintained"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained: leasehold.v1.LedgerStateRecord.GroupWord.$Shape; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "cards"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards: leasehold.v1.LedgerStateRecord.NodeCards.$Shape; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "appLease"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease: leasehold.v1.LedgerStateRecord.AppLease.$Shape; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "restart"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart: leasehold.v1.LedgerStateRecord.NodeRestart.$Shape; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "session"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session: leasehold.v1.LedgerStateRecord.SessionState.$Shape; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "ended"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended: leasehold.v1.LedgerSession.$Shape; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "lease"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease: leasehold.v1.LedgerStateRecord.LeaseState.$Shape; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "decision"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision: leasehold.v1.LedgerStateRecord.Decision.$Shape; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "retired"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired: string; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "store"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store: leasehold.v1.LedgerStateRecord.NodeStore.$Shape; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "end"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end: Long; stop?: null; key?: null; watchdog?: null }|{ body?: "stop"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop: leasehold.v1.LedgerStateRecord.Stop.$Shape; key?: null; watchdog?: null }|{ body?: "key"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key: leasehold.v1.LedgerKey.$Shape; watchdog?: null }|{ body?: "watchdog"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog: leasehold.v1.LedgerWatchdogRecord.$Shape })
              * )} leasehold.v1.LedgerStateRecord.$Shape
              */
 
@@ -22704,6 +22787,14 @@ export const leasehold = $root.leasehold = (() => {
             LedgerStateRecord.prototype.stop = null;
 
             /**
+             * LedgerStateRecord key.
+             * @member {leasehold.v1.LedgerKey|null} key
+             * @memberof leasehold.v1.LedgerStateRecord
+             * @instance
+             */
+            LedgerStateRecord.prototype.key = null;
+
+            /**
              * LedgerStateRecord watchdog.
              * @member {leasehold.v1.LedgerWatchdogRecord|null} watchdog
              * @memberof leasehold.v1.LedgerStateRecord
@@ -22716,12 +22807,12 @@ export const leasehold = $root.leasehold = (() => {
 
             /**
              * LedgerStateRecord body.
-             * @member {"revision"|"timing"|"standby"|"stopped"|"maintained"|"cards"|"appLease"|"restart"|"session"|"ended"|"lease"|"decision"|"retired"|"store"|"end"|"stop"|"watchdog"|undefined} body
+             * @member {"revision"|"timing"|"standby"|"stopped"|"maintained"|"cards"|"appLease"|"restart"|"session"|"ended"|"lease"|"decision"|"retired"|"store"|"end"|"stop"|"key"|"watchdog"|undefined} body
              * @memberof leasehold.v1.LedgerStateRecord
              * @instance
              */
             $Object.defineProperty(LedgerStateRecord.prototype, "body", {
-                get: $util.oneOfGetter($oneOfFields = ["revision", "timing", "standby", "stopped", "maintained", "cards", "appLease", "restart", "session", "ended", "lease", "decision", "retired", "store", "end", "stop", "watchdog"]),
+                get: $util.oneOfGetter($oneOfFields = ["revision", "timing", "standby", "stopped", "maintained", "cards", "appLease", "restart", "session", "ended", "lease", "decision", "retired", "store", "end", "stop", "key", "watchdog"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -22789,6 +22880,8 @@ export const leasehold = $root.leasehold = (() => {
                     writer.uint32(/* id 15, wireType 0 =*/120).uint64(message.end);
                 if (message.stop != null && $Object.hasOwnProperty.call(message, "stop"))
                     $root.leasehold.v1.LedgerStateRecord.Stop.encode(message.stop, writer.uint32(/* id 16, wireType 2 =*/130).fork(), _depth + 1).ldelim();
+                if (message.key != null && $Object.hasOwnProperty.call(message, "key"))
+                    $root.leasehold.v1.LedgerKey.encode(message.key, writer.uint32(/* id 30, wireType 2 =*/242).fork(), _depth + 1).ldelim();
                 if (message.watchdog != null && $Object.hasOwnProperty.call(message, "watchdog"))
                     $root.leasehold.v1.LedgerWatchdogRecord.encode(message.watchdog, writer.uint32(/* id 40, wireType 2 =*/322).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
@@ -22947,6 +23040,13 @@ export const leasehold = $root.leasehold = (() => {
                             message.body = "stop";
                             continue;
                         }
+                    case 30: {
+                            if (wireType !== 2)
+                                break;
+                            message.key = $root.leasehold.v1.LedgerKey.decode(reader, reader.size(), $undefined, _depth + 1, message.key);
+                            message.body = "key";
+                            continue;
+                        }
                     case 40: {
                             if (wireType !== 2)
                                 break;
@@ -23070,6 +23170,11 @@ export const leasehold = $root.leasehold = (() => {
                         throw $TypeError(".leasehold.v1.LedgerStateRecord.stop: object expected");
                     message.stop = $root.leasehold.v1.LedgerStateRecord.Stop.fromObject(object.stop, _depth + 1);
                 }
+                if (object.key != null) {
+                    if (!$util.isObject(object.key))
+                        throw $TypeError(".leasehold.v1.LedgerStateRecord.key: object expected");
+                    message.key = $root.leasehold.v1.LedgerKey.fromObject(object.key, _depth + 1);
+                }
                 if (object.watchdog != null) {
                     if (!$util.isObject(object.watchdog))
                         throw $TypeError(".leasehold.v1.LedgerStateRecord.watchdog: object expected");
@@ -23179,6 +23284,11 @@ export const leasehold = $root.leasehold = (() => {
                     object.stop = $root.leasehold.v1.LedgerStateRecord.Stop.toObject(message.stop, options, _depth + 1);
                     if (options.oneofs)
                         object.body = "stop";
+                }
+                if (message.key != null && $Object.hasOwnProperty.call(message, "key")) {
+                    object.key = $root.leasehold.v1.LedgerKey.toObject(message.key, options, _depth + 1);
+                    if (options.oneofs)
+                        object.body = "key";
                 }
                 if (message.watchdog != null && $Object.hasOwnProperty.call(message, "watchdog")) {
                     object.watchdog = $root.leasehold.v1.LedgerWatchdogRecord.toObject(message.watchdog, options, _depth + 1);
@@ -30996,6 +31106,734 @@ export const leasehold = $root.leasehold = (() => {
             };
 
             return LedgerMulticast;
+        })();
+
+        v1.LedgerKeyChange = (function() {
+
+            /**
+             * Properties of a LedgerKeyChange.
+             * @typedef {Object} leasehold.v1.LedgerKeyChange.$Properties
+             * @property {leasehold.v1.LedgerKeyChange.Action} [action] LedgerKeyChange action
+             * @property {string} [name] LedgerKeyChange name
+             * @property {string} [serial] LedgerKeyChange serial
+             * @property {Array.<string>} [may] LedgerKeyChange may
+             * @property {string} [by] LedgerKeyChange by
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a LedgerKeyChange.
+             * @memberof leasehold.v1
+             * @interface ILedgerKeyChange
+             * @augments leasehold.v1.LedgerKeyChange.$Properties
+             * @deprecated Use leasehold.v1.LedgerKeyChange.$Properties instead.
+             */
+
+            /**
+             * Shape of a LedgerKeyChange.
+             * @typedef {leasehold.v1.LedgerKeyChange.$Properties} leasehold.v1.LedgerKeyChange.$Shape
+             */
+
+            /**
+             * Constructs a new LedgerKeyChange.
+             * @memberof leasehold.v1
+             * @classdesc Represents a LedgerKeyChange.
+             * @constructor
+             * @param {leasehold.v1.LedgerKeyChange.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const LedgerKeyChange = function (properties) {
+                this.may = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * LedgerKeyChange action.
+             * @member {leasehold.v1.LedgerKeyChange.Action} action
+             * @memberof leasehold.v1.LedgerKeyChange
+             * @instance
+             */
+            LedgerKeyChange.prototype.action = 0;
+
+            /**
+             * LedgerKeyChange name.
+             * @member {string} name
+             * @memberof leasehold.v1.LedgerKeyChange
+             * @instance
+             */
+            LedgerKeyChange.prototype.name = "";
+
+            /**
+             * LedgerKeyChange serial.
+             * @member {string} serial
+             * @memberof leasehold.v1.LedgerKeyChange
+             * @instance
+             */
+            LedgerKeyChange.prototype.serial = "";
+
+            /**
+             * LedgerKeyChange may.
+             * @member {Array.<string>} may
+             * @memberof leasehold.v1.LedgerKeyChange
+             * @instance
+             */
+            LedgerKeyChange.prototype.may = $util.emptyArray;
+
+            /**
+             * LedgerKeyChange by.
+             * @member {string} by
+             * @memberof leasehold.v1.LedgerKeyChange
+             * @instance
+             */
+            LedgerKeyChange.prototype.by = "";
+
+            /**
+             * Creates a new LedgerKeyChange instance using the specified properties.
+             * @function create
+             * @memberof leasehold.v1.LedgerKeyChange
+             * @static
+             * @param {leasehold.v1.LedgerKeyChange.$Properties=} [properties] Properties to set
+             * @returns {leasehold.v1.LedgerKeyChange} LedgerKeyChange instance
+             * @type {{
+             *   (properties: leasehold.v1.LedgerKeyChange.$Shape): leasehold.v1.LedgerKeyChange & leasehold.v1.LedgerKeyChange.$Shape;
+             *   (properties?: leasehold.v1.LedgerKeyChange.$Properties): leasehold.v1.LedgerKeyChange;
+             * }}
+             */
+            LedgerKeyChange.create = function(properties) {
+                return new LedgerKeyChange(properties);
+            };
+
+            /**
+             * Encodes the specified LedgerKeyChange message. Does not implicitly {@link leasehold.v1.LedgerKeyChange.verify|verify} messages.
+             * @function encode
+             * @memberof leasehold.v1.LedgerKeyChange
+             * @static
+             * @param {leasehold.v1.LedgerKeyChange.$Properties} message LedgerKeyChange message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            LedgerKeyChange.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.action != null && $Object.hasOwnProperty.call(message, "action") && message.action !== 0)
+                    writer.uint32(/* id 1, wireType 0 =*/8).int32(message.action);
+                if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.name);
+                if (message.serial != null && $Object.hasOwnProperty.call(message, "serial") && message.serial !== "")
+                    writer.uint32(/* id 3, wireType 2 =*/26).string(message.serial);
+                if (message.may != null && message.may.length)
+                    for (let i = 0; i < message.may.length; ++i)
+                        writer.uint32(/* id 4, wireType 2 =*/34).string(message.may[i]);
+                if (message.by != null && $Object.hasOwnProperty.call(message, "by") && message.by !== "")
+                    writer.uint32(/* id 5, wireType 2 =*/42).string(message.by);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a LedgerKeyChange message from the specified reader or buffer.
+             * @function decode
+             * @memberof leasehold.v1.LedgerKeyChange
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {leasehold.v1.LedgerKeyChange & leasehold.v1.LedgerKeyChange.$Shape} LedgerKeyChange
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            LedgerKeyChange.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.leasehold.v1.LedgerKeyChange();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.int32())
+                                message.action = value;
+                            else
+                                delete message.action;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.name = value;
+                            else
+                                delete message.name;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.serial = value;
+                            else
+                                delete message.serial;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.may && message.may.length))
+                                message.may = [];
+                            message.may.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.by = value;
+                            else
+                                delete message.by;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Creates a LedgerKeyChange message from a plain object. Also converts values to their respective internal types.
+             * @function fromObject
+             * @memberof leasehold.v1.LedgerKeyChange
+             * @static
+             * @param {Object.<string,*>} object Plain object
+             * @returns {leasehold.v1.LedgerKeyChange} LedgerKeyChange
+             */
+            LedgerKeyChange.fromObject = function (object, _depth) {
+                if (object instanceof $root.leasehold.v1.LedgerKeyChange)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".leasehold.v1.LedgerKeyChange: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.leasehold.v1.LedgerKeyChange();
+                if (object.action !== 0 && (typeof object.action !== "string" || $root.leasehold.v1.LedgerKeyChange.Action[object.action] !== 0))
+                    switch (object.action) {
+                    case "ACTION_UNSPECIFIED":
+                    case 0:
+                        message.action = 0;
+                        break;
+                    case "ACTION_ADD":
+                    case 1:
+                        message.action = 1;
+                        break;
+                    case "ACTION_RENEW":
+                    case 2:
+                        message.action = 2;
+                        break;
+                    case "ACTION_REVOKE":
+                    case 3:
+                        message.action = 3;
+                        break;
+                    case "ACTION_REVOKE_OLDER":
+                    case 4:
+                        message.action = 4;
+                        break;
+                    default:
+                        if (typeof object.action === "number" && (object.action | 0) === object.action)
+                            message.action = object.action;
+                    }
+                if (object.name != null)
+                    if (typeof object.name !== "string" || object.name.length)
+                        message.name = $String(object.name);
+                if (object.serial != null)
+                    if (typeof object.serial !== "string" || object.serial.length)
+                        message.serial = $String(object.serial);
+                if (object.may) {
+                    if (!$Array.isArray(object.may))
+                        throw $TypeError(".leasehold.v1.LedgerKeyChange.may: array expected");
+                    message.may = $Array(object.may.length);
+                    for (let i = 0; i < object.may.length; ++i)
+                        message.may[i] = $String(object.may[i]);
+                }
+                if (object.by != null)
+                    if (typeof object.by !== "string" || object.by.length)
+                        message.by = $String(object.by);
+                return message;
+            };
+
+            /**
+             * Creates a plain object from a LedgerKeyChange message. Also converts values to other types if specified.
+             * @function toObject
+             * @memberof leasehold.v1.LedgerKeyChange
+             * @static
+             * @param {leasehold.v1.LedgerKeyChange} message LedgerKeyChange
+             * @param {$protobuf.IConversionOptions} [options] Conversion options
+             * @returns {Object.<string,*>} Plain object
+             */
+            LedgerKeyChange.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults)
+                    object.may = [];
+                if (options.defaults) {
+                    object.action = options.enums === $String ? "ACTION_UNSPECIFIED" : 0;
+                    object.name = "";
+                    object.serial = "";
+                    object.by = "";
+                }
+                if (message.action != null && $Object.hasOwnProperty.call(message, "action"))
+                    object.action = options.enums === $String ? $root.leasehold.v1.LedgerKeyChange.Action[message.action] === $undefined ? message.action : $root.leasehold.v1.LedgerKeyChange.Action[message.action] : message.action;
+                if (message.name != null && $Object.hasOwnProperty.call(message, "name"))
+                    object.name = message.name;
+                if (message.serial != null && $Object.hasOwnProperty.call(message, "serial"))
+                    object.serial = message.serial;
+                if (message.may && message.may.length) {
+                    object.may = $Array(message.may.length);
+                    for (let j = 0; j < message.may.length; ++j)
+                        object.may[j] = message.may[j];
+                }
+                if (message.by != null && $Object.hasOwnProperty.call(message, "by"))
+                    object.by = message.by;
+                return object;
+            };
+
+            /**
+             * Converts this LedgerKeyChange to JSON.
+             * @function toJSON
+             * @memberof leasehold.v1.LedgerKeyChange
+             * @instance
+             * @returns {Object.<string,*>} JSON object
+             */
+            LedgerKeyChange.prototype.toJSON = function() {
+                return LedgerKeyChange.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            /**
+             * Action enum.
+             * @name leasehold.v1.LedgerKeyChange.Action
+             * @enum {number}
+             * @property {number} ACTION_UNSPECIFIED=0 ACTION_UNSPECIFIED value
+             * @property {number} ACTION_ADD=1 ACTION_ADD value
+             * @property {number} ACTION_RENEW=2 ACTION_RENEW value
+             * @property {number} ACTION_REVOKE=3 ACTION_REVOKE value
+             * @property {number} ACTION_REVOKE_OLDER=4 ACTION_REVOKE_OLDER value
+             */
+            LedgerKeyChange.Action = (function() {
+                const valuesById = $Object.create(null), values = $Object.create(valuesById);
+                values[valuesById[0] = "ACTION_UNSPECIFIED"] = 0;
+                values[valuesById[1] = "ACTION_ADD"] = 1;
+                values[valuesById[2] = "ACTION_RENEW"] = 2;
+                values[valuesById[3] = "ACTION_REVOKE"] = 3;
+                values[valuesById[4] = "ACTION_REVOKE_OLDER"] = 4;
+                return values;
+            })();
+
+            return LedgerKeyChange;
+        })();
+
+        v1.LedgerKey = (function() {
+
+            /**
+             * Properties of a LedgerKey.
+             * @typedef {Object} leasehold.v1.LedgerKey.$Properties
+             * @property {string} [name] LedgerKey name
+             * @property {Array.<string>} [may] LedgerKey may
+             * @property {Array.<string>} [serials] LedgerKey serials
+             * @property {boolean} [onlyThese] LedgerKey onlyThese
+             * @property {string} [by] LedgerKey by
+             * @property {number} [at] LedgerKey at
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a LedgerKey.
+             * @memberof leasehold.v1
+             * @interface ILedgerKey
+             * @augments leasehold.v1.LedgerKey.$Properties
+             * @deprecated Use leasehold.v1.LedgerKey.$Properties instead.
+             */
+
+            /**
+             * Shape of a LedgerKey.
+             * @typedef {leasehold.v1.LedgerKey.$Properties} leasehold.v1.LedgerKey.$Shape
+             */
+
+            /**
+             * Constructs a new LedgerKey.
+             * @memberof leasehold.v1
+             * @classdesc Represents a LedgerKey.
+             * @constructor
+             * @param {leasehold.v1.LedgerKey.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const LedgerKey = function (properties) {
+                this.may = [];
+                this.serials = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * LedgerKey name.
+             * @member {string} name
+             * @memberof leasehold.v1.LedgerKey
+             * @instance
+             */
+            LedgerKey.prototype.name = "";
+
+            /**
+             * LedgerKey may.
+             * @member {Array.<string>} may
+             * @memberof leasehold.v1.LedgerKey
+             * @instance
+             */
+            LedgerKey.prototype.may = $util.emptyArray;
+
+            /**
+             * LedgerKey serials.
+             * @member {Array.<string>} serials
+             * @memberof leasehold.v1.LedgerKey
+             * @instance
+             */
+            LedgerKey.prototype.serials = $util.emptyArray;
+
+            /**
+             * LedgerKey onlyThese.
+             * @member {boolean} onlyThese
+             * @memberof leasehold.v1.LedgerKey
+             * @instance
+             */
+            LedgerKey.prototype.onlyThese = false;
+
+            /**
+             * LedgerKey by.
+             * @member {string} by
+             * @memberof leasehold.v1.LedgerKey
+             * @instance
+             */
+            LedgerKey.prototype.by = "";
+
+            /**
+             * LedgerKey at.
+             * @member {number} at
+             * @memberof leasehold.v1.LedgerKey
+             * @instance
+             */
+            LedgerKey.prototype.at = 0;
+
+            /**
+             * Creates a new LedgerKey instance using the specified properties.
+             * @function create
+             * @memberof leasehold.v1.LedgerKey
+             * @static
+             * @param {leasehold.v1.LedgerKey.$Properties=} [properties] Properties to set
+             * @returns {leasehold.v1.LedgerKey} LedgerKey instance
+             * @type {{
+             *   (properties: leasehold.v1.LedgerKey.$Shape): leasehold.v1.LedgerKey & leasehold.v1.LedgerKey.$Shape;
+             *   (properties?: leasehold.v1.LedgerKey.$Properties): leasehold.v1.LedgerKey;
+             * }}
+             */
+            LedgerKey.create = function(properties) {
+                return new LedgerKey(properties);
+            };
+
+            /**
+             * Encodes the specified LedgerKey message. Does not implicitly {@link leasehold.v1.LedgerKey.verify|verify} messages.
+             * @function encode
+             * @memberof leasehold.v1.LedgerKey
+             * @static
+             * @param {leasehold.v1.LedgerKey.$Properties} message LedgerKey message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            LedgerKey.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.name);
+                if (message.may != null && message.may.length)
+                    for (let i = 0; i < message.may.length; ++i)
+                        writer.uint32(/* id 2, wireType 2 =*/18).string(message.may[i]);
+                if (message.serials != null && message.serials.length)
+                    for (let i = 0; i < message.serials.length; ++i)
+                        writer.uint32(/* id 3, wireType 2 =*/26).string(message.serials[i]);
+                if (message.onlyThese != null && $Object.hasOwnProperty.call(message, "onlyThese") && message.onlyThese !== false)
+                    writer.uint32(/* id 4, wireType 0 =*/32).bool(message.onlyThese);
+                if (message.by != null && $Object.hasOwnProperty.call(message, "by") && message.by !== "")
+                    writer.uint32(/* id 5, wireType 2 =*/42).string(message.by);
+                if (message.at != null && $Object.hasOwnProperty.call(message, "at") && !$Object.is(message.at, 0))
+                    writer.uint32(/* id 6, wireType 1 =*/49).double(message.at);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a LedgerKey message from the specified reader or buffer.
+             * @function decode
+             * @memberof leasehold.v1.LedgerKey
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {leasehold.v1.LedgerKey & leasehold.v1.LedgerKey.$Shape} LedgerKey
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            LedgerKey.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.leasehold.v1.LedgerKey();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.name = value;
+                            else
+                                delete message.name;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.may && message.may.length))
+                                message.may = [];
+                            message.may.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.serials && message.serials.length))
+                                message.serials = [];
+                            message.serials.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.onlyThese = value;
+                            else
+                                delete message.onlyThese;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.by = value;
+                            else
+                                delete message.by;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 1)
+                                break;
+                            if (!$Object.is(value = reader.double(), 0))
+                                message.at = value;
+                            else
+                                delete message.at;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Creates a LedgerKey message from a plain object. Also converts values to their respective internal types.
+             * @function fromObject
+             * @memberof leasehold.v1.LedgerKey
+             * @static
+             * @param {Object.<string,*>} object Plain object
+             * @returns {leasehold.v1.LedgerKey} LedgerKey
+             */
+            LedgerKey.fromObject = function (object, _depth) {
+                if (object instanceof $root.leasehold.v1.LedgerKey)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".leasehold.v1.LedgerKey: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.leasehold.v1.LedgerKey();
+                if (object.name != null)
+                    if (typeof object.name !== "string" || object.name.length)
+                        message.name = $String(object.name);
+                if (object.may) {
+                    if (!$Array.isArray(object.may))
+                        throw $TypeError(".leasehold.v1.LedgerKey.may: array expected");
+                    message.may = $Array(object.may.length);
+                    for (let i = 0; i < object.may.length; ++i)
+                        message.may[i] = $String(object.may[i]);
+                }
+                if (object.serials) {
+                    if (!$Array.isArray(object.serials))
+                        throw $TypeError(".leasehold.v1.LedgerKey.serials: array expected");
+                    message.serials = $Array(object.serials.length);
+                    for (let i = 0; i < object.serials.length; ++i)
+                        message.serials[i] = $String(object.serials[i]);
+                }
+                if (object.onlyThese != null)
+                    if (object.onlyThese)
+                        message.onlyThese = $Boolean(object.onlyThese);
+                if (object.by != null)
+                    if (typeof object.by !== "string" || object.by.length)
+                        message.by = $String(object.by);
+                if (object.at != null)
+                    if (!$Object.is($Number(object.at), 0))
+                        message.at = $Number(object.at);
+                return message;
+            };
+
+            /**
+             * Creates a plain object from a LedgerKey message. Also converts values to other types if specified.
+             * @function toObject
+             * @memberof leasehold.v1.LedgerKey
+             * @static
+             * @param {leasehold.v1.LedgerKey} message LedgerKey
+             * @param {$protobuf.IConversionOptions} [options] Conversion options
+             * @returns {Object.<string,*>} Plain object
+             */
+            LedgerKey.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults) {
+                    object.may = [];
+                    object.serials = [];
+                }
+                if (options.defaults) {
+                    object.name = "";
+                    object.onlyThese = false;
+                    object.by = "";
+                    object.at = 0;
+                }
+                if (message.name != null && $Object.hasOwnProperty.call(message, "name"))
+                    object.name = message.name;
+                if (message.may && message.may.length) {
+                    object.may = $Array(message.may.length);
+                    for (let j = 0; j < message.may.length; ++j)
+                        object.may[j] = message.may[j];
+                }
+                if (message.serials && message.serials.length) {
+                    object.serials = $Array(message.serials.length);
+                    for (let j = 0; j < message.serials.length; ++j)
+                        object.serials[j] = message.serials[j];
+                }
+                if (message.onlyThese != null && $Object.hasOwnProperty.call(message, "onlyThese"))
+                    object.onlyThese = message.onlyThese;
+                if (message.by != null && $Object.hasOwnProperty.call(message, "by"))
+                    object.by = message.by;
+                if (message.at != null && $Object.hasOwnProperty.call(message, "at"))
+                    object.at = options.json && !$isFinite(message.at) ? $String(message.at) : message.at;
+                return object;
+            };
+
+            /**
+             * Converts this LedgerKey to JSON.
+             * @function toJSON
+             * @memberof leasehold.v1.LedgerKey
+             * @instance
+             * @returns {Object.<string,*>} JSON object
+             */
+            LedgerKey.prototype.toJSON = function() {
+                return LedgerKey.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return LedgerKey;
         })();
 
         v1.PeerFrame = (function() {

@@ -6,6 +6,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { FenceHistoryReply, FenceRequest } from "../../api/fence.ts";
+import type { ChangeKeyRequest, KeyList } from "../../api/keymessages.ts";
 import type {
   AcquireReply,
   AcquireRequest,
@@ -157,6 +158,17 @@ export class FixedView implements ClusterView, LeaseView {
   readonly gone: AbortSignal[] = [];
   readonly watchers = new Set<(state: LeaseState) => void>();
 
+  onKeys = (_: KeyList): void => {};
+  listKeys(): KeyList {
+    return { keys: [], retired: [] };
+  }
+  watchKeys(listener: (list: KeyList) => void): () => void {
+    this.onKeys = listener;
+    return () => {};
+  }
+  async changeKey(_: ChangeKeyRequest): Promise<KeyList> {
+    return this.listKeys();
+  }
   status(): StatusReply {
     return STATUS;
   }

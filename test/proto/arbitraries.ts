@@ -74,6 +74,14 @@ export const commands: {
     lost: fc.array(anyNode, { maxLength: 3 }),
     by: text,
   }),
+  key: record({
+    type: fc.constant("key"),
+    action: fc.constantFrom("add", "renew", "revoke", "revoke-older"),
+    name: fc.string({ minLength: 1 }),
+    serial: text,
+    may: fc.array(text),
+    by: text,
+  }),
   "raise-level": record({
     type: fc.constant("raise-level"),
     to: fc.integer({ min: FIRST_LEVEL, max: NEWEST_LEVEL }),

@@ -1,0 +1,130 @@
+/** `leasehold keys add` and `keys renew`. They run where the authority is: on a node, or where `init` ran. */
+import { X509Certificate } from "node:crypto";
+import { accessSync, constants, existsSync, mkdirSync } from "node:fs";
+import { join, resolve } from "node:path";
+import type { ChangeKeyRequest } from "../../api/keymessages.ts";
+import { ALL, altNamesOf, checkRights, rightsIn } from "../../api/rights.ts";
+import { A_NAME, NAME } from "../../configuration/fieldreader.ts";
+import { readSettings } from "../../configuration/node.ts";
+import { LeaseholdError } from "../../errors.ts";
+import { type Authority, type CertifiedKey, makeClientCertificate } from "../../identity/authority.ts";
+import { loadClientIdentity, writeIdentity } from "../../identity/identity.ts";
+import { free, hasAuthority, issueNode, openIssuer } from "../../identity/issuing.ts";
+import { expiryOf, renewNode, replaceKey } from "../../identity/renewal.ts";
+import { type Where, withCluster } from "../connect.ts";
+import { print, requester } from "../output.ts";
+import { day, fetchKeys } from "./list.ts";
+
+export interface IssueOptions extends Where {
+  readonly out: string;
+  readonly may?: readonly string[];
+  readonly client?: boolean;
+  readonly json?: boolean;
+}
+
+const invalid = (text: string): LeaseholdError => new LeaseholdError("invalid-argument", text);
+
+export const clientLine = (made: string): string =>
+  `${made}: for tools away from the nodes, as in leasehold --endpoint HOST:PORT --secrets DIR status`;
+
+/** `online`: the key is to be listed in the ledger. The directory of `init` also works without any daemon. */
+function findAuthority({ out, config, endpoint, socket }: IssueOptions): {
+  authority: Authority;
+  online: boolean;
+} {
+  if (hasAuthority(out) || !existsSync(config))
+    return { ...openIssuer(resolve(out)), online: endpoint !== undefined || socket !== undefined };
+  const { secrets } = readSettings(config);
+  if (hasAuthority(secrets)) return { ...openIssuer(secrets), online: true };
+  throw invalid(
+    `no authority can be read in ${secrets}. Run this as root on a node that is no witness, ` +
+      "or name the directory that `leasehold init` wrote with --out",
+  );
+}
+
+export async function addKey(name: string, addresses: string[], options: IssueOptions): Promise<void> {
+  if (options.client !== true && options.may === undefined) return addNodeKey(name, addresses, options);
+  if (addresses.length > 0) {
+    throw invalid(
+      `a client needs no addresses, and each right its own --may; "${addresses[0]}" is left over`,
+    );
+  }
+  const may = checkRights(options.may ?? [ALL]);
+  const { authority, online } = findAuthority(options);
+  const directory = free(resolve(options.out, `client-${name}`));
+  const certified = await makeClientCertificate(authority, name, altNamesOf(may));
+  if (online) await register({ action: "add", name, may }, certified, options);
+  writeIdentity(directory, { ca: authority.certificate, certified, heartbeatKeys: [] });
+  if (options.json) return print(JSON.stringify({ name, type: "client", directory, may, listed: online }));
+  print(clientLine(directory));
+  print(`It may: ${may.join(", ")}.`);
+  if (!online && !may.includes(ALL)) print("Daemons older than version 0.5.0 give every key all rights.");
+}
+
+async function addNodeKey(
+  name: string,
+  addresses: string[],
+  { out, json, config }: IssueOptions,
+): Promise<void> {
+  // Fails early on a name that `leasehold node add` would refuse.
+  if (!NAME.test(name)) throw invalid(`expected ${A_NAME}, not "${name}"`);
+  if (!hasAuthority(out) && existsSync(config)) {
+    throw invalid(
+      `for a client, say what it may do: leasehold keys add ${name} --may look. For a machine: ` +
+        `leasehold node invite ${name}, or --out with the directory that \`leasehold init\` wrote`,
+    );
+  }
+  const directory = await issueNode(openIssuer(resolve(out)), name, addresses);
+  if (json) return print(JSON.stringify({ name, type: "node", directory }));
+  print(`${directory}: copy to ${name}, as its secrets directory`);
+  print(
+    `then add it, on any node of the cluster: leasehold node add ${name} ${addresses.join(" ") || "ADDRESS..."}`,
+  );
+}
+
+/** Comes before the key is written, so that a refusal leaves no working key behind. */
+async function register(
+  change: Pick<ChangeKeyRequest, "action" | "name" | "may">,
+  { certificate }: CertifiedKey,
+  options: IssueOptions,
+): Promise<void> {
+  mkdirSync(options.out, { recursive: true });
+  accessSync(options.out, constants.W_OK);
+  const serial = new X509Certificate(certificate).serialNumber;
+  await withCluster(options, async (cluster) => {
+    await cluster.changeKey({ ...change, serial, by: requester() });
+  });
+}
+
+/** A client gets a second key with the same rights, so that it can switch without a gap. */
+export async function renewKey(name: string | undefined, options: IssueOptions): Promise<void> {
+  const { authority, online } = findAuthority(options);
+  if (name === undefined) return renewOwnKey(authority, options);
+  const directory = resolve(options.out, `client-${name}`);
+  const old = existsSync(join(directory, "node.crt")) ? loadClientIdentity(directory).tls : null;
+  if (old !== null && old.ca.trim() !== authority.certificate.trim())
+    throw invalid(`${directory} belongs to another cluster; choose another --out`);
+  const listed = online ? (await fetchKeys(options)).find((key) => key.name === name) : undefined;
+  const may = listed?.may ?? (old === null ? null : rightsIn(new X509Certificate(old.cert).subjectAltName));
+  if (may === null && existsSync(options.config) && readSettings(options.config).node === name)
+    return renewOwnKey(authority, options);
+  if (may === null || listed?.serials.length === 0) {
+    const text = `no valid key ${name} is listed or in ${directory}. For a node, run \`leasehold keys renew\` on it`;
+    throw new LeaseholdError("not-found", text);
+  }
+  const certified = await makeClientCertificate(authority, name, altNamesOf(checkRights(may)));
+  if (online) await register({ action: "renew", name, may }, certified, options);
+  if (old === null) writeIdentity(directory, { ca: authority.certificate, certified, heartbeatKeys: [] });
+  else replaceKey(directory, certified);
+  if (options.json) return print(JSON.stringify({ name, type: "client", directory, may, listed: online }));
+  print(`${directory}: the new key of ${name}. It may: ${may.join(", ")}.`);
+  if (online) print(`When its users have it, end the old one: leasehold keys revoke ${name} --older`);
+  else print("The cluster was not told. To revoke older keys, or after a revocation, renew with --endpoint.");
+}
+
+async function renewOwnKey(authority: Authority, { config, json }: IssueOptions): Promise<void> {
+  const { node, secrets } = readSettings(config);
+  const until = expiryOf(await renewNode(secrets, authority, Date.now()));
+  if (json) print(JSON.stringify({ name: node, type: "node", directory: secrets, until }));
+  else print(`${node} has a new key, valid until ${day(until)}. To use it now: leasehold restart ${node}`);
+}

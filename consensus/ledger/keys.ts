@@ -1,0 +1,72 @@
+/** The clients' keys that the cluster knows: their names and serial numbers, never the keys themselves. */
+
+export const KEYS_FROM_LEVEL = 3;
+/** From this level on, a Move and an Acquire may say who asked. */
+export const REQUESTER_FROM_LEVEL = 3;
+const NAMES_MAX = 4096;
+const SERIALS_MAX = 64;
+
+export interface KeyRecord {
+  readonly name: string;
+  /** For display and renewal. The certificate decides what its owner may do. */
+  readonly may: readonly string[];
+  /** Of the valid certificates, oldest first. Empty if all are revoked. */
+  readonly serials: readonly string[];
+  /** Other certificates of this name are revoked. That includes those that were made without the cluster. */
+  readonly onlyThese: boolean;
+  /** The last change. */
+  readonly by: string;
+  readonly at: number;
+}
+
+export type KeyAction = "add" | "renew" | "revoke" | "revoke-older";
+
+/** `serial` and `may` are empty in a revocation. */
+export interface KeyCommand {
+  readonly type: "key";
+  readonly action: KeyAction;
+  readonly name: string;
+  readonly serial: string;
+  readonly may: readonly string[];
+  readonly by: string;
+}
+export type KeyEvent = Omit<KeyCommand, "type"> & { readonly type: "key-changed" };
+
+type Outcome =
+  | { readonly keys: readonly KeyRecord[] }
+  | { readonly code: "duplicate" | "invalid"; readonly detail: string };
+
+/** Returns a new list, so that a reader notices a change by identity. */
+export function changeKeys(keys: readonly KeyRecord[], command: KeyCommand, at: number): Outcome {
+  const { action, name, serial, by } = command;
+  const known = keys.find((key) => key.name === name);
+  const { serials = [], onlyThese = false, may = [] } = known ?? {};
+  const invalid = (detail: string): Outcome => ({ code: "invalid", detail });
+  const put = (change: Pick<KeyRecord, "may" | "serials" | "onlyThese">): Outcome => ({
+    keys: [...keys.filter((key) => key !== known), { name, ...change, by, at }],
+  });
+  if (known === undefined && keys.length >= NAMES_MAX)
+    return invalid(`There are ${NAMES_MAX} names of keys already; use the name of a revoked key again.`);
+  if (action === "revoke" || action === "revoke-older") {
+    if (action === "revoke-older" && known === undefined) return invalid(`No key ${name} is listed.`);
+    const kept = action === "revoke" ? [] : serials.slice(-1);
+    if (onlyThese && kept.length === serials.length)
+      return { code: "duplicate", detail: `Those keys of ${name} are revoked already.` };
+    return put({ may, serials: kept, onlyThese: true });
+  }
+  if (serials.includes(serial)) return { code: "duplicate", detail: `The key ${name} is listed already.` };
+  if (action === "add" && serials.length > 0)
+    return invalid(`A key ${name} exists; renew or revoke it, or choose another name.`);
+  if (action === "renew" && known !== undefined && serials.length === 0)
+    return invalid(`The key ${name} is revoked; add it anew.`);
+  if (serials.length >= SERIALS_MAX)
+    return invalid(`${name} has ${SERIALS_MAX} valid keys; revoke the older ones first.`);
+  return put({ may: command.may, serials: [...serials, serial], onlyThese });
+}
+
+export function describeKeyChange({ action, name, serial, may, by }: KeyEvent): string {
+  if (action === "revoke") return `The key ${name} is revoked, by ${by}.`;
+  if (action === "revoke-older") return `All keys of ${name} but the newest are revoked, by ${by}.`;
+  const how = action === "add" ? "added" : "renewed";
+  return `The key ${name} (${serial}) is ${how}, by ${by}. It may: ${may.join(", ")}.`;
+}

@@ -1,0 +1,64 @@
+/** The ledger's list of clients' keys, as the API reads and changes it. */
+import type { ChangeKeyRequest, KeyList } from "../../api/keymessages.ts";
+import type { Entry } from "../../consensus/core/types.ts";
+import { changeKeys, KEYS_FROM_LEVEL, type KeyCommand } from "../../consensus/ledger/keys.ts";
+import type { Batch } from "../../consensus/ledger/types.ts";
+import { LeaseholdError } from "../../errors.ts";
+import { type Proposer, proposeAndWait, refusalIn } from "../operations/proposal.ts";
+
+export class KeyRegister {
+  readonly #proposer: Proposer;
+  /** After a start the log is applied only when a leader is heard. A revoked key must not work until then. */
+  readonly #stored: readonly { readonly index: number; readonly at: number; readonly command: KeyCommand }[];
+
+  /** `stored` is the log as this daemon found it on its disk. */
+  constructor(proposer: Proposer, stored: readonly Entry[]) {
+    this.#proposer = proposer;
+    this.#stored = stored.flatMap(({ index, payload }) => {
+      if (payload.type !== "command") return [];
+      const { at, commands } = payload.command as Batch;
+      return commands.flatMap((command) => (command.type === "key" ? [{ index, at, command }] : []));
+    });
+  }
+
+  list(): KeyList {
+    const ledger = this.#proposer.ledger();
+    let keys = ledger.keys ?? [];
+    for (const { command, at } of this.#stored.filter(({ index }) => index > ledger.applied)) {
+      const outcome = changeKeys(keys, command, at);
+      if ("keys" in outcome) keys = outcome.keys;
+    }
+    return { keys, retired: [...ledger.retired] };
+  }
+
+  /** Reports the list at once, and then whenever it may have changed. */
+  watch(listener: (list: KeyList) => void): () => void {
+    let seen: readonly unknown[] | null = null;
+    const look = (): void => {
+      const { keys, retired, applied } = this.#proposer.ledger();
+      const state = [keys, retired.size, Math.min(applied, this.#stored.at(-1)?.index ?? 0)];
+      if (seen?.every((part, at) => part === state[at])) return;
+      seen = state;
+      listener(this.list());
+    };
+    look();
+    return this.#proposer.onChange(look);
+  }
+
+  async change(request: ChangeKeyRequest): Promise<KeyList> {
+    const { level, document } = this.#proposer.ledger();
+    if (document === null) throw new LeaseholdError("unavailable", "this node has not heard a leader yet");
+    if (level < KEYS_FROM_LEVEL) {
+      throw new LeaseholdError(
+        "refused",
+        `rights and revocation need level ${KEYS_FROM_LEVEL}, because an older daemon gives every key all ` +
+          "rights. Upgrade all nodes, and run: leasehold upgrade finish",
+      );
+    }
+    const verdict = await proposeAndWait(this.#proposer, [{ type: "key", ...request }]);
+    if (!verdict.ok) throw new LeaseholdError("unavailable", `${verdict.reason}; ask again`);
+    const refused = refusalIn(verdict.events);
+    if (refused !== null && refused.code !== "duplicate") throw new LeaseholdError("refused", refused.detail);
+    return this.list();
+  }
+}
