@@ -2,7 +2,7 @@
  * The service grpc.health.v1. The name "" stands for this daemon. "group/NAME" is SERVING only on the node
  * that holds and runs the group, so an external load balancer can find the holder.
  */
-import { service } from "grpc-health-check";
+import { createRequire } from "node:module";
 import { LeaseholdError } from "../errors.ts";
 import { asBytes, type CallContext, streaming, unary } from "./calls.ts";
 import type { Method } from "./methods.ts";
@@ -20,10 +20,29 @@ interface HealthReply {
 const POLL_MS = 500;
 const LIST_MAX = 100;
 
-const methods = service as unknown as {
-  readonly Check: Method<HealthRequest, HealthReply>;
-  readonly Watch: Method<HealthRequest, HealthReply>;
-  readonly List: Method<unknown, { statuses: Record<string, HealthReply> }>;
+/** The codec loads with the first call, because the parser of its .proto file costs megabytes. */
+function method<Request, Reply>(name: string): Method<Request, Reply> {
+  let loaded: Method<Request, Reply> | undefined;
+  const codec = (): Method<Request, Reply> => {
+    loaded ??= createRequire(import.meta.url)("grpc-health-check").service[name] as Method<Request, Reply>;
+    return loaded;
+  };
+  return {
+    path: `/grpc.health.v1.Health/${name}`,
+    originalName: name,
+    requestStream: false,
+    responseStream: name === "Watch",
+    requestSerialize: (request) => codec().requestSerialize(request),
+    requestDeserialize: (bytes) => codec().requestDeserialize(bytes),
+    responseSerialize: (reply) => codec().responseSerialize(reply),
+    responseDeserialize: (bytes) => codec().responseDeserialize(bytes),
+  };
+}
+
+const methods = {
+  Check: method<HealthRequest, HealthReply>("Check"),
+  Watch: method<HealthRequest, HealthReply>("Watch"),
+  List: method<unknown, { statuses: Record<string, HealthReply> }>("List"),
 };
 export const HEALTH_DEFINITION = {
   check: asBytes(methods.Check),

@@ -24,6 +24,7 @@ import type {
 } from "../api/messages.ts";
 import { CLUSTER, type Method } from "../api/methods.ts";
 import { LeaseholdError } from "../errors.ts";
+import { iterate, type WatchOptions } from "./iterate.ts";
 import { type Credentials, Wire } from "./wire.ts";
 
 type Listen<Step> = (step: Step) => void;
@@ -35,6 +36,8 @@ type Listen<Step> = (step: Step) => void;
 export interface ClusterClient {
   status(): Promise<StatusReply>;
   log(newest: number): Promise<LogReply>;
+  /** The status now and after changes, until the loop is left. A slow reader gets the newest. */
+  watch(options?: WatchOptions | AbortSignal): AsyncIterableIterator<StatusReply>;
   /** Calls back with each status; resolves when the server ends it, rejects when it breaks. */
   watch(listener: Listen<StatusReply>): Promise<void>;
   /** Operations call back with each step and resolve with the last. A repeat with the same id is the same request. */
@@ -91,7 +94,7 @@ export function connectCluster(
   return {
     status: () => ask(CLUSTER.status, {}),
     log: (newest) => ask(CLUSTER.log, { newest }),
-    watch: (listener) => wire.stream(CLUSTER.watchStatus, {}, listener),
+    watch: statusWatch(wire),
     move: (request, listener) => follow(CLUSTER.move, request, listener),
     standby: (request, listener) => follow(CLUSTER.standby, request, listener),
     online: (request, listener) => follow(CLUSTER.online, request, listener),
@@ -114,4 +117,18 @@ export function connectCluster(
     changeKey: (request) => ask(CLUSTER.changeKey, request, APPLY_TIMEOUT_MS),
     close: () => wire.close(),
   };
+}
+
+function statusWatch(wire: Wire): ClusterClient["watch"] {
+  function watch(options?: WatchOptions | AbortSignal): AsyncIterableIterator<StatusReply>;
+  function watch(listener: Listen<StatusReply>): Promise<void>;
+  function watch(first?: Listen<StatusReply> | WatchOptions | AbortSignal) {
+    if (typeof first === "function") return wire.stream(CLUSTER.watchStatus, {}, first);
+    return iterate<StatusReply>(
+      (listener, signal) => wire.stream(CLUSTER.watchStatus, {}, listener, { signal }),
+      first,
+      "newest",
+    );
+  }
+  return watch;
 }

@@ -3,7 +3,16 @@
 //   --out DIR       beside the usual dist/
 //   --if-possible   for `npm install`: leaves dist/ unchanged if the compiler is missing
 import { spawnSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, readdirSync, rmdirSync, rmSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmdirSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -31,6 +40,11 @@ const tsc = spawnSync(
 );
 mkdirSync(join(root, out, "proto"), { recursive: true });
 cpSync(join(root, "proto/generated"), join(root, out, "proto/generated"), { recursive: true });
+// V8 keeps a module's text in memory, and three quarters of the generated text are comments and indentation.
+for (const name of ["leasehold.js", "apicodec.js"]) {
+  const path = join(root, out, "proto/generated", name);
+  writeFileSync(path, readFileSync(path, "utf8").replace(/^ *(\/\*\*$|\* .*|\*\/$)?/gm, ""));
+}
 cpSync(join(root, "proto/leasehold"), join(root, out, "proto/leasehold"), { recursive: true });
 const script = "fencing/devices/agent/ipmitool.sh";
 cpSync(join(root, script), join(root, out, script));

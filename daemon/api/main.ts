@@ -4,16 +4,22 @@
  * Do not move or rename this file. A running daemon loads it by path when it starts the thread again.
  */
 import { getPriority, setPriority } from "node:os";
-import { parentPort } from "node:worker_threads";
+import { parentPort, workerData } from "node:worker_threads";
 import { type Api, serveApi } from "../../api/server.ts";
 import { WINDOW } from "../../api/thread/batches.ts";
 import { Bridge } from "../../api/thread/bridge.ts";
 import { sharedChanges, sharedWatches } from "../../api/thread/fanout.ts";
+import { version } from "../../configuration/version.ts";
 import { assert } from "../../errors.ts";
 import { askOverApi } from "./otherapis.ts";
 import type { ApiObjects, ApiSettings, EngineObjects } from "./port.ts";
 
 assert(parentPort !== null, "the API runs in a worker thread");
+// The two threads would misread each other.
+if (workerData !== version())
+  throw new Error(
+    `${version()} is installed and ${workerData} still runs; run \`systemctl reload leaseholdd\``,
+  );
 const bridge = new Bridge<EngineObjects>(parentPort);
 const daemon = bridge.remote("daemon");
 const isBusy = (): boolean => bridge.backlog > WINDOW;

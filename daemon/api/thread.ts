@@ -3,6 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import type { Remote } from "../../api/port.ts";
 import { Bridge } from "../../api/thread/bridge.ts";
+import { version } from "../../configuration/version.ts";
 import { LeaseholdError, messageOf } from "../../errors.ts";
 import type { ApiObjects, ApiSettings, EngineObjects } from "./port.ts";
 
@@ -64,7 +65,10 @@ export class ApiThread {
   }
 
   #start(): Running {
-    const worker = new Worker(this.#entry, { resourceLimits: { maxOldGenerationSizeMb: HEAP_MB } });
+    const worker = new Worker(this.#entry, {
+      workerData: version(),
+      resourceLimits: { maxOldGenerationSizeMb: HEAP_MB },
+    });
     const startedAt = performance.now();
     let reason: string | null = null;
     const end = (why: string): void => {
