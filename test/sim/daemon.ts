@@ -236,7 +236,7 @@ export function startDaemon(around: DaemonDeps): Daemon {
         room?.listen(asker, effect);
         return;
       case "power":
-        room?.power(asker, effect);
+        (room ?? scene.mains)?.power(asker, effect);
         return;
       case "arbitration":
         trace?.(`two nodes: ${effect.state.phase}, ${effect.state.doing}`);

@@ -20,6 +20,7 @@ const USAGE = `Usage: npm run sim -- [options]
   --profile P    ordinary (default)
                  beyond-rho: clocks drift more than the document allows, so exclusivity (P1) may fail
                  two-nodes: two voters with power switches, ping targets and a serial line
+                 fenced: three or five voters with hard proofs, power switches and watchdogs
                  two-releases: daemons of the last release mixed with those of this build
                  threads: the machine thread is late, out of step and restarted
   --weather A,B  only these faults from weather.ts, in the ordinary profile
@@ -151,7 +152,8 @@ async function main(): Promise<number> {
     addReport(report, await playSeeds({ from, count: fresh, ...played }));
   }
   for (const name of Object.keys(report.seen) as SeenName[])
-    if (!inProfile(name, profile === "two-nodes")) delete (report.seen as Partial<Seen>)[name];
+    if (!inProfile(name, profile === "two-nodes" || profile === "fenced"))
+      delete (report.seen as Partial<Seen>)[name];
   if (values.json) console.log(JSON.stringify({ ...report, notSeen: missed, cpuSeconds: cpuSeconds() }));
   else print(report, missed);
   return missed.length > 0 ? 1 : verdict(report, profile);

@@ -3,9 +3,11 @@
  * history. The daemons exchange bytes through their own codecs. After an operator finishes the upgrade, only
  * this build starts.
  */
+
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Entry, NodeId } from "../../consensus/core/types.ts";
+import { createLedger } from "../../consensus/ledger/apply.ts";
 import { FIRST_LEVEL, NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
 import type { Incarnation, Ledger } from "../../consensus/ledger/types.ts";
 import type { Heartbeat } from "../../consensus/sessions/types.ts";
@@ -227,9 +229,9 @@ const written = (effect: ReplicaEffect): ReplicaEffect =>
     ? { ...effect, entries: effect.entries.map((entry) => codec.decodeEntry(codec.encodeEntry(entry))) }
     : effect;
 
-/** The first release keeps no level: it is the first one, and the judge compares ledgers whole. */
+/** An older release lacks the newer fields, and the judge compares ledgers whole. */
 function named(ledger: Ledger): void {
-  (ledger as { level?: number }).level ??= FIRST_LEVEL;
+  Object.assign(ledger, { ...createLedger(), ...ledger });
 }
 
 /** A snapshot as the released build reads it from the disk. */

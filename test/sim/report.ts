@@ -72,6 +72,7 @@ const OF_OTHER_VOTERS: ReadonlySet<SeenName> = new Set([
 
 /** The counters that stayed zero and should not. */
 export function asked(seen: Seen, profile: Profile): SeenName[] {
+  if (profile === "fenced") return (["shots", "switchedOn"] as const).filter((name) => seen[name] === 0);
   const names = blank(seen, profile === "two-nodes");
   return profile === "two-releases" ? names.filter((name) => !OF_OTHER_VOTERS.has(name)) : names;
 }

@@ -22,6 +22,7 @@ import type { Compaction } from "../../consensus/types.ts";
 import type { NetworkInterface } from "../../network/port.ts";
 import { asNode } from "./judge.ts";
 import type { KernelSabotage } from "./machine.ts";
+import type { PairEquipment } from "./pair/equipment.ts";
 import type { PairScene } from "./pair/scene.ts";
 import type { Random } from "./random.ts";
 
@@ -33,12 +34,13 @@ export interface Sabotage extends KernelSabotage {
   readonly drift: number | null;
 }
 /** README.md describes the profiles. */
-export type Profile = "ordinary" | "beyond-rho" | "two-nodes" | "two-releases" | "threads";
+export type Profile = "ordinary" | "beyond-rho" | "two-nodes" | "two-releases" | "fenced" | "threads";
 export const PROFILE_NAMES: readonly Profile[] = [
   "ordinary",
   "beyond-rho",
   "two-nodes",
   "two-releases",
+  "fenced",
   "threads",
 ];
 const STATED: Readonly<Record<Profile, ReadonlySet<string>>> = {
@@ -46,6 +48,7 @@ const STATED: Readonly<Record<Profile, ReadonlySet<string>>> = {
   "beyond-rho": new Set(["P1", "P1 right", "N", "G", "lock", "locks"]),
   "two-nodes": new Set(),
   "two-releases": new Set(),
+  fenced: new Set(),
   threads: new Set(),
 };
 
@@ -81,6 +84,8 @@ export interface Scene {
   readonly threads?: boolean;
   /** Absent: no pair. */
   readonly pair?: PairScene;
+  /** The fence devices of a larger cluster. Absent: none. */
+  readonly mains?: Pick<PairEquipment, "power" | "dark">;
 }
 
 /** Every node has two interfaces, in two subnets. */

@@ -2,8 +2,10 @@
  * Runs one seed as a series of acts in one cluster, until enough events have occurred. Each act injects
  * faults and repairs them. The cluster must then serve every group (P4) and keep serving.
  */
+
 import { PROFILES } from "../../configuration/profiles.ts";
 import type { Timing } from "../../consensus/ledger/types.ts";
+import { playFenced } from "./fenced/seed.ts";
 import type { Violation } from "./judge.ts";
 import { judgeHistories } from "./locks.ts";
 import { beginMembershipChange } from "./membership.ts";
@@ -63,6 +65,7 @@ const HEALED_WITHIN = 30_000;
 
 export function playSeed(seed: number, changes: Partial<SeedOptions> = {}): SeedResult {
   const options = { ...STANDARD, ...changes };
+  if (options.profile === "fenced") return playFenced(seed, options);
   if (options.profile === "two-nodes") return playPair(seed, options);
   const random = createRandom(seed);
   const swift = options.profile === "threads" && seed % 4 === 0;

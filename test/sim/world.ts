@@ -224,7 +224,7 @@ export function createWorld(scene: Scene, system: System, random: Random, trace:
       daemon: null,
       start: () => {
         if (node.daemon !== null || !present.includes(node) || disk.full || world.absent === name) return;
-        if (room?.dark(name) === true) return;
+        if ((room ?? scene.mains)?.dark(name) === true) return;
         if (timeline.now < diedAt + RISING) {
           timeline.at(diedAt + RISING, node.start);
           return;

@@ -47,7 +47,7 @@ export interface Switches {
   lied: ((target: string) => void) | null;
 }
 export interface SwitchOptions {
-  readonly scene: PairScene;
+  readonly scene: Pick<PairScene, "devices" | "names" | "ttl">;
   readonly timeline: Timeline;
   readonly random: Random;
   readonly seen: Seen;
