@@ -23,7 +23,14 @@ export interface StatusReply {
     readonly standby: string;
     readonly disk: string;
     readonly role: string;
-    readonly cards: readonly { readonly name: string; readonly up: boolean }[];
+    readonly cards: readonly {
+      readonly name: string;
+      readonly up: boolean;
+      readonly reason?: string;
+      readonly isStandby?: boolean;
+      readonly standby?: string;
+      readonly switched?: boolean;
+    }[];
   }[];
   readonly groups: readonly {
     readonly name: string;

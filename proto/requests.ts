@@ -191,10 +191,19 @@ export const interfaceToWire = (iface: InterfaceFact): leasehold.v1.LedgerCard.$
   role: interfaceRole.toWire(iface.role),
   addresses: iface.addresses.map(cidrToWire),
   up: iface.up,
+  ...(iface.polled && { polled: iface.polled }),
 });
 export const interfaceFromWire = (wire: leasehold.v1.LedgerCard): InterfaceFact => ({
   name: name(wire.name, "a card's name"),
   role: interfaceRole.fromWire(wire.role),
   addresses: wire.addresses.map(cidrFromWire),
   up: wire.up,
+  ...(wire.polled && {
+    polled: {
+      fault: wire.polled.fault ?? "",
+      standby: wire.polled.standby ?? "",
+      standbyFault: wire.polled.standbyFault ?? "",
+      switched: wire.polled.switched ?? false,
+    },
+  }),
 });

@@ -89,8 +89,20 @@ export interface InterfaceFact {
   readonly name: string;
   readonly role: "primary";
   readonly addresses: readonly { readonly ip: string; readonly prefix: number }[];
-  /** Carrier: the cable is in and the other end is up. */
+  /** A working interface carries its addresses: this one, or its standby. */
   readonly up: boolean;
+  /** Absent unless it has a standby, or has failed with its carrier on. */
+  readonly polled?: PolledFact;
+}
+
+/** What the polling knows about a primary. An empty text means none. */
+export interface PolledFact {
+  /** "eth0 sends but receives nothing". */
+  readonly fault: string;
+  readonly standby: string;
+  readonly standbyFault: string;
+  /** Its addresses are on the standby. */
+  readonly switched: boolean;
 }
 
 export type Command =

@@ -164,6 +164,7 @@ export function describe(event: LedgerEvent, ledger: Ledger): string {
         `by ${event.by} (request ${event.requestId}).`
       );
     case "cards":
+      if (event.faults !== undefined) return `On ${event.session.node} ${event.faults.join(", and ")}.`;
       return event.down.length === 0
         ? `All cards of ${event.session.node} are up.`
         : `On ${event.session.node} the ${event.down.length === 1 ? "card" : "cards"} ` +

@@ -176,7 +176,12 @@ export type LedgerEvent =
       readonly requestId: string;
       readonly by: string;
     }
-  | { readonly type: "cards"; readonly session: SessionId; readonly down: readonly string[] }
+  | {
+      readonly type: "cards";
+      readonly session: SessionId;
+      readonly down: readonly string[];
+      readonly faults?: readonly string[];
+    }
   | { readonly type: "acquired"; readonly lease: AppLease; readonly repeated: boolean; readonly by?: string }
   | {
       readonly type: "yielded";

@@ -24,6 +24,9 @@ export const levelOf = ({ level }: Pick<Ledger, "level">): number => level;
 /** From this level on, a Report may carry `failing`. */
 export const FAILING_FROM = 2;
 
+/** From this level on, a node reports its standby interfaces. */
+export const POLLED_FROM = 3;
+
 /** The lowest level that allows this command. */
 export function levelNeeded(command: Command): number {
   switch (command.type) {
@@ -43,6 +46,8 @@ export function levelNeeded(command: Command): number {
     case "move":
     case "acquire":
       return command.by === undefined ? FIRST_LEVEL : REQUESTER_FROM_LEVEL;
+    case "cards":
+      return command.cards.some(({ polled }) => polled !== undefined) ? POLLED_FROM : FIRST_LEVEL;
     case "report":
       return command.failing === true ? FAILING_FROM : FIRST_LEVEL;
     default:

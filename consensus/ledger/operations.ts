@@ -1,6 +1,7 @@
 /** Operator requests about nodes and groups, and a node's report of its interfaces. Each is idempotent. */
 
 import { changeKeys } from "./keys.ts";
+import { polledText, pollingFaults } from "./polled.ts";
 import { currentSession, leaseOf, nodeSpecOf } from "./query.ts";
 import { putLease } from "./records.ts";
 import { type CommandOf, type EntryPosition, liveOr, nameOf, refuse } from "./refuse.ts";
@@ -108,11 +109,18 @@ export function cards(ledger: Ledger, command: CommandOf<"cards">): LedgerEvent[
   }
   ledger.cards.set(id.node, command.cards);
   const down = command.cards.filter((iface) => !iface.up).map((iface) => iface.name);
-  return [{ type: "cards", session: id, down }];
+  const faults = pollingFaults(command.cards);
+  return [{ type: "cards", session: id, down, ...(faults.length > 0 && { faults }) }];
 }
 
 const textOf = (iface: InterfaceFact): string =>
-  JSON.stringify([iface.name, iface.role, iface.up, iface.addresses.map((a) => [a.ip, a.prefix])]);
+  JSON.stringify([
+    iface.name,
+    iface.role,
+    iface.up,
+    polledText(iface.polled),
+    iface.addresses.map((a) => [a.ip, a.prefix]),
+  ]);
 const sameInterfaces = (a: readonly InterfaceFact[], b: readonly InterfaceFact[]): boolean =>
   a.map(textOf).join() === b.map(textOf).join();
 

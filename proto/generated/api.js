@@ -49,7 +49,7 @@ export const api = {
   Session: [[1,"incarnation","uint64"], [2,"number","uint64"], [3,"validForMs","double"], [4,"gate","string"]],
   Member: [[1,"name","string"], [2,"voter","bool"], [3,"alive","bool"], [4,"silenceMs","double",1], [5,"session","string"], [6,"ready","bool"], [7,"reason","string"], [8,"standby","string"], [9,"cards","CardState",1], [20,"disk","string"], [21,"role","string"], [41,"paths","Path",1]],
   Path: [[1,"address","string"], [2,"state","string"], [3,"mode","string"], [4,"delayMs","double"]],
-  CardState: [[1,"name","string"], [2,"up","bool"]],
+  CardState: [[1,"name","string"], [2,"up","bool"], [3,"reason","string"], [4,"isStandby","bool"], [5,"standby","string"], [6,"switched","bool"]],
   MemberState: [[1,"name","string"], [2,"type","string"], [3,"what","string"], [4,"state","string"], [5,"check","string"]],
   Group: [[1,"name","string"], [2,"address","string"], [3,"holder","string"], [4,"state","string"], [5,"token","string"], [6,"reason","string"], [7,"proof","string"], [8,"movingTo","string"], [9,"local","string"], [10,"parts","MemberState",1], [11,"stopped","string"], [12,"maintained","string"], [13,"trouble","string"], [41,"includes","string",1]],
   MoveRequest: [[1,"group","string"], [2,"to","string"], [3,"requestId","string"], [4,"by","string"]],

@@ -5877,6 +5877,10 @@ export const leasehold = $root.leasehold = (() => {
 
             CardState.prototype.name = "";
             CardState.prototype.up = false;
+            CardState.prototype.reason = "";
+            CardState.prototype.isStandby = false;
+            CardState.prototype.standby = "";
+            CardState.prototype.switched = false;
 
             CardState.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -5889,6 +5893,14 @@ export const leasehold = $root.leasehold = (() => {
                     writer.uint32(10).string(message.name);
                 if (message.up != null && $Object.hasOwnProperty.call(message, "up") && message.up !== false)
                     writer.uint32(16).bool(message.up);
+                if (message.reason != null && $Object.hasOwnProperty.call(message, "reason") && message.reason !== "")
+                    writer.uint32(26).string(message.reason);
+                if (message.isStandby != null && $Object.hasOwnProperty.call(message, "isStandby") && message.isStandby !== false)
+                    writer.uint32(32).bool(message.isStandby);
+                if (message.standby != null && $Object.hasOwnProperty.call(message, "standby") && message.standby !== "")
+                    writer.uint32(42).string(message.standby);
+                if (message.switched != null && $Object.hasOwnProperty.call(message, "switched") && message.switched !== false)
+                    writer.uint32(48).bool(message.switched);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -5938,6 +5950,42 @@ export const leasehold = $root.leasehold = (() => {
                                 message.up = value;
                             else
                                 delete message.up;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.reason = value;
+                            else
+                                delete message.reason;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.isStandby = value;
+                            else
+                                delete message.isStandby;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.standby = value;
+                            else
+                                delete message.standby;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.switched = value;
+                            else
+                                delete message.switched;
                             continue;
                         }
                     }

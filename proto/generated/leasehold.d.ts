@@ -7528,6 +7528,9 @@ export namespace leasehold {
             /** LedgerCard up. */
             up: boolean;
 
+            /** LedgerCard polled. */
+            polled: leasehold.v1.LedgerCard.Polled;
+
             /**
              * Creates a new LedgerCard instance using the specified properties.
              * @param [properties] Properties to set
@@ -7593,12 +7596,119 @@ export namespace leasehold {
                 /** LedgerCard up */
                 up?: boolean;
 
+                /** LedgerCard polled */
+                polled?: leasehold.v1.LedgerCard.Polled.$Properties;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a LedgerCard. */
             type $Shape = leasehold.v1.LedgerCard.$Properties;
+
+            /**
+             * Properties of a Polled.
+             * @deprecated Use leasehold.v1.LedgerCard.Polled.$Properties instead.
+             */
+            interface IPolled extends leasehold.v1.LedgerCard.Polled.$Properties {
+            }
+
+            /** Represents a Polled. */
+            class Polled {
+
+                /**
+                 * Constructs a new Polled.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: leasehold.v1.LedgerCard.Polled.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** Polled fault. */
+                fault: string;
+
+                /** Polled standby. */
+                standby: string;
+
+                /** Polled standbyFault. */
+                standbyFault: string;
+
+                /** Polled switched. */
+                switched: boolean;
+
+                /**
+                 * Creates a new Polled instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns Polled instance
+                 */
+                static create(properties: leasehold.v1.LedgerCard.Polled.$Shape): leasehold.v1.LedgerCard.Polled & leasehold.v1.LedgerCard.Polled.$Shape;
+                static create(properties?: leasehold.v1.LedgerCard.Polled.$Properties): leasehold.v1.LedgerCard.Polled;
+
+                /**
+                 * Encodes the specified Polled message. Does not implicitly {@link leasehold.v1.LedgerCard.Polled.verify|verify} messages.
+                 * @param message Polled message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: leasehold.v1.LedgerCard.Polled.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes a Polled message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {leasehold.v1.LedgerCard.Polled & leasehold.v1.LedgerCard.Polled.$Shape} Polled
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): leasehold.v1.LedgerCard.Polled & leasehold.v1.LedgerCard.Polled.$Shape;
+
+                /**
+                 * Creates a Polled message from a plain object. Also converts values to their respective internal types.
+                 * @param object Plain object
+                 * @returns Polled
+                 */
+                static fromObject(object: { [k: string]: any }): leasehold.v1.LedgerCard.Polled;
+
+                /**
+                 * Creates a plain object from a Polled message. Also converts values to other types if specified.
+                 * @param message Polled
+                 * @param [options] Conversion options
+                 * @returns Plain object
+                 */
+                static toObject(message: leasehold.v1.LedgerCard.Polled, options?: $protobuf.IConversionOptions): { [k: string]: any };
+
+                /**
+                 * Converts this Polled to JSON.
+                 * @returns JSON object
+                 */
+                toJSON(): { [k: string]: any };
+            }
+
+            namespace Polled {
+
+                /** Properties of a Polled. */
+                interface $Properties {
+
+                    /** Polled fault */
+                    fault?: string;
+
+                    /** Polled standby */
+                    standby?: string;
+
+                    /** Polled standbyFault */
+                    standbyFault?: string;
+
+                    /** Polled switched */
+                    switched?: boolean;
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Shape of a Polled. */
+                type $Shape = leasehold.v1.LedgerCard.Polled.$Properties;
+            }
         }
 
         /**

@@ -21871,6 +21871,7 @@ export const leasehold = $root.leasehold = (() => {
              * @property {leasehold.v1.LedgerCardRole} [role] LedgerCard role
              * @property {Array.<leasehold.v1.LedgerCidr.$Properties>} [addresses] LedgerCard addresses
              * @property {boolean} [up] LedgerCard up
+             * @property {leasehold.v1.LedgerCard.Polled.$Properties} [polled] LedgerCard polled
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -21936,6 +21937,14 @@ export const leasehold = $root.leasehold = (() => {
             LedgerCard.prototype.up = false;
 
             /**
+             * LedgerCard polled.
+             * @member {leasehold.v1.LedgerCard.Polled} polled
+             * @memberof leasehold.v1.LedgerCard
+             * @instance
+             */
+            LedgerCard.prototype.polled = null;
+
+            /**
              * Creates a new LedgerCard instance using the specified properties.
              * @function create
              * @memberof leasehold.v1.LedgerCard
@@ -21976,6 +21985,8 @@ export const leasehold = $root.leasehold = (() => {
                         $root.leasehold.v1.LedgerCidr.encode(message.addresses[i], writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
                 if (message.up != null && $Object.hasOwnProperty.call(message, "up") && message.up !== false)
                     writer.uint32(/* id 4, wireType 0 =*/32).bool(message.up);
+                if (message.polled != null && $Object.hasOwnProperty.call(message, "polled"))
+                    $root.leasehold.v1.LedgerCard.Polled.encode(message.polled, writer.uint32(/* id 50, wireType 2 =*/402).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -22055,6 +22066,12 @@ export const leasehold = $root.leasehold = (() => {
                                 delete message.up;
                             continue;
                         }
+                    case 50: {
+                            if (wireType !== 2)
+                                break;
+                            message.polled = $root.leasehold.v1.LedgerCard.Polled.decode(reader, reader.size(), $undefined, _depth + 1, message.polled);
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -22120,6 +22137,11 @@ export const leasehold = $root.leasehold = (() => {
                 if (object.up != null)
                     if (object.up)
                         message.up = $Boolean(object.up);
+                if (object.polled != null) {
+                    if (!$util.isObject(object.polled))
+                        throw $TypeError(".leasehold.v1.LedgerCard.polled: object expected");
+                    message.polled = $root.leasehold.v1.LedgerCard.Polled.fromObject(object.polled, _depth + 1);
+                }
                 return message;
             };
 
@@ -22146,6 +22168,7 @@ export const leasehold = $root.leasehold = (() => {
                     object.name = "";
                     object.role = options.enums === $String ? "LEDGER_CARD_ROLE_UNSPECIFIED" : 0;
                     object.up = false;
+                    object.polled = null;
                 }
                 if (message.name != null && $Object.hasOwnProperty.call(message, "name"))
                     object.name = message.name;
@@ -22158,6 +22181,8 @@ export const leasehold = $root.leasehold = (() => {
                 }
                 if (message.up != null && $Object.hasOwnProperty.call(message, "up"))
                     object.up = message.up;
+                if (message.polled != null && $Object.hasOwnProperty.call(message, "polled"))
+                    object.polled = $root.leasehold.v1.LedgerCard.Polled.toObject(message.polled, options, _depth + 1);
                 return object;
             };
 
@@ -22171,6 +22196,296 @@ export const leasehold = $root.leasehold = (() => {
             LedgerCard.prototype.toJSON = function() {
                 return LedgerCard.toObject(this, $protobuf.util.toJSONOptions);
             };
+
+            LedgerCard.Polled = (function() {
+
+                /**
+                 * Properties of a Polled.
+                 * @typedef {Object} leasehold.v1.LedgerCard.Polled.$Properties
+                 * @property {string} [fault] Polled fault
+                 * @property {string} [standby] Polled standby
+                 * @property {string} [standbyFault] Polled standbyFault
+                 * @property {boolean} [switched] Polled switched
+                 * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+                 */
+
+                /**
+                 * Properties of a Polled.
+                 * @memberof leasehold.v1.LedgerCard
+                 * @interface IPolled
+                 * @augments leasehold.v1.LedgerCard.Polled.$Properties
+                 * @deprecated Use leasehold.v1.LedgerCard.Polled.$Properties instead.
+                 */
+
+                /**
+                 * Shape of a Polled.
+                 * @typedef {leasehold.v1.LedgerCard.Polled.$Properties} leasehold.v1.LedgerCard.Polled.$Shape
+                 */
+
+                /**
+                 * Constructs a new Polled.
+                 * @memberof leasehold.v1.LedgerCard
+                 * @classdesc Represents a Polled.
+                 * @constructor
+                 * @param {leasehold.v1.LedgerCard.Polled.$Properties=} [properties] Properties to set
+                 * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+                 */
+                const Polled = function (properties) {
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                /**
+                 * Polled fault.
+                 * @member {string} fault
+                 * @memberof leasehold.v1.LedgerCard.Polled
+                 * @instance
+                 */
+                Polled.prototype.fault = "";
+
+                /**
+                 * Polled standby.
+                 * @member {string} standby
+                 * @memberof leasehold.v1.LedgerCard.Polled
+                 * @instance
+                 */
+                Polled.prototype.standby = "";
+
+                /**
+                 * Polled standbyFault.
+                 * @member {string} standbyFault
+                 * @memberof leasehold.v1.LedgerCard.Polled
+                 * @instance
+                 */
+                Polled.prototype.standbyFault = "";
+
+                /**
+                 * Polled switched.
+                 * @member {boolean} switched
+                 * @memberof leasehold.v1.LedgerCard.Polled
+                 * @instance
+                 */
+                Polled.prototype.switched = false;
+
+                /**
+                 * Creates a new Polled instance using the specified properties.
+                 * @function create
+                 * @memberof leasehold.v1.LedgerCard.Polled
+                 * @static
+                 * @param {leasehold.v1.LedgerCard.Polled.$Properties=} [properties] Properties to set
+                 * @returns {leasehold.v1.LedgerCard.Polled} Polled instance
+                 * @type {{
+                 *   (properties: leasehold.v1.LedgerCard.Polled.$Shape): leasehold.v1.LedgerCard.Polled & leasehold.v1.LedgerCard.Polled.$Shape;
+                 *   (properties?: leasehold.v1.LedgerCard.Polled.$Properties): leasehold.v1.LedgerCard.Polled;
+                 * }}
+                 */
+                Polled.create = function(properties) {
+                    return new Polled(properties);
+                };
+
+                /**
+                 * Encodes the specified Polled message. Does not implicitly {@link leasehold.v1.LedgerCard.Polled.verify|verify} messages.
+                 * @function encode
+                 * @memberof leasehold.v1.LedgerCard.Polled
+                 * @static
+                 * @param {leasehold.v1.LedgerCard.Polled.$Properties} message Polled message or plain object to encode
+                 * @param {$protobuf.Writer} [writer] Writer to encode to
+                 * @returns {$protobuf.Writer} Writer
+                 */
+                Polled.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.fault != null && $Object.hasOwnProperty.call(message, "fault") && message.fault !== "")
+                        writer.uint32(/* id 1, wireType 2 =*/10).string(message.fault);
+                    if (message.standby != null && $Object.hasOwnProperty.call(message, "standby") && message.standby !== "")
+                        writer.uint32(/* id 2, wireType 2 =*/18).string(message.standby);
+                    if (message.standbyFault != null && $Object.hasOwnProperty.call(message, "standbyFault") && message.standbyFault !== "")
+                        writer.uint32(/* id 3, wireType 2 =*/26).string(message.standbyFault);
+                    if (message.switched != null && $Object.hasOwnProperty.call(message, "switched") && message.switched !== false)
+                        writer.uint32(/* id 4, wireType 0 =*/32).bool(message.switched);
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                /**
+                 * Decodes a Polled message from the specified reader or buffer.
+                 * @function decode
+                 * @memberof leasehold.v1.LedgerCard.Polled
+                 * @static
+                 * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+                 * @param {number} [length] Message length if known beforehand
+                 * @returns {leasehold.v1.LedgerCard.Polled & leasehold.v1.LedgerCard.Polled.$Shape} Polled
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                Polled.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message, value;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.leasehold.v1.LedgerCard.Polled();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        let wireType = tag & 7;
+                        switch (tag >>>= 3) {
+                        case 1: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.fault = value;
+                                else
+                                    delete message.fault;
+                                continue;
+                            }
+                        case 2: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.standby = value;
+                                else
+                                    delete message.standby;
+                                continue;
+                            }
+                        case 3: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.standbyFault = value;
+                                else
+                                    delete message.standbyFault;
+                                continue;
+                            }
+                        case 4: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.switched = value;
+                                else
+                                    delete message.switched;
+                                continue;
+                            }
+                        }
+                        reader.skipType(wireType, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                /**
+                 * Creates a Polled message from a plain object. Also converts values to their respective internal types.
+                 * @function fromObject
+                 * @memberof leasehold.v1.LedgerCard.Polled
+                 * @static
+                 * @param {Object.<string,*>} object Plain object
+                 * @returns {leasehold.v1.LedgerCard.Polled} Polled
+                 */
+                Polled.fromObject = function (object, _depth) {
+                    if (object instanceof $root.leasehold.v1.LedgerCard.Polled)
+                        return object;
+                    if (!$util.isObject(object))
+                        throw $TypeError(".leasehold.v1.LedgerCard.Polled: object expected");
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let message = new $root.leasehold.v1.LedgerCard.Polled();
+                    if (object.fault != null)
+                        if (typeof object.fault !== "string" || object.fault.length)
+                            message.fault = $String(object.fault);
+                    if (object.standby != null)
+                        if (typeof object.standby !== "string" || object.standby.length)
+                            message.standby = $String(object.standby);
+                    if (object.standbyFault != null)
+                        if (typeof object.standbyFault !== "string" || object.standbyFault.length)
+                            message.standbyFault = $String(object.standbyFault);
+                    if (object.switched != null)
+                        if (object.switched)
+                            message.switched = $Boolean(object.switched);
+                    return message;
+                };
+
+                /**
+                 * Creates a plain object from a Polled message. Also converts values to other types if specified.
+                 * @function toObject
+                 * @memberof leasehold.v1.LedgerCard.Polled
+                 * @static
+                 * @param {leasehold.v1.LedgerCard.Polled} message Polled
+                 * @param {$protobuf.IConversionOptions} [options] Conversion options
+                 * @returns {Object.<string,*>} Plain object
+                 */
+                Polled.toObject = function (message, options, _depth) {
+                    if (!options)
+                        options = {};
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let object = {};
+                    if (options.defaults) {
+                        object.fault = "";
+                        object.standby = "";
+                        object.standbyFault = "";
+                        object.switched = false;
+                    }
+                    if (message.fault != null && $Object.hasOwnProperty.call(message, "fault"))
+                        object.fault = message.fault;
+                    if (message.standby != null && $Object.hasOwnProperty.call(message, "standby"))
+                        object.standby = message.standby;
+                    if (message.standbyFault != null && $Object.hasOwnProperty.call(message, "standbyFault"))
+                        object.standbyFault = message.standbyFault;
+                    if (message.switched != null && $Object.hasOwnProperty.call(message, "switched"))
+                        object.switched = message.switched;
+                    return object;
+                };
+
+                /**
+                 * Converts this Polled to JSON.
+                 * @function toJSON
+                 * @memberof leasehold.v1.LedgerCard.Polled
+                 * @instance
+                 * @returns {Object.<string,*>} JSON object
+                 */
+                Polled.prototype.toJSON = function() {
+                    return Polled.toObject(this, $protobuf.util.toJSONOptions);
+                };
+
+                return Polled;
+            })();
 
             return LedgerCard;
         })();

@@ -64,8 +64,8 @@ export const STATUS: StatusReply = {
       disk: "certified",
       role: "full",
       cards: [
-        { name: "eth0", up: true },
-        { name: "eth1", up: false },
+        { name: "eth0", up: true, reason: "", isStandby: false, standby: "", switched: false },
+        { name: "eth1", up: false, reason: "", isStandby: false, standby: "", switched: false },
       ],
     },
     {
