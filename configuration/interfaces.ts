@@ -1,6 +1,7 @@
 /** Reads the interfaces (`cards`) of the node file, and finds the one for a floating address. */
 
 import type { Cidr, NetworkInterface } from "../network/port.ts";
+import { subnetsOn } from "../network/port.ts";
 import { formatCidr, inSubnet, parseAddress, parseCidr, unusable } from "./addresses.ts";
 import { type FieldLocation, type FieldReader, type Fields, isGiven } from "./fieldreader.ts";
 import {
@@ -54,6 +55,7 @@ function readInterface(
     "role",
     "address",
     "addresses",
+    "carries",
     ...POLLING_FIELDS,
   ]);
   if (fields === null) return null;
@@ -89,7 +91,28 @@ function readInterface(
       reading.complain(place, `${text}; expected one IPv4 subnet for an interface`);
     }
   });
-  return { card: { name, role, stationary, addresses: fixed }, places, fields, isStandby };
+  const further = isGiven(fields("carries"))
+    ? (reading.items(fields("carries"), "a list of subnets", 0, 32) ?? [])
+    : [];
+  const carries = further.map((place) => readCarried(reading, place)).filter((subnet) => subnet !== null);
+  if (carries.length < further.length) return null;
+  const card: NetworkInterface = {
+    name,
+    role,
+    stationary,
+    addresses: fixed,
+    ...(carries.length > 0 && { carries }),
+  };
+  return { card, places: [...places, ...further], fields, isStandby };
+}
+
+function readCarried(reading: FieldReader, at: FieldLocation): Cidr | null {
+  const subnet = typeof at.value === "string" ? parseCidr(at.value) : null;
+  const address = subnet === null ? null : parseAddress(subnet.ip);
+  const size = 1n << BigInt((address?.family === 4 ? 32 : 128) - (subnet?.prefix ?? 0));
+  return address !== null && address.value % size === 0n
+    ? subnet
+    : reading.wrong(at, "a subnet such as 10.1.0.0/24");
 }
 
 function readFixed(reading: FieldReader, at: FieldLocation): Cidr | null {
@@ -105,16 +128,16 @@ function readFixed(reading: FieldReader, at: FieldLocation): Cidr | null {
 
 /** Refuses two interfaces in one subnet, because either could carry a floating address. */
 function checkApart(reading: FieldReader, earlier: NetworkInterface, later: WrittenInterface): void {
-  later.card.addresses.forEach((address, i) => {
+  subnetsOn(later.card).forEach((address, i) => {
     const place = later.places[i];
-    const same = earlier.addresses.find((a) => inSubnet(address.ip, a) || inSubnet(a.ip, address));
+    const same = subnetsOn(earlier).find((a) => inSubnet(address.ip, a) || inSubnet(a.ip, address));
     if (place === undefined || same === undefined) return;
     const text = `${formatCidr(address)} lies in the subnet of interface ${earlier.name} (${formatCidr(same)})`;
     reading.complain(place, `${text}; expected a separate subnet for each interface`);
   });
 }
 
-/** Returns the interface that has a stationary address in the subnet of `ip`. */
+/** Returns the interface that has a stationary address in the subnet of `ip`, or carries that subnet. */
 export function interfaceFor(interfaces: readonly NetworkInterface[], ip: string): NetworkInterface | null {
-  return interfaces.find((iface) => iface.addresses.some((address) => inSubnet(ip, address))) ?? null;
+  return interfaces.find((iface) => subnetsOn(iface).some((address) => inSubnet(ip, address))) ?? null;
 }

@@ -1,13 +1,15 @@
 /** Reads the node file: the node's name, its interfaces, and the paths of its secrets and data. */
+
 import { dirname, resolve } from "node:path";
 import { type NodeId, nodeId } from "../consensus/core/types.ts";
 import { addressesOf, type ClusterDocument } from "../consensus/ledger/types.ts";
 import { LeaseholdError } from "../errors.ts";
-import { fixedAddresses, type NetworkInterface } from "../network/port.ts";
+import { fixedAddresses, type MacTakeover, type NetworkInterface } from "../network/port.ts";
 import { formatCidr } from "./addresses.ts";
 import { type ClusterFile, readDocument } from "./cluster.ts";
 import { type FieldLocation, FieldReader, type Fields, isGiven, readName } from "./fieldreader.ts";
 import { interfaceFor, readInterfaces } from "./interfaces.ts";
+import { readMacTakeover } from "./macs.ts";
 import { invalid, readYaml } from "./yaml.ts";
 
 export { interfaceFor } from "./interfaces.ts";
@@ -19,6 +21,8 @@ export interface NodeSettings {
   readonly runtime: string;
   readonly secrets: string;
   readonly cards: readonly NetworkInterface[];
+  /** Absent: none. */
+  readonly macTakeover?: readonly MacTakeover[];
   readonly log: {
     readonly file: string | null;
     readonly level: string;
@@ -50,6 +54,7 @@ const KNOWN = [
   "urgent",
   "guard",
   "serial",
+  "macTakeover",
 ] as const;
 /** The rates that every serial port and driver supports. */
 const BAUDS = [9600, 19_200, 38_400, 57_600, 115_200, 230_400, 460_800, 921_600];
@@ -104,6 +109,8 @@ function settingsIn(file: string) {
   const [data, runtime] = [path(fields("data")), path(fields("runtime"))];
   const [secrets, bootstrap] = [path(fields("secrets")), path(fields("cluster"))];
   const interfaces = readInterfaces(reading, fields("cards"));
+  const used = (interfaces ?? []).flatMap(({ name, standby }) => [name, standby?.name ?? name]);
+  const macTakeover = readMacTakeover(reading, fields("macTakeover"), node ?? "", used);
   const log = readLog(reading, fields("log"), path);
   const urgent = reading.flag(fields("urgent"), true);
   const guard = reading.choice(fields("guard"), ["on", "off"], "on");
@@ -118,6 +125,7 @@ function settingsIn(file: string) {
     runtime,
     secrets,
     cards: interfaces,
+    ...(macTakeover.length > 0 && { macTakeover }),
     log,
     urgent,
     guard,

@@ -6,6 +6,7 @@ import { type NodeFile, type NodeSettings, readNode, readSettings } from "../con
 import { noteVersion } from "../configuration/running.ts";
 import { version } from "../configuration/version.ts";
 import { LeaseholdError, messageOf } from "../errors.ts";
+import { setAside } from "../network/mac/setaside.ts";
 import { ApiThread } from "./api/thread.ts";
 import { renewIfDue } from "./keys/renewal.ts";
 import { preloadMachineThread } from "./machine/thread/handle.ts";
@@ -29,6 +30,12 @@ let withdrawAddresses = (): void => {};
 
 async function main(): Promise<void> {
   const options = daemonProgram().parse().opts<Options>();
+  if (options.setAside) {
+    const problems = setAside(readSettings(options.config).macTakeover ?? []);
+    printFindings({ problems, warnings: [] });
+    process.exitCode = problems.length === 0 ? 0 : 1;
+    return;
+  }
   const runtimeFiles = runtimeFilesIn(options.config);
   const starts = !(options.survey === true || options.recover === true || options.check === true);
   if (starts) {

@@ -46,6 +46,7 @@ function optionsGiven() {
 }
 const program = join(root, "usr/lib/leasehold");
 const unit = join(root, "etc/systemd/system/leaseholdd.service");
+const bootUnit = join(dirname(unit), "leasehold-mac.service");
 const manual = join(root, "usr/share/doc/leasehold");
 const commands = { leasehold: "cli/main.js", leaseholdd: "daemon/main.js" };
 
@@ -54,6 +55,7 @@ function remove() {
   rmSync(manual, { recursive: true, force: true });
   for (const name of Object.keys(commands)) rmSync(join(root, "usr/bin", name), { force: true });
   rmSync(unit, { force: true });
+  rmSync(bootUnit, { force: true });
   // Remove the drop-ins that keep a group's units from starting without a lease (docs/services.md).
   for (const units of [dirname(unit), join(root, "run/systemd/system")])
     for (const name of existsSync(units) ? readdirSync(units) : []) {
@@ -117,6 +119,7 @@ function install() {
   }
   mkdirSync(dirname(unit), { recursive: true });
   cpSync(join(source, "packaging/systemd/leaseholdd.service"), unit);
+  cpSync(join(source, "packaging/systemd/leasehold-mac.service"), bootUnit);
   rmSync(manual, { recursive: true, force: true });
   for (const part of ["README.md", "docs", "examples"])
     cpSync(join(source, part), join(manual, part), { recursive: true });

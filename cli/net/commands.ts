@@ -1,6 +1,18 @@
 /** `leasehold net`: commands that examine this machine's networks. Each loads its kernel code when it runs. */
+
 import type { Command } from "commander";
+import type { NeedsMacOptions } from "./needsmac.ts";
 
 export function addNet(program: Command): void {
-  program.command("net").description("examine the networks that this machine is connected to");
+  const net = program.command("net").description("examine the networks that this machine is connected to");
+  net
+    .command("needs-mac")
+    .description("test whether the neighbours follow a moved address; sends frames from a second MAC address")
+    .argument("[neighbour...]", "the routers and clients to test (default: the gateway and known neighbours)")
+    .option("--card <name>", "the interface to test")
+    .option("--address <ip>", "an unused address for the test (default: one that nobody answers for)")
+    .option("--json", "print JSON")
+    .action(async (neighbours: string[], options: NeedsMacOptions) =>
+      (await import("./needsmac.ts")).needsMac(neighbours, options),
+    );
 }

@@ -2,6 +2,7 @@
  * Finds new addresses in a document that another machine already has. No node takes such an address (G10), so
  * its group would stop and start nowhere.
  */
+import { exclusiveTo, isMac } from "../../consensus/ledger/addressoptions.ts";
 import { sameAddressKey } from "../../consensus/ledger/subnet.ts";
 import {
   addressesOf,
@@ -15,6 +16,7 @@ export type AskOwners = (ips: readonly string[]) => Promise<ReadonlyMap<string, 
 
 export interface NewAddress {
   readonly group: GroupName;
+  /** An IP address, or a MAC address that a person chose. */
   readonly ip: string;
   /** Its group runs now, and would go down. */
   readonly runs: boolean;
@@ -25,13 +27,16 @@ export interface NewAddress {
  * such a grant may answer for addresses of an earlier revision. Running groups come first.
  */
 export function newAddresses({ document: current, leases }: Ledger, document: ClusterDocument): NewAddress[] {
-  const ours = new Set((current?.groups ?? []).flatMap(addressesOf).map(({ ip }) => sameAddressKey(ip)));
+  const ours = new Set((current?.groups ?? []).flatMap(exclusiveTo).map(sameAddressKey));
   for (const { state, mayAnswer } of leases.values())
     if (state !== "vacant") for (const ip of mayAnswer) ours.add(sameAddressKey(ip));
   const found = document.groups.flatMap((group) =>
     addressesOf(group)
-      .filter(({ ip }) => !ours.has(sameAddressKey(ip)))
-      .map(({ ip }) => ({ group: group.name, ip, runs: leases.get(group.name)?.state === "held" })),
+      .flatMap(({ ip, options: { mac } = {} }) =>
+        mac?.origin === "given" || mac?.origin === "insisted" ? [ip, mac.address] : ip,
+      )
+      .filter((ip) => !ours.has(sameAddressKey(ip)))
+      .map((ip) => ({ group: group.name, ip, runs: leases.get(group.name)?.state === "held" })),
   );
   return [...found.filter(({ runs }) => runs), ...found.filter(({ runs }) => !runs)];
 }
@@ -47,7 +52,12 @@ export function describeConflicts(
     const mac = owners.get(ip);
     if (mac === undefined) continue;
     const who = `another machine has ${ip} already (MAC address ${mac})`;
-    if (runs)
+    if (isMac(ip))
+      problems.push(
+        `group ${group}: ${mac} has the MAC address ${ip} already. Write \`mac: own\`, or choose another. ` +
+          "To float the MAC address of a node's interface, name it under macTakeover in that node's file first",
+      );
+    else if (runs)
       problems.push(
         `${group} runs and would go down: ${who}. Give ${group} another address, ` +
           `or take ${ip} from that machine, then apply again. To apply it all the same, ` +

@@ -5,6 +5,7 @@ import { version } from "../../configuration/version.ts";
 export interface Options {
   readonly config: string;
   readonly check?: boolean;
+  readonly setAside?: boolean;
   readonly survey?: boolean;
   readonly recover?: boolean;
   readonly lost?: readonly string[];
@@ -18,6 +19,7 @@ export const daemonProgram = (): Command =>
     .requiredOption("-c, --config <file>", "this node's file")
     .option("--check", "check the configuration and this machine, and exit")
     .option("--withdraw", "remove the addresses that an exited daemon of this node has left, and exit")
+    .option("--set-aside", "take floating factory MAC addresses off their interfaces, and exit (at boot)")
     .option("--survey", "print a summary of this node's store as JSON, and exit")
     .option("--recover", "write a forced recovery, and exit (used by `leasehold recover`)")
     .option("--lost <name...>", "with --recover: the nodes that are given up")

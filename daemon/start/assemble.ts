@@ -19,6 +19,7 @@ import { createGate } from "../../network/gate.ts";
 import { createAlarm } from "../../network/kernel/alarm.ts";
 import { bootNow, timerNow, wallClock } from "../../network/kernel/clock.ts";
 import { raisePriority } from "../../network/kernel/priority.ts";
+import { setAside } from "../../network/mac/setaside.ts";
 import { countPackets } from "../../network/packetcounter.ts";
 import { openWatch } from "../../network/watch.ts";
 import { encodeEnvelopes } from "../../proto/codec.ts";
@@ -90,7 +91,10 @@ export async function assemble(
   const ending = new AbortController();
   const deps: StartDeps = { file, identity, log, note, bootId, inherited, loop, ending: ending.signal };
 
-  const gate = createGate({ node: self, cards: interfaceNames(file), guard: file.guard });
+  const { macTakeover = [] } = file;
+  for (const problem of setAside(macTakeover)) log.warn(problem);
+  const dedicated = macTakeover.filter((each) => each.dedicated).map(({ card }) => card);
+  const gate = createGate({ node: self, cards: [...interfaceNames(file), ...dedicated], guard: file.guard });
   const takeHandover = await keepInherited(inherited, bootId, gate);
   const storage = await openStorage(deps);
   const replica = restoreReplica(deps, storage);

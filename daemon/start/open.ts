@@ -133,7 +133,13 @@ export function openMachine(
       : startSweeper(record.all?.() ?? [], lastUntil, (text) => log.warn(text), inherited?.sweeper);
   const ours = sweeper.following(record);
   const thread: MachineThread = new MachineThread({
-    settings: { node: self, runtime: file.runtime, cards, urgent: file.urgent },
+    settings: {
+      node: self,
+      runtime: file.runtime,
+      cards,
+      macTakeover: file.macTakeover ?? [],
+      urgent: file.urgent,
+    },
     now: bootNow,
     onEvents: (events) => actions.answered(events),
     log: (level, fields, text) => log[level](fields, text),

@@ -1,9 +1,11 @@
 /** Collects all problems that can be found before a start, for `leaseholdd --check`. */
+
 import type { NodeFile, NodeSettings } from "../../configuration/node.ts";
 import { LeaseholdError, messageOf } from "../../errors.ts";
 import { type Identity, loadIdentity } from "../../identity/identity.ts";
 import { createGate } from "../../network/gate.ts";
 import { describeFault, faultsOf, readLinks } from "../../network/links.ts";
+import { checkTakeovers } from "../../network/mac/setaside.ts";
 import { openClockWatch } from "../machine/condition.ts";
 import { missingPerl } from "../machine/programs.ts";
 
@@ -46,6 +48,7 @@ export async function preflight(file: NodeSettings & Partial<NodeFile>): Promise
   const root = rootProblem();
   if (root !== null) return { problems: [...problems, root], warnings };
   warnings.push(...faultsOf(file.cards, readLinks()).map(describeFault));
+  problems.push(...checkTakeovers(file.macTakeover ?? []));
   const clock =
     identity === null || document === null
       ? null
