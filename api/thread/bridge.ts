@@ -2,7 +2,7 @@
  * Lets one thread call the methods of another's objects. Arguments and results are plain data. The last
  * argument may also be a signal, or a callback if the method returns a function that unsubscribes it.
  */
-import { type ErrorCode, LeaseholdError } from "../../errors.ts";
+import { assert, type ErrorCode, LeaseholdError } from "../../errors.ts";
 import { Cancellation } from "../cancellation.ts";
 import type { Remote, Subscription } from "../port.ts";
 import { Batches, type Port } from "./batches.ts";
@@ -143,11 +143,7 @@ export class Bridge<Theirs> {
   #serve(type: CallType, id: number, name: string, methodName: string, args: unknown[]): void {
     const object = this.#objects.get(name);
     const method = object?.[methodName];
-    if (method === undefined) {
-      // A thread that starts between an install and the reload runs the newer version.
-      const text = `this daemon has no ${name}.${methodName} yet; run \`systemctl reload leaseholdd\``;
-      throw new LeaseholdError("unavailable", text);
-    }
+    assert(method !== undefined, () => `the other thread offers ${name}.${methodName}`);
     if (type === "subscribe") {
       const stop = method.call(object, ...args, (value: unknown) => {
         this.#batches.send(["event", id, value]);
