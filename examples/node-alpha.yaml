@@ -5,7 +5,7 @@ cluster: three-machines.yaml # the bootstrap document: in force until the cluste
 
 data: /var/lib/leasehold
 runtime: /run/leasehold
-secrets: /etc/leasehold/secrets # made by: leasehold init
+secrets: /etc/leasehold/secrets # made by: leasehold create, join or init
 
 cards:
   # The stationary addresses, set at boot by the system: they never fail over. IPv4 comes first.

@@ -62,10 +62,14 @@ export async function waitUntil(goal: Goal, { runtime }: Places, daemon: Launche
   }
 }
 
-export function reportFounding({ cluster, members, groups, warnings }: StatusReply, places: Places): void {
+export function reportFounding(
+  { cluster, members, groups, warnings, outlook }: StatusReply,
+  places: Places,
+): void {
   print(`\nCluster ${cluster} is founded: ${members.map(({ name }) => name).join(", ")}.`);
   for (const { address, holder } of groups) print(`${address} answers on ${holder}.`);
   for (const warning of warnings) print(`Warning: ${warning}`);
+  if (outlook?.survives === false && members.length < 3) print(`Warning: ${outlook.sentence}`);
   const ip = groups[0]?.address.split("/")[0] ?? "ADDRESS";
   print(`
 Next, on any one node, edit ${places.document} and run: leasehold apply -f ${places.document}

@@ -4,7 +4,7 @@ import { readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseDocument } from "yaml";
 import { type ClusterClient, connectCluster } from "../../client/cluster.ts";
-import { formatCidr } from "../../configuration/addresses.ts";
+import { formatCidr, inSubnet } from "../../configuration/addresses.ts";
 import { interfaceFor, type NodeFile, readNode } from "../../configuration/node.ts";
 import { messageOf } from "../../errors.ts";
 import type { Authority } from "../../identity/authority.ts";
@@ -113,6 +113,9 @@ async function offerOf({ options, file, cluster }: Context, say: (text: string) 
   if (own.length === 0 || own.some((ip) => ip.includes(":")))
     throw refused("an invitation needs a node whose paths are IPv4; use `keys add` and `node add` instead");
   const members = document.groups.flatMap((group) => group.members);
+  // The guest needs an interface in those subnets in which this node has one.
+  const isLocal = (ip: string): boolean =>
+    file.cards.some(({ addresses }) => addresses.some((each) => inSubnet(ip, each)));
   return {
     cluster: document.cluster,
     inviter: file.node,
@@ -121,7 +124,7 @@ async function offerOf({ options, file, cluster }: Context, say: (text: string) 
     votes: voters < VOTERS_MAX,
     paths: own.map((ip) => ({ ip, prefix: interfaceFor(file.cards, ip)?.stationary.prefix ?? 32 })),
     floating: members.flatMap((each) =>
-      each.type === "address" ? [{ ip: each.ip, prefix: each.prefix }] : [],
+      each.type === "address" && isLocal(each.ip) ? [{ ip: each.ip, prefix: each.prefix }] : [],
     ),
     ports: file.cluster.ports,
     power: null,

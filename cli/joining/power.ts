@@ -1,8 +1,10 @@
 /** The power device of one machine of a pair, as its operator describes it at that machine's prompt. */
-import { readFileSync } from "node:fs";
+
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { decodeText } from "../../configuration/text.ts";
 import { LeaseholdError, messageOf } from "../../errors.ts";
+import { print } from "../output.ts";
 import type { Ask } from "./questions.ts";
 
 export interface Power {
@@ -42,6 +44,8 @@ export async function readPower(
     fault: (answer) => (NEEDS.has(answer) ? null : `Type one of ${TYPES}.`),
   });
   const needs = NEEDS.get(fields.type) ?? [];
+  if (needs.length > 0 && fields.type !== "wti" && !existsSync("/usr/share/fence"))
+    print("Warning: this device needs a fence agent on both machines: apt install fence-agents");
   const own = needs.includes("outlet") ? "outlet" : "address";
   for (const field of needs) {
     const text = field === "outlet" ? `The outlet or virtual machine of ${node}` : `The device's ${field}`;
