@@ -22,6 +22,7 @@ import { neighboursOf } from "../services/neighbours.ts";
 import type { HandedOver, HolderAction, HolderEvent } from "../services/types.ts";
 import { CommitNotices, hasOnlyLocks } from "./commitnotices.ts";
 import { Lines } from "./lines.ts";
+import { PlannedMoves } from "./moves/plannedmoves.ts";
 import { type Outcome, Outcomes } from "./outcomes.ts";
 import {
   deadlineDelivered,
@@ -63,6 +64,12 @@ export class EventLoop {
   private alarmAt: Millis = Number.POSITIVE_INFINITY;
   private lastTick: Millis = Number.NEGATIVE_INFINITY;
   private readonly pace = newPace();
+  private readonly moves = new PlannedMoves();
+  private readonly writeLines = (): void => this.lines.write();
+  private readonly deliverLedger = (): void => {
+    const { ledger } = this.parts.replica;
+    if (ledgerHasChanged(this.pace, ledger)) this.toHolder({ type: "ledger", ledger });
+  };
 
   /** Call once, before `start`. The loop is made first because its parts need it to deliver events. */
   connect(parts: NodeParts): void {
@@ -97,6 +104,7 @@ export class EventLoop {
 
   /** Receives a holder's handoff to this node, its planned successor (S2). */
   onHandoff(from: NodeId, { release, successor, token }: Handoff): void {
+    this.moves.silence.begin();
     this.toHolder({ type: "let-go", from, word: { release, successor, token } });
   }
 
@@ -220,7 +228,7 @@ export class EventLoop {
       this.parts.onBroken(error);
     } finally {
       this.running = false;
-      this.lines.write();
+      this.moves.silence.run(this.writeLines);
     }
     this.tickWhileAwake();
     this.wakeForHolder();
@@ -256,7 +264,7 @@ export class EventLoop {
   }
 
   private performEffect(effect: ReplicaEffect): void {
-    const { store, heartbeats, replica, log } = this.parts;
+    const { store, heartbeats, log } = this.parts;
     if (isSnapshotEffect(effect)) {
       this.parts.snapshots.perform(effect);
       return;
@@ -300,12 +308,12 @@ export class EventLoop {
       case "applied":
         for (const event of effect.events) {
           this.logDecision(event, effect);
+          if (event.type === "promised") this.moves.promised(event.group, this.parts);
           if (event.type === "restart-wanted" && event.node === this.parts.self)
             this.restartWanted(event.by, effect.index);
         }
         // Locks change nothing for the holder, which would look at all its groups again.
-        if (!hasOnlyLocks(effect.batch) && ledgerHasChanged(this.pace, replica.ledger))
-          this.toHolder({ type: "ledger", ledger: replica.ledger });
+        if (!hasOnlyLocks(effect.batch)) this.moves.preparation.run(this.deliverLedger);
         this.changed();
         return;
       case "restored":
@@ -346,10 +354,11 @@ export class EventLoop {
     switch (action.type) {
       case "propose": {
         const id = this.outcomes.ofHolder(action.id);
-        this.toReplica({ type: "propose", id, commands: action.commands });
+        this.moves.silence.run(() => this.toReplica({ type: "propose", id, commands: action.commands }));
         return;
       }
       case "let-go": {
+        this.moves.silence.begin();
         const envelope = { type: "let-go", ...action.word } as const;
         this.parts.streams.send(action.to, envelope);
         this.parts.alsoSend?.(action.to, envelope);

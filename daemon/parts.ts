@@ -55,6 +55,8 @@ export interface NodeParts {
   readonly perform: (action: MachineAction) => void;
   /** Sends the actions of one event to the machine thread. */
   readonly flush?: () => void;
+  /** Has the machine thread get ready for a planned move of this address. */
+  readonly prepare?: (ip: string) => void;
   readonly snapshots: { perform(effect: SnapshotEffect): void };
   /** Records the cluster's decisions in the audit file. */
   readonly audit: { note(line: AuditLine): void };

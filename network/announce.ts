@@ -109,12 +109,10 @@ export function createAnnouncer(): Announcer & { send(iface: string, frame: Buff
 
   return {
     send: (iface, frame) => sender(iface).send(frame),
+    prepare: (iface, ip) => void firstFrame(sender(iface), ip),
     announceOnce(iface, ip) {
       const socket = sender(iface);
-      const { mac } = socket;
-      socket.send(
-        familyOf(ip) === 6 ? buildAdvertisement(mac, ip, forwards(iface)) : arpQuestion(mac, ip, ip),
-      );
+      socket.send(firstFrame(socket, ip));
     },
     announce(iface, ip) {
       const socket = sender(iface);
@@ -163,6 +161,9 @@ export function createAnnouncer(): Announcer & { send(iface: string, frame: Buff
     },
   };
 }
+
+const firstFrame = ({ mac, card }: PacketSocket, ip: string): Buffer =>
+  familyOf(ip) === 6 ? buildAdvertisement(mac, ip, forwards(card)) : arpQuestion(mac, ip, ip);
 
 /** Gratuitous ARP in both forms: some hosts learn only from requests, others only from replies. */
 export function announcement(mac: string, ip: string): Buffer[] {

@@ -138,6 +138,8 @@ export interface Addresses {
 }
 
 export interface Announcer {
+  /** Does all that `announceOnce` does, except to send. */
+  prepare?(iface: string, ip: string): void;
   /** Sends the first frame of a burst alone. */
   announceOnce?(iface: string, ip: string): void;
   /** Sends one burst: gratuitous ARP requests and replies, or unsolicited neighbour advertisements. */

@@ -40,6 +40,8 @@ export function levelNeeded(command: Command): number {
       if (hasRemoteDevices(command.document)) return 3;
       if (hasFencePolicy(command.document)) return FENCE_POLICY_FROM;
       if (hasAddressOptions(command.document)) return 3;
+      // Earlier releases cannot read a file with such a TTL.
+      if (command.document.timing.ttl >= 75 && command.document.timing.ttl < 100) return 3;
       return hasChecks(command.document) ? 2 : FIRST_LEVEL;
     case "key":
       return KEYS_FROM_LEVEL;

@@ -57,6 +57,14 @@ export class Machine {
     this.queue.add(work);
   }
 
+  /** Opens the socket and runs the code that a move of the address needs. Others see nothing of it. */
+  prepare(ip: string): void {
+    const { interfaceFor, addresses, announcer } = this.options;
+    const iface = interfaceFor(ip);
+    addresses.find(new Set([ip]));
+    if (iface !== null) announcer.prepare?.(iface.name, ip);
+  }
+
   perform(action: ThreadAction): void {
     const { options, queue } = this;
     const { runner, checkRunner, now, feed } = options;

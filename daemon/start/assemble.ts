@@ -248,6 +248,8 @@ function nodeParts(deps: StartDeps, opened: Opened): NodeParts {
     condition,
     perform: (action) => machine.actions.perform(action),
     flush: () => machine.actions.flush(),
+    // A move works without preparation, and reports its own failures.
+    prepare: (ip) => void machine.thread.call("prepare", ip).catch(() => {}),
     fencing: createFencing({
       document: () => replica.ledger.document,
       journal: join(file.data, "fencing.jsonl"),

@@ -88,6 +88,7 @@ function open({ node, runtime, cards, macTakeover = [], urgent }: MachineSetting
     outsiders: () => runner.outsiders(),
     unitStates,
     activatorsOf,
+    prepare: (ip) => machine.prepare(ip),
     ownersOf: (ips, neighbours) => machine.ownersOf(ips, neighbours),
   };
   // The process may outlive this thread, and Node.js does not know these sockets.

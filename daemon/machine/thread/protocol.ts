@@ -18,6 +18,7 @@ export interface MachineSettings {
 export interface MachineCalls extends Pick<Runner, "running" | "reserve" | "units" | "outsiders"> {
   readonly unitStates: typeof unitStates;
   readonly activatorsOf: typeof activatorsOf;
+  prepare(ip: string): void;
   ownersOf(ips: readonly string[], neighbours: readonly Neighbour[]): Promise<ReadonlyMap<string, string>>;
 }
 
