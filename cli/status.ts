@@ -76,7 +76,7 @@ export function render(status: StatusReply): string {
         m.session,
         readiness(m, groups),
         m.silenceMs.map((ms) => (ms < 0 ? "never" : `${Math.round(ms)} ms`)).join(" "),
-        m.cards.map((iface) => (iface.up ? iface.name : `${iface.name} DOWN`)).join(" "),
+        interfacesOf(m),
       ]),
     ),
     ...status.members.flatMap((m) => objections(m, groups)),
@@ -263,4 +263,14 @@ function unfitFor(reason: string, groups: readonly string[]): ReadonlyMap<string
     reasons.set(why, [...(reasons.get(why) ?? []), group]);
   }
   return reasons;
+}
+
+/** "eth0 DOWN eth1 eth2(for eth0)". */
+function interfacesOf({ cards }: StatusReply["members"][number]): string {
+  const shown = cards.map(({ name, up, isStandby }) => {
+    const carried = cards.flatMap((each) => (each.switched && each.standby === name ? [each.name] : []));
+    const role = carried.length > 0 ? `(for ${carried.join()})` : isStandby ? "(standby)" : "";
+    return `${name}${role}${up ? "" : " DOWN"}`;
+  });
+  return shown.join(" ");
 }

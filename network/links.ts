@@ -51,6 +51,15 @@ export function presentInterfaces(
   });
 }
 
+/** The name of the interface that has the primary's addresses: its standby after a local switch. */
+export function carrierIn(
+  links: readonly LinkState[],
+  { name, stationary, standby }: NetworkInterface,
+): string {
+  const other = links.find((link) => link.name === standby?.name);
+  return other?.addresses.some(({ ip }) => ip === stationary.ip) === true ? other.name : name;
+}
+
 /** Something that is wrong with an interface of the node file. */
 export interface InterfaceFault {
   readonly card: string;
@@ -71,14 +80,16 @@ export function faultsOf(
   interfaces: readonly NetworkInterface[],
   links: readonly LinkState[],
 ): InterfaceFault[] {
-  return interfaces.flatMap(({ name, stationary, addresses }) => {
+  return interfaces.flatMap((iface) => {
+    const { stationary, addresses } = iface;
+    const name = carrierIn(links, iface);
     const fault = (
       about: InterfaceFault["about"],
       text: string,
       remedy: string,
       dead: boolean,
     ): InterfaceFault => ({
-      card: name,
+      card: iface.name,
       about,
       text,
       remedy,

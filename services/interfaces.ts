@@ -2,7 +2,11 @@
  * Tracks which interfaces can carry an address. A link counts as down at once, and as up only after it has
  * been steady, so that a flapping link does not make groups flap. Pure.
  */
+
 import type { Millis } from "../consensus/core/types.ts";
+import type { PolledFact } from "../consensus/ledger/commands.ts";
+import { POLLED_FROM } from "../consensus/ledger/levels.ts";
+import { polledText } from "../consensus/ledger/polled.ts";
 import { inSubnet } from "../consensus/ledger/subnet.ts";
 import { type GroupSpec, type InterfaceFact, subnetsOf } from "../consensus/ledger/types.ts";
 import { type NetworkChange, type NetworkInterface, subnetsOn } from "../network/port.ts";
@@ -15,10 +19,11 @@ export interface InterfaceState {
   gone: boolean;
   /** When a link that has regained its carrier will count as up. */
   upAt: Millis | null;
+  polled: PolledFact | undefined;
 }
 
 export const newInterfaces = (interfaces: readonly NetworkInterface[]): InterfaceState[] =>
-  interfaces.map((iface) => ({ card: iface, up: null, gone: false, upAt: null }));
+  interfaces.map((iface) => ({ card: iface, up: null, gone: false, upAt: null, polled: undefined }));
 
 /** A link must be up for this many TTLs before it is used again. */
 const STEADY_TTLS = 2;
@@ -30,6 +35,9 @@ export function takeLink(
 ): HolderAction[] {
   const local = interfaces.find(({ card }) => card.name === change.card);
   if (local === undefined) return [];
+  // The carrier alone says too little about an interface that has a standby, or that was found silent (L5).
+  if (change.polled !== undefined) local.polled = change.polled ?? undefined;
+  else if (local.card.standby !== undefined || local.polled !== undefined) return [];
   local.gone = change.gone;
   const up = change.up && !change.gone;
   if (local.up === null) {
@@ -53,7 +61,12 @@ export function settleInterfaces(interfaces: readonly InterfaceState[], now: Mil
     if (local.upAt === null || now < local.upAt) continue;
     local.up = true;
     local.upAt = null;
-    actions.push(tell("info", `${local.card.name} has carrier again`));
+    actions.push(
+      tell(
+        "info",
+        `${local.card.name} ${local.polled?.switched ? "is served by its standby" : "has carrier again"}`,
+      ),
+    );
   }
   return actions;
 }
@@ -65,8 +78,12 @@ const tell = (level: "info" | "warn", text: string): HolderAction => ({
   text,
 });
 
-export const describeInterface = ({ card, gone, up }: InterfaceState): string =>
-  up === true ? `${card.name} is up` : gone ? `${card.name} is gone` : `${card.name} has no carrier`;
+export function describeInterface({ card, gone, up, polled }: InterfaceState): string {
+  if (up === true) return `${card.name} is up`;
+  const faults = [polled?.fault, polled?.standbyFault].filter(Boolean);
+  if (faults.length > 0) return faults.join(", and ");
+  return gone ? `${card.name} is gone` : `${card.name} has no carrier`;
+}
 
 /** Whether the interface for this address was deleted or renamed. */
 export const isInterfaceGone = (interfaces: readonly InterfaceState[], ip: string): boolean =>
@@ -88,11 +105,17 @@ export function brokenInterface(
 }
 
 /** The interfaces as the ledger should record them; null until the kernel has reported them all. */
-export function factsOf(interfaces: readonly InterfaceState[]): InterfaceFact[] | null {
+export function factsOf(interfaces: readonly InterfaceState[], level: number): InterfaceFact[] | null {
   const facts: InterfaceFact[] = [];
-  for (const { card, up } of interfaces) {
+  for (const { card, up, polled } of interfaces) {
     if (up === null) return null;
-    facts.push({ name: card.name, role: card.role, addresses: subnetsOn(card), up });
+    facts.push({
+      name: card.name,
+      role: card.role,
+      addresses: subnetsOn(card),
+      up,
+      ...(level >= POLLED_FROM && polled && { polled }),
+    });
   }
   return facts;
 }
@@ -101,10 +124,12 @@ export function factsOf(interfaces: readonly InterfaceState[]): InterfaceFact[] 
 export function areShown(
   interfaces: readonly InterfaceState[],
   facts: readonly InterfaceFact[] | null,
+  level: number,
 ): boolean {
   if (facts === null || facts.length !== interfaces.length) return false;
-  return interfaces.every(({ card, up }, index) => {
+  return interfaces.every(({ card, up, polled }, index) => {
     const fact = facts[index]!;
+    if (level >= POLLED_FROM && polledText(polled) !== polledText(fact.polled)) return false;
     return card.name === fact.name && up === fact.up && sameAddresses(subnetsOn(card), fact.addresses);
   });
 }

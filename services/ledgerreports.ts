@@ -2,8 +2,10 @@
  * The holder's proposals to the ledger: Ready, Adopt, Release and Report. Each is repeated about once per TTL
  * until the ledger shows it (`pendingproposals.ts`). Pure.
  */
+
 import type { Millis } from "../consensus/core/types.ts";
 import { FAILING_FROM } from "../consensus/ledger/levels.ts";
+import { polledText } from "../consensus/ledger/polled.ts";
 import { acceptedFor, sameUnfit } from "../consensus/ledger/query.ts";
 import type { Handoff } from "../consensus/ledger/types.ts";
 import {
@@ -179,13 +181,13 @@ export function reportInterfaces(context: ReportContext): HolderAction[] {
   const { basis, proposals } = context.holder;
   const record = openRecord(basis.view, basis.session);
   if (record === null || basis.cards.length === 0 || basis.draining) return [];
-  if (areShown(basis.cards, basis.view.cards)) {
+  if (areShown(basis.cards, basis.view.cards, basis.view.level)) {
     settled(proposals, "cards");
     return [];
   }
-  const interfaces = factsOf(basis.cards);
+  const interfaces = factsOf(basis.cards, basis.view.level);
   if (interfaces === null) return [];
-  const content = interfaces.map(({ name, up }) => `${name} ${up}`).join();
+  const content = interfaces.map(({ name, up, polled }) => `${name} ${up}${polledText(polled)}`).join();
   return propose(context, "cards", content, [{ type: "cards", session: record.id, cards: interfaces }]);
 }
 

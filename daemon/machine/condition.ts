@@ -2,11 +2,15 @@
  * The local state of this machine's interfaces, clock and log. On a node that is cut off the operator needs
  * it first, because the ledger's view of the interfaces is stale.
  */
+
 import { X509Certificate } from "node:crypto";
 import type { StatusReply } from "../../api/messages.ts";
+import { pollingFaults } from "../../consensus/ledger/polled.ts";
 import { bootNow, rawNow, timerNow, wallClock } from "../../network/kernel/clock.ts";
 import { describeFault, faultsOf, type LinkState, readLinks } from "../../network/links.ts";
 import type { NetworkInterface } from "../../network/port.ts";
+import type { PollingReport } from "../../network/standby/types.ts";
+import { showInterfaces } from "../status/interfaces.ts";
 import { watchChrony } from "./chrony.ts";
 import { ClockWatch, watchRate } from "./clock.ts";
 
@@ -39,6 +43,7 @@ export class MachineCondition implements Condition {
   /** Null: they could not be read yet. */
   #links: readonly LinkState[] | null = null;
   #outdated = true;
+  #polling: PollingReport = { links: [], unanswered: [] };
   #logged: readonly string[] = [];
   readonly #loggedOfClock = new Set<string>();
 
@@ -47,8 +52,16 @@ export class MachineCondition implements Condition {
   }
 
   cards(): ReturnType<Condition["cards"]> {
-    const dead = new Set(this.#faults().flatMap((fault) => (fault.dead ? [fault.card] : [])));
-    return this.#options.cards.map(({ name }) => ({ name, up: !dead.has(name) }));
+    return showInterfaces(this.#primaries());
+  }
+
+  /** Whether the kernel shows the interface with carrier and its address. */
+  looksWell(name: string): boolean {
+    return !this.#faults().some(({ card, dead }) => dead && card === name);
+  }
+
+  polled(report: PollingReport): void {
+    this.#polling = report;
   }
 
   cutOff(): string | null {
@@ -64,7 +77,16 @@ export class MachineCondition implements Condition {
     const faults = this.#faults().filter(({ dead }) => !(dead && isCutOff));
     const { clock, log } = this.#options;
     const unlogged = log();
-    return [...faults.map(describeFault), ...clock.warnings(), ...(unlogged === null ? [] : [unlogged])];
+    const unanswered = this.#polling.unanswered.map(
+      (ip) => `${ip} does not answer on its net although its node runs; check that node's cable and address`,
+    );
+    return [
+      ...faults.map(describeFault),
+      ...pollingFaults(this.#primaries()),
+      ...unanswered,
+      ...clock.warnings(),
+      ...(unlogged === null ? [] : [unlogged]),
+    ];
   }
 
   /** Call when interfaces or addresses change. Logs a lost address once. The holder logs link changes. */
@@ -91,6 +113,13 @@ export class MachineCondition implements Condition {
       if (!this.#loggedOfClock.has(kind)) this.#options.note("warn", text);
       this.#loggedOfClock.add(kind);
     }
+  }
+
+  #primaries() {
+    return this.#options.cards.map(({ name }) => {
+      const polled = this.#polling.links.find(({ card }) => card === name)?.polled;
+      return { name, up: this.looksWell(name), ...(polled && { polled }) };
+    });
   }
 
   #faults(): ReturnType<typeof faultsOf> {
@@ -122,7 +151,7 @@ export function openClockWatch(certificate: string, rho: () => number): ClockWat
   });
 }
 
-export interface OpenCondition extends Condition {
+export interface OpenCondition extends Condition, Pick<MachineCondition, "looksWell" | "polled"> {
   changed(): void;
   close(): void;
 }

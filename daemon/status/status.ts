@@ -4,6 +4,7 @@ import type { StatusReply } from "../../api/messages.ts";
 import { isVoter } from "../../consensus/core/config.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
 import { describeProof } from "../../consensus/ledger/describe.ts";
+import { pollingFaults } from "../../consensus/ledger/polled.ts";
 import { currentSession } from "../../consensus/ledger/query.ts";
 import { describeResource } from "../../consensus/ledger/resources.ts";
 import {
@@ -27,6 +28,7 @@ import { describeRemoval, isRemoved } from "../removal.ts";
 import { diskOf, diskWarnings } from "./disk.ts";
 import { droppedOf, intrusionsAt, nonMembers } from "./droppedtraffic.ts";
 import type { Part } from "./holders.ts";
+import { showInterfaces } from "./interfaces.ts";
 import { isHeard } from "./paths.ts";
 import { fencingTroubles, pairNow, readinessNow } from "./readiness.ts";
 
@@ -114,7 +116,10 @@ function warningsOf(parts: NodeParts): string[] {
   }
   for (const [node, interfaces] of ledger.cards) {
     if (node === self && condition !== undefined) continue; // `ownWarnings` has fresher facts
-    const down = interfaces.filter((iface) => !iface.up).map((iface) => iface.name);
+    found.push(...pollingFaults(interfaces).map((fault) => `${node}: ${fault}`));
+    const down = interfaces
+      .filter(({ up, polled }) => !up && polled === undefined)
+      .map((iface) => iface.name);
     if (down.length > 0) found.push(`${node}: no carrier on ${down.join(", ")}; is a cable out?`);
   }
   const all = ledger.maintained.get(null);
@@ -147,7 +152,7 @@ function membersOf(parts: NodeParts): StatusReply["members"] {
       cards:
         name === self && condition !== undefined
           ? condition.cards()
-          : (ledger.cards.get(name) ?? []).map((iface) => ({ name: iface.name, up: iface.up })),
+          : showInterfaces(ledger.cards.get(name) ?? []),
     };
   });
 }

@@ -1,6 +1,8 @@
 /** Chooses the node for a vacant group. */
+
 import type { NodeId } from "../../consensus/core/types.ts";
 import { unreadinessForDisplay } from "../../consensus/ledger/display.ts";
+import { hasLostStandby } from "../../consensus/ledger/polled.ts";
 import {
   acceptsProof,
   currentSession,
@@ -96,16 +98,19 @@ interface Candidate {
   readonly gaveUp: boolean;
   /** By preference: smaller is better. */
   readonly rank: number;
+  /** The failure of one more interface would move the group again. */
+  readonly lostStandby: boolean;
   readonly load: number;
 }
 
 const byName = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
-/** A move's target comes first, and a session that gave the group up last. Then weight, load and name. */
+/** A move's target comes first, and a session that gave the group up last. Then weight, standbys, load and name. */
 function order(a: Candidate, b: Candidate): number {
   if (a.wanted !== b.wanted) return a.wanted ? -1 : 1;
   if (a.gaveUp !== b.gaveUp) return a.gaveUp ? 1 : -1;
   if (a.rank !== b.rank) return a.rank - b.rank;
+  if (a.lostStandby !== b.lostStandby) return a.lostStandby ? 1 : -1;
   return a.load - b.load || byName(a.session.node, b.session.node);
 }
 
@@ -175,6 +180,7 @@ function candidatesFor(ledger: Ledger, spec: GroupSpec, lease: Lease, context: P
       wanted: lease.move?.to === name,
       gaveUp: gaveUp(lease, fitness.session),
       rank: rankOf(spec, name),
+      lostStandby: ledger.cards.get(name)?.some(hasLostStandby) === true,
       load: (held.get(name) ?? 0) + (context.planned?.get(name) ?? 0),
     });
   }
@@ -241,6 +247,7 @@ function choice(best: Candidate, candidates: readonly Candidate[], spec: GroupSp
   const next = candidates[1];
   if (next === undefined) return "the only node that is ready";
   if (next.gaveUp && !best.gaveUp) return `ready, and ${next.session.node} has just given it up`;
+  if (next.lostStandby && !best.lostStandby) return `ready, and ${next.session.node} has lost an interface`;
   const among =
     spec.prefers.length === 0 ? "of the nodes that are ready" : "of the other nodes that are ready";
   return best.load < next.load
