@@ -123,9 +123,9 @@ export function objectionsTo(
 function whyNoProof({ settle }: RemoteDeviceSpec, { name, actions, isolates }: Metadata): string | null {
   const lacking = ["off", "status"].find((action) => !actions.includes(action));
   if (lacking !== undefined)
-    return `has no action "${lacking}", so it cannot show that a machine is off (R8); use another agent`;
+    return `has no action "${lacking}", so it proves no stop (R8); use another agent`;
   if (isolates)
-    return "cuts a machine off and leaves it running, which proves no stop (R8); use an agent that switches power";
+    return "cuts a machine off and leaves it running, which proves no stop (R8); use a power agent";
   if (name === "fence_sbd" && settle === undefined)
     return "reads as off before the machine has stopped (R8); set settle to the msgwait of `sbd dump`";
   return null;
@@ -137,7 +137,8 @@ function whyWrong({ name, value, secret }: Setting, metadata: Metadata): string 
   if (reserved !== undefined) return `${reserved}; leave it out`;
   if (parameter === undefined) {
     const names = new Set([...metadata.parameters.values()].map(({ current }) => current));
-    return `${metadata.name} has no parameter ${name}; it has ${[...names].filter((each) => !RESERVED.has(each)).join(", ")}`;
+    const known = [...names].filter((each) => !RESERVED.has(each)).join(", ");
+    return `${metadata.name} has no parameter ${name}; it has ${known}`;
   }
   const expected = secret ? null : unmetBy(value, parameter);
   return expected === null

@@ -1,6 +1,6 @@
 /**
  * An emulator of the WTI IPS-800's telnet menu. Debian's `fence_wti` and `stonith -t wti_nps` drive it too
- * (test/fencing/devices/wti.test.ts), so that it is not shaped to the product's client.
+ * (test/devices/wti.test.ts), so that it is not shaped to the product's client.
  */
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
@@ -104,7 +104,10 @@ async function table({ outlets, isOn }: WtiOptions): Promise<string> {
   const rows = Array.from({ length: PLUGS }, async (_, i) => {
     const name = outlets[i];
     const status = name === undefined || (await isOn(name, i + 1)) ? "ON " : "OFF";
-    return ` ${i + 1}   | ${(name ?? "(undefined)").padEnd(16)} | (undefined) |   ${status}  |     0.5 Secs    |   ON    |`;
+    return (
+      ` ${i + 1}   | ${(name ?? "(undefined)").padEnd(16)} | (undefined) |   ${status}  |` +
+      "     0.5 Secs    |   ON    |"
+    );
   });
   const header = "Plug | Name             | Password    | Status | Boot/Seq. Delay | Default |";
   return ["", header, RULE, ...(await Promise.all(rows)), RULE, "", ""].join("\r\n");

@@ -16,15 +16,23 @@ const front = JSON.parse(process.argv[2] ?? "{}") as WtiFront;
 /** A new one each time, so that a request that hangs delays no later session. */
 const relays = () => createLabDevice({ name: "relays", socket: front.socket });
 
+/** The plugs that feed no machine, and are off. */
+const spareOff = new Set<number>();
+const isSpare = (plug: number): boolean => plug > front.outlets.length;
+
 await startWti({
   ...front,
+  outlets: Array.from({ length: 8 }, (_, i) => front.outlets[i] ?? "(undefined)"),
   password: readFileSync(front.passwordFile, "utf8").trim(),
   async isOn(_outlet, plug) {
+    if (isSpare(plug)) return !spareOff.has(plug);
     const status = await relays().status(String(plug), RELAY_MS);
     if (status === null) throw new Error("the relays do not answer");
     return status === "on";
   },
   async switch(_outlet, to, plug) {
-    if (!(await relays().command(String(plug), to, RELAY_MS))) throw new Error("the relays do not answer");
+    if (isSpare(plug)) spareOff[to === "off" ? "add" : "delete"](plug);
+    else if (!(await relays().command(String(plug), to, RELAY_MS)))
+      throw new Error("the relays do not answer");
   },
 });

@@ -1,0 +1,76 @@
+/** How fence agents are run, shown with small scripts, and with Debian's agents where their ways matter. */
+import assert from "node:assert/strict";
+import { existsSync, readFileSync } from "node:fs";
+import { test } from "node:test";
+import { until } from "../lab/shell.ts";
+import { answerOf, deviceWith, fileWith, LONG_MS, PASSWORD, passwordFile } from "./fixture.ts";
+
+const METADATA = `<resource-agent name="fence_test"><parameters>
+<parameter name="plug"/><parameter name="password"/>
+<parameter name="insecure"><content type="boolean"/></parameter>
+</parameters><actions><action name="off"/><action name="status"/></actions></resource-agent>`;
+
+/** The script finds its options in $input, and may leave notes in $notes. */
+function scripted(script: string, fields = "") {
+  const notes = fileWith("");
+  const head = `#!/bin/sh\nnotes=${notes}\ninput=$(cat)\n[ "$input" = action=metadata ] && exec echo '${METADATA}'`;
+  const device = deviceWith(
+    `type: agent, agent: ${fileWith(`${head}\n${script}\n`)}, password-file: ${passwordFile}${fields}`,
+  );
+  return { device, notes: () => readFileSync(notes, "utf8") };
+}
+
+test("options arrive on standard input only, and a flag that is false is left out", async () => {
+  const { device, notes } = scripted(
+    'echo "$# $(env | grep -c s3cret) $input" >$notes',
+    ", options: {insecure: false}",
+  );
+  assert.equal(await device.command("vm-7", "off", LONG_MS), true);
+  assert.equal(notes(), `0 0 password=${PASSWORD}\nplug=vm-7\naction=off\n`);
+});
+
+test("R8: only exit code 2 is off, and not that of a broken script", async () => {
+  const cases: [string, RegExp][] = [
+    ["exit 0", /^on$/],
+    ["exit 2", /^off$/],
+    ["echo a warning >&2; echo Status: OFF; exit 2", /^off$/],
+    ["echo Status: OFF; exit 1", /exited with 1/],
+    ["if then", /exited with 2: .*syntax error/i],
+    ["kill -9 $$", /did not finish|exited with 137/],
+    ['echo "$input" >&2; exit 1', /password=\[secret\] plug=1/],
+  ];
+  for (const [script, expected] of cases) assert.match(await answerOf(scripted(script).device), expected);
+});
+
+test("the whole process group ends at the deadline, even if it ignores SIGTERM", async () => {
+  const { device, notes } = scripted("trap '' TERM; sleep 300 & echo $$ $! >$notes; wait");
+  await until("the agent to start in time", LONG_MS, 0, async () => {
+    assert.equal(await device.command("1", "off", 500), false);
+    return notes() || null;
+  });
+  for (const pid of notes().trim().split(" "))
+    await until(`process ${pid} to end`, LONG_MS, 10, () => !existsSync(`/proc/${pid}/exe`) || null);
+});
+
+test("R8: with settle, off counts only if it is read a second time", async () => {
+  const once = scripted("[ -s $notes ] && exit 0; echo read >$notes; exit 2", ", settle: 20ms");
+  assert.equal(await answerOf(once.device), "on");
+  assert.equal(await answerOf(scripted("exit 2", ", settle: 20ms").device), "off");
+});
+
+test("an agent is not run with an option that it would ignore", async () => {
+  const { device, notes } = scripted("echo ran >$notes", ", options: {insecur: true}");
+  assert.match(await answerOf(device), /fence_test has no parameter insecur/);
+  assert.equal(notes(), "");
+});
+
+test("the password is not among the arguments that fence_ipmilan gives ipmitool", async () => {
+  const notes = fileWith("");
+  const ipmitool = fileWith(`#!/bin/sh\necho "$*" >${notes}\necho Chassis Power is off\n`);
+  const device = deviceWith(
+    `type: ipmi, address: 127.0.0.1, password-file: ${passwordFile}, options: {ipmitool_path: ${ipmitool}}`,
+  );
+  assert.equal(await answerOf(device), "off");
+  assert.match(readFileSync(notes, "utf8"), /-I lanplus .* power status -E/);
+  assert.doesNotMatch(readFileSync(notes, "utf8"), /s3cret/);
+});

@@ -1,0 +1,127 @@
+/** Fence devices in the document, checked as `apply` does with the metadata of Debian's agents. */
+import assert from "node:assert/strict";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { checkApply } from "../../configuration/apply.ts";
+import { render } from "../../configuration/render.ts";
+import { parseYaml } from "../../configuration/yaml.ts";
+import { SHORT_FORMS } from "../../consensus/ledger/devices.ts";
+import { levelNeeded } from "../../consensus/ledger/levels.ts";
+import type { ClusterDocument } from "../../consensus/ledger/types.ts";
+import { parseMetadata } from "../../fencing/devices/agent/metadata.ts";
+import { withDeviceChecks } from "../../fencing/devices/check.ts";
+import { deviceFromWire, deviceToWire } from "../../proto/devices.ts";
+import { leasehold } from "../../proto/generated/leasehold.js";
+import { read } from "../configuration/complaints.ts";
+import { vectorsFolder } from "../vectors/outside.ts";
+import { documentWith, passwordFile } from "./fixture.ts";
+
+const LOGIN = `address: bmc.example, user: admin, password-file: ${passwordFile}`;
+const IPMI = `type: ipmi, ${LOGIN}`;
+
+async function problemsOf(yaml: string, current: ClusterDocument | null = null): Promise<string> {
+  const source = parseYaml("c.yaml", yaml);
+  const verdict = await withDeviceChecks(checkApply(source, { current, cards: new Map() }), source, current);
+  return verdict.ok
+    ? ""
+    : verdict.problems.map(({ line, field, text }) => `${line}: ${field}: ${text}`).join("\n");
+}
+
+test("each short form fits its agent, and a BMC needs no outlet", async () => {
+  for (const type of SHORT_FORMS) assert.equal(await problemsOf(documentWith(`type: ${type}, ${LOGIN}`)), "");
+  assert.equal(await problemsOf(documentWith(IPMI, "{device: d}")), "");
+});
+
+const TWO = ["{device: d, outlet: 1}", "{device: d, outlet: 2}"] as const;
+const REFUSED: readonly [string, string, RegExp][] = [
+  [
+    "an unknown option",
+    documentWith(`${IPMI}, options: {lanpluss: 1}`),
+    /^7: .*options.lanpluss: .* it has auth, cipher/,
+  ],
+  [
+    "a wrong choice",
+    documentWith(`${IPMI}, options: {auth: md6}`),
+    /md5 or password or none.*"IPMI Lan Auth type."/,
+  ],
+  ["a time with a unit", documentWith(`${IPMI}, options: {power_wait: 2s}`), /whole number of seconds/],
+  [
+    "a missing parameter",
+    documentWith("type: apc, address: pdu.example"),
+    /^7: .*user: is missing.*"Login name"$/,
+  ],
+  ["a parameter under two names", documentWith(`${IPMI}, options: {login: x}`), /set by user already/],
+  ["an action of its own", documentWith(`${IPMI}, options: {action: reboot}`), /set for each request/],
+  ["a line break", documentWith(`${IPMI}, options: {cipher: "3\\nx"}`), /one line of text/],
+  ["a password", documentWith(`${IPMI}, password: hunter2`), /password-file/],
+  ["a password as an option", documentWith(`${IPMI}, options: {passwd: hunter2}`), /is a secret/],
+  ["a password as a path", documentWith("type: wti, address: a, password-file: hunter2"), /absolute path/],
+  ["an agent that is not there", documentWith("type: agent, agent: fence_nothing"), /not installed/],
+  [
+    "an agent that leaves the machine running",
+    documentWith("type: agent, agent: fence_scsi"),
+    /leaves it running/,
+  ],
+  ["sbd without its wait", documentWith("type: agent, agent: fence_sbd"), /set settle/],
+  [
+    "a missing machine as off",
+    documentWith(`type: virsh, ${LOGIN}, options: {missing_as_off: true}`),
+    /misspelt outlet/,
+  ],
+  ["one BMC for two nodes", documentWith(IPMI, ...TWO), /switches one machine/],
+  [
+    "the same by its agent",
+    documentWith(`type: agent, agent: fence_ipmilan, ${LOGIN}`, ...TWO),
+    /switches one machine/,
+  ],
+  [
+    "two BMCs at one address",
+    documentWith(`${IPMI}}\n    - {name: e, ${IPMI}`),
+    /already used by fence device d/,
+  ],
+  ["no outlet", documentWith(`type: agent, agent: fence_apc, ${LOGIN}`, "{device: d}"), /needs an outlet/],
+];
+for (const [what, yaml, expected] of REFUSED)
+  test(`refused: ${what}`, async () => {
+    const problems = await problemsOf(yaml);
+    assert.match(problems, expected);
+    assert.doesNotMatch(problems, /hunter2/);
+  });
+
+test("a device that is in force already blocks no other change", async () => {
+  const yaml = documentWith("type: agent, agent: fence_nothing");
+  assert.equal(await problemsOf(yaml, read(yaml).document), "");
+});
+
+test("every field survives rendering and the wire, and needs level 3", () => {
+  const more = 'port: 99, options: {z: "a, b: c", y: true}, secret-files: {apikey: /etc/key}, settle: 3s';
+  const { document } = read(documentWith(`type: agent, agent: fence_x, ${LOGIN}, ${more}`, "{device: d}"));
+  assert.deepEqual(read(render(document)).document, document);
+  const { LedgerFenceDevice: Wire } = leasehold.v1;
+  const device = document.devices![0]!;
+  assert.deepEqual(deviceFromWire(Wire.decode(Wire.encode(deviceToWire(device)).finish())), device);
+  assert.equal(levelNeeded({ type: "configure", baseRevision: 0, document, by: "", note: "" }), 3);
+});
+
+const vectors = join(vectorsFolder(), "fence-agents");
+test("the metadata of 61 agents reads as their table says", { skip: !existsSync(vectors) }, async () => {
+  const rows = [
+    ...readFileSync(join(vectors, "README.md"), "utf8").matchAll(
+      /^\| (fence_\w+) \| (\d+) \| (.*) \| (.*)\|$/gm,
+    ),
+  ];
+  assert.equal(rows.length, 61);
+  for (const [, agent, count, needed, odd = ""] of rows) {
+    const { parameters, actions, isolates } = await parseMetadata(
+      readFileSync(join(vectors, `${agent}.xml`), "utf8"),
+    );
+    const names = [...parameters.values()]
+      .filter(({ name, current, required }) => required && name === current && name !== "action")
+      .map(({ name }) => name);
+    assert.deepEqual(
+      [agent, parameters.size, names.sort().join(", ") || "none", !actions.includes("off"), isolates],
+      [agent, Number(count), needed, odd.includes("no off"), odd.includes("unfencing")],
+    );
+  }
+});

@@ -1,0 +1,83 @@
+/** The WTI's own ways, and cluster-glue's client against the same emulator. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect } from "node:net";
+import { type TestContext, test } from "node:test";
+import { plugsOf } from "../../fencing/devices/wti/plugs.ts";
+import { startWti, type WtiOptions } from "../lab/power/wti.ts";
+import { run, until } from "../lab/shell.ts";
+import { answerOf, deviceWith, fileWith, LONG_MS, PASSWORD, passwordFile } from "./fixture.ts";
+
+async function emulated(t: TestContext, more: Partial<WtiOptions> = {}) {
+  const thrown: string[] = [];
+  const wti = await startWti({
+    host: "127.0.0.1",
+    port: 0,
+    password: PASSWORD,
+    outlets: ["Alpha", "alpha-2", "beta", "beta"],
+    isOn: (_name, plug) => thrown.findLast((each) => each.startsWith(`${plug} `)) !== `${plug} off`,
+    switch: (_name, to, plug) => void thrown.push(`${plug} ${to}`),
+    ...more,
+  });
+  t.after(() => wti.close());
+  const device = (file = passwordFile) =>
+    deviceWith(`type: wti, address: 127.0.0.1, port: ${wti.port}, password-file: ${file}`);
+  return { wti, thrown, device };
+}
+
+test("an outlet is found by its whole name, also on a switch that asks for confirmation", async (t) => {
+  const { device, thrown } = await emulated(t, { confirms: true });
+  assert.equal(await device().command("alpha", "off", LONG_MS), true);
+  assert.equal(await device().command("alp", "off", LONG_MS), false);
+  assert.match(device().trouble() ?? "", /no outlet alp; it lists 1 alpha, 2 alpha-2/);
+  assert.deepEqual(thrown, ["1 off"]);
+});
+
+test("R8: a name that two plugs carry is off only when both are, read in a new session", async (t) => {
+  const { device, wti } = await emulated(t);
+  await device().command("3", "off", LONG_MS);
+  assert.equal(await answerOf(device(), "beta"), "on");
+  await device().command("beta", "off", LONG_MS);
+  assert.equal(await answerOf(device(), "beta"), "off");
+  assert.equal(wti.sessions.admitted, 4);
+});
+
+test("it waits for another session to end, and a command that gave up is never sent", async (t) => {
+  const { device, wti, thrown } = await emulated(t);
+  const person = connect(wti.port, "127.0.0.1");
+  await once(person, "data");
+  assert.equal(await device().command("1", "off", 100), false);
+  const { refused } = wti.sessions;
+  const patient = device().command("2", "off", LONG_MS);
+  await until("more tries", LONG_MS, 5, () => wti.sessions.refused > refused + 1 || null);
+  person.destroy();
+  assert.equal(await patient, true);
+  assert.deepEqual(thrown, ["2 off"]);
+});
+
+test("a password file reads as meant however it was saved, or the message names the cause", async (t) => {
+  const { device } = await emulated(t);
+  const windows = `\ufeff${PASSWORD}\r\n`;
+  for (const saved of [PASSWORD, `${PASSWORD}\n\n`, windows, Buffer.from(windows, "utf16le")])
+    assert.equal(await answerOf(device(fileWith(saved))), "on");
+  assert.match(await answerOf(device(fileWith("\n"))), /is empty/);
+  assert.match(await answerOf(device(fileWith("user\nword\n"))), /several lines/);
+  assert.match(await answerOf(device(`${passwordFile}-missing`)), /ENOENT.*every node/);
+});
+
+test("the status comes from its own column, not from a name or a default", () => {
+  const listing = "PLUG | NAME | DEFAULT | STATUS |\n\r-----+---\n\r a1 | off | OFF | ON |\n\rNPS> ";
+  assert.deepEqual(plugsOf(listing), [{ id: "a1", name: "off", status: "on" }]);
+});
+
+test("cluster-glue's stonith drives the emulator", {
+  skip: process.getuid?.() !== 0 && "port 23 needs root",
+}, async (t) => {
+  const host = `127.23.${(process.pid >> 8) & 255}.${process.pid & 255}`;
+  const { thrown } = await emulated(t, { host, port: 23, password: "glue" });
+  const stonith = (...argv: string[]) =>
+    run(["stonith", "-t", "wti_nps", `ipaddr=${host}`, "password=glue", ...argv], { timeoutMs: LONG_MS });
+  assert.match(await stonith("-l"), /alpha-2\nbeta/);
+  for (const action of ["off", "on", "reset"]) await stonith("-T", action, "alpha-2");
+  assert.deepEqual(thrown, ["2 off", "2 on", "2 off", "2 on"]);
+});
