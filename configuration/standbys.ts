@@ -5,8 +5,8 @@ import { readFailback } from "./groups.ts";
 
 export const INTERFACE_NAME = /^[^\s/]{1,15}$/;
 export const POLLING_FIELDS = ["standby", "failback", "downAfter"] as const;
-const BACK_AFTER_MS = 30_000;
-const DOWN_AFTER_MS_MIN = 80;
+export const BACK_AFTER_MS = 30_000;
+export const DOWN_AFTER_MS_MIN = 80;
 
 const written = ({ value }: FieldLocation, key: string): unknown =>
   value instanceof Map ? value.get(key) : undefined;

@@ -6,6 +6,15 @@ import type { NeedsMacOptions } from "./needsmac.ts";
 export function addNet(program: Command): void {
   const net = program.command("net").description("examine the networks that this machine is connected to");
   net
+    .command("discover")
+    .description("find which interfaces share a net, name wrong cabling, and propose the node file's cards")
+    .option("--json", "print one JSON object")
+    .action(async ({ json = false }: { json?: boolean }) => {
+      const { discover } = await import("./discover.ts");
+      const isTyped = program.getOptionValueSource("config") === "cli";
+      await discover(program.opts<{ config: string }>().config, isTyped, json);
+    });
+  net
     .command("needs-mac")
     .description("test whether the neighbours follow a moved address; sends frames from a second MAC address")
     .argument("[neighbour...]", "the routers and clients to test (default: the gateway and known neighbours)")

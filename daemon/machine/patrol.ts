@@ -8,6 +8,7 @@ import { addressesOf, type Batch } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
 import { createAddressBlock } from "../../network/addressblock.ts";
 import { addressesOn, readLinks } from "../../network/links.ts";
+import { allInterfaceNames } from "../../network/port.ts";
 import { describeOrderingCycle } from "../../services/agents/unitorder.ts";
 import type { Finding, FoundAddress } from "../../services/types.ts";
 import type { EventLoop } from "../loop.ts";
@@ -48,7 +49,7 @@ export async function patrol(
   loop: EventLoop,
   log: Logger,
 ): Promise<{ close(): void }> {
-  const interfaces = file.cards.map((iface) => iface.name);
+  const interfaces = allInterfaceNames(file.cards);
   const block = createAddressBlock(file.node, interfaces, file.guard);
   let found: readonly Finding[] = [];
   let outside: readonly Finding[] = [];

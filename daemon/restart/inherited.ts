@@ -3,6 +3,7 @@
  * inherits an open gate (G4). The gate's timer expires within half a TTL, and reading the store may take
  * longer. So the gate is renewed here, under the usual rule (G1), until the event loop takes over.
  */
+
 import type { NodeFile } from "../../configuration/node.ts";
 import { addressesOf } from "../../consensus/ledger/types.ts";
 import { LeaseholdError } from "../../errors.ts";
@@ -11,6 +12,7 @@ import { type Guard, gateAnswered, nextGateOperation } from "../../network/guard
 import { bootNow } from "../../network/kernel/clock.ts";
 import { addressesOn, readLinks } from "../../network/links.ts";
 import type { Gate } from "../../network/port.ts";
+import { allInterfaceNames } from "../../network/port.ts";
 import type { HandedOver } from "../../services/types.ts";
 import { awaitInheritance, type Inheritance } from "./nextprocess.ts";
 
@@ -34,7 +36,7 @@ export async function inherit(
  */
 async function tryGuard({ node, cards, guard }: Parameters<typeof inherit>[0]): Promise<GuardCheck | null> {
   if (cards.length === 0) return null;
-  const gate = createGate({ node, cards: cards.map(({ name }) => name), guard });
+  const gate = createGate({ node, cards: allInterfaceNames(cards), guard });
   try {
     const check = await gate.checkGuard();
     if (check.ok || !gate.isOpen()) return check;

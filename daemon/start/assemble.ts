@@ -19,14 +19,18 @@ import { createGate } from "../../network/gate.ts";
 import { createAlarm } from "../../network/kernel/alarm.ts";
 import { bootNow, timerNow, wallClock } from "../../network/kernel/clock.ts";
 import { raisePriority } from "../../network/kernel/priority.ts";
+import { addressesOn, readLinks } from "../../network/links.ts";
 import { setAside } from "../../network/mac/setaside.ts";
 import { countPackets } from "../../network/packetcounter.ts";
+import { allInterfaceNames } from "../../network/port.ts";
+import { spotLocalMoves } from "../../network/standby/localmoves.ts";
 import { openWatch } from "../../network/watch.ts";
 import { encodeEnvelopes } from "../../proto/codec.ts";
 import { createHolder } from "../../services/holder.ts";
 import type { HandedOver } from "../../services/types.ts";
 import type { ApiThread } from "../api/thread.ts";
 import { inspectOutlet } from "../fence/outlets.ts";
+import { directPolling } from "../interfaces/engineside.ts";
 import { keepRenewing } from "../keys/renewal.ts";
 import { EventLoop } from "../loop.ts";
 import type { OpenCondition } from "../machine/condition.ts";
@@ -186,7 +190,7 @@ interface Opened {
   readonly condition: OpenCondition;
 }
 
-const interfaceNames = ({ cards }: NodeFile): string[] => cards.map(({ name }) => name);
+const interfaceNames = ({ cards }: NodeFile): string[] => allInterfaceNames(cards);
 
 function watchIpTraffic(
   { file, log }: StartDeps,
@@ -346,10 +350,12 @@ async function initializeHolder(
 }
 
 /** Starts to follow changes of the network, the machine and the membership. */
-async function startWatchers({ file, log, loop }: StartDeps, opened: Opened, parts: NodeParts) {
+async function startWatchers(deps: StartDeps, opened: Opened, parts: NodeParts) {
+  const { file, log, loop } = deps;
   const { replica, document, condition } = opened;
   const { gate, thread, ours, actions } = opened.machine;
   const { streams } = opened.transports;
+  const isLocalMove = spotLocalMoves(file.cards, () => addressesOn(readLinks()));
   const watch = openWatch({
     cards: interfaceNames(file),
     gate: gate.watched,
@@ -357,15 +363,39 @@ async function startWatchers({ file, log, loop }: StartDeps, opened: Opened, par
     onChange: (change) => {
       // Reading all interfaces for each of a thousand floating addresses would stall the engine.
       if (!("ip" in change) || whyStationary(file.cards, change.ip) !== null) condition.changed();
-      actions.notified(change);
+      if (!isLocalMove(change)) actions.notified(change);
     },
   });
+  const stopPolling = startPolling(deps, opened);
   const foreign = await patrol(file, document, thread, ours, loop, log);
   const stopCounters = shareCounters(parts);
   const onChange = (listener: () => void) => loop.onChange(listener);
   const stopPeers = opened.paths.stop;
   const stopRemoval = reportRemoval(file.node, replica, onChange, streams, log);
-  return { watch, foreign, stopCounters, stopPeers, stopRemoval };
+  return { watch, stopPolling, foreign, stopCounters, stopPeers, stopRemoval };
+}
+
+function startPolling({ file, log }: StartDeps, opened: Opened): () => void {
+  const { replica, document, condition, machine } = opened;
+  const { heartbeats, keyring, afterHeartbeat } = opened.transports;
+  return directPolling({
+    self: file.node,
+    cards: file.cards,
+    document,
+    reported: () => replica.ledger.cards,
+    silenceOf: (peer, path) => heartbeats.silenceOf(peer, path),
+    looksWell: (name) => condition.looksWell(name),
+    thread: machine.thread,
+    keyring,
+    onHeartbeat: (listener) => {
+      afterHeartbeat.add(listener);
+      return () => afterHeartbeat.delete(listener);
+    },
+    now: bootNow,
+    toHolder: (change) => machine.actions.notified(change),
+    toStatus: (report) => condition.polled(report),
+    warn: (text) => log.warn(text),
+  });
 }
 
 /** Groups the parts by the step of the shutdown that closes them. */
@@ -391,6 +421,7 @@ function partsToClose(
       close: () => {
         stopNotifying();
         watchers.stopPeers();
+        watchers.stopPolling();
         watchers.stopCounters();
         watchers.stopRemoval();
         watchers.watch.close();

@@ -169,6 +169,7 @@ export async function openTransports(deps: StartDeps, { document, incarnation }:
   const peers = document.nodes.map((n) => ({ node: n.name, addresses: n.addresses }));
   const serial = await openSerial(deps);
   const callers = new Callers();
+  const afterHeartbeat = new Set<() => void>();
   const heartbeats = await openHeartbeats({
     self,
     cluster: document.cluster,
@@ -181,7 +182,10 @@ export async function openTransports(deps: StartDeps, { document, incarnation }:
       together: (readable) => datagramsOf(readable, (ip) => zoneOf(ip, file.cards)),
       address: socketAddress,
     },
-    onHeartbeat: (heartbeat) => loop.toReplica({ type: "heartbeat", heartbeat }),
+    onHeartbeat: (heartbeat) => {
+      loop.toReplica({ type: "heartbeat", heartbeat });
+      for (const listener of afterHeartbeat) listener();
+    },
     onCaller: (from, path, ip) => callers.called(from, path, ip),
     note,
     now: bootNow,
@@ -226,6 +230,7 @@ export async function openTransports(deps: StartDeps, { document, incarnation }:
     ownAddresses,
     serial,
     callers,
+    afterHeartbeat,
     heartbeats,
     streams,
     calls,

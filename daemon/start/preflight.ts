@@ -1,11 +1,14 @@
 /** Collects all problems that can be found before a start, for `leaseholdd --check`. */
 
 import type { NodeFile, NodeSettings } from "../../configuration/node.ts";
+import { DOWN_AFTER_MS_MIN } from "../../configuration/standbys.ts";
 import { LeaseholdError, messageOf } from "../../errors.ts";
 import { type Identity, loadIdentity } from "../../identity/identity.ts";
 import { createGate } from "../../network/gate.ts";
 import { describeFault, faultsOf, readLinks } from "../../network/links.ts";
 import { checkTakeovers } from "../../network/mac/setaside.ts";
+import { allInterfaceNames } from "../../network/port.ts";
+import { usualDownAfter } from "../../network/standby/types.ts";
 import { openClockWatch } from "../machine/condition.ts";
 import { missingPerl } from "../machine/programs.ts";
 
@@ -49,6 +52,9 @@ export async function preflight(file: NodeSettings & Partial<NodeFile>): Promise
   if (root !== null) return { problems: [...problems, root], warnings };
   warnings.push(...faultsOf(file.cards, readLinks()).map(describeFault));
   problems.push(...checkTakeovers(file.macTakeover ?? []));
+  const standbys = await checkStandbys(file);
+  problems.push(...standbys.problems);
+  warnings.push(...standbys.warnings);
   const clock =
     identity === null || document === null
       ? null
@@ -56,7 +62,7 @@ export async function preflight(file: NodeSettings & Partial<NodeFile>): Promise
   await clock?.inquire();
   const own = document?.nodes.find(({ name }) => name === file.node);
   if (own?.role !== "witness" || file.cards.length > 0) {
-    const gate = createGate({ node: file.node, cards: file.cards.map((c) => c.name), guard: file.guard });
+    const gate = createGate({ node: file.node, cards: allInterfaceNames(file.cards), guard: file.guard });
     const guard = await gate.checkGuard();
     gate.close();
     if (!guard.ok) problems.push(guard.detail);
@@ -65,5 +71,27 @@ export async function preflight(file: NodeSettings & Partial<NodeFile>): Promise
   }
   // The clock comes last, because measuring its rate takes time.
   warnings.push(...(clock?.warnings() ?? []));
+  return { problems, warnings };
+}
+
+async function checkStandbys({ cards, node, cluster }: NodeSettings & Partial<NodeFile>): Promise<Preflight> {
+  if (cards.every(({ standby }) => standby === undefined)) return { problems: [], warnings: [] };
+  const { survey } = await import("../../network/standby/edges/survey.ts");
+  const { judgeStandbys, miswiring } = await import("../../network/standby/wiring.ts");
+  const links = await survey({ only: allInterfaceNames(cards) });
+  const { problems, warnings } = judgeStandbys(cards, links);
+  warnings.push(...miswiring(cards, links));
+  if (cluster === undefined || cluster.document.nodes.length === 1) return { problems, warnings };
+  const { nodes, timing } = cluster.document;
+  const paths = nodes.find(({ name }) => name === node)?.addresses ?? [];
+  const only = cards.find(({ addresses }) => paths.every((path) => addresses.some(({ ip }) => ip === path)));
+  const enough = timing.suspectAfter - 2 * timing.heartbeat;
+  if (only?.standby !== undefined && (only.downAfter ?? usualDownAfter(timing.ttl)) > enough) {
+    const shorter = enough < DOWN_AFTER_MS_MIN ? "" : `, or set downAfter: ${enough}ms`;
+    warnings.push(
+      `all heartbeats use ${only.name}, so if it fails silently the groups move before ${only.standby.name} ` +
+        `takes over; add a second heartbeat path${shorter}`,
+    );
+  }
   return { problems, warnings };
 }

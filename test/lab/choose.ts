@@ -2,6 +2,7 @@
 
 import { UPGRADE } from "../upgrade/scenario.ts";
 import { CONTROL, EVERYDAY, SCENARIOS, type Scenario } from "./scenarios.ts";
+import { STANDBYS } from "./standby/scenarios.ts";
 import { THREE_FENCED } from "./threefenced.ts";
 import { TWO_NODES } from "./twonodes.ts";
 import { TWO_RISKING } from "./tworisk.ts";
@@ -10,6 +11,7 @@ import { TWO_RISKING } from "./tworisk.ts";
 export const ALL: readonly Scenario[] = [
   ...SCENARIOS,
   ...EVERYDAY,
+  ...STANDBYS,
   UPGRADE,
   ...THREE_FENCED,
   ...TWO_NODES,
@@ -17,7 +19,7 @@ export const ALL: readonly Scenario[] = [
 ];
 
 /** The default selection. The upgrade and the scenarios for two nodes run only when named. */
-const USUAL: readonly Scenario[] = [...SCENARIOS, ...EVERYDAY];
+const USUAL: readonly Scenario[] = [...SCENARIOS, ...EVERYDAY, ...STANDBYS];
 
 /** `*` and `?` as in a shell. The control run plays only when it is named in full. */
 export function chooseScenarios(

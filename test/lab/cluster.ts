@@ -21,6 +21,7 @@ import { type DeviceKind, type Rack, raiseRack } from "./power/rack.ts";
 import { grantsAfterProofs } from "./power/recorder.ts";
 import { type LogLine, parseLogLine, type Status, whatIsMissing } from "./reading.ts";
 import { inside, type Ran, run, sleep, tryRun, until } from "./shell.ts";
+import { STANDBY_FIELDS, wireStandbys } from "./standby/wiring.ts";
 import type { Mains } from "./switching.ts";
 import { timingOf } from "./times.ts";
 import { PAIR_NAMES, type PairKind, type PairLab, raisePairLab } from "./twolab.ts";
@@ -35,6 +36,8 @@ export interface ClusterOptions {
   readonly nodes?: readonly NodeName[];
   /** How many of them are nodes of the cluster at first; absent: all. Every one has secrets. */
   readonly founders?: number;
+  /** Every machine has a standby interface on the LAN. A text gives further fields of its primary. */
+  readonly standbys?: true | string;
   readonly smallDisk?: SmallDisk;
   /** A voter that holds nothing. Its node file names no interfaces. */
   readonly witness?: NodeName;
@@ -68,6 +71,7 @@ export class Cluster {
   #pair: PairLab | null = null;
   #rack: Rack | null = null;
   readonly #patient: boolean;
+  readonly #lanFields: string;
   readonly #hard: boolean;
   /** Serializes the changes to the machines' power. */
   #power: Promise<unknown> = Promise.resolve();
@@ -80,6 +84,9 @@ export class Cluster {
     this.#witness = options.witness ?? null;
     this.#founders = options.founders ?? lab.plan.nodes.length;
     this.#hard = options.hard === true;
+    const { standbys } = options;
+    this.#lanFields =
+      standbys === undefined ? "" : `, ${STANDBY_FIELDS}${standbys === true ? "" : `, ${standbys}`}`;
     this.#patient = options.patient === true;
   }
 
@@ -94,6 +101,7 @@ export class Cluster {
         options.pair === undefined ? options.device !== undefined : !options.pair.startsWith("risk");
       if (switched) cluster.#rack = await raiseRack(options.device ?? "lab", lab, cluster.#mains());
       if (options.pair !== undefined) cluster.#pair = await raisePairLab(options.pair, lab, cluster.#rack);
+      if (options.standbys !== undefined) await wireStandbys(lab);
       if (options.installed !== undefined)
         for (const node of cluster.names) await cluster.install(node, options.installed);
       await cluster.#prepare();
@@ -240,6 +248,7 @@ export class Cluster {
         cluster: document,
         log: this.logOf(node.name),
         guard: this.#guard,
+        lanFields: this.#lanFields,
         isWitness: node.name === this.#witness,
       });
       const more = this.#pair?.nodeLines(node.name) ?? [];

@@ -25,6 +25,8 @@ export function nodeDocument(
     readonly guard: "on" | "off";
     /** A witness names no interfaces. */
     readonly isWitness: boolean;
+    /** Further fields of the LAN interface, each after a comma. */
+    readonly lanFields?: string;
   },
 ): string[] {
   return [
@@ -35,7 +37,9 @@ export function nodeDocument(
     `cluster: ${file.cluster}`,
     ...(file.isWitness ? [] : ["cards:"]),
     ...(file.isWitness ? [] : [cards.lan, cards.hb]).map(
-      (iface) => `  - {name: ${iface.card}, role: primary, address: ${iface.ip}/${iface.prefix}}`,
+      (iface) =>
+        `  - {name: ${iface.card}, role: primary, address: ${iface.ip}/${iface.prefix}` +
+        `${iface === cards.lan ? (file.lanFields ?? "") : ""}}`,
     ),
     `log: {file: ${file.log}, level: info}`,
     `guard: "${file.guard}"`,

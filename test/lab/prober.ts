@@ -96,8 +96,9 @@ function hearArp(): void {
     if (source < 0 || packet.targetMac !== arp.mac) continue;
     const slot = slotOf(source);
     if (slot < 0) continue;
-    let owner = owners.indexOf(packet.senderMac);
-    if (owner < 0) owner = owners.push(packet.senderMac) - 1;
+    const mac = options.primaries?.[packet.senderMac] ?? packet.senderMac;
+    let owner = owners.indexOf(mac);
+    if (owner < 0) owner = owners.push(mac) - 1;
     if (owner < 8) masks[slot] = masks[slot]! | (1 << owner);
   }
 }

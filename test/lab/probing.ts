@@ -1,16 +1,20 @@
 /** Starts the prober in the client's namespace and collects its output. */
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import type { Lab } from "./lab.ts";
 import { inside, until } from "./shell.ts";
+import { standbyMac } from "./standby/wiring.ts";
 
 export interface ProberOptions {
   readonly target: string;
   readonly echoInterface: string;
   readonly arpInterface: string;
   readonly arpSources: readonly string[];
+  /** The answers of a standby interface count for its primary: an owner is a machine. By MAC address. */
+  readonly primaries?: Readonly<Record<string, string>>;
   /** Room for a run of this length, ms; what comes later is not measured. Three minutes when left out. */
   readonly longestMs?: number;
 }
@@ -79,6 +83,7 @@ export async function startProber(
     echoInterface: icmp.card,
     arpInterface: arp.card,
     arpSources,
+    primaries: Object.fromEntries(lab.plan.nodes.map((node) => [standbyMac(node), node.cards.lan.mac])),
     ...(longestMs === undefined ? {} : { longestMs }),
   };
   const child = spawnProber(lab.plan.clientNamespace, options);

@@ -55,6 +55,8 @@ export interface Scenario {
   readonly pair?: PairKind;
   /** Three machines with fence devices, and a group with `proofs: hard`. */
   readonly hard?: true;
+  /** Every machine has a standby interface on the LAN. */
+  readonly standbys?: true;
   /** Every machine has the released build installed at first. */
   readonly installed?: "released";
   /** The client's numbers say nothing here, so that a pause of its prober voids no run. */

@@ -116,11 +116,13 @@ const KINDS: readonly {
   readonly groups: "one" | "pair";
   readonly pair?: PairKind;
   readonly hard?: true;
+  readonly standbys?: true;
   readonly installed?: "released";
 }[] = [
   { guard: "on", groups: "one" },
   { guard: "on", groups: "one", installed: "released" },
   { guard: "on", groups: "pair" },
+  { guard: "on", groups: "one", standbys: true },
   { guard: "off", groups: "one" },
   { guard: "on", groups: "one", hard: true },
   { guard: "on", groups: "one", pair: "switch" },
@@ -143,6 +145,7 @@ export async function playAll(
     scenario.guard === kind.guard &&
     (scenario.groups ?? "one") === kind.groups &&
     scenario.hard === kind.hard &&
+    scenario.standbys === kind.standbys &&
     scenario.pair === kind.pair &&
     scenario.installed === kind.installed;
   const kinds = KINDS.filter((kind) => scenarios.some((scenario) => fits(scenario, kind)));

@@ -1,9 +1,11 @@
 /** The engine's end of the machine thread: starts it, calls it, and replaces it after an error (M4). */
+
 import { once } from "node:events";
 import { statSync } from "node:fs";
 import { SHARE_ENV, Worker } from "node:worker_threads";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { LeaseholdError, messageOf } from "../../../errors.ts";
+import type { PollingReport } from "../../../network/standby/types.ts";
 import type { HolderEvent } from "../../../services/types.ts";
 import type { FromMachine, MachineCalls, MachineSettings, ToMachine } from "./protocol.ts";
 import { Signals } from "./signals.ts";
@@ -46,6 +48,7 @@ export class MachineThread {
   readonly #signals = new Signals();
   readonly #calls = new Map<number, Call>();
   readonly #restartListeners: (() => void)[] = [];
+  #onPolled: (report: PollingReport) => void = () => {};
   #worker!: Worker;
   #lastCall = 0;
   #sent = 0;
@@ -85,6 +88,10 @@ export class MachineThread {
   /** Calls back when a new thread has replaced one that ended. It knows only its settings. */
   onRestart(listener: () => void): void {
     this.#restartListeners.push(listener);
+  }
+
+  onPolled(listener: (report: PollingReport) => void): void {
+    this.#onPolled = listener;
   }
 
   /** Detects a thread that takes no messages. The renewals of a holder drive this, so it needs no timer. */
@@ -130,6 +137,9 @@ export class MachineThread {
         return;
       case "log":
         this.#options.log(message.level, message.fields, message.text);
+        return;
+      case "polled":
+        this.#onPolled(message.report);
         return;
       case "returned":
         this.#answered(message.id)?.resolve(message.value);

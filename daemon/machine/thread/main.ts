@@ -15,6 +15,7 @@ import { createCheckRunner } from "../../../services/agents/checkrunner.ts";
 import { unitStates } from "../../../services/agents/unit.ts";
 import { createRunner } from "../../../services/runner.ts";
 import type { HolderEvent } from "../../../services/types.ts";
+import { openPolledInterfaces } from "../../interfaces/threadside.ts";
 import { Machine } from "../actions.ts";
 import { serviceOf } from "../names.ts";
 import type { FromMachine, MachineCalls, MachineSettings, ToMachine } from "./protocol.ts";
@@ -53,8 +54,20 @@ function open({ node, runtime, cards, macTakeover = [], urgent }: MachineSetting
   });
   runner.onExit((name, why, byGuard) => feed({ type: "service-exited", ...serviceOf(name), why, byGuard }));
   runner.onReturn((name) => feed({ type: "service-returned", ...serviceOf(name) }));
-  const interfaceFor = (ip: string) =>
-    cards.find((iface) => subnetsOn(iface).some((own) => inSubnet(ip, own))) ?? null;
+  const polled = openPolledInterfaces({
+    node,
+    runtime,
+    cards,
+    inOrder: (work) => machine.inOrder(work),
+    announce: (iface, ip) => announcer.announce(iface, ip),
+    onSwitched: () => upkeep.follow(),
+    report: (report) => post({ type: "polled", report }),
+    log,
+  });
+  const interfaceFor = (ip: string) => {
+    const primary = cards.find((iface) => subnetsOn(iface).some((own) => inSubnet(ip, own)));
+    return primary === undefined ? null : polled.carrying(primary);
+  };
   const upkeep = new Upkeep({
     addresses,
     announcer,
@@ -86,6 +99,7 @@ function open({ node, runtime, cards, macTakeover = [], urgent }: MachineSetting
     reserve: (units) => runner.reserve(units),
     units: () => runner.units(),
     outsiders: () => runner.outsiders(),
+    poll: polled.poll,
     unitStates,
     activatorsOf,
     prepare: (ip) => machine.prepare(ip),
@@ -93,6 +107,7 @@ function open({ node, runtime, cards, macTakeover = [], urgent }: MachineSetting
   };
   // The process may outlive this thread, and Node.js does not know these sockets.
   process.once("exit", () => {
+    polled.close();
     upkeep.close();
     announcer.close();
     addresses.close();

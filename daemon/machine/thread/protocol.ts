@@ -1,9 +1,12 @@
 /** What crosses between the engine and the machine thread. All of it is plain data. */
+
 import type { MacTakeover, Neighbour, NetworkInterface } from "../../../network/port.ts";
+import type { PollingReport } from "../../../network/standby/types.ts";
 import type { activatorsOf } from "../../../services/agents/activators.ts";
 import type { unitStates } from "../../../services/agents/unit.ts";
 import type { Runner } from "../../../services/runner.ts";
 import type { HolderEvent } from "../../../services/types.ts";
+import type { PolledInterfaces } from "../../interfaces/threadside.ts";
 import type { ThreadAction } from "../actions.ts";
 
 export interface MachineSettings {
@@ -16,6 +19,7 @@ export interface MachineSettings {
 
 /** What the engine may ask besides the holder's actions. A call begins after all earlier address work. */
 export interface MachineCalls extends Pick<Runner, "running" | "reserve" | "units" | "outsiders"> {
+  readonly poll: PolledInterfaces["poll"];
   readonly unitStates: typeof unitStates;
   readonly activatorsOf: typeof activatorsOf;
   prepare(ip: string): void;
@@ -36,6 +40,7 @@ export type ToMachine =
 export type FromMachine =
   | { readonly type: "loaded" }
   | { readonly type: "events"; readonly events: readonly HolderEvent[] }
+  | { readonly type: "polled"; readonly report: PollingReport }
   | { readonly type: "returned"; readonly id: number; readonly value: unknown }
   | { readonly type: "threw"; readonly id: number; readonly message: string }
   | {
