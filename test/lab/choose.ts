@@ -1,6 +1,7 @@
 /** Selects scenarios by the pattern on the command line. Pure. */
 
 import { UPGRADE } from "../upgrade/scenario.ts";
+import { MAC_MOVES } from "./macmoves.ts";
 import { CONTROL, EVERYDAY, SCENARIOS, type Scenario } from "./scenarios.ts";
 import { STANDBYS } from "./standby/scenarios.ts";
 import { THREE_FENCED } from "./threefenced.ts";
@@ -12,6 +13,7 @@ export const ALL: readonly Scenario[] = [
   ...SCENARIOS,
   ...EVERYDAY,
   ...STANDBYS,
+  MAC_MOVES,
   UPGRADE,
   ...THREE_FENCED,
   ...TWO_NODES,

@@ -66,6 +66,8 @@ export interface Scenario {
   /** The switch does not do what it says, so that nothing can be concluded from what it did. */
   readonly deviceLies?: boolean;
   bound?(cluster: Cluster): Bound;
+  /** Changes the cluster before the client measures. Resolves with how to undo that afterwards. */
+  prepare?(cluster: Cluster): Promise<() => Promise<void>>;
   /** Breaks, waits, and heals. */
   play(stage: Stage): Promise<void>;
 }
@@ -336,6 +338,7 @@ async function seenBySomebody(cluster: Cluster): Promise<void> {
 /** Plays one scenario once on a cluster that has settled, and leaves it settled. */
 export async function playScenario(cluster: Cluster, scenario: Scenario, times = 1): Promise<Run> {
   if (scenario.pair !== undefined || scenario.hard) await seenBySomebody(cluster);
+  const undo = await scenario.prepare?.(cluster);
   const { holder, leader, prober, second } = await onStage(cluster, scenario);
   await sleep(300);
   const deeds: Deed[] = [];
@@ -357,6 +360,7 @@ export async function playScenario(cluster: Cluster, scenario: Scenario, times =
   const probe = await prober.stop();
   const other = (await second?.stop()) ?? null;
   seen.push(...cluster.grantsAfterProofs(beganWall));
+  await undo?.();
   const group = webOf(after);
   return {
     scenario: scenario.name,
