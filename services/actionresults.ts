@@ -134,10 +134,12 @@ export function serviceReturned(local: LocalGroup, name: string): HolderAction[]
   return [note(local, "info", `${name} was started by hand and runs under its guard`)];
 }
 
-/** The machine thread that ran the services has ended. The next one adopts them like a predecessor's (M4). */
-export function servicesUnwatched(local: LocalGroup): void {
-  for (const { resource } of local.members.filter(isService))
-    if (resource.presence === "present") resource.presence = "left";
+/** A new machine thread adopts the services, and learns of the addresses by their announcements (M4). */
+export function threadReplaced(local: LocalGroup): void {
+  for (const member of local.members) {
+    if (isAddress(member)) member.announced = NOT_ANNOUNCED;
+    else if (member.resource.presence === "present") member.resource.presence = "left";
+  }
 }
 
 function exited(

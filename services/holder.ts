@@ -9,7 +9,7 @@
 import type { Millis } from "../consensus/core/types.ts";
 import { type GroupName, sameSession } from "../consensus/ledger/types.ts";
 import { assert } from "../errors.ts";
-import { groupEnded, serviceExited, serviceReturned, servicesUnwatched } from "./actionresults.ts";
+import { groupEnded, serviceExited, serviceReturned, threadReplaced } from "./actionresults.ts";
 import { addressClaimed } from "./conflicts.ts";
 import { groupsToEvaluate, noteDue, touchAddress } from "./dirtygroups.ts";
 import { addressChanged, addressesSeen, documentChanged, noteEnd } from "./externalchanges.ts";
@@ -138,7 +138,7 @@ function applyEvent(holder: Holder, event: HolderEvent, now: Millis): HolderActi
     case "several":
       return event.events.flatMap((each) => applyEvent(holder, each, now));
     case "machine-restarted":
-      for (const local of holder.localGroups.values()) servicesUnwatched(local);
+      for (const local of holder.localGroups.values()) threadReplaced(local);
       // The new thread learns the addresses and their routes from the announcements.
       for (const { members } of holder.localGroups.values())
         for (const member of members) member.announced = NOT_ANNOUNCED;

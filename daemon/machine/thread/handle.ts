@@ -108,7 +108,7 @@ export class MachineThread {
 
   /** Drops queued work, and resolves when the thread can act no more (M5). Services keep running. */
   close(): Promise<void> {
-    if (this.#failure !== null) return Promise.resolve();
+    if (this.#failure !== null || this.#onClosed !== null) return Promise.resolve();
     return new Promise((resolve) => {
       this.#onClosed = resolve;
       this.#signals.halt();
