@@ -2,7 +2,7 @@
 
 import type { Cidr, NetworkInterface } from "../network/port.ts";
 import { subnetsOn } from "../network/port.ts";
-import { formatCidr, inSubnet, parseAddress, parseCidr, unusable } from "./addresses.ts";
+import { formatCidr, inSubnet, isLinkLocal, parseAddress, parseCidr, unusable } from "./addresses.ts";
 import { type FieldLocation, type FieldReader, type Fields, isGiven } from "./fieldreader.ts";
 import {
   checkStandbyEntry,
@@ -79,7 +79,7 @@ function readInterface(
   if (stationary === undefined || stationary === null || addresses.includes(null)) return null;
   const fixed = addresses.filter((address) => address !== null);
   const [first] = places;
-  if (first !== undefined && parseAddress(stationary.ip)?.family !== 4) {
+  if (first !== undefined && stationary.ip.includes(":") && fixed.some(({ ip }) => !ip.includes(":"))) {
     reading.complain(first, `is ${formatCidr(stationary)}; expected an IPv4 address first: ${STATIONARY}`);
     return null;
   }
@@ -120,7 +120,7 @@ function readFixed(reading: FieldReader, at: FieldLocation): Cidr | null {
   const cidr = text === null ? null : parseCidr(text);
   const address = cidr === null ? null : parseAddress(cidr.ip);
   if (cidr === null || address === null) return null;
-  const why = unusable(address, cidr.prefix);
+  const why = isLinkLocal(cidr.ip) ? null : unusable(address, cidr.prefix);
   if (why === null) return cidr;
   reading.complain(at, `${text} ${why}; expected ${STATIONARY}`);
   return null;
@@ -131,7 +131,7 @@ function checkApart(reading: FieldReader, earlier: NetworkInterface, later: Writ
   subnetsOn(later.card).forEach((address, i) => {
     const place = later.places[i];
     const same = subnetsOn(earlier).find((a) => inSubnet(address.ip, a) || inSubnet(a.ip, address));
-    if (place === undefined || same === undefined) return;
+    if (place === undefined || same === undefined || isLinkLocal(address.ip)) return;
     const text = `${formatCidr(address)} lies in the subnet of interface ${earlier.name} (${formatCidr(same)})`;
     reading.complain(place, `${text}; expected a separate subnet for each interface`);
   });

@@ -5,7 +5,7 @@ import { type NodeId, nodeId } from "../consensus/core/types.ts";
 import { addressesOf, type ClusterDocument } from "../consensus/ledger/types.ts";
 import { LeaseholdError } from "../errors.ts";
 import { fixedAddresses, type MacTakeover, type NetworkInterface } from "../network/port.ts";
-import { formatCidr } from "./addresses.ts";
+import { formatCidr, isLinkLocal } from "./addresses.ts";
 import { type ClusterFile, readDocument } from "./cluster.ts";
 import { type FieldLocation, FieldReader, type Fields, isGiven, readName } from "./fieldreader.ts";
 import { interfaceFor, readInterfaces } from "./interfaces.ts";
@@ -185,7 +185,7 @@ function checkPlace(
   checkSerial(reading, fields("serial"), String(name), document);
   if (settings === null || own.role === "witness") return; // A witness needs no `cards`.
   const fixed = new Set(settings.cards.flatMap(fixedAddresses).map(({ ip }) => ip));
-  for (const address of own.addresses.filter((ip) => !fixed.has(ip)))
+  for (const address of own.addresses.filter((ip) => !fixed.has(ip) && !isLinkLocal(ip)))
     reading.complain(
       fields("cards"),
       `no interface has ${address}, which the cluster document gives to ${name}`,

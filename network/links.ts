@@ -1,5 +1,5 @@
 /** Reads the node's interfaces and finds their faults. */
-import { canonical } from "./kernel/ipv6.ts";
+import { addressBytes, canonical, isLinkLocal } from "./kernel/ipv6.ts";
 import { listAddresses, listLinks, openRoute } from "./kernel/rtnetlink.ts";
 import { interfaceIndex, KernelError } from "./kernel/syscalls.ts";
 import type { Cidr, NetworkInterface } from "./port.ts";
@@ -118,6 +118,8 @@ export function faultsOf(
       faults.push(fault("link", `${name} is down`, `bring it up with: ip link set ${name} up`, true));
     else if (!link.carrier) faults.push(fault("link", `${name} has no cable`, "", true));
     for (const { ip, prefix } of addresses) {
+      // Links list no link-local addresses. A missing one shows as a lost path.
+      if (isLinkLocal(addressBytes(ip))) continue;
       const same = link.addresses.find((address) => address.ip === canonical(ip));
       if (same === undefined) {
         const lacking = [

@@ -20,6 +20,8 @@ export interface DialOptions {
   readonly self: Hello;
   readonly peer: NodeId;
   readonly address: string;
+  /** The local address. Undefined: the kernel chooses. */
+  readonly source?: string | undefined;
   readonly port: number;
   readonly secureContext: SecureContext;
   readonly silenceAfter: number;
@@ -76,6 +78,7 @@ export class DialledStream {
     this.#dialTimer = setTimeout(() => this.#fail("no answer in time"), options.dialTimeout);
     this.#socket = connectTls({
       host: address,
+      ...(options.source === undefined ? {} : { localAddress: options.source }),
       port,
       secureContext: options.secureContext,
       servername: tlsNameOf(peer),

@@ -87,6 +87,8 @@ export interface OpenHeartbeats extends HeartbeatSocket {
   silenceOf(peer: NodeId, path: number): number;
   /** This node's address on each path. */
   readonly addresses: readonly string[];
+  /** The address from which the heartbeats of a path leave, if one is bound. */
+  sourceOf(path: number): string | undefined;
   /** Follows the document: this node's addresses, `warnAfter`, encryption and multicast. */
   configure(document: Settings): void;
   /** The first signs; all are accepted. */
@@ -171,6 +173,8 @@ class Heartbeats implements OpenHeartbeats {
   #seal: PacketSeal;
   #times: PathTimes | null = null;
   #lastSent: Heartbeat | null = null;
+  /** The time that a packet waits for the handling of its first copy is not a delay of its path. */
+  #wokeAt: number | null = null;
   #closed = false;
 
   constructor(options: HeartbeatOptions) {
@@ -183,7 +187,14 @@ class Heartbeats implements OpenHeartbeats {
     this.dropped = this.#drops.counts;
     // A packet may come once by unicast and once by multicast on each path, and once by the serial line.
     this.#filter = new ReplayFilter(2 * options.addresses.length + 1);
-    this.#sockets = new PathSockets({ ...options, drops: this.#drops, onPacket: this.#receive.bind(this) });
+    this.#sockets = new PathSockets({
+      ...options,
+      drops: this.#drops,
+      onPacket: this.#receive.bind(this),
+      onWake: () => {
+        this.#wokeAt = null;
+      },
+    });
     this.#watch = new PathWatch(this.#paths, this.#drops, options.now);
     this.#floodLimiter = new FloodLimiter((shut) => this.#admit(shut));
     this.setPeers(options.peers);
@@ -208,6 +219,10 @@ class Heartbeats implements OpenHeartbeats {
     }
     for (const node of [...this.#paths.keys()]) if (!this.#routes.has(node)) this.#paths.delete(node);
     if (this.#floodLimiter.isShut) this.#admit(true);
+  }
+
+  sourceOf(path: number): string | undefined {
+    return this.#sockets.sourceOf(path);
   }
 
   bind(): void {
@@ -372,7 +387,8 @@ class Heartbeats implements OpenHeartbeats {
     const receivedAt = this.#options.now();
     if (freshness.latestOnPath) {
       record.heardAt = receivedAt;
-      if (this.#lastSent !== null) measureDelay(record, heartbeat, this.#lastSent, receivedAt);
+      this.#wokeAt = this.#isSerial(path) ? receivedAt : (this.#wokeAt ?? receivedAt);
+      if (this.#lastSent !== null) measureDelay(record, heartbeat, this.#lastSent, this.#wokeAt);
       this.#multicast
         .get(path)
         ?.heard(heartbeat.from, byMulticast, isMulticastEnough(packet, path), receivedAt);

@@ -19,6 +19,7 @@ export interface OutgoingOptions {
   readonly port: number;
   /** Adds the zone to a link-local address. */
   readonly hostOf: (ip: string, path: number) => string;
+  readonly sourceOf: (path: number) => string | undefined;
   readonly timing: StreamTiming;
   /** The longest pause between two rounds of dials now, milliseconds. */
   readonly retryMax: () => number;
@@ -57,6 +58,8 @@ export function pauseAfter(failures: number, paths: number, retryMin: number, re
 interface Attempt {
   readonly stream: DialledStream;
   readonly path: number;
+  readonly address: string;
+  readonly source: string | undefined;
 }
 
 export class OutgoingStream {
@@ -85,12 +88,12 @@ export class OutgoingStream {
     return { path: active?.path ?? null, silent: active?.stream.silent ?? false, queued: this.#queue.length };
   }
 
-  /** Dials a changed address. The stream to the old one carries messages until the new one is up. */
+  /** Dials again if either end has a new address. The old stream carries messages until the new one is up. */
   readdress(peer: Peer): void {
-    const before = this.#options.peer.addresses;
     this.#options = { ...this.#options, peer };
-    const path = this.#active?.path;
-    if (path !== undefined && before[path] !== peer.addresses[path]) this.#dial();
+    if (this.#active === null) return;
+    const { path, address, source } = this.#active;
+    if (address !== peer.addresses[path] || source !== this.#options.sourceOf(path)) this.#dial();
   }
 
   start(): void {
@@ -192,7 +195,9 @@ export class OutgoingStream {
     const path = this.#nextPath % peer.addresses.length;
     const address = peer.addresses[path];
     if (address === undefined) return;
+    const source = this.#options.sourceOf(path);
     const stream = new DialledStream({
+      source: source && this.#options.hostOf(source, path),
       self,
       peer: peer.node,
       address: this.#options.hostOf(address, path),
@@ -208,7 +213,7 @@ export class OutgoingStream {
       },
       onDown: (reason) => this.#down(attempt, reason),
     });
-    const attempt: Attempt = { stream, path };
+    const attempt: Attempt = { stream, path, address, source };
     this.#dialling = attempt;
   }
 

@@ -8,6 +8,8 @@ export interface PathSocketOptions {
   readonly port: number;
   readonly datagrams: Datagrams;
   readonly onPacket: (packet: Buffer, path: number, source: () => string, multicast: boolean) => void;
+  /** Called before the packets of one wake-up. */
+  readonly onWake: () => void;
   readonly drops: DropCounters;
   readonly note: Note;
 }
@@ -36,7 +38,7 @@ export class PathSockets {
   readonly #retries = new Map<number, NodeJS.Timeout>();
   #addresses: readonly string[];
   #bound: readonly Bound[] = [];
-  #senders: readonly (DatagramSocket | undefined)[] = [];
+  #senders: readonly (Bound | undefined)[] = [];
   #filter: PacketFilter | null = null;
   #closed = false;
 
@@ -78,13 +80,17 @@ export class PathSockets {
     for (const path of addresses.keys()) this.#open(path);
   }
 
+  sourceOf(path: number): string | undefined {
+    return this.#senders[path]?.ip ?? undefined;
+  }
+
   /** Joins the group anew, on the interface that has the path's address now. Null leaves it. */
   join(path: number, group: string | null): void {
     this.#remove(this.#bound.find((each) => each.ip === null && each.path === path));
     const sender = this.#senders[path];
     if (group === null || sender === undefined) return;
     try {
-      this.#add(null, path, sender.join(group));
+      this.#add(null, path, sender.socket.join(group));
     } catch (error) {
       this.#options.drops.say(
         `join ${path}`,
@@ -97,7 +103,7 @@ export class PathSockets {
   /** A failure is counted and never throws. */
   send(path: number, packet: Buffer, to: Buffer): void {
     const { drops } = this.#options;
-    const socket = this.#senders[path];
+    const socket = this.#senders[path]?.socket;
     try {
       if (socket === undefined) drops.count("send-failed");
       else socket.send(packet, to);
@@ -142,7 +148,7 @@ export class PathSockets {
     this.#bound = bound;
     this.#senders = this.#addresses.map((own, path) => {
       const unicast = bound.filter((each) => each.path === path && each.ip !== null);
-      return (unicast.find(({ ip }) => ip === own) ?? unicast.at(-1))?.socket;
+      return unicast.find(({ ip }) => ip === own) ?? unicast.at(-1);
     });
   }
 
@@ -172,6 +178,7 @@ export class PathSockets {
 
   /** Reads all sockets in one wake-up, because the copies of a packet arrive together. */
   #drain(): void {
+    this.#options.onWake();
     for (const bound of this.#bound) {
       try {
         for (let i = 0; i < PACKETS_PER_TURN; i++) {

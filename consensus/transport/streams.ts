@@ -33,6 +33,8 @@ export interface PeerStreamOptions {
   readonly port: number;
   /** Adds the zone to a link-local address: to an own one, or to that of a peer on `path`. */
   readonly hostOf?: (ip: string, path?: number) => string;
+  /** The address to dial from. The kernel might choose one that is about to be removed. */
+  readonly sourceOf?: (path: number) => string | undefined;
   /** The other nodes; `self` among them is ignored. */
   readonly peers: readonly Peer[];
   /** PEM: the private authority, and this node's certificate and key. */
@@ -100,7 +102,7 @@ export async function openPeerStreams(options: PeerStreamOptions): Promise<OpenP
   let listening = false;
   let { retryMax } = options.timing;
   const setPeers = (wanted: readonly Peer[]): void => {
-    const { port, timing, codec, silence = () => 0 } = options;
+    const { port, timing, codec, silence = () => 0, sourceOf = () => undefined } = options;
     const others = new Map(wanted.filter((peer) => peer.node !== node).map((peer) => [peer.node, peer]));
     for (const [name, stream] of [...outgoing]) {
       if (others.has(name)) continue;
@@ -121,6 +123,7 @@ export async function openPeerStreams(options: PeerStreamOptions): Promise<OpenP
         timing,
         retryMax: () => retryMax,
         silence,
+        sourceOf,
         codec,
         onHello: spoke,
         secureContext,

@@ -206,6 +206,7 @@ export async function openTransports(deps: StartDeps, { document, incarnation }:
     incarnation,
     addresses: ownAddresses,
     port: ports.peer,
+    sourceOf: (path) => heartbeats.sourceOf(path),
     hostOf: (ip, path) => withZone(ip, path === undefined ? ip : heartbeats.addresses[path], file.cards),
     peers,
     tls: identity.tls,

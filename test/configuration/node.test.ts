@@ -87,7 +87,7 @@ test("a primary interface without a stationary address is refused", () => {
       "expected its stationary address with the prefix length, such as 10.0.0.1/24",
   ]);
   assert.match(
-    refused(NODE.replace('10.1.0.1/24, "', '"'))[0] ?? "",
+    refused(NODE.replace('10.1.0.1/24, "FD00:B::1/64"', '"FD00:B::1/64", 10.1.0.1/24'))[0] ?? "",
     /^node\.yaml:9: cards\[1\]\.addresses\[0\]: is fd00:b::1\/64; expected an IPv4 address first/,
   );
   assert.match(
