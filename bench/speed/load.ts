@@ -9,8 +9,6 @@ import { IDLE_MIB_MAX, type Note, type SpeedOptions } from "./options.ts";
 
 const LOAD = { atOnce: 64, rivals: 6, held: 30 };
 const REST_SECONDS_MAX = 120;
-/** Code that the load has compiled stays, and so do the store's caches. */
-const AFTER_MIB_MAX = 1.2 * IDLE_MIB_MAX;
 
 export async function measureLoad({ profile = "default", minutes }: SpeedOptions, note: Note) {
   const cluster = await Cluster.raise({ profile });
@@ -34,7 +32,7 @@ export async function measureLoad({ profile = "default", minutes }: SpeedOptions
     const after = await cluster.settled(30_000);
     const suspected = Math.max(
       ...cluster.names.map(
-        (node) => cluster.log(node, since).filter(({ msg }) => /suspect/.test(msg)).length,
+        (node) => cluster.log(node, since).filter(({ msg }) => / is suspected/.test(msg)).length,
       ),
     );
     const takeovers = after.groups.filter(({ token }, at) => token !== before.groups[at]?.token).length;
@@ -42,7 +40,7 @@ export async function measureLoad({ profile = "default", minutes }: SpeedOptions
     note(`load: ${locked.per_s} locks a second, ${locked.faults.lost} leases lost, ${suspected} suspicions`);
     note(`load: ${rss_mib.before} MiB before, ${rss_mib.peak} at most, ${rss_mib.after} after ${rested_s} s`);
     const good =
-      isFaultless(locked.faults) && suspected + takeovers + elections === 0 && rss_mib.after <= AFTER_MIB_MAX;
+      isFaultless(locked.faults) && suspected + takeovers + elections === 0 && rss_mib.after <= IDLE_MIB_MAX;
     return { good, profile, minutes, ...locked, suspected, takeovers, elections, rss_mib, rested_s };
   } finally {
     await cluster.close();

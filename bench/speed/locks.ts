@@ -33,8 +33,8 @@ export async function measureLocks({ profile = "default", runs, seconds }: Speed
     };
     const theirs = { locker: new Locker("etcd", [socket]), pids };
     systems.push(ours, theirs);
-    // The first seconds compile the code.
-    for (const system of systems) await run(system, 4, 2 * seconds);
+    // A daemon compiles its code during its first few thousand entries.
+    for (const system of systems) await run(system, 4, 8 * seconds);
     const rates = [];
     for (const [atOnce, target] of TARGETS) {
       const done = { ours: [] as Run[], theirs: [] as Run[] };

@@ -12,3 +12,11 @@ keepYoungSmall();
 process.on("worker", (worker) => worker.once("online", keepYoungSmall));
 // One thread clears it: waking four others for a megabyte costs more than they save.
 setFlagsFromString("--no-parallel-scavenge");
+// With less inlining the compiler needs half the time and less memory, and the daemon runs no slower.
+setFlagsFromString("--max-inlined-bytecode-size-cumulative=100");
+
+// Code that runs five times a second would be interpreted for many minutes. The flag comes late, so that the
+// code of the start is not compiled too. Only the V8 of Node.js 20 has it.
+const STARTED_MS = 15_000;
+if (process.versions.node.startsWith("20."))
+  setTimeout(() => setFlagsFromString("--interrupt-budget=4000"), STARTED_MS).unref();
