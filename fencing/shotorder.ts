@@ -57,8 +57,10 @@ export const detectionSkew = ({ suspectAfter, heartbeat }: TurnFacts["timing"]):
   suspectAfter + 2 * heartbeat;
 
 function raceOf({ holds, stops, devices, outlets, timing }: TurnFacts): RaceFacts {
-  const measured = measuredShots(stops);
   const used = devices.filter(({ name }) => outlets.some(({ device }) => device === name));
+  // A real device answers much sooner for a machine that is off already, so its bound is the minimum (R11).
+  const least = Math.max(0, ...used.map(({ type, bound }) => (type === "lab" ? 0 : bound)));
+  const measured = measuredShots(stops).map((ms) => Math.max(ms, least));
   return {
     holds,
     measured: measured.length >= MEASURED_SHOTS_MIN ? measured : [],

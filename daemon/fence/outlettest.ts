@@ -20,7 +20,7 @@ export async function testByReading({ parts, node, report }: Switching): Promise
   }
   if (readings.some(({ read }) => read.status === null))
     throw new Error(`not every outlet of ${node} can be relied on; nothing was switched`);
-  if (!isHeard(parts, node))
+  if (!isHeard(parts, node) || readings.some(({ read }) => read.status === "off"))
     throw new Error(`the devices answer, but ${node} is silent, so its outlets cannot be compared with it`);
   const named = readings.every(({ read }) => read.status !== null && read.label === node);
   return (

@@ -39,7 +39,7 @@ async function assertNoSecret(): Promise<void> {
 describe("a pair with BMCs", () => {
   let argumentLists: ReturnType<typeof watchArguments>;
   before(async () => {
-    cluster = await Cluster.raise({ profile: "default", pair: "switch", device: "ipmi" });
+    cluster = await Cluster.raise({ profile: "default", pair: "switch", device: "ipmi", patient: true });
     argumentLists = watchArguments(cluster);
     await cluster.bring("alpha", "beta");
     await shows("beta", "doctor", /^0 /);
@@ -98,7 +98,7 @@ describe("three nodes on a WTI", () => {
     const file = join(cluster.lab.folder, "changed.yaml");
     const document = await cluster.order("alpha", ["config"]);
     writeFileSync(file, document.replace(/(name: gamma.*outlet: )[^}]+/, `$1"${outlet}"`));
-    await cluster.order("alpha", ["apply", file]);
+    await cluster.order("alpha", ["apply", "-f", file]);
   }
 
   test("a test and a mistaken request switch nothing", async () => {

@@ -86,6 +86,13 @@ test("both know the same bound: the slowest device that is used, until ten shots
   const waits = (stops: readonly StopRecord[]): number => turnAt(factsOf(a, { stops }), 0, 0).at;
   assert.equal(waits([shot(80)]), waits([]));
   assert.equal(waits(Array.from({ length: 10 }, () => shot(80))), waits([]) - 200);
+  const devices = [{ name: "pdu", type: "ipmi", bound: 300, timeout: 1000 }] as const;
+  const withBmc = (ms: number) => turnAt(factsOf(a, { devices, stops: Array(10).fill(shot(ms)) }), 0, 0).at;
+  assert.deepEqual(
+    [withBmc(80), withBmc(480)],
+    [waits([]), waits([]) + 200],
+    "a real device's turn only grows",
+  );
 });
 
 test("R11: a node without its peer's agreement takes neither the first turn nor the second", () => {
