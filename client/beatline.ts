@@ -88,7 +88,7 @@ export class BeatLine {
     this.#flush();
     return {
       doubtAfter: (timeoutMs) => {
-        if (waiting.on === null) return timeoutMs;
+        if (waiting.on === null || !this.#endpoints.hasAlternative) return timeoutMs;
         const age = latestNow() - waiting.sentAt;
         if (age < timeoutMs) return timeoutMs - age;
         this.doubt(waiting.on);

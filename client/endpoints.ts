@@ -52,6 +52,10 @@ export class Endpoints {
   get count(): number {
     return this.#targets.length;
   }
+  /** Whether a silent node is worth leaving. A single Unix socket has no alternative, and cannot fail unnoticed. */
+  get hasAlternative(): boolean {
+    return this.count > 1 || !this.#targets[0]!.startsWith("unix:");
+  }
   /** The index to try first. Callers add 1 for the next node, and indexes wrap around. */
   get first(): number {
     return this.#good;

@@ -1,4 +1,5 @@
 /** A client process that takes and releases locks of Leasehold or of etcd, and checks what it is told. */
+import { setPriority } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connectLeases } from "../../client/leases.ts";
 import { messageOf } from "../../errors.ts";
@@ -39,6 +40,9 @@ const [system, ...sockets] = process.argv.slice(2) as [string, string, ...string
 const faults: Faults = { failed: 0, lost: 0, wrong_tokens: 0, two_owners: 0 };
 const tokens = new Map<string, bigint>();
 const owned = new Set<string>();
+
+// The servers of both systems have this priority, and would starve their client.
+setPriority(-20);
 
 const clients = sockets.map((socket) => connectLeases({ endpoints: [`unix:${socket}`] }));
 const onLost = (): void => void faults.lost++;

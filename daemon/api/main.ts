@@ -14,6 +14,9 @@ import { assert } from "../../errors.ts";
 import { askOverApi } from "./otherapis.ts";
 import type { ApiObjects, ApiSettings, EngineObjects } from "./port.ts";
 
+/** Far behind heartbeats, but a busy machine must still renew the leases of applications. */
+const NICE = -5;
+
 assert(parentPort !== null, "the API runs in a worker thread");
 // The two threads would misread each other.
 if (workerData !== version())
@@ -27,8 +30,8 @@ let server: Api | null = null;
 let otherApis: ReturnType<typeof askOverApi> | null = null;
 
 async function open(settings: ApiSettings): Promise<void> {
-  // On Linux this concerns the calling thread only. Clients must not compete with heartbeats.
-  if (getPriority() < 0) setPriority(0);
+  // On Linux this concerns the calling thread only.
+  if (getPriority() < NICE) setPriority(NICE);
   const { ca, certificate, key } = settings.tls;
   otherApis = askOverApi({ ca, cert: certificate, key });
   server = await serveApi({

@@ -8,7 +8,7 @@ import { LEASES } from "../../api/methods.ts";
 import { connectCluster } from "../../client/cluster.ts";
 import { connectLeases } from "../../client/leases.ts";
 import { Wire } from "../../client/wire.ts";
-import { run, until } from "../lab/shell.ts";
+import { run, sleep, until } from "../lab/shell.ts";
 import { closeAll, FixedView, folder, serve } from "./fixture.ts";
 
 after(closeAll);
@@ -131,6 +131,17 @@ test("a lease moves on to an older daemon, which gets the calls that it knows", 
     await soon("a keep-alive", () => beats > 0);
     assert.equal(await lease.release(), true);
   }
+});
+
+test("a slow answer of the only local node is awaited, not discarded", async () => {
+  const { view, seen, connect } = await node();
+  view.keepAlive = async ({ name, beat }) => {
+    await sleep(1200);
+    return { name, beat, held: true, ttlMs: 60_000, reason: "" };
+  };
+  const lease = await connect().acquire("job", { ttl: 6000 });
+  await soon("a renewal or the loss", () => !lease.held || lease.remaining() > 6000);
+  assert.deepEqual([await lease.release(), seen.connections], [true, 1]);
 });
 
 test("a watch is an async iterator that ends with its loop or its signal, and throws a refusal", async () => {
