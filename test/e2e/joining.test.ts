@@ -90,9 +90,11 @@ test("a key may do what it says until it is revoked, and the ledger says who did
 test("a daemon renews a certificate that has expired on its disk, and still knows the revoked keys", async () => {
   const secrets = join(lab.disk("gamma"), "secrets");
   await renewNode(secrets, openIssuer(secrets).authority, Date.now() - 4 * YEAR_MS);
+  // On a busy machine a restart can outlast a lease.
+  await at.run("beta", "leasehold move shop beta");
   await at.run("beta", "leasehold restart gamma");
   assert.ok(expiryOf(fileOf("gamma", "secrets/node.crt")) > Date.now() + 2 * YEAR_MS);
-  await at.run("gamma", "leasehold start shop");
+  await at.run("gamma", "leasehold move shop gamma");
   assert.match(await at.run("beta", `${withKey("deploy")} status`, 1), /revoked/);
   for (const node of ["beta", "gamma", "delta"]) await lab.powerCut(node);
 });

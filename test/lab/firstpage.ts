@@ -60,6 +60,26 @@ async function installOn(machine: SystemdMachine): Promise<void> {
   await machine.run(["chmod", "755", "/usr/bin/leasehold"]);
 }
 
+/** A few lines of Perl stand in for nginx. */
+const WEB = `use IO::Socket::INET; $server = IO::Socket::INET->new(LocalPort => 80, Listen => 8, ReuseAddr => 1);
+while ($client = $server->accept) {
+  1 while <$client> =~ /\\S/; print $client "HTTP/1.0 200 OK\\r\\n\\r\\n"; close $client;
+}`;
+
+async function addService(machines: readonly SystemdMachine[], at: SystemdMachine): Promise<void> {
+  for (const machine of machines) {
+    await machine.write("/opt/web.pl", WEB);
+    await machine.write("/etc/systemd/system/nginx.service", "[Service]\nExecStart=perl /opt/web.pl\n");
+  }
+  const file = "/etc/leasehold/cluster.yaml";
+  const added = PAGE.split("\n").filter((line) => line.endsWith("# new"));
+  await at.write(file, `${await at.run(["cat", file])}\n${added.join("\n")}\n`);
+  await type(at, `leasehold apply -f ${file}`).done;
+  await until("the check", 60_000, 500, async () =>
+    /check: works/.exec(await at.run(["leasehold", "status"])),
+  );
+}
+
 const machines: SystemdMachine[] = [];
 try {
   for (const _ of NAMES) machines.push(await bootSystemd(deb === null ? CHECKOUT : dirname(deb)));
@@ -80,6 +100,7 @@ try {
   const seconds = (performance.now() - since) / 1000;
 
   for (const command of ["status", "move", "doctor"]) await type(gamma, shown(`leasehold ${command}`)).done;
+  await addService(machines, gamma);
   await gamma.run(["systemctl", "is-enabled", "leaseholdd"]);
   await beta.off();
   await Promise.all([alpha.run(PING), gamma.run(PING)]);
