@@ -2,7 +2,6 @@
  * Adds, removes, promotes and demotes nodes. Each operation edits the document, then waits until the leader
  * has changed the Raft configuration to match. Finished steps are skipped, so a retry resumes.
  */
-import { isIP } from "node:net";
 import type { ChangeNodesRequest, Progress } from "../../api/messages.ts";
 import { isMember, isVoter } from "../../consensus/core/config.ts";
 import { type Configuration, type NodeId, nodeId } from "../../consensus/core/types.ts";
@@ -10,7 +9,7 @@ import { currentSession } from "../../consensus/ledger/query.ts";
 import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
 import type { LevelState } from "../../consensus/levels.ts";
 import { LeaseholdError, messageOf } from "../../errors.ts";
-import { checkAddresses } from "./nodeaddress.ts";
+import { checkAddresses, pathAddress } from "./nodeaddress.ts";
 import { type Proposer, proposeAndWait, refusalIn } from "./proposal.ts";
 import { tooOldWarnings } from "./upgrade.ts";
 
@@ -114,7 +113,7 @@ class MembershipChange {
     this.#signal = signal;
   }
 
-  async add(node: NodeId, addresses: readonly string[], votes: boolean, witness = false): Promise<void> {
+  async add(node: NodeId, typed: readonly string[], votes: boolean, witness = false): Promise<void> {
     if (!NAME.test(node))
       throw new Refusal(`"${node}" is not a valid node name: expected letters, digits and hyphens`);
     if (this.#ledger.retired.has(node)) {
@@ -122,8 +121,8 @@ class MembershipChange {
         `${node} was a node of this cluster and was removed; choose a name that no node has had`,
       );
     }
-    const wrong = addresses.find((address) => isIP(address) === 0);
-    if (wrong !== undefined) throw new Refusal(`"${wrong}" is not an IP address`);
+    const others = this.#ledger.document?.nodes[0]?.addresses ?? [];
+    const addresses = typed.map((text, path) => pathAddress(text, path, others[path]));
     await this.#edit(`add node ${node}`, (document) => {
       const known = document.nodes.find(({ name }) => name === node);
       if (known !== undefined) {

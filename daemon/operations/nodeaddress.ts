@@ -11,6 +11,18 @@ function refuse(text: string): never {
   throw new LeaseholdError("refused", text);
 }
 
+/** Returns canonical text. `other` is an address that the path has already. Throws `refused`. */
+export function pathAddress(text: string, path: number, other: string | undefined): string {
+  const address =
+    parseAddress(text) ?? refuse(`"${text}" is not an IP address; write it without prefix length or zone`);
+  const ip = formatAddress(address);
+  const why = unfitForPath(address);
+  if (why !== null) refuse(`${ip} ${why}`);
+  if (other !== undefined && kindOf(ip) !== kindOf(other))
+    refuse(`path ${path} has ${kindOf(other)} addresses, which ${ip} cannot reach`);
+  return ip;
+}
+
 /** Returns the node's new addresses in canonical text. Throws `refused`. */
 export function checkAddresses(
   document: ClusterDocument | null,
@@ -29,13 +41,8 @@ export function checkAddresses(
     ...(document.arbitration?.targets ?? []).map((ip) => [ip, "the ping targets"] as const),
   ]);
   return typed.map((text, path) => {
-    const address =
-      parseAddress(text) ?? refuse(`expected an IP address without prefix length or zone, not "${text}"`);
-    const [ip, old] = [formatAddress(address), before[path]!];
-    const why = unfitForPath(address);
-    if (why !== null) refuse(`${ip} ${why}`);
-    if (kindOf(ip) !== kindOf(old))
-      refuse(`path ${path} has ${kindOf(old)} addresses, which ${ip} cannot reach`);
+    const old = before[path]!;
+    const ip = pathAddress(text, path, old);
     if (ip !== old && owners.has(ip)) refuse(`${ip} is already used by ${owners.get(ip)}`);
     owners.set(ip, `node ${node}`);
     return ip;

@@ -115,6 +115,13 @@ export const document: fc.Arbitrary<ClusterDocument> = fc
       nodes: fc.array(nodeSpec, { maxLength: 4 }),
       groups: fc.array(groupSpec, { maxLength: 3 }),
       arbitration,
+      heartbeats: record({
+        warnAfter: fc.option(millis),
+        encrypt: fc.boolean(),
+        multicast: fc.array(record({ subnet: record({ ip: text, prefix: fc.nat(128) }), group: text }), {
+          maxLength: 2,
+        }),
+      }),
       devices: fc.array(device, { minLength: 1, maxLength: 2 }),
     },
     { requiredKeys: ["cluster", "timing", "nodes", "groups"], noNullPrototype: true },

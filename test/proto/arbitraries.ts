@@ -364,6 +364,13 @@ export const envelope: fc.Arbitrary<Envelope> = fc.oneof(
     token: anyToken,
   }),
   record({
+    type: fc.constant("call" as const),
+    kind: fc.constantFrom("question" as const, "answer" as const, "failure" as const),
+    id: fc.nat(),
+    topic: fc.constant("topic"),
+    body: fc.string(),
+  }),
+  record({
     type: fc.constant("counters" as const),
     counters: fc.array(
       record({

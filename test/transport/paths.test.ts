@@ -114,7 +114,7 @@ test("warnAfter sets when a heartbeat is late, and a stall of the receiver is no
   ]);
 });
 
-test("an encrypted heartbeat is unreadable, opens on a node that does not encrypt yet, and cannot be altered", async () => {
+test("an encrypted heartbeat is unreadable, opens on any node, and cannot be altered", async () => {
   const { net, rounds } = await network({ encrypt: true });
   rounds(1);
   const [packet, seal] = [net.packets[0]!, new PacketSeal("test", keys)];
