@@ -333,7 +333,9 @@ test("every command and option that a page shows can be typed", async () => {
       if (/^--?[a-z-]+$/.test(word) && word !== "--help") {
         if (!known.includes(`${command} ${word}`) && !known.includes(`${program} ${word}`)) return false;
       } else if (/^[a-z-]+$/.test(word) && word !== "--help" && takesCommand && !isValue) {
-        command += ` ${word}`;
+        // `leasehold fence NODE` is short for `leasehold fence power NODE`.
+        const isNode = command === "leasehold fence" && !known.includes(`${command} ${word}`);
+        command += isNode ? " power" : ` ${word}`;
         if (!known.includes(command)) return false;
       }
     }

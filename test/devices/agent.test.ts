@@ -1,8 +1,10 @@
 /** How fence agents are run, shown with small scripts, and with Debian's agents where their ways matter. */
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { test } from "node:test";
-import { until } from "../lab/shell.ts";
+import { program } from "../lab/documents.ts";
+import { stopped, until } from "../lab/shell.ts";
 import { answerOf, deviceWith, fileWith, LONG_MS, PASSWORD, passwordFile } from "./fixture.ts";
 
 const METADATA = `<resource-agent name="fence_test"><parameters>
@@ -50,6 +52,25 @@ test("the whole process group ends at the deadline, even if it ignores SIGTERM",
   });
   for (const pid of notes().trim().split(" "))
     await until(`process ${pid} to end`, LONG_MS, 10, () => !existsSync(`/proc/${pid}/exe`) || null);
+});
+
+test("an agent ends at its deadline even if the daemon is frozen", async (t) => {
+  const notes = fileWith("");
+  const agent = fileWith(`#!/bin/sh\nread line\nkill -STOP $DAEMON\nsleep 300 &\necho $! >${notes}\nwait\n`);
+  const script = `import(process.argv[1]).then(async ({ runAgent }) => {
+    const deadline = { signal: new AbortController().signal, left: () => 1000 };
+    for (let i = 0; i < 60; i++) await runAgent("${agent}", { a: "b" }, deadline, { DAEMON: process.pid });
+  })`;
+  const daemon = spawn(process.execPath, ["-e", script, program("fencing/devices/agent/run.js")]);
+  t.after(() => daemon.kill("SIGKILL"));
+  const pid = await until(
+    "the agent to start",
+    LONG_MS,
+    10,
+    () => readFileSync(notes, "utf8").trim() || null,
+  );
+  await stopped(daemon.pid!);
+  await until("its child to end", LONG_MS, 10, () => !existsSync(`/proc/${pid}/exe`) || null);
 });
 
 test("R8: with settle, off counts only if it is read a second time", async () => {
