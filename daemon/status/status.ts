@@ -19,6 +19,7 @@ import {
 } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
 import { type HolderStatus, holderStatus } from "../../services/holder.ts";
+import { ADDRESS_CONFLICT } from "../../services/member.ts";
 import { describeFailure } from "../../services/placement/failures.ts";
 import { failedOn } from "../../services/placement/place.ts";
 import { unansweredWarnings } from "../fence/unanswered.ts";
@@ -110,6 +111,8 @@ function warningsOf(parts: NodeParts): string[] {
     );
   }
   for (const lease of ledger.leases.values()) {
+    if (lease.state === "held" && lease.report?.reason.startsWith(ADDRESS_CONFLICT))
+      found.push(`${lease.group}: ${lease.report.reason}`);
     if (lease.state === "orphaned") {
       found.push(`${lease.group} is orphaned: no accepted proof shows that its last holder has stopped`);
     }

@@ -6,7 +6,7 @@ import { listLinkDetails } from "../kernel/linkcontrol.ts";
 import type { Change } from "../kernel/nfnetlink.ts";
 import { type ChainSpec, extendTable, type SetSpec, type TableSpec } from "../kernel/nftables.ts";
 import { openRoute } from "../kernel/rtnetlink.ts";
-import { macvlanName, parseMark } from "./marks.ts";
+import { isMacvlanName, parseMark } from "./marks.ts";
 
 export const MACS = "macs";
 const SET: SetSpec = { name: MACS, key: "mac", timeouts: false };
@@ -43,7 +43,7 @@ export function refuseOwnMacs(macs: readonly string[]): void {
   const socket = openRoute();
   try {
     const own = listLinkDetails(socket).find(
-      ({ mac, alias, name }) => macs.includes(mac) && parseMark(alias) === null && name !== macvlanName(mac),
+      ({ mac, alias, name }) => macs.includes(mac) && parseMark(alias) === null && !isMacvlanName(name),
     );
     if (own === undefined) return;
     throw new LeaseholdError(

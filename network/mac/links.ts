@@ -16,7 +16,7 @@ import { tolerating } from "../kernel/routefields.ts";
 import { deleteAddress, listAddresses } from "../kernel/rtnetlink.ts";
 import { KernelError } from "../kernel/syscalls.ts";
 import type { Cidr, MacTakeover } from "../port.ts";
-import { formatMark, macvlanName, parseMark, retiredName } from "./marks.ts";
+import { formatMark, isMacvlanName, macvlanName, parseMark, retiredName, twinOf } from "./marks.ts";
 import { takeoverFault } from "./setaside.ts";
 import { confineArp, enableFamily, makeQuiet } from "./settings.ts";
 
@@ -36,6 +36,8 @@ export class MacLinks {
   /** The indexes of the interfaces at the start. The gate may have no hook on a later one (E2). */
   readonly #hooked = new Set<number>();
   readonly #retired: LinkDetails[] = [];
+  /** The index of the macvlan whose twin has just taken its addresses. */
+  #leaving: number | null = null;
   #deleting: NodeJS.Timeout | null = null;
 
   constructor(socket: NetlinkSocket, takeovers: readonly MacTakeover[], warn: (text: string) => void) {
@@ -55,72 +57,98 @@ export class MacLinks {
   find(mac: string): LinkDetails | null {
     const card = this.#dedicated.find((each) => each.mac === mac)?.card;
     const link = card === undefined ? null : findLink(this.#socket, card);
-    return link !== null && parseMark(link.alias) !== null ? link : findLink(this.#socket, macvlanName(mac));
+    if (link !== null && parseMark(link.alias) !== null) return link;
+    return this.#named(macvlanName(mac)).find(({ index }) => index !== this.#leaving) ?? null;
   }
 
   /** Adds an address with this MAC address. `parent` is the interface of its subnet. Present already: fine. */
-  add({ ip, prefix }: Cidr, mac: string, parent: string): void {
+  add(address: Cidr, mac: string, parent: string): void {
     const below = this.#required(parent);
-    const link = this.find(mac) ?? this.#usableDedicated(mac) ?? this.#create(mac, below);
-    const isMacvlan = link.name === macvlanName(mac);
-    if (isMacvlan && link.macvlanOf !== below.index) {
-      const text = `${mac} is in use on another interface than ${parent}; give ${ip} a MAC address of its own`;
-      throw new LeaseholdError("kernel", text);
+    const link = this.find(mac) ?? this.#usableDedicated(mac) ?? this.#create(macvlanName(mac), mac, below);
+    if (isMacvlanName(link.name) && link.macvlanOf !== below.index) {
+      const text = `${mac} is in use on another interface than ${parent}`;
+      throw new LeaseholdError("kernel", `${text}; give ${address.ip} a MAC address of its own`);
     }
-    if (parseMark(link.alias) === null) {
-      makeQuiet(link.name);
-      this.#mark(link, ip, isMacvlan ? null : link.mac);
-    }
-    if (familyOf(ip) === 4) confineArp(parent);
-    if (link.mac !== mac) setMac(this.#socket, link, mac);
-    enableFamily(link.name, familyOf(ip));
-    if (!link.up) changeLink(this.#socket, link, { up: true });
-    tolerating(["EEXIST"], () => addUnroutedAddress(this.#socket, link, ip, prefix));
+    this.#put(address, mac, link, parent);
   }
 
   /** Call when `ip` is on no interface any more. Its MAC address goes too, unless another address shares it. */
   removed(ip: string): void {
     const name = this.#marked.get(ip);
     if (name === undefined) return;
-    const link = findLink(this.#socket, name);
-    if (link !== null) {
-      const [other] = listAddresses(this.#socket, name);
+    for (const link of this.#named(name)) {
+      const [other] = listAddresses(this.#socket, link.name);
       if (other === undefined) this.#release(link);
       else this.#mark(link, other.ip, parseMark(link.alias)?.restore ?? null);
     }
     this.#marked.delete(ip);
   }
 
-  /** Moves each macvlan to the interface that carries its subnet now. Returns the addresses that have moved. */
-  follow(parentOf: (ip: string) => string | undefined): { readonly ip: string; readonly mac: string }[] {
-    return [...this.#marked].flatMap(([ip, name]) => {
-      const [link, parent] = [findLink(this.#socket, name), parentOf(ip)];
-      if (link === null || parent === undefined) return [];
+  /**
+   * Moves each macvlan to the interface that carries its subnet now. An address is on the new macvlan before it
+   * leaves the old one, so no socket loses it. `arrived` is called in between.
+   */
+  follow(parentOf: (ip: string) => string | undefined, arrived: (ip: string, link: string) => void): void {
+    for (const [ip, name] of [...this.#marked]) {
+      const parent = parentOf(ip);
+      if (parent === undefined) continue;
+      const below = this.#required(parent);
       if (familyOf(ip) === 4) confineArp(parent);
-      if (name !== macvlanName(link.mac) || link.macvlanOf === this.#required(parent).index) return [];
-      const addresses = this.vacate(link);
-      for (const address of addresses) this.add(address, link.mac, parent);
-      return addresses.map((address) => ({ ip: address.ip, mac: link.mac }));
-    });
+      const old = this.#named(name).find(({ macvlanOf }) => macvlanOf !== below.index);
+      if (old === undefined || !isMacvlanName(name)) continue;
+      const twin = twinOf(old.name);
+      this.#leaving = old.index;
+      try {
+        for (const address of listAddresses(this.#socket, old.name)) {
+          this.#put(
+            address,
+            old.mac,
+            findLink(this.#socket, twin) ?? this.#create(twin, old.mac, below),
+            parent,
+          );
+          arrived(address.ip, twin);
+        }
+      } catch (error) {
+        // The holder learns that the addresses are gone, and adds them anew.
+        this.#warn(`${old.mac} could not move to ${parent}: ${messageOf(error)}`);
+      }
+      this.#leaving = null;
+      this.vacate(old);
+    }
   }
 
-  /** Takes the addresses and the MAC address off an interface. Returns the addresses that were there. */
-  vacate(link: LinkDetails): Cidr[] {
-    const addresses = listAddresses(this.#socket, link.name);
-    const removed = addresses
-      .reverse()
-      .filter(({ ip, prefix }) =>
-        tolerating(["EADDRNOTAVAIL"], () => deleteAddress(this.#socket, link.name, ip, prefix)),
-      );
+  /** Takes the addresses and the MAC address off an interface. */
+  vacate(link: LinkDetails): void {
+    for (const { ip, prefix } of listAddresses(this.#socket, link.name).reverse())
+      tolerating(["EADDRNOTAVAIL"], () => deleteAddress(this.#socket, link.name, ip, prefix));
     this.#release(link);
-    this.#marked.delete(parseMark(link.alias)?.ip ?? "");
-    return removed.reverse();
+    for (const [ip, name] of this.#marked) if (name === link.name) this.#marked.delete(ip);
   }
 
   /** Leaves the interfaces that are in use, for a restart in place. */
   close(): void {
     if (this.#deleting !== null) clearTimeout(this.#deleting);
     while (this.#retired.length > 0) this.#deleteOne();
+  }
+
+  /** The interface and its twin. Both exist if a daemon ended during a local switch. */
+  #named(name: string): LinkDetails[] {
+    return (isMacvlanName(name) ? [name, twinOf(name)] : [name]).flatMap(
+      (each) => findLink(this.#socket, each) ?? [],
+    );
+  }
+
+  #put({ ip, prefix }: Cidr, mac: string, link: LinkDetails, parent: string): void {
+    const mark = parseMark(link.alias);
+    if (mark === null) {
+      makeQuiet(link.name);
+      this.#mark(link, ip, isMacvlanName(link.name) ? null : link.mac);
+    } else this.#marked.set(mark.ip, link.name);
+    if (familyOf(ip) === 4) confineArp(parent);
+    if (link.mac !== mac) setMac(this.#socket, link, mac);
+    enableFamily(link.name, familyOf(ip));
+    if (!link.up) changeLink(this.#socket, link, { up: true });
+    tolerating(["EEXIST"], () => addUnroutedAddress(this.#socket, link, ip, prefix));
   }
 
   #required(name: string): LinkDetails {
@@ -142,14 +170,14 @@ export class MacLinks {
     return null;
   }
 
-  #create(mac: string, parent: LinkDetails): LinkDetails {
+  #create(name: string, mac: string, parent: LinkDetails): LinkDetails {
     if (!parent.ethernet)
       throw new LeaseholdError(
         "kernel",
         `${parent.name} is no Ethernet interface; remove mac from the address`,
       );
-    addMacvlan(this.#socket, macvlanName(mac), parent, mac);
-    return this.#required(macvlanName(mac));
+    addMacvlan(this.#socket, name, parent, mac);
+    return this.#required(name);
   }
 
   #mark(link: LinkDetails, ip: string, restore: string | null): void {

@@ -23,5 +23,10 @@ export function parseMark(alias: string): Mark | null {
 
 export const macvlanName = (mac: string): string => `lh${mac.replaceAll(":", "")}`;
 
+/** A macvlan cannot change its parent. A local switch creates its twin, which has the other of two names. */
+export const twinOf = (name: string): string => (name.endsWith("x") ? name.slice(0, -1) : `${name}x`);
+
+export const isMacvlanName = (name: string): boolean => /^lh[0-9a-f]{12}x?$/.test(name);
+
 /** A macvlan has this name from its last use until it is deleted. */
 export const retiredName = (index: number): string => `lhold${index}`;

@@ -18,6 +18,8 @@ export function spotLocalMoves(
     for (const { card, ip } of list()) places.set(ip, [...(places.get(ip) ?? []), card]);
   };
   const arePartners = (a: string, b: string): boolean =>
+    // The macvlan of a floating MAC address and its twin (`mac/marks.ts`).
+    (a.startsWith("lh") && b === `${a}x`) ||
     primaries.some(({ name, standby }) => name === a && standby?.name === b);
   read();
   return (change) => {

@@ -18,7 +18,7 @@ const OWN_MACS_VALID_MS = 1000;
 const CLAIMED_AT = { four: [28], six: [34, ND_TYPE_OFFSET + 20] } as const;
 
 interface Watched {
-  readonly card: string;
+  card: string;
   /** The address's last four bytes; null until the filter is built. */
   word: number | null;
   reportedAt: number;
@@ -31,6 +31,8 @@ export class ClaimWatch {
   /** By ethertype and interface. They stay open, because closing one blocks for milliseconds. */
   readonly #sockets = new Map<string, { readonly index: number; readonly socket: PacketSocket }>();
   #own = { macs: [] as readonly string[], until: 0 };
+  /** Set from a local switch until the filters are rebuilt. */
+  #cardOf: ((ip: string) => string | undefined) | null = null;
   #timer: NodeJS.Timeout | null = null;
 
   constructor(ownMacs: () => readonly string[], report: (ip: string, mac: string) => void) {
@@ -41,6 +43,11 @@ export class ClaimWatch {
   watch(ip: string, card: string): void {
     if (this.#watched.get(ip)?.card === card) return;
     this.#watched.set(ip, { card, word: null, reportedAt: Number.NEGATIVE_INFINITY });
+    this.#rebuildLater();
+  }
+
+  follow(cardOf: (ip: string) => string | undefined): void {
+    this.#cardOf = cardOf;
     this.#rebuildLater();
   }
 
@@ -63,11 +70,13 @@ export class ClaimWatch {
   #rebuild(): void {
     const words = new Map([...this.#sockets.keys()].map((key): [string, number[]] => [key, []]));
     for (const [ip, watched] of this.#watched) {
+      watched.card = this.#cardOf?.(ip) ?? watched.card;
       const key = `${ip.includes(":") ? ETH_P_IPV6 : ETH_P_ARP} ${watched.card}`;
       watched.word ??= addressBytes(ip).subarray(-4).readUInt32BE();
       if (!words.has(key)) words.set(key, []);
       words.get(key)?.push(watched.word);
     }
+    this.#cardOf = null;
     for (const [key, some] of words) {
       try {
         this.#listen(key, some);

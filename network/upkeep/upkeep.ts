@@ -112,13 +112,20 @@ export class Upkeep {
   /** Call after a local switch. Moves the macvlans and the routes to the interfaces now in use. */
   follow(): void {
     const { interfaceFor, announcer } = this.#deps;
-    const moved = this.#links.follow((ip) => interfaceFor(ip)?.name);
-    for (const { ip } of moved) uninstall(this.#socket, this.#kept.get(ip)?.plan ?? NO_ROUTES);
-    for (const [ip, kept] of this.#kept) this.#logging(ip, kept, () => this.#route(ip, kept));
-    for (const { ip, mac } of moved) {
-      const link = this.#links.find(mac);
-      if (link !== null) announcer.announce(link.name, ip);
-    }
+    const reroute = (ip: string): void => {
+      const kept = this.#kept.get(ip);
+      if (kept !== undefined) this.#logging(ip, kept, () => this.#route(ip, kept));
+    };
+    this.#links.follow(
+      (ip) => interfaceFor(ip)?.name,
+      (ip, link) => {
+        reroute(ip);
+        // A closed gate refuses the frames (E1).
+        tolerating(["ENOBUFS"], () => announcer.announce(link, ip));
+      },
+    );
+    for (const ip of this.#kept.keys()) reroute(ip);
+    this.#claims.follow((ip) => interfaceFor(ip)?.name);
   }
 
   /** Whether a floating address of this node has this MAC address. */

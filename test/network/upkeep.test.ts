@@ -289,7 +289,10 @@ test("a macvlan follows a local switch with its addresses", (t) => {
   for (const carrier of ["lan1", "lan0"]) {
     state.carrier = carrier;
     upkeep.follow();
-    assert.match(show(`addr show ${MACVLAN}`), new RegExp(`@${carrier}.*${FLOATING}.*${FLOATING6}`, "s"));
+    assert.match(
+      show("addr show up type macvlan"),
+      new RegExp(`@${carrier}.*${FLOATING}.*${FLOATING6}`, "s"),
+    );
     assert.match(show(`route get ${PEER} from ${FLOATING}`), new RegExp(MACVLAN));
   }
 });
