@@ -89,6 +89,8 @@ export interface OpenHeartbeats extends HeartbeatSocket {
   readonly addresses: readonly string[];
   /** The address from which the heartbeats of a path leave, if one is bound. */
   sourceOf(path: number): string | undefined;
+  /** Joins the multicast groups again. Call it when an address may have moved to another interface. */
+  rejoin(): void;
   /** Follows the document: this node's addresses, `warnAfter`, encryption and multicast. */
   configure(document: Settings): void;
   /** The first signs; all are accepted. */
@@ -223,6 +225,10 @@ class Heartbeats implements OpenHeartbeats {
 
   sourceOf(path: number): string | undefined {
     return this.#sockets.sourceOf(path);
+  }
+
+  rejoin(): void {
+    for (const [path, { group }] of this.#multicast) this.#sockets.join(path, group);
   }
 
   bind(): void {

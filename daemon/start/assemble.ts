@@ -393,7 +393,10 @@ function startPolling({ file, log }: StartDeps, opened: Opened): () => void {
     },
     now: bootNow,
     toHolder: (change) => machine.actions.notified(change),
-    toStatus: (report) => condition.polled(report),
+    toStatus: (report) => {
+      condition.polled(report);
+      heartbeats.rejoin();
+    },
     warn: (text) => log.warn(text),
   });
 }
