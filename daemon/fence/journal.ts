@@ -32,7 +32,9 @@ export async function readJournal(path: string, from: string): Promise<FenceReco
       continue;
     }
     const ok = action === "off" ? off === true : outcome.every(({ accepted }) => accepted);
-    records[begun.get(key) ?? records.length] = { ...order, ok, text: describeAttempts(outcome) };
+    // Dated by its start, so that it is listed before the proof that it has led to.
+    const place = begun.get(key) ?? records.length;
+    records[place] = { ...order, at: records[place]?.at ?? at, ok, text: describeAttempts(outcome) };
     begun.delete(key);
   }
   return records.slice(-RECORDS_MAX);

@@ -83,6 +83,18 @@ test("a device that fails is one that does not answer: the round goes on, and no
   );
 });
 
+test("a failure is reported until the next answer, and other settings void an answer", async () => {
+  const { watch, state } = watched({ alpha: [[["pdu", "1"]]] });
+  state.dead.add("pdu");
+  await watch.round();
+  assert.equal(watch.facts()[0]?.trouble, "no answer");
+  state.dead.clear();
+  await watch.round();
+  assert.deepEqual(watch.facts(), [{ name: "pdu", node: "alpha", level: 1, answeredAt: 100 }]);
+  state.document = { ...state.document!, devices: [{ ...device("pdu"), socket: "/other" }] };
+  assert.equal(watch.facts()[0]?.answeredAt, null);
+});
+
 test("another document is another set of outlets; what is not in it is forgotten", async () => {
   const { watch, state } = watched({ alpha: [[["pdu", "1"]]] });
   await watch.round();
