@@ -1,6 +1,7 @@
 /** Checks whether a document may replace the one in force, and lists the changes. */
 
 import type { NodeId } from "../consensus/core/types.ts";
+import { macOf } from "../consensus/ledger/addressoptions.ts";
 import { shapeOf } from "../consensus/ledger/resources.ts";
 import {
   addressesOf,
@@ -208,10 +209,13 @@ function groupWarnings(before: ClusterDocument, after: ClusterDocument): string[
   });
 }
 
+const macsOfEach = (group: GroupSpec): string => addressesOf(group).map(macOf).join();
+
 function addressReasons(before: GroupSpec, after: GroupSpec): string[] {
   const list = (group: GroupSpec): string[] => addressesOf(group).map(formatCidr).sort();
   const [old, now] = [list(before), list(after)];
-  if (old.join() === now.join()) return [];
+  if (old.join() === now.join())
+    return macsOfEach(before) === macsOfEach(after) ? [] : ["a MAC address changes"];
   return [Math.max(old.length, now.length) > 1 ? "its addresses change" : "its address changes"];
 }
 
