@@ -118,7 +118,7 @@ for (const { v, ip, prefix, here, peer, far, any } of [
   });
 
   for (const mac of [null, MAC]) {
-    test(`IPv${v}${mac ? " on a macvlan" : ""}: routes and source return after another program removed them`, async (t) => {
+    test(`IPv${v}${mac ? " on a macvlan" : ""}: removed routes and source return`, async (t) => {
       const { upkeep } = holder(t);
       const setup = { ...PLAIN, mac, routes, source: true, exempt: [`${peer}1`] };
       upkeep.add("lan0", ip, prefix, setup);
@@ -153,7 +153,8 @@ for (const { v, ip, prefix, here, peer, far, any } of [
     const { upkeep } = holder(t);
     const nft = (input: string) => atPeer(() => execFileSync("nft", ["-f", "-"], { input }));
     nft(`table netdev deaf { chain in { type filter hook ingress device lan0 priority 0;
-      arp daddr ip ${FLOATING} drop; icmpv6 type nd-neighbor-advert drop; icmpv6 type echo-request counter; icmp type echo-request counter; }; }`);
+      arp daddr ip ${FLOATING} drop; icmpv6 type nd-neighbor-advert drop;
+      icmpv6 type echo-request counter; icmp type echo-request counter; }; }`);
     t.after(() => nft("delete table netdev deaf"));
     atPeer(() => writeFileSync("/proc/sys/net/ipv4/neigh/lan0/locktime", "0"));
     inPeer("neigh", "replace", ip, "dev", "lan0", "lladdr", MAC, "nud", "reachable");
@@ -168,7 +169,7 @@ for (const { v, ip, prefix, here, peer, far, any } of [
   });
 
   for (const others of [0, 200]) {
-    test(`IPv${v}: another machine's claim is reported once with its MAC address, among ${others} other addresses`, async (t) => {
+    test(`IPv${v}: a claim is reported once with its MAC address, among ${others} addresses`, async (t) => {
       const { upkeep, state } = holder(t);
       upkeep.add("lan0", ip, prefix);
       upkeep.announce("lan0", ip);

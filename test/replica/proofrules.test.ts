@@ -39,3 +39,10 @@ noticedBy("holder/externalchanges", "services", [
 noticedBy("daemon/founding", "daemon", [
   off("a new machine founds", "start/founding", "!permit.useUp()", "false"),
 ]);
+noticedBy("holder/addressoptions", "services", [
+  off("E2", "group", "!isMacGated(member.spec, context)", "false"),
+  off("E3", "gateupkeep", ", ...macs]", "]"),
+]);
+noticedBy("holder/addressoptions", "consensus", [
+  off("E4", "ledger/configure", "ip of exclusiveTo(group)", "ip of []"),
+]);
