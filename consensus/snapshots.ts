@@ -183,11 +183,15 @@ function snapshotDue(growth: Growth, bounds: Compaction | undefined, now: Millis
   return size >= OVERGROWTH_FACTOR || (size >= 1 && now - growth.begunAt >= bounds.pause);
 }
 
+/** Kept entries stay in memory, and one of pooled locks has dozens of commands. */
+const KEPT_BYTES_MAX = 2 * 1024 * 1024;
+
 /** A snapshot at `index` is being written. The log keeps about the entries since the previous snapshot. */
 function begun(growth: Growth, bounds: Compaction, index: LogIndex, now: Millis): void {
   growth.saving = true;
   growth.begunAt = now;
-  growth.keep = Math.min(bounds.entries, index - growth.index);
+  const share = Math.min(1, KEPT_BYTES_MAX / growth.bytes);
+  growth.keep = Math.min(bounds.entries, Math.ceil(share * (index - growth.index)));
   growth.entries = 0;
   growth.bytes = 0;
   growth.index = index;

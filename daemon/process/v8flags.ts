@@ -12,6 +12,8 @@ keepYoungSmall();
 process.on("worker", (worker) => worker.once("online", keepYoungSmall));
 // One thread clears it: waking four others for a megabyte costs more than they save.
 setFlagsFromString("--no-parallel-scavenge");
+// Under load, V8 would let a heap grow to four times its live objects.
+setFlagsFromString("--heap-growing-percent=70");
 // With less inlining the compiler needs half the time and less memory, and the daemon runs no slower.
 setFlagsFromString("--max-inlined-bytecode-size-cumulative=100");
 

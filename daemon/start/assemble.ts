@@ -42,6 +42,7 @@ import { watchForSuspend } from "../machine/suspend.ts";
 import { bootId as readBootId } from "../machine/withdraw.ts";
 import type { NodeParts } from "../parts.ts";
 import { type FollowedPaths, followPaths } from "../paths/follow.ts";
+import { trimAfterLoad } from "../process/memory.ts";
 import { keepNotifying, type ServiceManager } from "../process/servicemanager.ts";
 import { reportRemoval } from "../removal.ts";
 import { awaitAdoption } from "../restart/handover.ts";
@@ -149,6 +150,7 @@ export async function assemble(
     { incarnation: storage.incarnation, bootId, guard: file.guard, entries: storage.contents.entries.length },
     `leaseholdd ${self} is up, version ${version()}; ${file.guard === "on" ? guard.detail : "the guard is OFF"}`,
   );
+  trimAfterLoad(loop);
   manager.ready(`${self} is up`);
   const stopNotifying = keepNotifying(manager, loop, () => summaryOf(replica, self));
 

@@ -7,7 +7,7 @@ import { assert, messageOf } from "../../errors.ts";
 import { encodeLedger, LedgerReader } from "../../proto/codec.ts";
 
 /** Keeps the replay at a restart short, without a busy cluster writing snapshots all the time. */
-export const COMPACTION = { entries: 1000, bytes: 4 * 1024 * 1024, pause: 10_000 };
+export const COMPACTION = { entries: 1000, bytes: 1024 * 1024, pause: 10_000 };
 
 export type SnapshotEffect = Extract<
   ReplicaEffect,

@@ -437,3 +437,15 @@ export class WatchedSet {
     this.#set = null;
   }
 }
+
+let trim: ReturnType<typeof libc.func> | undefined;
+
+/** Returns the C library's free memory to the kernel, in the thread pool. */
+export function trimMemory(): void {
+  try {
+    trim ??= libc.func("int malloc_trim(size_t pad)");
+    trim.async(0, () => {});
+  } catch {
+    // Only glibc has the call, and needs it.
+  }
+}
