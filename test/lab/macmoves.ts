@@ -64,7 +64,7 @@ export const MAC_MOVES: Scenario = {
     // Two owners would name the same MAC address. For the prober, the switch writes in which node answered.
     const labels = nodes.map(
       ({ cards: { lan } }) =>
-        `iifname "${lan.port}" oifname "${client.arp.port}" arp saddr ether set ${lan.mac}`,
+        `iifname "${lan.port}" ether daddr ${client.arp.mac} arp saddr ether set ${lan.mac}`,
     );
     await switchRules(cluster, "labels", labels);
     return async () => {
