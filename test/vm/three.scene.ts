@@ -6,7 +6,7 @@ import { after, before, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { whoHas } from "../lab/plan.ts";
 import { inside, until } from "../lab/shell.ts";
-import { PATIENCE_MS, Trio, WHOLE } from "./trio.ts";
+import { BESIDE, PATIENCE_MS, Trio, WHOLE } from "./trio.ts";
 
 let trio: Trio;
 /** The successive owners of the address. */
@@ -33,6 +33,7 @@ after(() => trio?.rack.close());
 
 test("the holder's power goes: the service answers from another machine", async () => {
   await trio.bring();
+  await trio.server(...BESIDE);
   watchOwners();
   await until("its answer", PATIENCE_MS, 100, () => (owners.length > 0 ? true : null));
   await trio.machine.kill();

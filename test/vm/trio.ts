@@ -18,12 +18,15 @@ export const GROUP = "web";
 /** Everything that must happen in the end, on a crowded machine. */
 export const PATIENCE_MS = 240_000;
 
+const WEB = [process.execPath, program("test/lab/web.js"), "80"];
 const VISIT = "fetch(process.argv[1]).then((answer) => answer.text()).then(console.log)";
 
 /** Additions to the document: to the entry of the virtual machine, and to the group's lines. */
 export interface Terms {
   readonly node?: string;
   readonly group?: string;
+  /** Instead of the web server, which is slow to start. */
+  readonly command?: readonly string[];
 }
 
 const nodeFile = ({ name, cards }: NodePlan): string => `node: ${name}
@@ -67,7 +70,7 @@ export class Trio {
     return trio;
   }
 
-  document({ node = "", group = "" }: Terms): string {
+  document({ node = "", group = "", command = WEB }: Terms): string {
     const entry = ({ name, cards }: NodePlan): string =>
       `  - {name: ${name}, addresses: [${cards.lan.ip}, ${cards.hb.ip}]${name === WHOLE ? node : ""}}`;
     return `cluster: three
@@ -77,7 +80,7 @@ ${this.nodes.map(entry).join("\n")}
 groups:
   - name: ${GROUP}
     address: ${this.rack.lab.plan.floating}/24
-    command: [${process.execPath}, ${program("test/lab/web.js")}, "80"]
+    command: ${JSON.stringify(command)}
     prefers: [${WHOLE}]
 ${group}`;
   }
@@ -85,6 +88,7 @@ ${group}`;
   /** Switches the virtual machine on, sets up its interfaces, runs `script` and starts the daemon. */
   async boot(script = ""): Promise<void> {
     const node = this.#node(WHOLE);
+    if (this.#boots > 0) await this.machine.kill();
     this.machine = await this.rack[this.#boots++ === 0 ? "start" : "restart"](WHOLE, wiresOf(node));
     const lines = [node.cards.lan, node.cards.hb].flatMap(({ card, ip, prefix }, i) => [
       `ip link set eth${i} name ${card}`,
@@ -116,13 +120,20 @@ ${group}`;
 
   /** Moves the group to the virtual machine. */
   async bring(): Promise<void> {
-    await until(`${GROUP} to be moved to ${WHOLE}`, PATIENCE_MS, 4000, () =>
-      this.order(["move", GROUP, WHOLE]).then(
-        () => true,
-        () => null, // it has only just come
-      ),
-    );
-    await this.server(...BESIDE);
+    let why = "";
+    const note = (error: Error): void => {
+      why = error.message;
+    };
+    await until(`${GROUP} to be moved to ${WHOLE}`, PATIENCE_MS, 4000, async () => {
+      const group = (await this.#operator.status(this.#node(BESIDE[0]).cards.lan.ip))?.groups[0];
+      if (group?.holder === WHOLE) return group.state === "running" ? true : null;
+      // A slow machine may have failed a start, or may have only just come.
+      if (why.includes("failed")) await this.order(["retry", GROUP]).catch(note);
+      await this.order(["move", GROUP, WHOLE]).catch(note);
+      return null;
+    }).catch(async (error: Error) => {
+      throw new Error(`${error.message}: ${why}\n${await this.machine.run("tail -n 15 /disk/log")}`);
+    });
   }
 
   #node(name: string): NodePlan {

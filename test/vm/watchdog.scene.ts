@@ -10,12 +10,12 @@ import { until } from "../lab/shell.ts";
 import { startDaemon } from "./daemon.ts";
 import { BESIDE, GROUP, PATIENCE_MS, type Terms, Trio, WHOLE } from "./trio.ts";
 
-const HARD = "    proofs: hard\n";
+const HARD = { group: "    proofs: hard\n", command: ["sleep", "1000000"] };
 const DAEMON = "$(cat /disk/run/leaseholdd.pid)";
 /** A process in the old freezer takes no signal, like one that waits for a dead disk. */
 const MAKE_UNKILLABLE = `set -e
 mkdir /run/freezer; mount -t cgroup -o freezer none /run/freezer; mkdir /run/freezer/stuck
-pgrep -n -f 'web[.]js 80$' >/run/freezer/stuck/cgroup.procs
+pgrep -n -f 'sleep 1000000$' >/run/freezer/stuck/cgroup.procs
 echo FROZEN >/run/freezer/stuck/freezer.state`;
 
 const CUT_OFF =
@@ -23,7 +23,7 @@ const CUT_OFF =
 
 let trio: Trio;
 before(async () => {
-  trio = await Trio.raise({ node: ", watchdog: true", group: HARD }, "modprobe i6300esb");
+  trio = await Trio.raise({ node: ", watchdog: true", ...HARD }, "modprobe i6300esb");
 });
 after(() => trio?.rack.close());
 
@@ -49,7 +49,6 @@ async function resetBy(fault: () => Promise<unknown>): Promise<number> {
   await until("the machine to reset", PATIENCE_MS, 100, () => (trio.machine.hasEnded ? true : null));
   assert.doesNotMatch(clusterLog().slice(from), /goes to/, "no grant precedes the reset");
   assert.doesNotMatch(trio.machine.console(), /Kernel panic/);
-  await trio.machine.kill();
   return from;
 }
 
@@ -65,15 +64,20 @@ for (const act of [it.sysrq, () => it.arm({ device: "/dev/watchdog", timeout: 10
   }
 });
 
-test("F6: a restart in place passes the watchdog on, and an orderly stop disarms it", async () => {
+test("F6: a restart in place passes the watchdog on", async () => {
   await logged(RECORDED, 0);
-  let from = clusterLog().length;
+  const from = clusterLog().length;
   await trio.machine.run(`kill -USR2 ${DAEMON}`);
+  await inGuest("[ $(grep -c 'is armed\"\\|the restart failed' /disk/log) -gt 1 ]");
+  assert.equal((await trio.machine.try("grep 'the restart failed' /disk/log")).stdout, "");
   await logged(RECORDED, from);
   assert.doesNotMatch(clusterLog(), /disarms/);
+});
+
+test("F6: an orderly stop disarms the watchdog", async () => {
   await trio.machine.run(`pid=${DAEMON}; kill $pid; while kill -0 $pid; do sleep 1; done`);
   assert.equal(await trio.machine.run("cat /sys/class/watchdog/watchdog0/state"), "inactive\n");
-  from = clusterLog().length;
+  const from = clusterLog().length;
   await startDaemon(trio.machine);
   await logged(RECORDED, from);
 });
@@ -81,7 +85,6 @@ test("F6: a restart in place passes the watchdog on, and an orderly stop disarms
 test("R9: i6300esb resets the machine after its daemon has crashed, and the group moves on that proof", async () => {
   await trio.bring();
   const from = await resetBy(() => trio.machine.run(`kill -KILL ${DAEMON}`));
-  await trio.server(WHOLE);
   await logged(/goes to .*watchdog/, from);
 });
 
@@ -91,12 +94,11 @@ test("R9: softdog counts only where the document insists, and resets a machine t
   await inGuest("grep -q 'set software: true' /disk/log");
   await logged(/disarms its watchdog/, booted);
   assert.doesNotMatch(clusterLog().slice(booted), RECORDED);
-  await apply({ node: ", watchdog: {software: true}", group: HARD });
+  await apply({ node: ", watchdog: {software: true}", ...HARD });
   await logged(RECORDED, booted);
   await trio.bring();
   const from = await resetBy(() => trio.machine.run(CUT_OFF));
   assert.match(trio.machine.console(), /softdog: Initiating system reboot/);
-  await trio.server(WHOLE);
   await logged(/goes to .*watchdog/, from);
 });
 
@@ -105,9 +107,9 @@ test("F7: after a failed stop, a machine without a watchdog device resets by sys
   await trio.bring();
   await trio.machine.run(`${MAKE_UNKILLABLE}\ndmesg -n 7`);
   // The move never ends, so its command fails.
-  await resetBy(async () => void trio.order(["move", GROUP, BESIDE[0]]).catch(() => {}));
+  const from = await resetBy(async () => void trio.order(["move", GROUP, BESIDE[0]]).catch(() => {}));
   assert.match(trio.machine.console(), /sysrq: Resetting/);
   await trio.boot();
   assert.match(await trio.machine.run("cat /disk/data/resets.log"), /the stop of web has failed/);
-  await trio.server();
+  await logged(/web goes to/, from);
 });

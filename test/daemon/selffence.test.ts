@@ -1,0 +1,158 @@
+/** The watchdog and self-fencing on a real ledger. The hardware is a stand-in that only takes notes. */
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { setImmediate as settle } from "node:timers/promises";
+import type { ClusterDocument, Command } from "../../consensus/ledger/types.ts";
+import { admitReset } from "../../daemon/selffence/resets.ts";
+import { SelfFence } from "../../daemon/selffence/selffence.ts";
+import type { GroupPhase } from "../../services/localgroup.ts";
+import { document, heldWorld, session, web } from "../ledger/world.ts";
+
+const withWatchdog = (timeout = 5000): Partial<ClusterDocument> => ({
+  nodes: document().nodes.map((node) => ({
+    ...node,
+    watchdog: { device: "/dev/watchdog", timeout, software: false },
+  })),
+});
+const ASKED = { fencePolicy: { selfFence: true } };
+
+class Node {
+  readonly world = heldWorld();
+  readonly replica = { ledger: this.world.ledger, session: session("alpha"), confirmedUntil: 1e9 };
+  readonly proposed: Command[] = [];
+  phase: GroupPhase = "running";
+  broken: Error | null = null;
+  admitted = true;
+  #now = 0;
+  readonly #done: string[] = [];
+  fence = this.process();
+
+  constructor(more: Partial<ClusterDocument>) {
+    this.world.ledger.level = 3;
+    this.world.configure(document(more));
+  }
+
+  process(): SelfFence {
+    const act = (what: string): void => {
+      if (this.broken !== null) throw this.broken;
+      this.#done.push(what);
+    };
+    return new SelfFence({
+      replica: this.replica,
+      now: () => this.#now,
+      note: () => {},
+      propose: (commands) => this.proposed.push(...commands),
+      groups: () => [{ name: web, phase: this.phase, since: 0, why: "a surrender" }],
+      admit: async () => this.admitted,
+      hardware: {
+        sysrq: () => act("sysrq"),
+        arm({ timeout }) {
+          act(`arm ${timeout}`);
+          return { feed: () => act("feed"), disarm: () => act("disarm") };
+        },
+      },
+    });
+  }
+
+  /** Ticks once a second. Returns what the hardware was told, without repetitions. */
+  async live(seconds: number, commits = true): Promise<string[]> {
+    for (let i = 0; i < seconds; i++) {
+      this.#now += 1000;
+      this.fence.tick();
+      await settle();
+      if (commits) this.world.entry(...this.proposed.splice(0));
+    }
+    return this.#done.splice(0).filter((what, i, all) => what !== all[i - 1]);
+  }
+}
+
+test("F5: without a valid session the watchdog is neither opened nor fed", async () => {
+  const node = new Node(withWatchdog());
+  node.replica.confirmedUntil = 0;
+  assert.deepEqual(await node.live(3), []);
+  node.replica.confirmedUntil = 6500;
+  assert.deepEqual(await node.live(3), ["arm 5000", "feed"]);
+  assert.deepEqual(await node.live(3), []);
+  assert.match(node.fence.troubles().join(), /resets the machine/);
+});
+
+test("F6: a watchdog is disarmed only after the commit, and a delayed record is refused", async () => {
+  const node = new Node(withWatchdog());
+  await node.live(3, false);
+  const delayed = node.proposed.pop()!;
+  await node.live(1);
+  node.world.done({ type: "maintain", group: null, on: true, by: "root" });
+  assert.deepEqual(await node.live(5, false), ["feed"]);
+  assert.deepEqual(await node.live(3), ["feed", "disarm"]);
+  node.world.refused(delayed, "duplicate");
+});
+
+test("F6: the next process waits for the device, and keeps the recorded timeout until the record ends", async () => {
+  const node = new Node(withWatchdog());
+  await node.live(3);
+  node.world.configure(document(withWatchdog(60_000)));
+  node.replica.session = session("alpha", 2);
+  node.world.open(node.replica.session);
+  node.fence = node.process();
+  node.broken = Object.assign(new Error("busy"), { code: "EBUSY" });
+  await node.live(3);
+  node.broken = null;
+  assert.deepEqual(await node.live(6), ["arm 5000", "feed", "disarm", "arm 60000", "feed"]);
+});
+
+test("F7: a failed stop resets nothing unless the document asks, and status says so", async () => {
+  const node = new Node({});
+  node.phase = "stop-failed";
+  assert.deepEqual(await node.live(60), []);
+  assert.match(node.fence.troubles().join(), /stop of web has failed.*selfFence is not on.*reboot/);
+});
+
+test("F7: after a failed stop the watchdog is left to fire, and sysrq follows if it does not", async () => {
+  const node = new Node(withWatchdog());
+  node.phase = "stop-failed";
+  assert.deepEqual(await node.live(10), ["arm 5000", "feed"]);
+  assert.deepEqual(await node.live(9), []);
+  assert.deepEqual(await node.live(1), ["sysrq"]);
+});
+
+test("F7: a surrender that does not end leads to sysrq, but not under maintenance", async () => {
+  const node = new Node(ASKED);
+  node.phase = "stopping";
+  assert.deepEqual(await node.live(9), []);
+  node.world.done({ type: "maintain", group: web, on: true, by: "root" });
+  assert.deepEqual(await node.live(100), []);
+  node.world.done({ type: "maintain", group: web, on: false, by: "root" });
+  assert.deepEqual(await node.live(1), ["sysrq"]);
+});
+
+test("F7: a node that cannot or may not reset says why", async () => {
+  for (const [obstacle, said] of [
+    [{ broken: new Error("it is a container") }, /neither a watchdog nor sysrq: it is a container/],
+    [{ admitted: false }, /three times in ten minutes/],
+  ] as const) {
+    const node = new Node(ASKED);
+    Object.assign(node, obstacle, { phase: "stop-failed" });
+    assert.deepEqual(await node.live(20), []);
+    assert.match(node.fence.troubles().join(), said);
+  }
+});
+
+test("F7: the journal admits three resets in ten minutes", async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "leasehold-resets-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const admitted: boolean[] = [];
+  for (const minute of [0, 1, 2, 3, 10])
+    admitted.push(await admitReset(join(folder, "log"), "why", minute * 60_000));
+  assert.deepEqual(admitted, [true, true, true, false, true]);
+});
+
+test("F7: a process with a lab's boot id does not take the kernel for its own", () => {
+  const module = new URL("../../daemon/selffence/ownkernel.js", import.meta.url);
+  const script = `import("${module}").then((it) => console.log(it.whyKernelIsShared()))`;
+  const { stdout } = spawnSync(process.execPath, ["-e", script], { env: { LEASEHOLD_BOOT_ID: "lab" } });
+  assert.match(String(stdout), /LEASEHOLD_BOOT_ID is set/);
+});

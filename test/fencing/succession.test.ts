@@ -1,0 +1,122 @@
+/** The cases of a successor's shots that the simulator's `fenced` profile does not reach. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { logIndex } from "../../consensus/core/types.ts";
+import { incarnation } from "../../consensus/ledger/types.ts";
+import {
+  considerSuccession,
+  createSuccession,
+  onAnswer,
+  type SuccessionAct,
+  type SuccessionFacts,
+  successionWarnings,
+} from "../../fencing/succession.ts";
+import { alpha, beta } from "../ledger/world.ts";
+
+const TARGET = {
+  node: alpha,
+  incarnation: incarnation(4),
+  levels: [[{ device: "pdu", outlet: "1" }]],
+  restarting: false,
+};
+
+class Successor {
+  readonly state = createSuccession();
+  now = 0;
+  last: SuccessionAct | undefined;
+  facts: SuccessionFacts = {
+    self: beta,
+    validUntil: 1e9,
+    targets: [TARGET],
+    stops: [],
+    switchOn: true,
+    recentProofs: () => 0,
+    hasSession: () => false,
+    heardAt: () => -1,
+  };
+
+  /** What it does after `ms`, with these facts changed. */
+  next(ms: number, changed: Partial<SuccessionFacts> = {}): string {
+    this.now += ms;
+    this.facts = { ...this.facts, ...changed };
+    [this.last] = considerSuccession(this.state, this.facts, this.now);
+    if (this.last === undefined) return "nothing";
+    return this.last.type === "power" ? this.last.action : `prove ${this.last.incarnation}`;
+  }
+
+  answer(works: boolean): void {
+    assert.ok(this.last?.type === "power");
+    const { id, outlets, action } = this.last;
+    const attempts = outlets.map((outlet) => ({
+      ...outlet,
+      action,
+      duration: 1,
+      accepted: works,
+      status: null,
+    }));
+    onAnswer(this.state, { id, attempts, askedAt: works ? this.now : null }, this.facts, this.now);
+  }
+
+  /** Fires with success. Returns the record that its proof would get. */
+  proves() {
+    this.next(0);
+    this.answer(true);
+    this.next(0);
+    assert.ok(this.last?.type === "prove-stop");
+    return { ...this.last, index: logIndex(9), at: 0 };
+  }
+
+  warnings = (): string => successionWarnings(this.state, this.facts, this.now).join();
+}
+
+test("F1: a requested restart gets time to come back", () => {
+  const node = new Successor();
+  assert.equal(node.next(0, { targets: [{ ...TARGET, restarting: true }] }), "nothing");
+  assert.equal(node.next(15_000), "off");
+});
+
+test("F3: a late answer proves nothing about an incarnation that has begun since", () => {
+  const node = new Successor();
+  node.next(0);
+  node.facts = { ...node.facts, targets: [{ ...TARGET, incarnation: incarnation(5) }] };
+  node.answer(true);
+  assert.equal(node.next(0), "off");
+});
+
+test("F3: a node that is heard after it was read as off is not proven to be off", () => {
+  const node = new Successor();
+  node.next(0);
+  node.answer(true);
+  assert.equal(node.next(10, { heardAt: () => 5 }), "nothing");
+});
+
+test("F4: after three shots it asks for an operator, only reads, and leaves off what it finds off", () => {
+  const node = new Successor();
+  assert.equal(node.next(0, { recentProofs: () => 3 }), "status");
+  node.answer(false);
+  assert.match(node.warnings(), /three shots.*leasehold fence confirm alpha/);
+  node.now += 20_000;
+  assert.equal(node.next(0, { stops: [node.proves()], targets: [] }), "nothing");
+});
+
+test("F4: a machine stays off with switchOn: false, or after an operator's proof", () => {
+  for (const [switchOn, other, expected] of [
+    [true, {}, "on"],
+    [false, {}, "nothing"],
+    [true, { evidence: "root says so" }, "nothing"],
+  ] as const) {
+    const node = new Successor();
+    assert.equal(node.next(0, { stops: [{ ...node.proves(), ...other }], targets: [], switchOn }), expected);
+  }
+});
+
+test("F4: without a majority for its proof it switches on, three times at most", () => {
+  const node = new Successor();
+  node.proves();
+  for (let tries = 0; tries < 3; tries++) {
+    assert.equal(node.next(31_000, { validUntil: 0, targets: [] }), "on");
+    node.answer(false);
+  }
+  assert.equal(node.next(31_000), "nothing");
+  assert.match(node.warnings(), /leasehold fence alpha --on/);
+});
