@@ -111,7 +111,7 @@ const ROOMS: readonly {
   { name: "test", files: /^test\//, pure: false, may: ["*"] },
 ];
 /** Rooms that nobody but tests, benchmarks and packaging may import. */
-const TOP = new Set(["daemon", "cli", "net", "test", "bench"]);
+const TOP = new Set(["daemon", "cli", "net", "packaging", "test", "bench"]);
 const FORBIDDEN_IN_PURE: readonly [RegExp, string][] = [
   [/\bDate\b/, "a wall clock"],
   [/\bperformance\b/, "a clock"],
