@@ -218,7 +218,7 @@ test("P0: an entry of an unknown format inside a frame is refused as the peer's,
 });
 
 test("fields, kinds and enum numbers of a later version are refused, not skipped", () => {
-  // Field 15 of the frame; of an envelope; a command's body number 40.
+  // Field 15 of the frame; of an envelope; a command's body number 2040.
   refused(
     () => codec.decodeEnvelopes(Uint8Array.of(8, codec.FORMAT, 0x78, 1)),
     /field 15 .*unknown to this version/,
@@ -228,8 +228,8 @@ test("fields, kinds and enum numbers of a later version are refused, not skipped
     /field 15 .*unknown/,
   );
   refused(
-    () => codec.decodeEntry(Uint8Array.of(8, codec.FORMAT, 0x32, 5, 0x12, 3, 0xc2, 2, 0)),
-    /field 40 .*unknown/,
+    () => codec.decodeEntry(Uint8Array.of(8, codec.FORMAT, 0x32, 5, 0x12, 3, 0xc2, 0x7f, 0)),
+    /field 2040 .*unknown/,
   );
   refused(() => codec.decodeEnvelopes(Uint8Array.of(8, codec.FORMAT, 0x12, 0)), /an envelope is of no kind/);
   refused(

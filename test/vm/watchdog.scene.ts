@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { until } from "../lab/shell.ts";
 import { startDaemon } from "./daemon.ts";
-import { BESIDE, GROUP, PATIENCE_MS, type Terms, Trio, WHOLE } from "./trio.ts";
+import { BESIDE, GROUP, PATIENCE_MS, type Terms, Trio } from "./trio.ts";
 
 const HARD = { group: "    proofs: hard\n", command: ["sleep", "1000000"] };
 const DAEMON = "$(cat /disk/run/leaseholdd.pid)";
