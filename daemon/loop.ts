@@ -41,6 +41,8 @@ type Event =
   | { readonly to: "replica"; readonly event: ReplicaEvent }
   | { readonly to: "holder"; readonly event: HolderEvent };
 
+const MANY_GROUPS = 50;
+
 export class EventLoop {
   private parts!: NodeParts;
   private readonly queue: Event[] = [];
@@ -63,6 +65,7 @@ export class EventLoop {
   private alarm: Alarm | null = null;
   private alarmAt: Millis = Number.POSITIVE_INFINITY;
   private lastTick: Millis = Number.NEGATIVE_INFINITY;
+  private lastHeartbeat: Millis = Number.POSITIVE_INFINITY;
   private readonly pace = newPace();
   private readonly moves = new PlannedMoves();
   private readonly writeLines = (): void => this.lines.write();
@@ -246,8 +249,21 @@ export class EventLoop {
       this.queue.unshift({ to: "replica", event: { type: "clock-gap" } });
       return { to: "holder", event: { type: "suspended", ms } };
     }
+    if (this.wouldDelayHeartbeat(waiting)) {
+      this.lastHeartbeat = this.parts.now();
+      return { to: "replica", event: { type: "beat" } };
+    }
     this.queue.shift();
     return waiting;
+  }
+
+  /** With many groups these events take tens of milliseconds, so a heartbeat that is due soon leaves first. */
+  private wouldDelayHeartbeat({ event }: Event): boolean {
+    if (event.type !== "ledger" && event.type !== "several") return false;
+    const { replica, now } = this.parts;
+    return (
+      replica.ledger.leases.size >= MANY_GROUPS && now() - this.lastHeartbeat >= replica.timing.heartbeat / 2
+    );
   }
 
   private handle(next: Event): void {
@@ -304,6 +320,7 @@ export class EventLoop {
         return;
       case "beat":
         heartbeats.send(effect.to, effect.heartbeat);
+        this.lastHeartbeat = this.parts.now();
         return;
       case "applied":
         for (const event of effect.events) {

@@ -68,7 +68,7 @@ export function openWatch(options: WatchOptions): NetworkWatch {
     const socket = subscribe();
     const watch = watchReadable(socket.fd, true, () => {
       // Bounded, so that a flood of changes cannot hold the event loop; what is left calls again.
-      for (let i = 0; open && i < 64; i++) {
+      for (let i = 0; open && i < 256; i++) {
         const datagram = received(socket);
         if (datagram === null) return;
         if (datagram !== "overrun") {

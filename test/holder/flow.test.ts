@@ -16,11 +16,12 @@ test("addresses wait for results and not for time, and every group's first goes 
   // The node's interface is not in these subnets, which only the ledger minds.
   world.ledger.cards.clear();
   for (const { name } of groups) world.grant(name);
-  assert.ok(world.later.length < 300, "a removal would wait behind all that is asked for");
+  const underWay = world.later.length;
+  assert.ok(underWay < 300, "a removal would wait behind all that is asked for");
   while (world.later.length > 0) world.finish();
   const added = [...world.machine.addresses.keys()];
   assert.equal(added.length, 900);
-  assert.ok(added.findLastIndex((ip) => ip.endsWith(".1")) < 300 + 32);
+  assert.ok(added.findLastIndex((ip) => ip.endsWith(".1")) < 300 + underWay);
 });
 
 for (const refused of ["arm", "open", "renew", "arm open renew close"]) {
