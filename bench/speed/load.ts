@@ -8,7 +8,7 @@ import { isFaultless, Locker } from "./lockers.ts";
 import { IDLE_MIB_MAX, type Note, type SpeedOptions } from "./options.ts";
 
 const LOAD = { atOnce: 64, rivals: 6, held: 30 };
-const REST_SECONDS_MAX = 120;
+const REST_SECONDS_MAX = 180;
 
 export async function measureLoad({ profile = "default", minutes }: SpeedOptions, note: Note) {
   const cluster = await Cluster.raise({ profile });

@@ -1,5 +1,5 @@
 /**
- * Gives memory back after heavy load. V8 shrinks its heaps within a minute of rest, but the C library keeps
+ * Gives memory back after heavy load. V8 shrinks its heaps within two minutes of rest, but the C library keeps
  * what the store and the compiler have freed. An idle daemon has no timer for this.
  */
 import { trimMemory } from "../../network/kernel/syscalls.ts";
@@ -8,7 +8,7 @@ const PERIOD_MS = 15_000;
 /** More changes than this in a period are load. */
 const CHANGES_AT_REST = 100;
 /** Periods after the load, in which V8 frees more. */
-const PERIODS = 8;
+const PERIODS = 12;
 
 export function trimAfterLoad(loop: { onChange(listener: () => void): unknown }): void {
   let changes = 0;
