@@ -63,9 +63,8 @@ function chooseSubnet(named: readonly string[], { card, address }: NeedsMacOptio
     );
     const own = listAddresses(socket, null);
     const gateways = listRoutes(socket).flatMap(({ gateway }) => gateway ?? []);
-    const known = [
-      ...new Set([...gateways, ...listNeighbours(socket).flatMap(({ ip, mac }) => (mac ? ip : []))]),
-    ];
+    const cached = listNeighbours(socket).sort((a, b) => a.index - b.index);
+    const known = [...new Set([...gateways, ...cached.flatMap(({ ip, mac }) => (mac ? ip : []))])];
     const wanted = address === undefined ? named : [address, ...named];
     for (const first of named.length > 0 ? named : known) {
       for (const subnet of own) {

@@ -36,8 +36,8 @@ export class MacLinks {
   /** The indexes of the interfaces at the start. The gate may have no hook on a later one (E2). */
   readonly #hooked = new Set<number>();
   readonly #retired: LinkDetails[] = [];
-  /** The index of the macvlan whose twin has just taken its addresses. */
-  #leaving: number | null = null;
+  /** The macvlans whose twins have just taken their addresses, by index. */
+  readonly #leaving = new Map<number, LinkDetails>();
   #deleting: NodeJS.Timeout | null = null;
 
   constructor(socket: NetlinkSocket, takeovers: readonly MacTakeover[], warn: (text: string) => void) {
@@ -58,7 +58,7 @@ export class MacLinks {
     const card = this.#dedicated.find((each) => each.mac === mac)?.card;
     const link = card === undefined ? null : findLink(this.#socket, card);
     if (link !== null && parseMark(link.alias) !== null) return link;
-    return this.#named(macvlanName(mac)).find(({ index }) => index !== this.#leaving) ?? null;
+    return this.#named(macvlanName(mac)).find(({ index }) => !this.#leaving.has(index)) ?? null;
   }
 
   /** Adds an address with this MAC address. `parent` is the interface of its subnet. Present already: fine. */
@@ -86,34 +86,37 @@ export class MacLinks {
 
   /**
    * Moves each macvlan to the interface that carries its subnet now. An address is on the new macvlan before it
-   * leaves the old one, so no socket loses it. `arrived` is called in between.
+   * leaves the old one, so no socket loses it. `arrived` is called in between. Yields after each macvlan, and
+   * never throws.
    */
-  follow(parentOf: (ip: string) => string | undefined, arrived: (ip: string, link: string) => void): void {
+  *follow(
+    parentOf: (ip: string) => string | undefined,
+    arrived: (ip: string, link: string) => void,
+  ): Generator<void> {
     for (const [ip, name] of [...this.#marked]) {
       const parent = parentOf(ip);
       if (parent === undefined) continue;
-      const below = this.#required(parent);
-      if (familyOf(ip) === 4) confineArp(parent);
-      const old = this.#named(name).find(({ macvlanOf }) => macvlanOf !== below.index);
-      if (old === undefined || !isMacvlanName(name)) continue;
-      const twin = twinOf(old.name);
-      this.#leaving = old.index;
-      try {
-        for (const address of listAddresses(this.#socket, old.name)) {
-          this.#put(
-            address,
-            old.mac,
-            findLink(this.#socket, twin) ?? this.#create(twin, old.mac, below),
-            parent,
-          );
-          arrived(address.ip, twin);
-        }
-      } catch (error) {
-        // The holder learns that the addresses are gone, and adds them anew.
-        this.#warn(`${old.mac} could not move to ${parent}: ${messageOf(error)}`);
-      }
-      this.#leaving = null;
-      this.vacate(old);
+      // After a failure the holder learns that the addresses are gone, and adds them anew.
+      this.#attempt(`${ip} could not move to ${parent}`, () => this.#copyToTwin(name, parent, arrived));
+      yield;
+    }
+    // Setting an interface down blocks for milliseconds, so all twins serve first.
+    for (const old of this.#leaving.values()) {
+      this.#attempt(`${old.name} stays`, () => this.vacate(old));
+      yield;
+    }
+    this.#leaving.clear();
+  }
+
+  #copyToTwin(name: string, parent: string, arrived: (ip: string, link: string) => void): void {
+    const below = this.#required(parent);
+    const old = this.#named(name).find(({ macvlanOf }) => macvlanOf !== below.index);
+    if (old === undefined || !isMacvlanName(name)) return;
+    const twin = twinOf(old.name);
+    this.#leaving.set(old.index, old);
+    for (const address of listAddresses(this.#socket, old.name)) {
+      this.#put(address, old.mac, findLink(this.#socket, twin) ?? this.#create(twin, old.mac, below), parent);
+      arrived(address.ip, twin);
     }
   }
 
@@ -210,10 +213,17 @@ export class MacLinks {
   }
 
   #deleteOne(): void {
+    const link = this.#retired.shift()!;
+    this.#attempt("an unused macvlan stays", () =>
+      tolerating(["ENODEV"], () => deleteLink(this.#socket, link)),
+    );
+  }
+
+  #attempt(consequence: string, act: () => void): void {
     try {
-      tolerating(["ENODEV"], () => deleteLink(this.#socket, this.#retired.shift()!));
+      act();
     } catch (error) {
-      this.#warn(`an unused macvlan stays, and is down: ${messageOf(error)}`);
+      this.#warn(`${consequence}: ${messageOf(error)}`);
     }
   }
 }

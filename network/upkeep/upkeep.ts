@@ -33,7 +33,7 @@ export interface UpkeepDeps {
   /** The interface that carries the address's subnet now. */
   readonly interfaceFor: (ip: string) => NetworkInterface | null;
   /** Runs work between the holder's actions. */
-  readonly inOrder: (work: () => void) => void;
+  readonly inOrder: (work: (() => void) | Generator<void>) => void;
   /** Another machine has said that it has `ip`. */
   readonly claimed: (ip: string, mac: string) => void;
   readonly note: (level: "info" | "warn", text: string) => void;
@@ -116,7 +116,7 @@ export class Upkeep {
       const kept = this.#kept.get(ip);
       if (kept !== undefined) this.#logging(ip, kept, () => this.#route(ip, kept));
     };
-    this.#links.follow(
+    const moving = this.#links.follow(
       (ip) => interfaceFor(ip)?.name,
       (ip, link) => {
         reroute(ip);
@@ -124,7 +124,8 @@ export class Upkeep {
         tolerating(["ENOBUFS"], () => announcer.announce(link, ip));
       },
     );
-    for (const ip of this.#kept.keys()) reroute(ip);
+    for (const [ip, { setup }] of this.#kept) if (setup.source || setup.routes.length > 0) reroute(ip);
+    this.#deps.inOrder(moving);
     this.#claims.follow((ip) => interfaceFor(ip)?.name);
   }
 

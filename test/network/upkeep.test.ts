@@ -83,7 +83,7 @@ function holder(t: TestContext, takeovers: readonly MacTakeover[] = []) {
     announcer,
     takeovers,
     interfaceFor: () => ({ ...LAN, name: state.carrier }),
-    inOrder: (work) => work(),
+    inOrder: (work) => (typeof work === "function" ? work() : Array.from(work)),
     claimed: (ip, mac) => state.claims.push(`${ip} ${mac}`),
     note: (_, text) => t.diagnostic(text),
   });
