@@ -1,11 +1,11 @@
-/** What an interface is, and how many packets it has received. Parsers never throw; requests throw KernelError. */
+/** The type, MTU and master of an interface. Parsers never throw; requests throw KernelError. */
 import { dump, type NetlinkMessage, type NetlinkSocket, parseAttributes, request } from "./netlink.ts";
 import { wordIn } from "./routefields.ts";
 import { type LinkRecord, parseLink, RTM_NEWLINK } from "./rtnetlink.ts";
 
 const RTM_GETLINK = 18;
 const HEADER = 16;
-const IFLA = { mtu: 4, master: 10, statistics: 23 } as const;
+const IFLA = { mtu: 4, master: 10 } as const;
 const LINK_TYPES: Readonly<Record<number, string>> = {
   1: "Ethernet",
   32: "InfiniBand",
@@ -20,7 +20,6 @@ export interface LinkFacts extends LinkRecord {
   readonly mtu: number;
   /** The index of the bond or bridge whose port this is, or null. */
   readonly master: number | null;
-  readonly received: number;
 }
 
 export function parseLinkFacts(message: NetlinkMessage): LinkFacts | null {
@@ -28,13 +27,11 @@ export function parseLinkFacts(message: NetlinkMessage): LinkFacts | null {
   if (link === null) return null;
   const attributes = parseAttributes(message.body.subarray(HEADER));
   const type = message.body.readUInt16LE(2);
-  const statistics = attributes.get(IFLA.statistics);
   return {
     ...link,
     linkType: LINK_TYPES[type] ?? `number ${type}`,
     mtu: wordIn(attributes.get(IFLA.mtu)) ?? 0,
     master: wordIn(attributes.get(IFLA.master)),
-    received: statistics !== undefined && statistics.length >= 8 ? statistics.readUIntLE(0, 6) : 0,
   };
 }
 

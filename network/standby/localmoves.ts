@@ -14,8 +14,14 @@ export function spotLocalMoves(
   if (primaries.every(({ standby }) => standby === undefined)) return () => false;
   const places = new Map<string, readonly string[]>();
   const read = (): void => {
-    places.clear();
-    for (const { card, ip } of list()) places.set(ip, [...(places.get(ip) ?? []), card]);
+    try {
+      const all = list();
+      places.clear();
+      for (const { card, ip } of all) places.set(ip, [...(places.get(ip) ?? []), card]);
+    } catch {
+      // Without the list nothing is hidden, and the holder verifies each address that seems to be gone.
+      places.clear();
+    }
   };
   const arePartners = (a: string, b: string): boolean =>
     // The macvlan of a floating MAC address and its twin (`mac/marks.ts`).

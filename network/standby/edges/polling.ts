@@ -3,7 +3,6 @@ import { randomInt } from "node:crypto";
 import { messageOf } from "../../../errors.ts";
 import { bootNow } from "../../kernel/clock.ts";
 import { familyOf } from "../../kernel/ipv6.ts";
-import { listLinkFacts } from "../../kernel/linkfacts.ts";
 import type { NeighbourEntry } from "../../kernel/neighbourtable.ts";
 import { type LinkRecord, openRoute } from "../../kernel/rtnetlink.ts";
 import { KernelError } from "../../kernel/syscalls.ts";
@@ -18,6 +17,7 @@ import {
   ROUNDS,
   type Sending,
 } from "../types.ts";
+import { readReceived } from "./counters.ts";
 import type { Seal } from "./frames.ts";
 import { openPollSockets, type PollSockets } from "./sockets.ts";
 import { Switching, type SwitchingDeps } from "./switching.ts";
@@ -125,8 +125,7 @@ export class Polling {
 
   #round(running: Running): void {
     const { team } = running;
-    const counted = team.inDoubt ? listLinkFacts(this.#socket) : null;
-    const packets = counted === null ? null : new Map(counted.map(({ name, received }) => [name, received]));
+    const packets = team.inDoubt ? readReceived() : null;
     this.#send(team.round(running.hosts, packets, bootNow()));
     running.rounds += 1;
     if (running.rounds % ROUNDS === 0) this.#refresh();
