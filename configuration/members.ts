@@ -17,6 +17,7 @@ import {
 } from "./fieldreader.ts";
 import { RESOURCE_SYNTAX, readMonitor } from "./resources.ts";
 import { MEMBERS_MAX, type SharedAddresses } from "./sharing.ts";
+import { inExportOrder } from "./storage.ts";
 
 /** What the members of all groups are checked against. */
 export interface MemberReadContext extends OptionsContext {
@@ -77,7 +78,8 @@ export function readMembers(
   if (items === null) return null;
   const names = new Set<string>();
   const read = items.map((at) => readMember(reading, at, owner, names, context));
-  return withNames(read, names);
+  const named = withNames(read, names);
+  return named && inExportOrder(reading, members, named);
 }
 
 function readShorthand(reading: FieldReader, group: Fields, owner: string, context: MemberReadContext) {
@@ -221,15 +223,19 @@ function readAddress(
 
 type ServiceTiming = Pick<UnitMember, (typeof TIMES)[number]>;
 
-function readTimes(reading: FieldReader, fields: Fields): ServiceTiming | null {
-  const startTimeout = reading.duration(fields("startTimeout"), 1, DEFAULTS.startTimeout);
-  const stopTimeout = reading.duration(fields("stopTimeout"), 1, DEFAULTS.stopTimeout);
+function readTimes(
+  reading: FieldReader,
+  fields: Fields,
+  defaults: ServiceTiming = DEFAULTS,
+): ServiceTiming | null {
+  const startTimeout = reading.duration(fields("startTimeout"), 1, defaults.startTimeout);
+  const stopTimeout = reading.duration(fields("stopTimeout"), 1, defaults.stopTimeout);
   const at = fields("restarts");
-  let restarts: ServiceTiming["restarts"] | null = DEFAULTS.restarts;
+  let restarts: ServiceTiming["restarts"] | null = defaults.restarts;
   if (isGiven(at)) {
     const inner = reading.fields(at, "a map such as {limit: 3, window: 1m}", ["limit", "window"]);
-    const limit = inner && reading.whole(inner("limit"), 0, 1000, DEFAULTS.restarts.limit);
-    const window = inner && reading.duration(inner("window"), 1, DEFAULTS.restarts.window);
+    const limit = inner && reading.whole(inner("limit"), 0, 1000, defaults.restarts.limit);
+    const window = inner && reading.duration(inner("window"), 1, defaults.restarts.window);
     restarts = limit === null || window === null ? null : { limit, window };
   }
   if (startTimeout === null || stopTimeout === null || restarts === null) return null;
@@ -277,11 +283,12 @@ function readResource(
   owner: string,
   { claims }: MemberReadContext,
 ): Unnamed | null {
-  const body = RESOURCE_SYNTAX[kind].read(reading, fields, owner, claims);
+  const syntax = RESOURCE_SYNTAX[kind];
+  const body = syntax.read(reading, fields, owner, claims);
   const monitor = readMonitor(reading, fields("monitor"));
-  const times = readTimes(reading, fields);
+  const times = readTimes(reading, fields, syntax.times);
   if (body === null || monitor === null || times === null) return null;
-  const defaultName = nameFrom(body.subject.replace(/^.*[:/]/, ""));
+  const defaultName = nameFrom(syntax.nameOf?.(body) ?? body.subject.replace(/^.*[:/]/, ""));
   return {
     given,
     defaultName,

@@ -1,25 +1,9 @@
 /** Reads and writes the members that are resources. */
-import type { Monitor, Resource, ResourceKind } from "../consensus/ledger/resources.ts";
+import type { Monitor, ResourceKind } from "../consensus/ledger/resources.ts";
 import { formatDuration } from "./duration.ts";
-import {
-  type FieldLocation,
-  type FieldReader,
-  type Fields,
-  isGiven,
-  type UniqueValues,
-} from "./fieldreader.ts";
-
-type Body = Pick<Resource, "subject" | "parameters" | "args">;
-type Scalar = (text: string) => string;
-
-/** How one kind is written in the document. */
-export interface ResourceSyntax {
-  /** Besides the field that names the kind, and those of every service. */
-  readonly fields: readonly string[];
-  read(reading: FieldReader, fields: Fields, owner: string, claims: UniqueValues): Body | null;
-  /** The same fields as lines of YAML. */
-  write(body: Body, scalar: Scalar): string[];
-}
+import { type FieldLocation, type FieldReader, isGiven } from "./fieldreader.ts";
+import type { ResourceSyntax } from "./resourcesyntax.ts";
+import { filesystem, nfs } from "./storage.ts";
 
 const MONITOR: Monitor = { every: 10_000, timeout: 20_000, depth: 0 };
 
@@ -55,7 +39,7 @@ const lsb: ResourceSyntax = {
   write: ({ args }, scalar) => (args.length === 0 ? [] : [`args: [${args.map(scalar).join(", ")}]`]),
 };
 
-export const RESOURCE_SYNTAX: Readonly<Record<ResourceKind, ResourceSyntax>> = { ocf, lsb };
+export const RESOURCE_SYNTAX: Readonly<Record<ResourceKind, ResourceSyntax>> = { ocf, lsb, filesystem, nfs };
 
 export function readMonitor(reading: FieldReader, at: FieldLocation): Monitor | null {
   if (!isGiven(at)) return MONITOR;

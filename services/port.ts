@@ -1,7 +1,7 @@
 /** The interfaces through which the daemon runs services and health checks. */
 
 import type { Millis } from "../consensus/core/types.ts";
-import type { Resource } from "../consensus/ledger/resources.ts";
+import type { NfsExport, Resource } from "../consensus/ledger/resources.ts";
 import type { Check } from "../consensus/ledger/types.ts";
 
 export type { CheckMethod, CodeRange } from "../consensus/ledger/types.ts";
@@ -19,7 +19,7 @@ export type ServiceSpec =
   | { readonly type: "unit"; readonly name: string; readonly unit: string; readonly startTimeout: Millis }
   | ResourceSpec;
 
-export type { Resource };
+export type { NfsExport, Resource };
 export interface ResourceSpec extends Resource {
   readonly type: "resource";
   readonly name: string;
@@ -40,6 +40,8 @@ export interface ServiceRunner {
   start(spec: ServiceSpec, token: bigint, deadline: Millis, adopt: boolean): Promise<void>;
   /** Let the guard kill no earlier than `deadline` (monotonic, boot-time clock). Never blocks. */
   extend(name: string, deadline: Millis): void;
+  /** An address of the group is up and has been announced. Never blocks. */
+  announced?(group: string, ip: string): void;
   /** Sends SIGTERM, waits up to `timeout`, then kills the cgroup. Rejects unless the cgroup ends up empty. */
   stop(name: string, timeout: Millis): Promise<void>;
   /** Kills the cgroup at once. Rejects unless it ends up empty. */

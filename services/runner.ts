@@ -118,6 +118,7 @@ export function createRunner(options: RunnerOptions): Runner {
   return {
     start: (...start) => services.start(...start),
     extend: (name, deadline) => services.extend(name, deadline),
+    announced: (group, ip) => services.announced(group, ip),
     stop: (name, timeout) => services.stop(name, timeout),
     kill: (name) => services.kill(name),
     running: () => services.running(),

@@ -1,7 +1,7 @@
 /** Resources: members that are started, monitored and stopped by operations, and that can outlive all processes. */
 import type { Millis } from "../core/types.ts";
 
-export const RESOURCE_KINDS = ["ocf", "lsb"] as const;
+export const RESOURCE_KINDS = ["ocf", "lsb", "filesystem", "nfs"] as const;
 export type ResourceKind = (typeof RESOURCE_KINDS)[number];
 
 export interface Resource {
@@ -13,6 +13,14 @@ export interface Resource {
   /** For a script: the arguments before the action. */
   readonly args: readonly string[];
   readonly monitor: Monitor;
+}
+
+/** The parameter `exports` of an NFS server is a list of these, as JSON. An empty text stands for the default. */
+export interface NfsExport {
+  readonly path: string;
+  readonly clients: readonly string[];
+  readonly options: string;
+  readonly fsid: string;
 }
 
 export interface Monitor {

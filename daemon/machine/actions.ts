@@ -79,7 +79,10 @@ export class Machine {
         this.removeSoon(action);
         return;
       case "announce":
-        queue.add(() => announce(action, options), action.deadline);
+        queue.add(() => {
+          announce(action, options);
+          if (now() < action.deadline) runner.announced?.(action.group, action.ip);
+        }, action.deadline);
         return;
       case "start-service": {
         if (now() >= action.deadline) {

@@ -21,6 +21,8 @@ export type RunProgram = (
 export interface Operation {
   /** "GROUP.MEMBER". */
   readonly name: string;
+  /** The member's guarded cgroup. */
+  readonly cgroup: string;
   /** In milliseconds, for the whole operation. */
   readonly timeout: number;
   /** Runs a program that reads or removes. It needs no lease, and what it leaves behind is killed. */
@@ -45,6 +47,10 @@ export interface ResourceAgent {
   start(operation: StartOperation): Promise<void>;
   monitor(operation: Operation): Promise<Health>;
   stop(operation: Operation): Promise<void>;
+  /** A setting of this machine that makes it unfit for the resource, with the remedy (X5). */
+  objection?(operation: Operation): Promise<string | null>;
+  /** Called once after each start for each address of the group, when it is up. */
+  announced?(operation: StartOperation, ip: string): Promise<void>;
 }
 
 /** Resolves with the output of a program that has to succeed. */

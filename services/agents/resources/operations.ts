@@ -21,7 +21,7 @@ export interface OperationDeps {
 
 export interface OperationRequest {
   readonly name: string;
-  readonly action: "start" | "monitor" | "stop";
+  readonly action: "start" | "monitor" | "stop" | "announcement";
   readonly timeout: Millis;
   readonly marks: Readonly<Record<string, string>>;
   readonly cancel?: AbortSignal;
@@ -52,6 +52,7 @@ export async function operate<T>(
   try {
     return await work({
       name,
+      cgroup: guarded,
       timeout,
       warn: (text) => deps.onTrouble(name, text),
       run: (command, own) =>

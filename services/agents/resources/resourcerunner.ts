@@ -7,6 +7,9 @@ import { messageOf } from "../../../errors.ts";
 import type { Resource, ResourceSpec, ServiceRunner, ServiceSpec } from "../../port.ts";
 import { groupOf, marksOf } from "../files.ts";
 import { Queues } from "../spawnqueue.ts";
+import { filesystemAgent } from "../storage/filesystem.ts";
+import { nfsAgent } from "../storage/nfs.ts";
+import { withVolumeGroupRules } from "../storage/volumegroup.ts";
 import type { Health, ResourceAgent } from "./agent.ts";
 import { lsbAgent } from "./lsb.ts";
 import { ocfAgent } from "./ocf.ts";
@@ -14,8 +17,10 @@ import { type OperationDeps, operate } from "./operations.ts";
 import { type ResourceRecord, ResourceRecords } from "./records.ts";
 
 const AGENTS: Readonly<Record<Resource["kind"], (resource: ResourceSpec) => ResourceAgent>> = {
-  ocf: ocfAgent,
+  ocf: (resource) => withVolumeGroupRules(resource, ocfAgent),
   lsb: lsbAgent,
+  filesystem: filesystemAgent,
+  nfs: nfsAgent,
 };
 const agentOf = (spec: ResourceSpec): ResourceAgent => AGENTS[spec.kind](spec);
 const works = ({ state }: Health): boolean => state === "running" || state === "degraded";
@@ -29,6 +34,8 @@ export class ResourceRunner implements ServiceRunner {
   readonly #kills = new Queues();
   /** Cancels the start and the monitors of each resource that should run. */
   readonly #wanted = new Map<string, AbortController>();
+  /** The addresses that each agent has been told of. An adopted resource has no entry: its clients saw no restart. */
+  readonly #told = new Map<string, Set<string>>();
   readonly #listeners: Parameters<ServiceRunner["onExit"]>[0][] = [];
 
   constructor(processes: ServiceRunner, deps: OperationDeps & { readonly node: string }) {
@@ -77,6 +84,7 @@ export class ResourceRunner implements ServiceRunner {
           },
         }),
       );
+      if (agentOf(spec).announced) this.#told.set(spec.name, new Set());
     }
     this.#records.put(record);
     this.#keepMonitoring(record, cancel, "running");
@@ -152,6 +160,21 @@ export class ResourceRunner implements ServiceRunner {
     return resource ? undone : killed;
   }
 
+  announced(group: string, ip: string): void {
+    for (const [name, told] of this.#told) {
+      const [record, cancel] = [this.#records.get(name), this.#wanted.get(name)?.signal];
+      if (groupOf(name) !== group || told.has(ip) || !record || !cancel) continue;
+      told.add(ip);
+      const { spec, marks } = record;
+      const request = { name, action: "announcement", timeout: spec.startTimeout, marks, cancel } as const;
+      this.#operations
+        .inTurn(name, () =>
+          operate(this.#deps, request, async (operation) => agentOf(spec).announced?.(operation, ip)),
+        )
+        .catch((error) => cancel.aborted || this.#deps.onTrouble(name, messageOf(error)));
+    }
+  }
+
   extend(name: string, deadline: Millis): void {
     this.#processes.extend(name, deadline);
   }
@@ -177,6 +200,7 @@ export class ResourceRunner implements ServiceRunner {
   #cancel(name: string): void {
     this.#wanted.get(name)?.abort();
     this.#wanted.delete(name);
+    this.#told.delete(name);
   }
 
   #ended(name: string, why: string, byGuard: boolean): void {

@@ -1,0 +1,188 @@
+/** Mounts, watches and unmounts one file system. */
+import { setTimeout as wait } from "node:timers/promises";
+import type { Resource } from "../../port.ts";
+import {
+  type Health,
+  type Operation,
+  type ResourceAgent,
+  type StartOperation,
+  succeed,
+} from "../resources/agent.ts";
+import { mountAtBoot } from "./bootmounts.ts";
+import { type Disk, findDisk, isClaimed, knownDisk, namesDisk } from "./disks.ts";
+import { isWithin, listMounts, type Mount } from "./mounts.ts";
+import { nameUsers, type User, usersOf } from "./users.ts";
+
+/** Blocks that this machine read while another had the disk are stale. mount adds a hint after its reason. */
+const MOUNT = `
+disk=$1 at=$2
+shift 2
+[ -d "$at" ] || mkdir -p "$at" || exit
+[ -z "$disk" ] || blockdev --flushbufs "$disk" || exit
+said=$(mount "$@" "$at" 2>&1) || { set -f; echo $said; exit 1; }`;
+
+/** The cache would hide a lost disk. XFS fails every stat after it has shut down, and statfs asks an NFS server. */
+const EXAMINE = `
+set -e
+disk=$1 at=$2 file=$3
+[ -z "$disk" ] || dd if="$disk" of=/dev/null iflag=direct bs=4096 count=1 status=none
+[ -d "$at/." ] || stat "$at/."
+[ -n "$disk" ] || stat -f "$at"
+[ -z "$file" ] || dd if=/dev/zero of="$at/$file" bs=512 count=1 oflag=nofollow conv=fsync,notrunc status=none`;
+
+/** From this `monitor.depth` on, the monitor also writes. */
+const WRITING_DEPTH = 20;
+const READ_ONLY = ["ro", "emergency_ro", "shutdown"];
+/** Shares of the stop's time. It ends early enough to name the users. */
+const KILL_AFTER = 0.25;
+const GIVE_UP_AFTER = 0.75;
+
+interface Place {
+  /** Without symbolic links, as the kernel lists it. */
+  readonly at: string;
+  /** Null if the source is no block device, or is gone. */
+  readonly disk: Disk | null;
+}
+
+export function filesystemAgent(resource: Resource): ResourceAgent {
+  return {
+    start: (operation) => start(resource, operation),
+    monitor: async (operation) => examine(resource, await placeOf(resource, operation), operation),
+    stop: (operation) => stop(resource, operation),
+    async objection(operation) {
+      const { at, disk } = await placeOf(resource, operation);
+      return mountAtBoot(resource.subject, disk, at);
+    },
+  };
+}
+
+/** Resolves links without looking at the last folder itself, which may be a mount that hangs. */
+async function placeOf({ subject, parameters: { at = "" } }: Resource, { run }: Operation): Promise<Place> {
+  const disk = await findDisk(subject, run);
+  if (listMounts().some((mount) => mount.at === at)) return { at, disk };
+  return { at: (await succeed("realpath", run(["realpath", "-m", at]))).replace(/\n$/, ""), disk };
+}
+
+/** Btrfs gives its mounts numbers of their own. */
+const isOf = (disk: Disk, { number, source }: Mount): boolean =>
+  number === disk.number || knownDisk(source)?.number === disk.number;
+
+/** A mount whose disk has vanished counts as the member's, so that the stop removes it. */
+function ownMount({ subject }: Resource, { at, disk }: Place): Mount | undefined {
+  const here = listMounts().filter((mount) => mount.at === at);
+  if (!namesDisk(subject)) return here.at(-1);
+  const hasVanished = ({ source }: Mount) =>
+    namesDisk(source) && (disk === null || knownDisk(source) === null);
+  return here.find((mount) => (disk !== null && isOf(disk, mount)) || hasVanished(mount));
+}
+
+async function start(resource: Resource, operation: StartOperation): Promise<void> {
+  const { subject, parameters } = resource;
+  const place = await placeOf(resource, operation);
+  const { at, disk } = place;
+  const setting = mountAtBoot(subject, disk, at);
+  if (setting !== null) throw new Error(setting);
+  const { state, why } = await examine(resource, place, operation);
+  if (state === "running") return operation.warn(`${at} was mounted already, and now belongs to the group`);
+  if (state !== "stopped") throw new Error(why);
+  if (disk === null && namesDisk(subject))
+    throw new Error(`this machine has no block device ${subject}; check the path to the disk`);
+  const other = listMounts().find((mount) => isWithin(mount.at, at));
+  if (other !== undefined) throw new Error(`${other.source} is mounted at ${other.at}; unmount it`);
+  const { type, options } = parameters;
+  const args = [...(type ? ["-t", type] : []), ...(options ? ["-o", options] : []), disk?.path ?? subject];
+  await succeed("mount", operation.launch(["sh", "-c", MOUNT, "mount", disk?.path ?? "", at, ...args]));
+  const mount = ownMount(resource, place);
+  // mount falls back to read-only on a write-protected disk.
+  if (mount === undefined || isWronglyReadOnly(resource, mount))
+    throw new Error(`${subject} could not be mounted for writing; see dmesg`);
+}
+
+const isForReading = ({ parameters: { options = "" } }: Resource): boolean =>
+  options.split(",").includes("ro");
+
+const isWronglyReadOnly = (resource: Resource, { options }: Mount): boolean =>
+  !isForReading(resource) && READ_ONLY.some((flag) => options.includes(flag));
+
+async function examine(resource: Resource, place: Place, operation: Operation): Promise<Health> {
+  const { subject, monitor } = resource;
+  const { at, disk } = place;
+  const failed = (why: string): Health => ({ state: "failed", why });
+  const mount = ownMount(resource, place);
+  if (mount === undefined) {
+    if (disk === null || !(await isClaimed(disk, operation.run)))
+      return { state: "stopped", why: `${subject} is not mounted at ${at}` };
+    return failed(`${subject} is in use by ${nameUsers(await claimantsOf(at, disk, operation))}; free it`);
+  }
+  if (namesDisk(subject) && (disk === null || !isOf(disk, mount)))
+    return failed(`the path to ${subject} is gone`);
+  if (isWronglyReadOnly(resource, mount)) return failed(`${at} has become read-only; see dmesg`);
+  const file = monitor.depth >= WRITING_DEPTH && !isForReading(resource) ? ".leasehold-monitor" : "";
+  const { status, summary } = await operation.run([
+    "sh",
+    "-c",
+    EXAMINE,
+    "examine",
+    disk?.path ?? "",
+    at,
+    file,
+  ]);
+  return status === 0
+    ? { state: "running", why: `${subject} is mounted at ${at}` }
+    : failed(`the test of ${at} ${summary}`);
+}
+
+async function claimantsOf(at: string, disk: Disk, operation: Operation): Promise<User[]> {
+  const mounts = listMounts().filter((mount) => isOf(disk, mount));
+  if (mounts.length > 0) return mounts.map((mount) => ({ text: `the mount at ${mount.at}` }));
+  const users = await usersOf(at, disk.number, operation);
+  return users.length > 0 ? users : [{ text: "a lazy unmount, a program or a driver such as multipath" }];
+}
+
+async function stop(resource: Resource, operation: Operation): Promise<void> {
+  const began = performance.now();
+  const place = await placeOf(resource, operation);
+  let said = "";
+  for (let pause = 20; ; pause = Math.min(2 * pause, operation.timeout / 20)) {
+    const users = await unmount(resource, place, operation);
+    if (users.length === 0) return;
+    const spent = (performance.now() - began) / operation.timeout;
+    const text = describeBusy(place.at, users);
+    if (spent > GIVE_UP_AFTER) throw new Error(text);
+    if (text !== said) operation.warn(text);
+    said = text;
+    const pids = users.flatMap(({ ownPid }) => ownPid ?? []);
+    if (pids.length > 0)
+      await operation.run(["sh", "-c", `kill -${spent > KILL_AFTER ? "KILL" : "TERM"} ${pids.join(" ")}`]);
+    await wait(pause);
+  }
+}
+
+function describeBusy(at: string, users: readonly User[]): string {
+  const own = nameUsers(users.filter(({ ownPid }) => ownPid !== undefined));
+  const others = nameUsers(users.filter(({ ownPid }) => ownPid === undefined));
+  const parts = [own && `ending ${own} of the group`, others && `in use outside the group by ${others}`];
+  return `${at} is busy: ${parts.filter(Boolean).join("; ")}`;
+}
+
+/** Returns what is in the way. Never unmounts lazily: open files could still be written (X6). */
+async function unmount(resource: Resource, place: Place, operation: Operation): Promise<User[]> {
+  const { at, disk } = place;
+  const below = (): Mount[] => listMounts().filter((mount) => isWithin(mount.at, at));
+  if (ownMount(resource, place) !== undefined) {
+    const innermostFirst = below()
+      .map((mount) => mount.at)
+      .sort((a, b) => b.length - a.length);
+    const { summary } = await operation.run([
+      "umount",
+      "--no-canonicalize",
+      "--internal-only",
+      ...innermostFirst,
+    ]);
+    if (below().length > 0) {
+      const users = await usersOf(at, "", operation);
+      return users.length > 0 ? users : [{ text: `the kernel (umount ${summary})` }];
+    }
+  }
+  return disk !== null && (await isClaimed(disk, operation.run)) ? claimantsOf(at, disk, operation) : [];
+}

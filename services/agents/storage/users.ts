@@ -1,0 +1,70 @@
+/** Finds what keeps a mount busy. */
+import { dirname, join } from "node:path";
+import { processesIn } from "../cgroup.ts";
+import { plain } from "../checks/answers.ts";
+import { groupOf } from "../files.ts";
+import { type Operation, succeed } from "../resources/agent.ts";
+import { namesIn, textOf } from "./kernelfiles.ts";
+import { isWithin, unescaped } from "./mounts.ts";
+
+export interface User {
+  readonly text: string;
+  /** Only for a process of the group that has a file open below the mount. No other is ever ended (X6). */
+  readonly ownPid?: number;
+}
+
+/**
+ * Compares paths. `fuser -m` compares devices, so it hangs with the file system, and for a bind mount it lists
+ * all users of the source. Prints "PID HOW NAME".
+ */
+const SEARCH = String.raw`
+my ($at, $number) = @ARGV;
+sub names { opendir(my $folder, $_[0]) or return; grep { /^\d+$/ } readdir $folder }
+sub text { open(my $file, "<", $_[0]) or return ""; local $/; <$file> }
+my %seen = (readlink("/proc/self/ns/mnt") => 1);
+for my $pid (names "/proc") {
+  my $in = "/proc/$pid";
+  my @paths = map { readlink "$in/$_" } qw(cwd root exe), map { "fd/$_" } names "$in/fd";
+  push @paths, text("$in/maps") =~ m{ (/.*)}g;
+  my $how;
+  if (grep { m{^\Q$at\E(/|$)} } @paths) {
+    my $environment = "\0" . text "$in/environ";
+    $how = (grep { index($environment, "\0$_=$ENV{$_}\0") < 0 } qw(LEASEHOLD_NODE LEASEHOLD_GROUP)) ? "open" : "marked";
+  } elsif ($number && !$seen{readlink "$in/ns/mnt"}++ && text("$in/mountinfo") =~ /^\d+ \d+ $number /m) {
+    $how = "namespace";
+  }
+  print "$pid $how ", text("$in/comm") =~ s/\n//gr, "\n" if $how;
+}`;
+
+/** With the `number` of a disk, also finds other mount namespaces that have it. */
+export async function usersOf(at: string, number: string, { run, name, cgroup }: Operation): Promise<User[]> {
+  const output = await succeed(`the search for users of ${at}`, run(["perl", "-e", SEARCH, at, number]));
+  const home = dirname(cgroup);
+  const members = namesIn(home).filter((each) => each.startsWith(`${groupOf(name)}.`));
+  const own = new Set(members.flatMap((member) => processesIn(join(home, member))));
+  const processes = [...output.matchAll(/^(\d+) (\w+) (.*)/gm)].map(([, pid, how, program = ""]): User => {
+    const text = `${plain(program)} (pid ${pid})`;
+    if (how === "namespace") return { text: `the mount namespace of ${text}` };
+    return how === "marked" || own.has(Number(pid)) ? { text, ownPid: Number(pid) } : { text };
+  });
+  return [...processes, ...kernelUsersOf(at).map((text) => ({ text }))];
+}
+
+function kernelUsersOf(at: string): string[] {
+  const listedIn = (table: string): string[] =>
+    [...new Set(textOf(table).match(/^\/\S*/gm))].map(unescaped).filter((path) => isWithin(path, at));
+  return [
+    ...namesIn("/sys/block")
+      .filter((device) => isWithin(textOf(`/sys/block/${device}/loop/backing_file`), at))
+      .map((device) => `/dev/${device}`),
+    ...listedIn("/proc/swaps").map((path) => `the swap file ${path}`),
+    ...listedIn("/proc/fs/nfs/exports").map((path) => `the NFS export ${path}`),
+  ];
+}
+
+const NAMED_MAX = 8;
+
+export function nameUsers(users: readonly User[]): string {
+  const names = users.slice(0, NAMED_MAX).map(({ text }) => text);
+  return names.join(", ") + (users.length > NAMED_MAX ? ` and ${users.length - NAMED_MAX} more` : "");
+}
