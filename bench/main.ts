@@ -3,22 +3,25 @@
 import { parseArgs } from "node:util";
 import { isProfileName, type ProfileName } from "../configuration/profiles.ts";
 import { chooseScenarios } from "../test/lab/choose.ts";
+import { MAC_MOVES } from "../test/lab/macmoves.ts";
 import { type DeviceKind, deviceKindOf } from "../test/lab/power/rack.ts";
 import { EVERYDAY, SCENARIOS, type Scenario } from "../test/lab/scenarios.ts";
 import { playAll, type Summary, verdict } from "../test/lab/series.ts";
+import { STANDBYS } from "../test/lab/standby/scenarios.ts";
 import { judgeBound, ms } from "../test/lab/story.ts";
 import { TWO_NODES } from "../test/lab/twonodes.ts";
 import { TWO_RISKING } from "../test/lab/tworisk.ts";
 import { type ApiWrites, measureApi } from "./api.ts";
 import { type Followers, measureFollowers } from "./followers.ts";
 import { type Idle, measureIdle } from "./idle.ts";
+import { measureNetwork, type Network } from "./network.ts";
 import { measurePauses, type Pauses } from "./pauses.ts";
 import { measureScale, type Scale } from "./scale.ts";
 import { measureSiege, type Siege } from "./siege.ts";
 import { measureSpeed, SPEED_PARTS, type Speed } from "./speed/suite.ts";
 
 const USAGE = `npm run bench -- [options]
-  --suite failover|everyday|two|idle|idle-two|pauses|scale|siege|followers|api|speed|all
+  --suite failover|everyday|two|idle|idle-two|pauses|scale|siege|followers|api|speed|network|all
                     what to measure (all)
   --runs N          runs of each scenario, or of each kind of load (5)
   --times N         how often a scenario that can repeat its fault does so in one run (4)
@@ -45,6 +48,7 @@ interface Report {
   scale?: readonly Scale[];
   followers?: Followers;
   speed?: Speed;
+  network?: Network;
   api?: ApiWrites;
   siege?: readonly Siege[];
 }
@@ -81,7 +85,8 @@ function wanted(suite: string, glob: string | undefined): readonly Scenario[] {
     failover: SCENARIOS,
     everyday: EVERYDAY,
     two: [...TWO_NODES, ...TWO_RISKING],
-    all: [...SCENARIOS, ...EVERYDAY, ...TWO_NODES, ...TWO_RISKING],
+    network: [...STANDBYS, MAC_MOVES],
+    all: [...SCENARIOS, ...EVERYDAY, ...STANDBYS, MAC_MOVES, ...TWO_NODES, ...TWO_RISKING],
   };
   const own = suites[suite] ?? [];
   if (glob === undefined || own.length === 0) return own;
@@ -131,6 +136,7 @@ async function main(): Promise<number> {
       "followers",
       "api",
       "speed",
+      "network",
       "all",
     ].includes(suite)
   )
@@ -153,6 +159,11 @@ async function main(): Promise<number> {
       if (!judged.ok) note(`${summary.name}: ${judged.reason}`);
       good &&= judged.ok;
     }
+  }
+  if (suite === "network") {
+    const takeovers = values.scenario === undefined ? { profile, runs } : null;
+    report.network = await measureNetwork(report.scenarios ?? [], takeovers, note);
+    good &&= report.network.dual_active_ms === 0;
   }
   if (suite === "idle" || suite === "all") {
     const profiles: ProfileName[] = values.profile === undefined ? ["default", "fast"] : [profile];

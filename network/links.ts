@@ -117,10 +117,12 @@ export function faultsOf(
     if (!link.up)
       faults.push(fault("link", `${name} is down`, `bring it up with: ip link set ${name} up`, true));
     else if (!link.carrier) faults.push(fault("link", `${name} has no cable`, "", true));
+    // In the middle of a local switch some addresses are on the primary, and some on the standby.
+    const team = links.filter((each) => each.name === iface.name || each.name === iface.standby?.name);
     for (const { ip, prefix } of addresses) {
       // Links list no link-local addresses. A missing one shows as a lost path.
       if (isLinkLocal(addressBytes(ip))) continue;
-      const same = link.addresses.find((address) => address.ip === canonical(ip));
+      const same = team.flatMap((each) => each.addresses).find((address) => address.ip === canonical(ip));
       if (same === undefined) {
         const lacking = [
           `${name} lacks its stationary address ${ip}/${prefix}`,

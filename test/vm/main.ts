@@ -12,7 +12,7 @@ import { prepareImages } from "./images.ts";
 import { NoMachines } from "./needs.ts";
 
 const SHORT = ["ways"];
-const SCENES = [...SHORT, "guard", "addresses", "three", "watchdog", "powerloss"];
+const SCENES = [...SHORT, "guard", "standby", "addresses", "three", "watchdog", "powerloss"];
 
 const { values } = parseArgs({
   options: {
