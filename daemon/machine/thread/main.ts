@@ -61,7 +61,8 @@ function open({ node, runtime, cards, macTakeover = [], urgent }: MachineSetting
     inOrder: (work) => machine.inOrder(work),
     announce: (iface, ip) => announcer.announce(iface, ip),
     onSwitched: () => upkeep.follow(),
-    report: (report) => post({ type: "polled", report }),
+    // After the switch that it describes, because the engine then joins its multicast groups again.
+    report: (report) => machine.inOrder(() => post({ type: "polled", report })),
     log,
   });
   const interfaceFor = (ip: string) => {
