@@ -21,7 +21,7 @@ import {
   readName,
   UniqueValues,
 } from "./fieldreader.ts";
-import { defaultAccepts, type GroupReadContext, hardAccepts, readGroup } from "./groups.ts";
+import { checkReplica, defaultAccepts, type GroupReadContext, hardAccepts, readGroup } from "./groups.ts";
 import { readHeartbeats } from "./heartbeats.ts";
 import { PROFILES, type ProfileName, timingProblems } from "./profiles.ts";
 import { type KnownInterfaces, type Reach, reachOf } from "./reach.ts";
@@ -300,5 +300,8 @@ function readGroups(
   };
   const groups = items.map((item) => readGroup(reading, item, context));
   const read = groups.filter((group) => group !== null);
-  return read.length === groups.length ? shared.join(read) : null;
+  if (read.length < groups.length) return null;
+  const joined = shared.join(read);
+  for (const [i, group] of read.entries()) checkReplica(reading, items[i]!, group, joined);
+  return joined;
 }

@@ -177,6 +177,7 @@ function groupLines(before: GroupSpec, after: GroupSpec): string[] {
     ...orderLines(what, before.members, after.members),
     ...preferenceLines(what, before.prefers, after.prefers),
     ...change(`${what} failback`, failback(before), failback(after)),
+    ...change(`${what} replicaOf`, before.replicaOf ?? "none", after.replicaOf ?? "none"),
     ...change(`${what} needs`, listed(before.needs?.map(formatCidr)), listed(after.needs?.map(formatCidr))),
     ...change(`${what} includes`, listed(before.includes), listed(after.includes)),
     ...change(`${what} proofs`, before.proofs ?? "any", after.proofs ?? "any"),

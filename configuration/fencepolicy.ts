@@ -1,5 +1,5 @@
 /** Reads and shows the document's hard proofs, watchdogs and self-fencing. */
-import { impliesHardProofs } from "../consensus/ledger/fencepolicy.ts";
+import { impliesHardProofs, suggestsHardProofs } from "../consensus/ledger/fencepolicy.ts";
 import type {
   ClusterDocument,
   FencePolicy,
@@ -33,7 +33,7 @@ export function readHardProofs(
   members: readonly MemberSpec[],
 ): boolean {
   const storage = members.find(impliesHardProofs);
-  const proofs = reading.choice(at, ["any", "hard"], storage === undefined ? "any" : "hard");
+  const proofs = reading.choice(at, ["any", "hard"], members.some(suggestsHardProofs) ? "hard" : "any");
   if (proofs === "any" && storage !== undefined)
     reading.complain(at, `${storage.name} uses storage, which two nodes must never write; expected hard`);
   return proofs === "hard";

@@ -61,6 +61,11 @@ export class FieldReader {
     return this.#source.lineOf(pathOf(at));
   }
 
+  /** A number or a flag as it was typed. */
+  typed(at: FieldLocation): string {
+    return this.#source.typed(pathOf(at)) ?? String(at.value);
+  }
+
   complain(at: FieldLocation, text: string): void {
     const path = pathOf(at);
     this.#problems.push({ line: this.#source.lineOf(path), field: fieldName(path), text });

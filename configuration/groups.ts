@@ -56,7 +56,17 @@ export function readGroup(
   at: FieldLocation,
   context: GroupReadContext,
 ): GroupSpec | null {
-  const known = ["name", "members", "prefers", "failback", "needs", "includes", "proofs", ...SHORTHAND];
+  const known = [
+    "name",
+    "members",
+    "prefers",
+    "failback",
+    "needs",
+    "includes",
+    "proofs",
+    "replicaOf",
+    ...SHORTHAND,
+  ];
   const fields = reading.fields(at, "a group: a map with name and members", known);
   if (fields === null) return null;
   const name = readName(reading, fields("name"));
@@ -70,6 +80,7 @@ export function readGroup(
     : { accepts: context.accepts };
   const needs = readNeeds(reading, fields("needs"));
   const includes = readIncludes(reading, fields("includes"), owner, context);
+  const replicaOf = isGiven(fields("replicaOf")) ? readName(reading, fields("replicaOf")) : null;
   if (name === null || members === null || prefers === null || failback === undefined) return null;
   return {
     name: groupName(name),
@@ -79,7 +90,19 @@ export function readGroup(
     ...(needs.length === 0 ? {} : { needs }),
     ...(includes.length === 0 ? {} : { includes }),
     ...proofs,
+    ...(replicaOf === null ? {} : { replicaOf: groupName(replicaOf) }),
   };
+}
+
+/** Two groups that are replicas of each other would chase each other. `at` is the group. */
+export function checkReplica(
+  reading: FieldReader,
+  at: FieldLocation,
+  { replicaOf }: GroupSpec,
+  groups: readonly GroupSpec[],
+): void {
+  if (replicaOf === undefined || groups.some((other) => other.name === replicaOf && !other.replicaOf)) return;
+  reading.wrong({ value: replicaOf, key: "replicaOf", up: at }, "another group that is no replica itself");
 }
 
 /** `leasehold config` prints groups that share an address as one, with the other names in this field. */

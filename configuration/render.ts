@@ -1,5 +1,6 @@
 /** Renders a document as YAML. The output is deterministic, and reading it gives the same document. */
 
+import { suggestsHardProofs } from "../consensus/ledger/fencepolicy.ts";
 import type {
   Arbitration,
   ClusterDocument,
@@ -100,12 +101,15 @@ function deviceLines(devices: readonly FenceDeviceSpec[] = []): string[] {
   ];
 }
 
-function groupLines({ name, members, prefers, failback, needs, includes, proofs }: GroupSpec): string[] {
+function groupLines(group: GroupSpec): string[] {
+  const { name, members, prefers, failback, needs, includes, proofs, replicaOf } = group;
   const lines = [`  - name: ${scalar(name)}`, "    members:", ...members.flatMap(memberLines)];
   if (includes !== undefined) lines.push(`    includes: [${includes.map(scalar).join(", ")}]`);
   if (needs !== undefined) lines.push(`    needs: [${needs.map(formatCidr).map(scalar).join(", ")}]`);
   if (prefers.length > 0) lines.push(`    prefers: ${preferences(prefers)}`);
   if (proofs !== undefined) lines.push(`    proofs: ${proofs}`);
+  else if (members.some(suggestsHardProofs)) lines.push("    proofs: any");
+  if (replicaOf !== undefined) lines.push(`    replicaOf: ${scalar(replicaOf)}`);
   if (failback === null) lines.push("    failback: never");
   else if (failback.after === 0) lines.push("    failback: immediate");
   else lines.push(`    failback: {after: ${formatDuration(failback.after)}}`);

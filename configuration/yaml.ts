@@ -38,6 +38,8 @@ export interface Source {
   readonly faults: readonly Problem[];
   /** The line of the field, or of its nearest ancestor if it is absent. */
   lineOf(path: readonly PathSegment[]): number | null;
+  /** A scalar as it was typed: "0750" where the value is 750. */
+  typed(path: readonly PathSegment[]): string | null;
   /** Finds invisible characters in or next to these lines that may explain their problems. */
   causesNear(lines: readonly (number | null)[]): Problem[];
 }
@@ -86,6 +88,10 @@ export function parseYaml(file: string, text: string): Source {
       value: document.toJS({ mapAsMap: true }),
       faults,
       lineOf: lineFinder(document, lineAt),
+      typed(path) {
+        const node = document.getIn(path, true);
+        return isScalar(node) ? (node.source ?? null) : null;
+      },
       causesNear: (places) => causesNear(text, places),
     };
   } catch (error) {
@@ -106,6 +112,7 @@ const unreadable = (file: string, faults: readonly Problem[]): Source => ({
   value: null,
   faults,
   lineOf: () => null,
+  typed: () => null,
   causesNear: () => [],
 });
 

@@ -125,6 +125,7 @@ function groupToWire(group: GroupSpec): leasehold.v1.LedgerGroupSpec.$Properties
     prefers: group.prefers.map(preferenceToWire),
     failbackAfter: group.failback === null ? null : duration(group.failback.after, "failback.after"),
     accepts: group.accepts.map(proofKind.toWire),
+    ...(group.replicaOf && { replicaOf: group.replicaOf }),
     needs: (group.needs ?? []).map(cidrToWire),
     includes: [...(group.includes ?? [])],
     ...(group.proofs === "hard" ? { hardProofs: true } : {}),
@@ -139,6 +140,7 @@ function groupFromWire(wire: leasehold.v1.LedgerGroupSpec): GroupSpec {
     prefers: wire.prefers.map(preferenceFromWire),
     failback: after === null ? null : { after: duration(after, "failback.after") },
     accepts: wire.accepts.map(proofKind.fromWire),
+    ...(wire.replicaOf === "" ? {} : { replicaOf: groupName(wire.replicaOf) }),
     ...(wire.needs.length === 0 ? {} : { needs: wire.needs.map(cidrFromWire) }),
     ...(wire.includes.length === 0
       ? {}

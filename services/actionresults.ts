@@ -16,6 +16,7 @@ import {
   type LocalService,
   NOT_ANNOUNCED,
 } from "./member.ts";
+import { isLasting, NOT_ADOPTED } from "./resources.ts";
 import { resourceActionEnded } from "./resourcestate.ts";
 import { stopEnded } from "./stopping.ts";
 import type { HolderAction } from "./types.ts";
@@ -41,6 +42,8 @@ export function groupEnded(
     if (ended !== "not-made") return stopEnded(local, member, ended, end.detail, context);
     // The action missed its deadline (T4). That is no failure: it is retried while the node may serve.
     if (end.detail === "late") return [];
+    if (end.detail === NOT_ADOPTED)
+      return exited(local, member, `${member.name}: ${end.detail}`, context, true);
     return isAddress(member)
       ? addressNotMade(local, member, end.detail, context)
       : exited(local, member, `${member.name} did not start: ${end.detail}`, context);
@@ -155,14 +158,21 @@ function exited(
   if (local.phase === "stopping" || local.phase === "stop-failed") return [];
   // The service guard killed it at the deadline, so the service is not at fault.
   if (now >= serviceDeadline(context)) return [];
+  const isResource = member.spec?.type === "resource";
+  // A failed resource keeps its guard, so that its processes last until its agent stops them.
+  if (isResource) member.resource.awaited = !byGuard;
   if (local.kept !== null) {
-    member.resource.awaited = member.spec?.type === "unit" && !byGuard;
+    if (!isResource) member.resource.awaited = member.spec?.type === "unit" && !byGuard;
     enter(local, "restarting", `${why}; not started again: ${local.kept}`, now);
     return [note(local, "warn", local.why)];
   }
   if (byGuard) {
     enter(local, "restarting", why, now);
     return [note(local, "warn", `${why}, before this node was confirmed again; starting it again`)];
+  }
+  if (isResource && isLasting(why)) {
+    local.gaveUp = why;
+    return [note(local, "warn", `this node gives the group up: ${why}`)];
   }
   const { limit, window } =
     member.spec === null || isAddress(member)

@@ -3,12 +3,14 @@
  * restarted here. If that does not help, the group moves, unless no other node can take it
  * (`servingright.ts`). docs/checks.md has the rules. Pure.
  */
+
 import type { Millis } from "../consensus/core/types.ts";
 import { type Check, type MemberSpec, servicesOf } from "../consensus/ledger/types.ts";
 import { type CheckHistory, isSameCheck } from "./checkstate.ts";
 import { enter, type GroupContext, inJeopardy, type LocalGroup, note } from "./localgroup.ts";
 import { isAddress, isUp, type LocalMember, type LocalService } from "./member.ts";
 import { beginUndoing } from "./resourcestate.ts";
+import { stopDependents } from "./stopping.ts";
 import type { HolderAction } from "./types.ts";
 
 /** The first interval between checks of a starting member. It doubles until it reaches `every`. */
@@ -178,6 +180,8 @@ export const endChecks = (local: LocalGroup): HolderAction[] =>
 function stopToRestart(local: LocalGroup, member: LocalService, context: GroupContext): HolderAction[] {
   // Leave the service running if it could not be started again at once.
   if (!context.guarded || inJeopardy(context) || !context.mayBegin("service")) return [];
+  const first = stopDependents(local, member, context);
+  if (first !== null) return first;
   const { resource, spec, name } = member;
   const ended = endCheck(member);
   const id = context.nextId();

@@ -99,7 +99,9 @@ export function extendServices(holder: Holder, now: Millis): HolderAction[] {
     // A group that was handed over keeps its deadline: the predecessor's V no longer grows (G4).
     if (!isOurs(basis, basis.view.leases.get(local.name)) || !mayServe(basis, local, now)) continue;
     for (const member of local.members) {
-      const { presence, making, awaited } = member.resource;
+      const { presence, making, undoing } = member.resource;
+      const awaited =
+        member.resource.awaited || (undoing?.how === "orderly" && member.spec?.type === "resource");
       if (!isService(member) || (presence !== "present" && making.size === 0 && !awaited)) continue;
       actions.push({ type: "extend-service", group: local.name, member: member.name, deadline });
     }

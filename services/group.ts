@@ -9,7 +9,6 @@
  */
 
 import type { Millis } from "../consensus/core/types.ts";
-import { shapeOf } from "../consensus/ledger/resources.ts";
 import { addressesOf, type GroupSpec } from "../consensus/ledger/types.ts";
 import { isMacGated, optionsDiffer, withSetup } from "./addresssetup.ts";
 import {
@@ -47,8 +46,9 @@ import {
   NOT_ANNOUNCED,
 } from "./member.ts";
 import type { ServiceSpec } from "./port.ts";
+import { resourceSpecOf } from "./resources.ts";
 import { beginMaking, isQuiet } from "./resourcestate.ts";
-import { clearAway, takeDown } from "./stopping.ts";
+import { clearAway, stopDependents, takeDown } from "./stopping.ts";
 import type { HolderAction } from "./types.ts";
 
 /** How long a probe waits for an answer. The packet is that of RFC 5227, but the timers are shorter. */
@@ -180,7 +180,7 @@ function takeUp(local: LocalGroup, spec: GroupSpec): void {
 
 /**
  * Starts each member once all earlier members are up. Adjacent addresses go up together. Restarting a member
- * does not affect later ones.
+ * does not affect later ones, unless it is a resource.
  */
 function startMembers(local: LocalGroup, goal: Serve, context: GroupContext): HolderAction[] {
   // Addresses need an open gate. A group without addresses relies on its service guards alone.
@@ -203,7 +203,7 @@ function startMembers(local: LocalGroup, goal: Serve, context: GroupContext): Ho
       }
       serviceBelow &&= up;
     }
-    below &&= up;
+    below &&= up && !(member.check.restart && member.spec?.type === "resource");
   }
   for (const member of local.members) actions.push(...examine(local, member, context));
   if (below) actions.push(...arrived(local, context.now));
@@ -341,9 +341,11 @@ function run(local: LocalGroup, member: LocalService, context: GroupContext): Ho
   const { now } = context;
   const { resource } = member;
   if (!isQuiet(resource) || now < resource.retryAt || inJeopardy(context)) return [];
+  const first = resource.presence === "left" ? null : stopDependents(local, member, context);
+  if (first !== null) return first;
   if (!context.mayBegin("service")) return [];
   const id = context.nextId();
-  const adopt = resource.presence === "left" || resource.awaited;
+  const adopt = resource.presence === "left" || (resource.awaited && member.spec.type === "unit");
   beginMaking(resource, id);
   member.exitedWhileStarting = null;
   const what = `${adopt ? "taking over" : "starting"} ${member.name}`;
@@ -366,9 +368,8 @@ function serviceSpecOf(local: LocalGroup, { spec }: LocalService): ServiceSpec {
   const name = `${local.name}.${spec.name}`;
   const { startTimeout } = spec;
   if (spec.type === "resource") {
-    const { check, restarts, ...resource } = spec;
     const position = local.members.findIndex((member) => member.name === spec.name);
-    return { ...resource, name, shape: shapeOf(spec), position };
+    return resourceSpecOf(local.name, spec, position);
   }
   return spec.type === "unit"
     ? { type: "unit", name, unit: spec.unit, startTimeout }

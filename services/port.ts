@@ -27,6 +27,8 @@ export interface ResourceSpec extends Resource {
   readonly shape: string;
   /** Among the members of its group. */
   readonly position: number;
+  /** Its agent is known to make nothing that outlives its cgroup. */
+  readonly onlyProcesses: boolean;
   readonly startTimeout: Millis;
   readonly stopTimeout: Millis;
 }

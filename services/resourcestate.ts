@@ -12,7 +12,7 @@ export interface ResourceState {
   /** Pending adds or starts, by action id. True if a removal began later, which voids the result. */
   readonly making: Map<number, boolean>;
   undoing: { readonly id: number; readonly how: "orderly" | "kill" } | null;
-  /** A unit that is down under maintenance. An operator may start it, so its guard is kept. */
+  /** Its guard is kept: a failed resource, or a unit that an operator may start under maintenance. */
   awaited: boolean;
   /** Consecutive failures of the current action. */
   failures: number;

@@ -1,4 +1,5 @@
 /** Decides whether this node may serve a group now, and what the group's goal is. Pure and stateless. */
+
 import type { Millis, NodeId } from "../consensus/core/types.ts";
 import {
   compareSessions,
@@ -12,6 +13,7 @@ import { failingIn } from "./checks.ts";
 import { brokenInterface, describeInterface, type InterfaceState } from "./interfaces.ts";
 import { type GroupGoal, inJeopardy, isStopped, type LocalGroup, type Right } from "./localgroup.ts";
 import { sameShape } from "./member.ts";
+import { inRevision } from "./placement/verdicts.ts";
 import { type LeaseView, type LedgerView, maintainedBy, openRecord, takerOf } from "./view.ts";
 
 export interface ServingBasis {
@@ -183,7 +185,8 @@ function shouldLeave(
     return because(`a move to ${lease.moveTo} was requested`);
   }
   if (view.standby !== null) return because(`${basis.self} is on standby by ${view.standby}`);
-  if (local.gaveUp !== null && local.token === lease.token) return because(local.gaveUp, true);
+  if (local.gaveUp !== null && local.token === lease.token)
+    return because(inRevision(local.gaveUp, view.revision), true);
   const spec = view.groups.get(name);
   if (spec === undefined) return because("it is no longer in the document");
   const unwell = local.token === lease.token ? failingIn(local) : null;

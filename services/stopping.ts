@@ -105,6 +105,22 @@ function removeAddress(member: LocalMember, context: GroupContext): HolderAction
   return [withSetup({ type: "remove-address", id, ip, prefix }, member.spec, context)];
 }
 
+/** Before a resource restarts, stops the services after it (X2). Returns null when none is left. */
+export function stopDependents(
+  local: LocalGroup,
+  member: LocalMember,
+  context: GroupContext,
+): HolderAction[] | null {
+  if (member.spec?.type !== "resource") return null;
+  const later = local.members.slice(local.members.indexOf(member) + 1);
+  const last = later.findLast((other) => !isAddress(other) && !isGone(other.resource));
+  if (last === undefined) return null;
+  if (last.resource.failures < 2)
+    return stopService(local, last, { type: "stop", urgent: false, spec: local.spec, why: "" }, context);
+  local.gaveUp = `${member.name} cannot restart, because ${last.name} has failed: ${last.resource.detail}`;
+  return [note(local, "warn", `this node gives the group up: ${local.gaveUp}`)];
+}
+
 /** Kills the group's leftover services that the document no longer names. */
 export function clearAway(local: LocalGroup, context: GroupContext): HolderAction[] {
   const actions: HolderAction[] = [];
@@ -122,7 +138,7 @@ export function clearAway(local: LocalGroup, context: GroupContext): HolderActio
     beginUndoing(resource, id, "kill");
     actions.push({ type: "kill-service", id, group: local.name, member: member.name });
   }
-  return actions;
+  return actions.reverse();
 }
 
 /** Applies the result of a stop or a removal. */

@@ -1,4 +1,5 @@
 /** What the document says about hard proofs, watchdogs and self-fencing. */
+import { footprintOf } from "./footprints.ts";
 import type { ClusterDocument, MemberSpec } from "./spec.ts";
 
 /** From this level on, an orphaned group can be claimed, and the fields of this file exist. */
@@ -11,14 +12,17 @@ export const FENCE_POLICY_FROM = 3;
 export function impliesHardProofs(member: MemberSpec): boolean {
   switch (member.type) {
     case "resource":
-      // The guard ends processes only, and an agent may have made anything.
-      return member.kind !== "lsb";
+      return footprintOf(member) === "storage";
     case "address":
     case "command":
     case "unit":
       return false;
   }
 }
+
+/** An unknown agent may make anything. Its group has `proofs: hard` unless it says `proofs: any`. */
+export const suggestsHardProofs = (member: MemberSpec): boolean =>
+  member.type === "resource" && footprintOf(member) !== "processes";
 
 export const hasFencePolicy = ({ fencePolicy, nodes, groups }: ClusterDocument): boolean =>
   fencePolicy !== undefined ||

@@ -35,6 +35,7 @@ export function levelNeeded(command: Command): number {
     case "configure":
       if (command.document.groups.some(({ members }) => members.some(({ type }) => type === "resource")))
         return 3;
+      if (command.document.groups.some(({ replicaOf }) => replicaOf !== undefined)) return 3;
       if (command.document.heartbeats !== undefined) return 3;
       if (command.document.groups.some(({ needs, includes }) => (needs ?? includes) !== undefined)) return 3;
       if (hasRemoteDevices(command.document)) return 3;

@@ -170,6 +170,8 @@ export interface GroupSpec {
   readonly needs?: readonly Cidr[];
   /** The groups of the file that became part of this one, because they share an address with it. */
   readonly includes?: readonly GroupName[];
+  /** The group whose state this one keeps a copy of. */
+  readonly replicaOf?: GroupName;
 }
 
 export const addressesOf = (spec: GroupSpec): readonly AddressMember[] =>

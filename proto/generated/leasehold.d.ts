@@ -5665,6 +5665,9 @@ export namespace leasehold {
             /** LedgerGroupSpec needs. */
             needs: leasehold.v1.LedgerCidr[];
 
+            /** LedgerGroupSpec replicaOf. */
+            replicaOf: string;
+
             /** LedgerGroupSpec includes. */
             includes: string[];
 
@@ -5742,6 +5745,9 @@ export namespace leasehold {
                 /** LedgerGroupSpec needs */
                 needs?: leasehold.v1.LedgerCidr.$Properties[];
 
+                /** LedgerGroupSpec replicaOf */
+                replicaOf?: string;
+
                 /** LedgerGroupSpec includes */
                 includes?: string[];
 
@@ -5758,6 +5764,7 @@ export namespace leasehold {
               accepts?: leasehold.v1.LedgerProofKind[];
               hardProofs?: boolean;
               needs?: leasehold.v1.LedgerCidr.$Shape[];
+              replicaOf?: string;
               includes?: string[];
               $unknowns?: Uint8Array[];
             };

@@ -16471,6 +16471,7 @@ export const leasehold = $root.leasehold = (() => {
              * @property {Array.<leasehold.v1.LedgerProofKind>} [accepts] LedgerGroupSpec accepts
              * @property {boolean} [hardProofs] LedgerGroupSpec hardProofs
              * @property {Array.<leasehold.v1.LedgerCidr.$Properties>} [needs] LedgerGroupSpec needs
+             * @property {string} [replicaOf] LedgerGroupSpec replicaOf
              * @property {Array.<string>} [includes] LedgerGroupSpec includes
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
@@ -16493,6 +16494,7 @@ export const leasehold = $root.leasehold = (() => {
              *   accepts?: Array.<leasehold.v1.LedgerProofKind>;
              *   hardProofs?: boolean;
              *   needs?: Array.<leasehold.v1.LedgerCidr.$Shape>;
+             *   replicaOf?: string;
              *   includes?: Array.<string>;
              *   $unknowns?: Array.<Uint8Array>;
              * }} leasehold.v1.LedgerGroupSpec.$Shape
@@ -16575,6 +16577,14 @@ export const leasehold = $root.leasehold = (() => {
             LedgerGroupSpec.prototype.needs = $util.emptyArray;
 
             /**
+             * LedgerGroupSpec replicaOf.
+             * @member {string} replicaOf
+             * @memberof leasehold.v1.LedgerGroupSpec
+             * @instance
+             */
+            LedgerGroupSpec.prototype.replicaOf = "";
+
+            /**
              * LedgerGroupSpec includes.
              * @member {Array.<string>} includes
              * @memberof leasehold.v1.LedgerGroupSpec
@@ -16643,6 +16653,8 @@ export const leasehold = $root.leasehold = (() => {
                 if (message.needs != null && message.needs.length)
                     for (let i = 0; i < message.needs.length; ++i)
                         $root.leasehold.v1.LedgerCidr.encode(message.needs[i], writer.uint32(/* id 42, wireType 2 =*/338).fork(), _depth + 1).ldelim();
+                if (message.replicaOf != null && $Object.hasOwnProperty.call(message, "replicaOf") && message.replicaOf !== "")
+                    writer.uint32(/* id 60, wireType 2 =*/482).string(message.replicaOf);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -16748,6 +16760,15 @@ export const leasehold = $root.leasehold = (() => {
                             if (!(message.needs && message.needs.length))
                                 message.needs = [];
                             message.needs.push($root.leasehold.v1.LedgerCidr.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 60: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.replicaOf = value;
+                            else
+                                delete message.replicaOf;
                             continue;
                         }
                     case 41: {
@@ -16874,6 +16895,9 @@ export const leasehold = $root.leasehold = (() => {
                         message.needs[i] = $root.leasehold.v1.LedgerCidr.fromObject(object.needs[i], _depth + 1);
                     }
                 }
+                if (object.replicaOf != null)
+                    if (typeof object.replicaOf !== "string" || object.replicaOf.length)
+                        message.replicaOf = $String(object.replicaOf);
                 if (object.includes) {
                     if (!$Array.isArray(object.includes))
                         throw $TypeError(".leasehold.v1.LedgerGroupSpec.includes: array expected");
@@ -16911,6 +16935,7 @@ export const leasehold = $root.leasehold = (() => {
                 if (options.defaults) {
                     object.name = "";
                     object.hardProofs = false;
+                    object.replicaOf = "";
                 }
                 if (message.name != null && $Object.hasOwnProperty.call(message, "name"))
                     object.name = message.name;
@@ -16943,6 +16968,8 @@ export const leasehold = $root.leasehold = (() => {
                     for (let j = 0; j < message.needs.length; ++j)
                         object.needs[j] = $root.leasehold.v1.LedgerCidr.toObject(message.needs[j], options, _depth + 1);
                 }
+                if (message.replicaOf != null && $Object.hasOwnProperty.call(message, "replicaOf"))
+                    object.replicaOf = message.replicaOf;
                 return object;
             };
 

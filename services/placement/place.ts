@@ -23,6 +23,8 @@ import {
 } from "../../consensus/ledger/types.ts";
 import { describeFailure } from "./failures.ts";
 import { betterThan, isPreferred, rankOf } from "./preference.ts";
+import { affinityOf } from "./replicas.ts";
+import { isWrongEverywhere, probeObjection } from "./verdicts.ts";
 
 /** `reason` is recorded in the ledger with the Grant. */
 export type Placement =
@@ -58,7 +60,10 @@ function sessionFitness(
   if (record === null) return unfit("has no open session");
   if (record.suspect !== null) return unfit(`is suspected since index ${record.suspect.index}`);
   if (!alive(record.id)) return unfit("is not heard by a majority now");
-  const unready = unreadiness(ledger, record, spec) ?? interfaceFault(ledger, spec, node);
+  const unready =
+    unreadiness(ledger, record, spec) ??
+    interfaceFault(ledger, spec, node) ??
+    probeObjection(ledger, spec, node, alive);
   return unready === null ? { ok: true, session: record.id } : unfit(unreadinessForDisplay(unready));
 }
 
@@ -96,6 +101,8 @@ interface Candidate {
   readonly wanted: boolean;
   /** This session has just released the group voluntarily, so it comes last. */
   readonly gaveUp: boolean;
+  /** By `replicaOf`: greater is better. */
+  readonly affinity: number;
   /** By preference: smaller is better. */
   readonly rank: number;
   /** The failure of one more interface would move the group again. */
@@ -105,10 +112,11 @@ interface Candidate {
 
 const byName = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
-/** A move's target comes first, and a session that gave the group up last. Then weight, standbys, load and name. */
+/** A move's target comes first, and a session that gave the group up last. The rest in this order. */
 function order(a: Candidate, b: Candidate): number {
   if (a.wanted !== b.wanted) return a.wanted ? -1 : 1;
   if (a.gaveUp !== b.gaveUp) return a.gaveUp ? 1 : -1;
+  if (a.affinity !== b.affinity) return b.affinity - a.affinity;
   if (a.rank !== b.rank) return a.rank - b.rank;
   if (a.lostStandby !== b.lostStandby) return a.lostStandby ? 1 : -1;
   return a.load - b.load || byName(a.session.node, b.session.node);
@@ -140,6 +148,11 @@ export function place(ledger: Ledger, group: GroupName, context: PlaceContext): 
     const kind = lease.stopped?.kind ?? "none";
     return { to: null, reason: `${group} does not accept the proof there is (${kind})` };
   }
+  if (isWrongEverywhere(ledger, lease))
+    return {
+      to: null,
+      reason: `its agent refuses the parameters; correct them, or: leasehold start ${group}`,
+    };
   const { candidates, unfit } = candidatesFor(ledger, spec, lease, context);
   const best = candidates[0];
   if (best === undefined) {
@@ -179,6 +192,7 @@ function candidatesFor(ledger: Ledger, spec: GroupSpec, lease: Lease, context: P
       session: fitness.session,
       wanted: lease.move?.to === name,
       gaveUp: gaveUp(lease, fitness.session),
+      affinity: affinityOf(ledger, spec, name),
       rank: rankOf(spec, name),
       lostStandby: ledger.cards.get(name)?.some(hasLostStandby) === true,
       load: (held.get(name) ?? 0) + (context.planned?.get(name) ?? 0),
@@ -227,6 +241,7 @@ function reasonFor(
   const parts: string[] = standby === null ? [] : [standby];
   const failed = failedOn(lease);
   if (failed !== null) parts.push(`${failed} ${unfit.get(failed) ?? "has given it up"}`);
+  if (best.affinity > 0) return [...parts, "its replica runs there"].join("; ");
   parts.push(choice(best, candidates, spec));
   if (lease.move !== null) {
     parts.push(`${lease.move.to}, the target of a move, ${unfit.get(lease.move.to) ?? "cannot take it"}`);
@@ -234,7 +249,9 @@ function reasonFor(
   for (const node of betterThan(spec, best.rank)) {
     if (node === lease.move?.to || node === failed) continue;
     if (standby !== null && node === lease.holder?.node) continue;
-    const why = unfit.get(node) ?? "has just given it up";
+    const why =
+      unfit.get(node) ??
+      (affinityOf(ledger, spec, node) < 0 ? `holds ${spec.replicaOf}` : "has just given it up");
     parts.push(`${node}, better placed, ${why}`);
   }
   return parts.join("; ");

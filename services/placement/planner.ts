@@ -31,8 +31,10 @@ import {
 } from "./backoff.ts";
 import { claimsForShots } from "./claims.ts";
 import { awaitedFor } from "./newcomers.ts";
-import { FAILBACK, fitnessOf, heldCounts, place, wasMovedByRequest } from "./place.ts";
+import { bestSuccessor, FAILBACK, fitnessOf, heldCounts, place, wasMovedByRequest } from "./place.ts";
 import { betterThan, rankOf } from "./preference.ts";
+import { isHeldBy } from "./replicas.ts";
+import { isWrongEverywhere } from "./verdicts.ts";
 
 /** All values are milliseconds on the leader's clock. */
 export interface PlannerOptions {
@@ -193,7 +195,7 @@ class Round {
       if (touched && lease.move !== null) {
         this.promise(this.ledger, lease, false);
         this.watchMove(spec, lease, live);
-      } else if (touched) this.considerFailback(spec, lease, live);
+      } else if (touched && !this.makesWay(spec, lease)) this.considerFailback(spec, lease, live);
       if (lease.failures.size > 0) this.considerForgiveness(spec, lease, live);
     }
     this.claimForShots(this.ledger);
@@ -285,6 +287,21 @@ class Round {
     this.commands.push({ type: "cancel-move", group, requestId: move.requestId, reason });
   }
 
+  /** Whether a replica shares its original's node. It leaves once the original works, and so has its state. */
+  private makesWay({ replicaOf }: GroupSpec, lease: Lease): boolean {
+    const { ledger } = this;
+    const { group, holder, state } = lease;
+    if (replicaOf === undefined || holder === null || state !== "held") return false;
+    if (!isHeldBy(ledger, replicaOf, holder.node)) return false;
+    const original = ledger.leases.get(replicaOf)!;
+    if (!isHealthy(original) || original.move !== null || unwantedOn(ledger, group, holder.node)) return true;
+    const to = bestSuccessor(ledger, lease, { alive: this.context.alive })?.node;
+    if (to === undefined || to === holder.node || lease.failures.has(to)) return true;
+    if (this.fresh(`apart ${group}`, `${lease.token} ${to}`, false))
+      this.commands.push({ type: "move", group, to, requestId: `apart-${group}-${ledger.applied}` });
+    return true;
+  }
+
   /**
    * Moves a healthy group with `failback` to the most preferred node, once that has been fit for long enough.
    * A group that an operator moved stays until its next grant.
@@ -299,6 +316,7 @@ class Round {
     for (const node of betterThan(spec, rankOf(spec, lease.holder.node))) {
       const fitness = fitnessOf(this.ledger, spec, lease, node, this.context.alive);
       if (!fitness.ok) continue;
+      if (isHeldBy(this.ledger, spec.replicaOf, node)) continue;
       const { after } = spec.failback;
       const key = `failback ${group} ${sessionKey(fitness.session)}`;
       // Wait for the best node even if a less preferred one is due, so that the group moves only once.
@@ -320,6 +338,7 @@ class Round {
 
   private considerForgiveness(spec: GroupSpec, lease: Lease, live: Set<string>): void {
     const { group } = lease;
+    if (isWrongEverywhere(this.ledger, lease)) return;
     const { forgiveAfter, forgiveWhileAiling, forgiveAnyway, forgiveWhenNowhereElse } = this.settings;
     // A group that fails its checks everywhere must not keep circling through the nodes.
     const ailing = isChecked(spec) && lease.state === "held" && !isHealthy(lease);
