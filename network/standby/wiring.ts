@@ -55,7 +55,10 @@ export function netsOf(links: readonly Surveyed[]): Surveyed[][] {
 /** Why the two can never replace each other, or null. */
 function mismatch(primary: Surveyed, standby: Surveyed): string | null {
   if (primary.linkType !== "Ethernet" || standby.linkType !== "Ethernet")
-    return `its link type is ${standby.linkType} and that of ${primary.name} is ${primary.linkType}; expected Ethernet for both`;
+    return (
+      `its link type is ${standby.linkType} and that of ${primary.name} is ${primary.linkType}; ` +
+      "expected Ethernet for both"
+    );
   if (standby.portOf !== null)
     return `it is a port of ${standby.portOf}; name ${standby.portOf} or another interface`;
   if (standby.mac === primary.mac) return `both have the MAC address ${primary.mac}; give it one of its own`;
@@ -116,7 +119,8 @@ export function miswiring(cards: readonly NetworkInterface[], links: readonly Su
     // Primaries that share a standby are on one net by intention.
     if (new Set(here.map(({ name, standby }) => standby ?? name)).size > 1)
       found.push(
-        `${here.map(({ name }) => name).join(" and ")} are on one bridged net; they are not separate networks, and one loop or storm stops both`,
+        `${here.map(({ name }) => name).join(" and ")} are on one bridged net; ` +
+          "they are not separate networks, and one loop or storm stops both",
       );
     for (const link of net) {
       for (const other of net.filter(

@@ -70,7 +70,7 @@ export class Belongings {
     return this.#subnets.some((subnet) => inSubnet(ip, subnet));
   }
 
-  /** Looks at the carrier, unless it is failing. `neighbours`: the kernel's table, if it was read. Throws KernelError. */
+  /** Looks at the carrier, unless it is failing. `neighbours` is null if not read. Throws KernelError. */
   remember(neighbours: readonly NeighbourEntry[] | null): void {
     const link = this.#tables.link(this.carrier);
     if (link === null || !link.up || !link.carrier || !this.isOn(link.name)) return;

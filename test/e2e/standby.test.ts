@@ -1,0 +1,137 @@
+/** Standby interfaces under real daemons. The benchmark measures how long a switch takes. */
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { after, before, test } from "node:test";
+import { Cluster } from "../lab/cluster.ts";
+import { program } from "../lab/documents.ts";
+import { startProber } from "../lab/probing.ts";
+import { inside, ip, run, tryRun, until } from "../lab/shell.ts";
+import { openConnections } from "../lab/standby/connections.ts";
+import { allWell, carriedBy, grantOf, warningOf } from "../lab/standby/scenarios.ts";
+import {
+  failSilently,
+  placesOf,
+  primaryPort,
+  STANDBY,
+  setPorts,
+  standbyPort,
+} from "../lab/standby/wiring.ts";
+
+const OWN_MAC = "10.77.0.110";
+let cluster: Cluster;
+before(async () => {
+  cluster = await Cluster.raise({ profile: "default", patient: true, standbys: "downAfter: 400ms" });
+  const file = join(cluster.lab.folder, "next.yaml");
+  const group =
+    `  - {name: mac, members: [{address: ${OWN_MAC}/24, mac: own}, ` +
+    `{command: [sleep, "9999"]}], prefers: [alpha]}\n`;
+  writeFileSync(file, readFileSync(join(cluster.lab.folder, "cluster.yaml"), "utf8") + group);
+  await cluster.order("alpha", ["apply", "-f", file]);
+  for (const name of ["web", "mac"]) await cluster.bring("alpha", "alpha", name);
+});
+after(() => cluster?.close());
+
+function story(name: string, play: (since: number) => Promise<void>): void {
+  test(name, async () => {
+    const since = Date.now();
+    await play(since).catch((error: Error) => assert.fail(`${error.stack}\n${cluster.logTails()}`));
+  });
+}
+
+const check = (node: string) =>
+  tryRun(
+    inside(cluster.lab.node(node).namespace, [
+      process.execPath,
+      program("daemon/main.js"),
+      "--check",
+      "-c",
+      cluster.configOf(node),
+    ]),
+    { timeoutMs: 60_000 },
+  );
+const aboutGroups = (node: string, since: number): string[] =>
+  cluster
+    .log(node, since)
+    .map(({ msg }) => msg)
+    .filter((text) => /^(web|mac): |incomplete|another program/.test(text));
+
+story("a dead switch, a restart in place and a deaf interface cost no connection and no token", async () => {
+  const { lab, names } = cluster;
+  const grant = await grantOf(cluster, "alpha");
+  const connections = await openConnections(lab, "alpha", [OWN_MAC]);
+  const since = Date.now();
+  await setPorts(lab, names.map(primaryPort), "down");
+  await carriedBy(cluster, names, STANDBY);
+  assert.equal(await connections.lost(), 0);
+  await warningOf(cluster, "beta", /^alpha: lan0 has no carrier; its addresses are on lan1/);
+  assert.match(await cluster.order("beta", ["status"]), /alpha .* lan0 DOWN hb0 lan1\(for lan0\)/);
+  assert.deepEqual(aboutGroups("alpha", since), []);
+  // The restart has only the standbys for its heartbeats and streams.
+  await lab.pullCable("alpha", "hb");
+  await cluster.reload("alpha");
+  await cluster.settled(60_000);
+  await lab.plugCable("alpha", "hb");
+  await setPorts(lab, names.map(primaryPort), "up");
+  await carriedBy(cluster, names, "lan0");
+  await failSilently(lab, [primaryPort("alpha")], "deaf");
+  await carriedBy(cluster, ["alpha"], STANDBY);
+  assert.equal(await connections.lost(), 0);
+  await connections.close();
+  assert.equal(await grantOf(cluster, "alpha"), grant);
+});
+
+story("L1: a switched holder that freezes stops answering on its standby", async () => {
+  const prober = await startProber(cluster.lab);
+  cluster.freeze("alpha");
+  const beta = cluster.lab.node("beta").cards.lan.mac;
+  await until("beta to answer", 60_000, 50, () => (prober.owners().includes(beta) ? true : null));
+  cluster.thaw("alpha");
+  await cluster.settled(60_000);
+  assert.equal((await prober.stop()).dual_active_ms, 0);
+});
+
+story("L3: a switched machine stays reachable when its daemon crashes or stops", async () => {
+  const { lab } = cluster;
+  const ping = (address: string) =>
+    run(inside(lab.plan.clientNamespace, ["ping", "-c", "1", "-w", "20", address]));
+  await cluster.kill("alpha");
+  await ping("10.77.0.1");
+  await cluster.start("alpha");
+  await cluster.bring("alpha", "beta");
+  assert.equal(await placesOf(lab, "alpha", lab.plan.floating), STANDBY);
+  await ping(lab.plan.floating);
+  await cluster.end("alpha");
+  assert.equal(await placesOf(lab, "alpha", lab.plan.floating), "");
+  await ping("10.77.0.1");
+  assert.equal((await check("alpha")).status, 0);
+  await failSilently(lab, []);
+  await cluster.start("alpha");
+  await allWell(cluster);
+});
+
+story("L5: a standby on the wrong net is refused, known to all, and not counted on", async () => {
+  const { lab } = cluster;
+  await cluster.bring("beta", "beta");
+  await ip([`link set ${standbyPort("beta")} master br-hb`], lab.plan.switchNamespace);
+  const wrong = /lan1 cannot stand by for lan0: it is on another net, that of hb0/;
+  const [checked, discovered] = [await check("beta"), await cluster.type("beta", ["net", "discover"], "")];
+  assert.deepEqual([checked.status, discovered.status], [1, 1]);
+  assert.match(checked.stderr, wrong);
+  assert.match(discovered.stdout, wrong);
+  await warningOf(cluster, "gamma", /^beta: lan1 .*; lan0 has no standby/);
+  await lab.pullCable("beta", "lan");
+  await until("web to leave beta", 60_000, 200, async () =>
+    (await grantOf(cluster, "gamma")).startsWith("alpha") ? true : null,
+  );
+  await carriedBy(cluster, ["beta"], "lan0");
+});
+
+story(
+  "an interface that the node file does not have polled is found dead by its missing heartbeats",
+  async () => {
+    await cluster.lab.plugCable("beta", "lan");
+    await failSilently(cluster.lab, ["gamma-hb"]);
+    await warningOf(cluster, "alpha", /^gamma: hb0 has carrier but no traffic passes/);
+  },
+);
