@@ -32,6 +32,8 @@ export class SimulatedThread {
   readonly #deadlines = new Map<string, number>();
   /** The addresses whose removal is done, until they are added again. */
   readonly #removed = new Set<string>();
+  /** Additions and announcements in the order of their arrival, from the last that was performed. */
+  readonly #asked: string[] = [];
   /** The services whose guards this thread has started. */
   readonly #guards = new Set<string>();
   /** When each direction has delivered all its messages. */
@@ -98,6 +100,8 @@ export class SimulatedThread {
   #take(action: ThreadAction): void {
     const service = "member" in action ? `${action.group}.${action.member}` : "";
     if (action.type === "start-service") this.#guards.add(service);
+    if (action.type === "add-address") this.#asked.push(`adds ${action.ip}`);
+    if (action.type === "announce") this.#asked.push(`announces ${action.ip}`);
     if (ADDRESS_WORK.has(action.type)) this.#machine.perform(action);
     else if (QUEUED.has(action.type)) this.#machine.inOrder(() => this.#simulate(action));
     else if (action.type !== "extend-service" || this.#guards.has(service)) this.#simulate(action);
@@ -144,14 +148,17 @@ export class SimulatedThread {
     return new Machine(options as MachineOptions);
   }
 
-  #checkDeadline(what: string, ip: string): void {
+  #check(what: string, ip: string): void {
     const { judge, name } = this.#around;
     if (this.#daemon.now() >= this.#deadlines.get(ip)!) judge.broken("M2", `${name} ${what} ${ip} too late`);
+    const place = this.#asked.indexOf(`${what} ${ip}`);
+    if (place < 0) judge.broken("M1", `${name} ${what} ${ip} after work that was asked for later`);
+    this.#asked.splice(0, place + 1);
   }
 
   #add(ip: string, prefix: number): void {
     const { machine, random, trouble, trace } = this.#around;
-    this.#checkDeadline("adds", ip);
+    this.#check("adds", ip);
     if (random.chance(trouble.addressFails)) throw new Error("ENOBUFS");
     trace?.(`add ${ip}`);
     this.#removed.delete(ip);
@@ -171,7 +178,7 @@ export class SimulatedThread {
 
   #announce(ip: string): void {
     const { machine, judge, name } = this.#around;
-    this.#checkDeadline("announces", ip);
+    this.#check("announces", ip);
     if (this.#removed.has(ip)) judge.broken("M1", `${name} announces ${ip} after it has removed it`);
     if (machine.answers(ip)) judge.announced.set(ip, name);
   }
