@@ -47,6 +47,7 @@ import { isAtRest, noteRest } from "./rest.ts";
 import { recount } from "./servedaddresses.ts";
 import { basisOn, basisWith, goalFor, isInherited, isOurs, rightUntil } from "./servingright.ts";
 import {
+  actionEnded,
   hasRoom,
   isWaiting,
   nextBudgetAt,
@@ -244,8 +245,7 @@ function takeEnd(holder: Holder, event: Extract<HolderEvent, { type: "done" }>, 
   }
   const local = holder.underWay.get(end.id) ?? null;
   holder.underWay.delete(end.id);
-  holder.startBudget.starting.delete(end.id);
-  holder.startBudget.addresses.delete(end.id);
+  actionEnded(holder.startBudget, end.id);
   noteEnd(holder, local, end, now);
   const stray = holder.strays.find((other) => other.removing === end.id);
   if (stray !== undefined) {

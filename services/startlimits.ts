@@ -15,6 +15,8 @@ export interface StartBudget {
   checks: number;
   /** The pending probes and additions of addresses that are not up yet. */
   readonly addresses: Set<number>;
+  /** How many may be pending. It starts small, so that the very first addresses wait behind few probes. */
+  addressesMax: number;
   /** Starts that have not ended, and when they began. */
   readonly starting: Map<number, Millis>;
 }
@@ -38,6 +40,7 @@ export const newStartBudget = (): StartBudget => ({
   services: 0,
   announcements: 0,
   addresses: new Set(),
+  addressesMax: FEW_ADDRESSES,
   checks: 0,
   starting: new Map(),
 });
@@ -52,6 +55,7 @@ export function renew(startBudget: StartBudget, now: Millis): void {
       if (now - at >= SLOW_START_MS) startBudget.starting.delete(id);
   if (now - startBudget.since < WINDOW_MS) return;
   startBudget.since = now;
+  if (startBudget.addresses.size === 0) startBudget.addressesMax = FEW_ADDRESSES;
   startBudget.services = 0;
   startBudget.announcements = 0;
   startBudget.checks = 0;
@@ -62,9 +66,9 @@ export function hasRoom(startBudget: StartBudget, what: StartKind, isNext: boole
   const addresses = startBudget.addresses.size + begun;
   switch (what) {
     case "address":
-      return addresses < ADDRESSES;
+      return addresses < startBudget.addressesMax;
     case "further":
-      return addresses < (isNext ? ADDRESSES : FEW_ADDRESSES);
+      return addresses < (isNext ? startBudget.addressesMax : FEW_ADDRESSES);
     case "announcement":
       return addresses < FEW_ADDRESSES && startBudget.announcements < ANNOUNCEMENTS;
     case "service":
@@ -72,6 +76,13 @@ export function hasRoom(startBudget: StartBudget, what: StartKind, isNext: boole
     case "check":
       return startBudget.checks < CHECKS;
   }
+}
+
+/** Frees the room that an action has taken. */
+export function actionEnded(startBudget: StartBudget, id: number): void {
+  startBudget.starting.delete(id);
+  if (startBudget.addresses.delete(id))
+    startBudget.addressesMax = Math.min(ADDRESSES, startBudget.addressesMax + 1);
 }
 
 export function spend(startBudget: StartBudget, what: StartKind): void {

@@ -93,6 +93,8 @@ export async function powerOn(network: string, cgroup: string): Promise<Machine>
       } catch {
         // already gone
       }
+      // The parent of init must run to exit.
+      if (existsSync(cgroup)) writeFileSync(join(cgroup, "cgroup.freeze"), "0");
       await gone;
       removeTree(cgroup);
     },

@@ -53,9 +53,9 @@ export class SimulatedThread {
       this.#deadlines.set(action.ip, Math.max(action.deadline, this.#deadlines.get(action.ip) ?? 0));
     this.#pending.asked(action);
     this.#cross("toThread", () => this.#take(action));
-    const chance = action.type === "extend-service" ? 0.004 : 0.04;
+    const chance = action.type === "extend-service" ? 0.004 : action.type.endsWith("-address") ? 0.2 : 0.04;
     if (trouble.threadAils === true && random.chance(chance))
-      this.#after(random.exponential(1), () => this.#restart());
+      this.#after(random.exponential(0.5), () => this.#restart());
   }
 
   notified(change: NetworkChange): void {
@@ -143,7 +143,7 @@ export class SimulatedThread {
       interfaceFor: () => machine.cards[0]!,
       now: this.#daemon.now,
       feed: (event) => this.report(event),
-      schedule: (batch) => this.#after(this.#delay(), batch),
+      schedule: (batch) => this.#after(0.3 + this.#delay(), batch),
     };
     return new Machine(options as MachineOptions);
   }
@@ -163,8 +163,9 @@ export class SimulatedThread {
     trace?.(`add ${ip}`);
     this.#removed.delete(ip);
     machine.addAddress(ip, prefix);
-    if (trouble.threadAils !== true || !random.chance(0.15)) return;
+    if (trouble.threadAils !== true || !random.chance(0.25)) return;
     trace?.(`an administrator takes ${ip} before the result has reached the engine`);
+    this.#busyUntil.toEngine = Math.max(this.#busyUntil.toEngine, this.#around.timeline.now + 3);
     machine.removeAddress(ip);
   }
 
