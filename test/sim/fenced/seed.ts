@@ -2,8 +2,10 @@
  * Runs one `fenced` seed. First holders are lost while all devices work, and the cluster must recover by itself.
  * Then a storm also breaks the devices, and an operator helps afterwards.
  */
+import type { Command } from "../../../consensus/ledger/types.ts";
 import { awaitsProof } from "../../../consensus/ledger/unproven.ts";
 import type { ReplicaEvent } from "../../../consensus/types.ts";
+import { asNode } from "../judge.ts";
 import { createSwitches, type Switches } from "../pair/switches.ts";
 import { createRandom } from "../random.ts";
 import type { Scene } from "../scene.ts";
@@ -56,6 +58,7 @@ export function playFenced(seed: number, options: SeedOptions): SeedResult {
       random.pick([storm, storm, storm, relapses, deadDevices])(run);
       const from = timeline.now;
       if (recoversWithHelp(run)) healed = timeline.now - from;
+      if (healed !== null && run.world.scene.document.nodes.every(({ power }) => !power)) nearMisses(run);
     }
   } catch (error) {
     judge.broken(
@@ -191,6 +194,25 @@ function deadDevices(run: Run): void {
   const successor = hardLeases(world)[0]?.claim?.successor.node;
   if (successor !== undefined && world.random.chance(0.5)) isolate(run, [successor]);
   world.run(8000);
+}
+
+/** A holder twice returns before its watchdog fires (F5). Then maintenance disarms all watchdogs (F6). */
+function nearMisses(run: Run): void {
+  const { world } = run;
+  const { group } = hardLeases(world)[0]!;
+  const to = asNode(world.nodes.find((node) => node !== world.leader())!.name);
+  const request = (command: Command): void => {
+    world.leader()?.daemon?.propose([command], () => {});
+    world.run(600);
+  };
+  for (const calmMs of [7000, 1000]) {
+    request({ type: "move", group, to, requestId: `near ${calmMs}` });
+    isolate(run, [to]);
+    world.run(700);
+    world.wires.heal();
+    world.run(calmMs);
+  }
+  request({ type: "maintain", group: null, on: true, by: "root" });
 }
 
 /** An operator repairs all, and does what `status` says about a node that is back and releases nothing. */

@@ -1,6 +1,7 @@
 /** The list of all mutants. */
 
 import { DISK_MUTANTS } from "./disks.ts";
+import { FENCED_MUTANTS } from "./fenced.ts";
 import { HOLDER_MUTANTS } from "./holder.ts";
 import { MACHINE_MUTANTS } from "./machine.ts";
 import type { Mutant } from "./mutant.ts";
@@ -13,6 +14,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...HOLDER_MUTANTS,
   ...RAFT_MUTANTS,
   ...PAIR_MUTANTS,
+  ...FENCED_MUTANTS,
   ...DISK_MUTANTS,
   ...MACHINE_MUTANTS,
 ];

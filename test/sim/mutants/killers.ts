@@ -1,5 +1,17 @@
 /** A seed that has killed each mutant. The search tries it first. */
 export const KILLERS: Readonly<Record<string, number>> = {
+  "F1 a node fires without a Claim": 1,
+  "F1 a successor fires after its session": 5,
+  "F1 a node that is back is shot": 1,
+  "F2 a device gets two orders at once": 3,
+  "F3 a shot proves a stop without a reading": 5,
+  "F4 the ledger's shots do not count": 8,
+  "F4 failed shots do not count": 9,
+  "F4 a machine stays off": 1,
+  "F5 a watchdog is fed without a session": 2,
+  "F5 the leader does not wait for the watchdog": 2,
+  "F5 the wait goes on through a new session": 2,
+  "F6 a watchdog is disarmed while it is on record": 2,
   "N7 an Expire is applied whatever became of its Suspect": 297,
   "locks: a new leader goes on where the last one was": 504,
   "locks: the leader waits the ttl only (N1)": 226,
