@@ -35,7 +35,7 @@ const MAX_MARK_BYTES = 1024 * 1024;
  * Caches recent encodings by index. A leader sends an entry to its peers and its disk, and a follower writes
  * what it received. The cache is bounded in count and size, because the log is in memory too.
  */
-const RECENT_SLOTS = 1024;
+const RECENT_SLOTS = 64;
 const RECENT_BYTES_MAX = 8192;
 const recent: ({ readonly entry: Entry; readonly bytes: Uint8Array } | undefined)[] = new Array(RECENT_SLOTS);
 
