@@ -44,7 +44,7 @@ test("F6: a record counts for nothing while its end is in the survivor's log, un
 });
 
 for (const attended of [false, true]) {
-  test(`F4: three shots in the ledger ${attended ? "are void after a requested restart" : "stop the fourth"}`, async () => {
+  test(`F4: three shots in the ledger ${attended ? "are void after a restart" : "stop the fourth"}`, async () => {
     const pair = await new Pair().together();
     const stop = { type: "prove-stop", node: a, kind: "fenced", by: b, evidence: "", attempts: [] } as const;
     for (const earlier of [1, 2, 3]) await pair.decide({ ...stop, incarnation: incarnation(earlier) });
