@@ -103,10 +103,11 @@ function inside(child: ChildProcess, program: string): Promise<ChildProcess> {
       else refuse(`the shell that starts it ended (${killed ?? `status ${code}`})`);
     };
     child.once("error", (error) => refuse(error.message));
-    child.once("exit", failed);
+    // Unlike "exit", this comes after the pipe has been read, also if the command ends at once.
+    child.once("close", failed);
     signal.on("error", () => {}); // the exit status reports the failure
     signal.once("data", () => {
-      child.off("exit", failed);
+      child.off("close", failed);
       signal.destroy();
       resolve(child);
     });

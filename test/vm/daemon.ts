@@ -50,7 +50,7 @@ export class Operator {
   }
 
   /** Any command of `leasehold`; throws when it is refused. */
-  async order(address: string, argv: readonly string[]): Promise<void> {
-    await run(this.#argv(address, argv), LONG);
+  async order(address: string, argv: readonly string[]): Promise<string> {
+    return await run(this.#argv(address, argv), LONG);
   }
 }

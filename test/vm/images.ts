@@ -103,7 +103,7 @@ function projectDigest(): string {
 async function makeProject(folder: string): Promise<void> {
   const tree = join(folder, "tree");
   await run([process.execPath, join(CHECKOUT, "packaging/install.mjs"), "--root", tree], LONG);
-  for (const room of ["lab", "network"])
+  for (const room of ["lab", "network", "storage"])
     cpSync(join(BUILT, "test", room), join(tree, "usr/lib/leasehold/test", room), { recursive: true });
   mkdirSync(join(tree, "usr/sbin"));
   await run(["install", "-m", "755", AGENT, join(tree, "usr/sbin/agent")]);

@@ -27,6 +27,8 @@ export interface VirtualMachineOptions {
   readonly disk: string;
   /** The first one is `eth0` in the machine. */
   readonly wires: readonly Wire[];
+  /** More arguments of qemu. Further disks begin at /dev/vdd. */
+  readonly devices?: readonly string[];
 }
 
 /** A script that takes longer hangs. */
@@ -37,7 +39,7 @@ const BOOT_MS = 120_000;
 const COMMAND_LINE =
   "console=ttyS0 quiet panic=-1 mitigations=off audit=0 nokaslr tsc=reliable random.trust_cpu=on rdinit=/init";
 
-function qemu({ images, folder, name, disk, wires }: VirtualMachineOptions): string[] {
+function qemu({ images, folder, name, disk, wires, devices = [] }: VirtualMachineOptions): string[] {
   const drive = (file: string, how: string): string[] => [
     "-drive",
     `file=${file},format=raw,if=virtio,file.locking=off,${how}`,
@@ -70,6 +72,7 @@ function qemu({ images, folder, name, disk, wires }: VirtualMachineOptions): str
       `socket,id=line,path=${join(folder, name)}.line,server=on,wait=off`,
     ],
     ...["-device", "virtserialport,chardev=line,name=line"],
+    ...devices,
   ];
 }
 
@@ -163,6 +166,11 @@ export class VirtualMachine {
     const ran = await this.try(script, timeoutMs);
     if (ran.status === 0) return ran.stdout;
     throw new Error(`${this.name}: status ${ran.status}: ${script}\n${ran.stdout}`);
+  }
+
+  /** Its kernel stands still too, until `kill`. */
+  freeze(): void {
+    this.#place.freeze();
   }
 
   /** The power goes: what was not synced to its disk is lost. */

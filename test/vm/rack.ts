@@ -33,16 +33,21 @@ export class Rack {
   }
 
   /** A new machine with an empty system, and on its disk what is in `files`. */
-  async start(name: string, wires: readonly Wire[]): Promise<VirtualMachine> {
+  async start(
+    name: string,
+    wires: readonly Wire[],
+    devices: readonly string[] = [],
+  ): Promise<VirtualMachine> {
     await makeDisk(this.#disk(name), this.files(name), DISK_MB);
-    return await this.restart(name, wires);
+    return await this.restart(name, wires, devices);
   }
 
   /** The power comes back: a new boot, the same disk. */
-  restart(name: string, wires: readonly Wire[]): Promise<VirtualMachine> {
+  restart(name: string, wires: readonly Wire[], devices: readonly string[] = []): Promise<VirtualMachine> {
     return VirtualMachine.start({
       name,
       wires,
+      devices,
       plan: this.lab.plan,
       images: this.#images,
       folder: this.lab.folder,

@@ -40,12 +40,16 @@ const PACKAGES = [
   "openssl",
   "libstdc++6",
   "busybox-static",
+  ...["nfs-kernel-server", "netbase", "e2fsprogs", "xfsprogs", "lvm2"],
+  ...["mawk", "psmisc", "findutils", "debianutils", "bsdutils"],
 ];
+/** Without the many packages that other agents need. */
+const AGENTS = "resource-agents";
 /** Of the kernel's modules, with all that they need. */
 const MODULES = new RegExp(
-  "^kernel/(lib|crypto|arch/x86/crypto|fs/(ext4|overlayfs)|net/(8021q|bridge|netfilter|ipv4|ipv6)|" +
+  "^kernel/(lib|crypto|arch/x86/crypto|fs/(ext4|overlayfs|xfs|nfs|nfsd)|net/(8021q|bridge|netfilter|ipv4|ipv6)|" +
     "drivers/(virtio|watchdog/(softdog|i6300esb)|net/(bonding|dummy|virtio_net|veth|macvlan)|" +
-    "block/virtio_blk|char/virtio_console))[/.]",
+    "md|block/(virtio_blk|loop)|char/virtio_console))[/.]",
 );
 /** What the first program needs before it sees a disk. */
 const FIRST_MODULES = ["virtio_pci", "virtio_blk", "ext4", "overlay", "virtio_console", "virtio_net"];
@@ -104,7 +108,10 @@ async function download(folder: string): Promise<string[]> {
       LONG,
     );
     if (got.status !== 0) return got.stderr;
-    const last = await tryRun(["sh", "-c", `cd "$0" && apt-get -q download ${kernel}`, folder], LONG);
+    const last = await tryRun(
+      ["sh", "-c", `cd "$0" && apt-get -q download ${kernel} ${AGENTS}`, folder],
+      LONG,
+    );
     return last.status === 0 ? "" : last.stderr;
   };
   let why = await take();
@@ -150,18 +157,37 @@ async function takeModules(boot: string, tree: string, release: string): Promise
 
 /** What installing the packages would have set up, and this very Node.js. */
 async function furnish(tree: string): Promise<void> {
-  for (const name of ["proc", "sys", "dev", "run", "tmp", "root", "disk", "etc"])
+  for (const name of [
+    "proc",
+    "sys",
+    "dev",
+    "run",
+    "tmp",
+    "root",
+    "disk",
+    "var/lib/nfs/sm",
+    "var/lib/nfs/sm.bak",
+  ])
     mkdirSync(join(tree, name), { recursive: true });
   const files = {
-    "etc/passwd": "root:x:0:0::/root:/bin/bash\nnobody:x:65534:65534::/:/bin/false\n",
+    "etc/passwd":
+      "root:x:0:0::/root:/bin/bash\nnobody:x:65534:65534::/:/bin/false\n" +
+      "statd:x:100:65534::/:/bin/false\n_rpc:x:101:65534::/:/bin/false\n",
     "etc/group": "root:x:0:\nnogroup:x:65534:\n",
     "etc/nsswitch.conf": "passwd: files\ngroup: files\nhosts: files\n",
     "etc/hosts": "127.0.0.1 localhost\n",
+    "etc/lvm/lvm.conf": "activation { udev_sync=0 udev_rules=0 monitoring=0 }\n",
+    "etc/fstab": "",
     // The first program of the system proper takes in orphans, and keeps alive what runs the tests' scripts.
     "etc/inittab": "::respawn:/usr/sbin/agent\n",
   };
   for (const [path, text] of Object.entries(files)) writeFileSync(join(tree, path), text);
   if (!existsSync(join(tree, "usr/bin/sh"))) symlinkSync("dash", join(tree, "usr/bin/sh"));
+  const links = { "usr/bin/awk": "mawk", "usr/bin/which": "which.debianutils", "var/run": "/run" };
+  for (const [path, target] of Object.entries(links)) {
+    rmSync(join(tree, path), { recursive: true, force: true });
+    symlinkSync(target, join(tree, path));
+  }
   mkdirSync(dirname(join(tree, process.execPath)), { recursive: true });
   copyFileSync(process.execPath, join(tree, process.execPath));
   for (const [, library = ""] of (await run(["ldd", process.execPath])).matchAll(/=> (\/\S+)/g)) {
