@@ -130,6 +130,10 @@ export class Replica {
   get levelInLog(): number {
     return this.levels.inLog();
   }
+  /** Whether a snapshot is being saved, or one that `shorten-log` asked for has yet to begin. */
+  get isCompacting(): boolean {
+    return this.snapshots.isBusy;
+  }
   get timing(): Timing {
     return this.state.timing();
   }
@@ -208,6 +212,9 @@ export class Replica {
       case "admitted":
         this.certification.admit();
         this.admitting = false;
+        break;
+      case "shorten-log":
+        this.snapshots.shorten();
         break;
       case "snapshot-saved":
         this.snapshots.saved(event.index, event.ok, now);

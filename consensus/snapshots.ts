@@ -41,6 +41,17 @@ export class Snapshots {
     grew(this.growth, bytes);
   }
 
+  get isBusy(): boolean {
+    return this.growth.urgent || this.growth.saving;
+  }
+
+  shorten(): void {
+    const { growth } = this;
+    if (growth.bytes + growth.keptBytes <= SHORT_BYTES) return;
+    growth.keep = 0; // A snapshot may be under way.
+    growth.urgent = this.deps.ledger.applied > growth.index;
+  }
+
   /** Begins a snapshot if one is due and all applied entries are durable here. */
   consider(now: Millis): void {
     const { core, ledger, compaction } = this.deps;
@@ -156,6 +167,9 @@ interface Growth {
   begunAt: Millis;
   /** How many entries before the newest one a slow follower may still need. */
   keep: number;
+  keptBytes: number;
+  /** The next snapshot is due now, and keeps no entries. */
+  urgent: boolean;
   /** A snapshot is being written. */
   saving: boolean;
 }
@@ -166,6 +180,8 @@ const newGrowth = (index: LogIndex): Growth => ({
   index,
   begunAt: Number.NEGATIVE_INFINITY,
   keep: 0,
+  keptBytes: 0,
+  urgent: false,
   saving: false,
 });
 
@@ -179,18 +195,23 @@ const OVERGROWTH_FACTOR = 16;
 
 function snapshotDue(growth: Growth, bounds: Compaction | undefined, now: Millis): boolean {
   if (bounds === undefined || growth.saving) return false;
+  if (growth.urgent) return true;
   const size = Math.max(growth.entries / bounds.entries, growth.bytes / bounds.bytes);
   return size >= OVERGROWTH_FACTOR || (size >= 1 && now - growth.begunAt >= bounds.pause);
 }
 
 /** Kept entries stay in memory, and one of pooled locks has dozens of commands. */
 const KEPT_BYTES_MAX = 2 * 1024 * 1024;
+/** A few hundred commands, which a start reads in milliseconds. */
+const SHORT_BYTES = 128 * 1024;
 
 /** A snapshot at `index` is being written. The log keeps about the entries since the previous snapshot. */
 function begun(growth: Growth, bounds: Compaction, index: LogIndex, now: Millis): void {
   growth.saving = true;
   growth.begunAt = now;
-  const share = Math.min(1, KEPT_BYTES_MAX / growth.bytes);
+  const share = growth.urgent ? 0 : Math.min(1, KEPT_BYTES_MAX / growth.bytes);
+  growth.urgent = false;
+  growth.keptBytes = share * growth.bytes;
   growth.keep = Math.min(bounds.entries, Math.ceil(share * (index - growth.index)));
   growth.entries = 0;
   growth.bytes = 0;

@@ -254,6 +254,8 @@ export type ReplicaEvent =
   | { readonly type: "farewell" }
   /** Sends an extra heartbeat, so that the next echo confirms this moment instead of an earlier one. */
   | { readonly type: "beat" }
+  /** Replaces a long log by a snapshot now, because the next process has little time to read it. */
+  | { readonly type: "shorten-log" }
   /**
    * The clock jumped, as after a suspend, which voids eligibility certificates (T1, R7). The replica detects
    * a late tick by itself.

@@ -1,4 +1,5 @@
 /** Times the steps of a restart in place, in the old process and in the new one (G4). */
+import { setTimeout as sleep } from "node:timers/promises";
 import { sameSession } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
 import { heardOf } from "../../consensus/sessions/liveness.ts";
@@ -19,6 +20,18 @@ export async function yieldLeadership(loop: EventLoop, replica: Replica): Promis
   const given = changed(loop, YIELD_MS, () => replica.role !== "leader" && replica.leader !== null);
   loop.toReplica({ type: "transfer", to: to.name });
   await given;
+}
+
+const SHORTEN_MS = 2000;
+/** The store deletes the replaced entries in the background, and would finish that while it closes. */
+const SWEEP_MS = 100;
+
+/** After many locks, replaying the log would take the next process longer than the session lasts. */
+export async function shortenLog(loop: Pick<EventLoop, "toReplica">, replica: Replica): Promise<void> {
+  loop.toReplica({ type: "shorten-log" });
+  if (!replica.isCompacting) return;
+  for (const end = bootNow() + SHORTEN_MS; replica.isCompacting && bootNow() < end; ) await sleep(5);
+  await sleep(SWEEP_MS);
 }
 
 /** Resolves at the first change after which the condition holds, or after `ms`. */

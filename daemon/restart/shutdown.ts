@@ -8,7 +8,7 @@ import type { GuardCheck, KernelGate } from "../../network/gate.ts";
 import type { EventLoop } from "../loop.ts";
 import type { Sweeper } from "../machine/sweeper.ts";
 import type { ServiceManager } from "../process/servicemanager.ts";
-import { awaitFreshEcho, yieldLeadership } from "./handover.ts";
+import { awaitFreshEcho, shortenLog, yieldLeadership } from "./handover.ts";
 import { type NextProcess, prepareNextProcess } from "./nextprocess.ts";
 
 export interface Started {
@@ -140,6 +140,7 @@ async function handOver(
   const { loop, replica, log, bootId, guard } = parts;
   // Closing the clients takes a moment, so do it while heartbeats still go out.
   await parts.front.close();
+  await shortenLog(loop, replica);
   await awaitFreshEcho(loop, replica);
   const holding = await loop.handOver();
   loop.stop();
