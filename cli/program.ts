@@ -35,6 +35,7 @@ export const PARTS: readonly Part[] = [
   { commands: ["leases", "lease"], load: async () => (await import("./leases.ts")).addLeases },
   { commands: ["log"], load: async () => (await import("./log.ts")).addLog },
   { commands: ["init"], load: async () => (await import("./init.ts")).addInit },
+  { commands: ["import"], load: async () => (await import("./heartbeat/command.ts")).addImport },
   { commands: ["keys"], load: async () => (await import("./keys.ts")).addKeys },
   { commands: ["net"], load: async () => (await import("./net/commands.ts")).addNet },
   { commands: ["firewall"], load: async () => (await import("./firewall.ts")).addFirewall },

@@ -2,7 +2,7 @@
 import { Command, Option } from "commander";
 import { messageOf } from "../../errors.ts";
 import { ARCHITECTURES, type Architecture } from "./binaries.ts";
-import { buildPackage } from "./package.ts";
+import { buildHeartbeatPackage, buildPackage } from "./package.ts";
 
 const { arch, out } = new Command("npm run package --")
   .description("Builds Debian packages that carry their own Node.js, and prints their paths.")
@@ -13,6 +13,7 @@ const { arch, out } = new Command("npm run package --")
 
 try {
   for (const architecture of arch) process.stdout.write(`${await buildPackage(architecture, { out })}\n`);
+  process.stdout.write(`${buildHeartbeatPackage({ out })}\n`);
 } catch (error) {
   process.stderr.write(`package: ${messageOf(error)}\n`);
   process.exitCode = 1;

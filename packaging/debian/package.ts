@@ -14,6 +14,7 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { gzipSync } from "node:zlib";
+import { ROLE_COMMANDS, roleProgram } from "../../cli/heartbeat/roles.ts";
 import { PARTS, programOf } from "../../cli/program.ts";
 import { version } from "../../configuration/version.ts";
 import { daemonProgram } from "../../daemon/process/options.ts";
@@ -63,6 +64,29 @@ export async function buildPackage(architecture: Architecture, options: PackageO
     put(tree, "usr/share/doc/leasehold/copyright", COPYRIGHT);
     cpSync(join(CHECKOUT, "packaging/debian/scripts"), join(tree, "DEBIAN"), { recursive: true });
     run("chmod", "-R", "755", join(tree, "DEBIAN"));
+  });
+}
+
+/** The optional package with heartbeat's commands, wherever old scripts look for them. Returns its path. */
+export function buildHeartbeatPackage(options: PackageOptions): string {
+  const control = {
+    Package: "leasehold-heartbeat",
+    Architecture: "all",
+    Depends: `leasehold (>= ${version()})`,
+    Conflicts: "heartbeat",
+    Description:
+      "hb_standby and hb_takeover for Leasehold\n They move groups, under heartbeat's names and paths.",
+  };
+  return pack(control, options, (tree) => {
+    for (const name of ROLE_COMMANDS) {
+      const script = `#!/bin/sh\nexec ${PROGRAM}/node ${PROGRAM}/cli/heartbeat/rolesmain.js ${name} "$@"\n`;
+      for (const folder of ["usr/share/heartbeat", "usr/lib/heartbeat", "usr/sbin"]) {
+        put(tree, join(folder, name), script);
+        run("chmod", "755", join(tree, folder, name));
+      }
+      put(tree, `usr/share/man/man8/${name}.8.gz`, gzipSync(manPage(roleProgram(name))));
+    }
+    put(tree, "usr/share/doc/leasehold-heartbeat/copyright", COPYRIGHT);
   });
 }
 
