@@ -139,6 +139,8 @@ export class SimulatedThread {
         probe: async () => null,
         answeredFor: async () => null,
       },
+      // Services go through `perform.ts`.
+      runner: {} as MachineOptions["runner"],
       cards: machine.cards,
       interfaceFor: () => machine.cards[0]!,
       now: this.#daemon.now,
