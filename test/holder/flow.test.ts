@@ -1,6 +1,8 @@
 /** The flow of work to the kernel: many addresses, a gate that refuses, and the preparation of a move. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { PendingActions } from "../../daemon/machine/thread/pending.ts";
 import { WorkQueue } from "../../daemon/machine/workqueue.ts";
 import { rehearse } from "../../daemon/moves/rehearsal.ts";
 import { serving } from "./serving.ts";
@@ -66,4 +68,18 @@ test("a rehearsal plays each side of a move to its end, and leaves the ledger al
   assert.ok(rehearse(world.ledger, world.lease(), SELF).includes("let-go"));
   assert.ok(rehearse(world.ledger, world.lease(), OTHER).includes("announce"));
   assert.deepEqual(world.ledger, before);
+});
+
+test("M4: a new machine thread is asked to adopt the services, and nothing is stopped", () => {
+  const world = serving();
+  const asked: string[] = [];
+  world.ending = (action) => {
+    asked.push(action.type === "start-service" && action.adopt ? "adopt" : action.type);
+    return { ok: true, detail: "" };
+  };
+  new PendingActions(
+    (event) => world.feed(event),
+    () => {},
+  ).lost();
+  assert.deepEqual(asked, ["adopt"]);
 });

@@ -25,7 +25,7 @@ export class SimulatedThread {
   readonly #around: DaemonDeps;
   readonly #inbox: HolderEvent[] = [];
   readonly #pending = new PendingActions(
-    (event) => this.#inbox.push(event),
+    (event) => this.#passOn(event),
     () => {},
   );
   /** By address: the latest deadline that the engine has given. */
@@ -34,6 +34,8 @@ export class SimulatedThread {
   readonly #removed = new Set<string>();
   /** Additions and announcements in the order of their arrival, from the last that was performed. */
   readonly #asked: string[] = [];
+  /** The address of each addition whose result the holder has not been given. */
+  readonly #adding = new Map<number, string>();
   /** The services whose guards this thread has started. */
   readonly #guards = new Set<string>();
   /** When each direction has delivered all its messages. */
@@ -51,6 +53,7 @@ export class SimulatedThread {
     const { random, trouble } = this.#around;
     if ("ip" in action && "deadline" in action)
       this.#deadlines.set(action.ip, Math.max(action.deadline, this.#deadlines.get(action.ip) ?? 0));
+    if (action.type === "add-address") this.#adding.set(action.id, action.ip);
     this.#pending.asked(action);
     this.#cross("toThread", () => this.#take(action));
     const chance = action.type === "extend-service" ? 0.004 : action.type.endsWith("-address") ? 0.2 : 0.04;
@@ -68,6 +71,15 @@ export class SimulatedThread {
       this.#pending.answered(event);
       this.#deliver();
     });
+  }
+
+  #passOn(event: HolderEvent): void {
+    const { judge, name } = this.#around;
+    if (event.type === "done") this.#adding.delete(event.action);
+    const gone = event.type === "network" && event.change.type === "address-gone" ? event.change.ip : null;
+    if (gone !== null && [...this.#adding.values()].includes(gone))
+      judge.broken("M3", `${name} learns that ${gone} is gone before it learns that it was added`);
+    this.#inbox.push(event);
   }
 
   #deliver(): void {
@@ -123,6 +135,8 @@ export class SimulatedThread {
     this.#machine = this.#open();
     this.#busyUntil.toThread = this.#around.timeline.now + LOADING_MS;
     for (const action of this.#pending.lost()) this.#cross("toThread", () => this.#take(action));
+    const { judge, name } = this.#around;
+    for (const ip of this.#adding.values()) judge.broken("M4", `${name} waits for ${ip} for ever`);
     this.#deliver();
   }
 

@@ -44,6 +44,11 @@ export const KILLERS: Readonly<Record<string, number>> = {
   "N9 a configuration follows before everybody knows the one before": 19,
   "N9 a configuration follows before what leans on earlier voters has run out": 1489,
   "N9 others vote who have never echoed a holder": 1719,
+  "M1 later work overtakes earlier work": 1,
+  "M2 an addition is not checked against the clock": 7,
+  "M3 a notification overtakes a result": 2,
+  "M4 a lost removal counts as done": 5,
+  "M4 a lost addition is never answered": 2,
   "G1 a timeout is not cut at V": 1,
   "G1 V is counted from now, not from B": 1,
   "G1 B of a renewal that failed is placed too early": 467,
@@ -137,6 +142,7 @@ export const KILLERS: Readonly<Record<string, number>> = {
 
 /** Mutants that no known seed kills, each with the test that covers it. */
 export const RARE: Readonly<Record<string, string>> = {
+  "M4 the next thread does not adopt the services": "test/holder/flow.test.ts",
   "26 a full pipeline gets no empty append": "test/core/replication.test.ts",
   "R13.2 a learner votes before its disk is certified": "test/replica/diskrules.test.ts",
   "two risk: both give up": "test/replica/risk.test.ts",
