@@ -161,6 +161,8 @@ story("a dedicated interface takes a factory MAC address over, and its owner boo
   );
 
   await cluster.powerCut("alpha");
+  // A lab machine has its network from the start, so the port stays mute until the boot unit has run.
+  await cluster.lab.mute([{ node: "alpha", net: "lan" }]);
   await cluster.lab.powerOn("alpha");
   assert.equal(await macOn("alpha", "lan0"), FACTORY);
   await run(
@@ -172,6 +174,7 @@ story("a dedicated interface takes a factory MAC address over, and its owner boo
       cluster.configOf("alpha"),
     ]),
   );
+  await cluster.lab.heal();
   await on("alpha", `ping -c1 -W5 ${CLIENT}`);
   assert.match(await on("switch", "bridge fdb"), new RegExp(`${FACTORY} dev beta-two`));
   await reached(FLOATING);
