@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { after, before, test } from "node:test";
 import { NODE_VERSION } from "../../packaging/debian/binaries.ts";
-import { buildPackage } from "../../packaging/debian/package.ts";
+import { buildHeartbeatPackage, buildPackage } from "../../packaging/debian/package.ts";
 import { ip, until } from "../lab/shell.ts";
 import { bootSystemd, type SystemdMachine } from "../lab/systemd.ts";
 
@@ -91,6 +91,16 @@ test("an upgrade restarts the holder's daemon in place, and its lease stays", as
   assert.notEqual(await sh(held.holder, daemon), old);
   await eventually(held.holder, "leasehold doctor");
   assert.deepEqual(await group(held.holder), held);
+});
+
+test("the optional package has heartbeat's commands at their old paths", async () => {
+  const { holder } = await group("alpha");
+  await sh(holder, `dpkg --no-triggers -i ${buildHeartbeatPackage({ out })}`);
+  await sh(holder, "/usr/share/heartbeat/hb_standby");
+  assert.notEqual((await group(holder)).holder, holder);
+  await sh(holder, "/usr/lib/heartbeat/hb_takeover all");
+  assert.equal((await group(holder)).holder, holder);
+  await sh(holder, "dpkg --no-triggers --purge leasehold-heartbeat");
 });
 
 test("a removal hands the group on, leaves no program, and keeps configuration and data", async () => {
