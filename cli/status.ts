@@ -188,7 +188,10 @@ function groupRows(group: Group, leaderless: boolean): string[][] {
     ...(group.stopped === "" ? [] : [`stopped by ${group.stopped}`]),
     ...(group.maintained === "" ? [] : [`maintained by ${group.maintained}`]),
   ].join(", ");
-  const parts = group.parts.length < 2 && !group.parts.some(({ check }) => check !== "") ? [] : group.parts;
+  const isPlain = group.parts.every(
+    ({ type, check }) => check === "" && /^(address|command|unit)$/.test(type),
+  );
+  const parts = group.parts.length < 2 && isPlain ? [] : group.parts;
   return [
     [
       group.name,

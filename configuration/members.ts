@@ -285,7 +285,7 @@ function readResource(
 ): Unnamed | null {
   const syntax = RESOURCE_SYNTAX[kind];
   const body = syntax.read(reading, fields, owner, claims);
-  const monitor = readMonitor(reading, fields("monitor"));
+  const monitor = readMonitor(reading, fields("monitor"), syntax.monitor);
   const times = readTimes(reading, fields, syntax.times);
   if (body === null || monitor === null || times === null) return null;
   const defaultName = nameFrom(syntax.nameOf?.(body) ?? body.subject.replace(/^.*[:/]/, ""));

@@ -6,8 +6,12 @@ import type { ResourceSyntax } from "./resourcesyntax.ts";
 import { filesystem, nfs } from "./storage.ts";
 
 const MONITOR: Monitor = { every: 10_000, timeout: 20_000, depth: 0 };
+/** What the agents of databases advise. A stop that is cut short may cost the machine its power. */
+const TIMES = { startTimeout: 120_000, stopTimeout: 120_000, restarts: { limit: 3, window: 600_000 } };
 
 const ocf: ResourceSyntax = {
+  times: TIMES,
+  monitor: { ...MONITOR, timeout: 40_000 },
   fields: ["params"],
   read(reading, fields) {
     const form = /^(?:ocf::?)?(?:(\w[\w.-]*):)?(\w[\w.-]*)$/;
@@ -26,6 +30,7 @@ const ocf: ResourceSyntax = {
 };
 
 const lsb: ResourceSyntax = {
+  times: TIMES,
   fields: ["args"],
   read(reading, fields) {
     const expected = "the name of a script in /etc/init.d, or a full path";
@@ -41,17 +46,17 @@ const lsb: ResourceSyntax = {
 
 export const RESOURCE_SYNTAX: Readonly<Record<ResourceKind, ResourceSyntax>> = { ocf, lsb, filesystem, nfs };
 
-export function readMonitor(reading: FieldReader, at: FieldLocation): Monitor | null {
-  if (!isGiven(at)) return MONITOR;
+export function readMonitor(reading: FieldReader, at: FieldLocation, defaults = MONITOR): Monitor | null {
+  if (!isGiven(at)) return defaults;
   const fields = reading.fields(at, "a map such as {every: 10s, timeout: 20s}", [
     "every",
     "timeout",
     "depth",
   ]);
   if (fields === null) return null;
-  const every = reading.duration(fields("every"), 200, MONITOR.every);
-  const timeout = reading.duration(fields("timeout"), 200, MONITOR.timeout);
-  const depth = reading.whole(fields("depth"), 0, 30, MONITOR.depth);
+  const every = reading.duration(fields("every"), 200, defaults.every);
+  const timeout = reading.duration(fields("timeout"), 200, defaults.timeout);
+  const depth = reading.whole(fields("depth"), 0, 30, defaults.depth);
   return every === null || timeout === null || depth === null ? null : { every, timeout, depth };
 }
 
@@ -70,10 +75,10 @@ function readParameters(reading: FieldReader, at: FieldLocation): Record<string,
   return read !== undefined && read.length === entries?.length ? Object.fromEntries(read) : null;
 }
 
-/** A number must be quoted, because YAML would make 750 of 0750. The complaint leaves out the value: it may be secret. */
+/** A number counts as typed, so 0750 keeps its zero. The complaint leaves out the value: it may be secret. */
 function readValue(reading: FieldReader, at: FieldLocation): string | null {
-  if (typeof at.value === "boolean") return String(at.value);
+  if (typeof at.value === "boolean" || typeof at.value === "number") return reading.typed(at);
   if (typeof at.value === "string" && !at.value.includes("\0")) return at.value;
-  reading.complain(at, "expected text (put a number in quotes)");
+  reading.complain(at, "expected text or a number");
   return null;
 }

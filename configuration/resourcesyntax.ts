@@ -12,6 +12,7 @@ export interface ResourceSyntax {
   readonly fields: readonly string[];
   /** Replaces the defaults of a service. */
   readonly times?: Pick<UnitMember, "startTimeout" | "stopTimeout" | "restarts">;
+  readonly monitor?: Resource["monitor"];
   /** The text from which the member's default name is made, if not its subject. */
   nameOf?(body: Body): string;
   read(reading: FieldReader, fields: Fields, owner: string, claims: UniqueValues): Body | null;

@@ -16,6 +16,7 @@ import { withDeviceChecks } from "../fencing/devices/check.ts";
 import { unitStates } from "../services/agents/unit.ts";
 import { missingChecks, missingPrograms, missingUnits, withLacks } from "./machine/programs.ts";
 import type { Answer, Answers, Job } from "./operations/documentworker.ts";
+import { withAgentChecks } from "./resources/metadata.ts";
 
 async function check(job: Extract<Job, { type: "check" }>): Promise<ApplyVerdict> {
   const source = parseYaml(job.file, job.yaml);
@@ -40,7 +41,8 @@ async function check(job: Extract<Job, { type: "check" }>): Promise<ApplyVerdict
   const units = await missingUnits(document, unitStates);
   const programs = missingPrograms(document, { running });
   const lacks = [...programs, ...units, ...missingChecks(document, running)];
-  return withDeviceChecks(withLacks(verdict, lacks, source, job.current, self, running), source, job.current);
+  const complete = withLacks(verdict, lacks, source, job.current, self, running);
+  return withDeviceChecks(await withAgentChecks(complete, source, job.current), source, job.current);
 }
 
 function doJob(job: Job): Answers[Job["type"]] | Promise<ApplyVerdict> {

@@ -46,8 +46,8 @@ for (const name of ["leasehold.js", "apicodec.js"]) {
   writeFileSync(path, readFileSync(path, "utf8").replace(/^ *(\/\*\*$|\* .*|\*\/$)?/gm, ""));
 }
 cpSync(join(root, "proto/leasehold"), join(root, out, "proto/leasehold"), { recursive: true });
-const script = "fencing/devices/agent/ipmitool.sh";
-cpSync(join(root, script), join(root, out, script));
+for (const script of ["fencing/devices/agent/ipmitool.sh", "services/agents/resources/su.sh"])
+  cpSync(join(root, script), join(root, out, script));
 // A folder given by --out may hold files that are not ours.
 if (tsc.status === 0 && out === "dist") removeStale(join(root, out), root);
 process.exit(tsc.status ?? 1);

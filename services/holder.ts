@@ -173,6 +173,7 @@ function applyEvent(holder: Holder, event: HolderEvent, now: Millis): HolderActi
         ...addressesSeen(holder, event.addresses, now),
       ];
     case "foreign":
+      holder.probed = event.probed ?? holder.probed;
       return takeForeign(holder, event.findings);
     case "suspended":
       return gateSlept(gating, event.ms, now);

@@ -29,6 +29,8 @@ import {
   settled,
   underWay,
 } from "./pendingproposals.ts";
+import { NOT_PROBED } from "./placement/verdicts.ts";
+import { resourcesIn } from "./resources.ts";
 import {
   isInherited,
   isOfAnotherBoot,
@@ -167,9 +169,13 @@ export function reportReady(context: ReportContext): HolderAction[] {
 }
 
 /** Groups with a member here that no lease covers (R15). They keep running, but are not granted again. */
-function unfitHere({ foreign, basis }: Holder): { readonly unfit?: readonly Unfit[] } {
-  if (foreign.length === 0) return {};
+function unfitHere({ foreign, probed, basis }: Holder): { readonly unfit?: readonly Unfit[] } {
+  const { document } = basis.view;
+  if (document === null || foreign.length + resourcesIn(document).length === 0) return {};
   const unfit = new Map<GroupName, Unfit>();
+  if (document.nodes.some(({ name, role }) => name === basis.self && role !== "witness"))
+    for (const { group, key } of resourcesIn(document))
+      if (!probed.has(key)) unfit.set(group, { group, reason: NOT_PROBED });
   for (const { group, text, advice } of foreign)
     if (group !== null && !advice && basis.view.groups.has(group) && !unfit.has(group))
       unfit.set(group, { group, reason: text });

@@ -123,6 +123,8 @@ export interface Holder {
   kernelRefused: string | null;
   /** What the daemon found wrong with the machine (R15). */
   foreign: readonly Finding[];
+  /** The keys of the groups whose resources have been probed (X3). */
+  probed: ReadonlySet<string>;
   strays: readonly Stray[];
   /** Service guards hold this deadline at least. */
   extendedTo: Millis;
@@ -165,6 +167,7 @@ export function createHolder(options: HolderOptions): Holder {
     predecessor: options.predecessor ?? null,
     kernelRefused: null,
     foreign: [],
+    probed: new Set(),
     strays: [],
     extendedTo: Number.NEGATIVE_INFINITY,
     drainTokens: null,

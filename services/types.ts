@@ -124,8 +124,8 @@ export type HolderEvent =
       readonly addresses: readonly FoundAddress[];
       readonly links: readonly { readonly card: string; readonly up: boolean; readonly gone: boolean }[];
     }
-  /** All current findings about the machine (R15). */
-  | { readonly type: "foreign"; readonly findings: readonly Finding[] }
+  /** All current findings about the machine (R15). `probed`: the keys of the probed groups (X3). */
+  | { readonly type: "foreign"; readonly findings: readonly Finding[]; readonly probed?: ReadonlySet<string> }
   /** The machine was suspended: the kernel's timers stood still while our clock went on (T1). */
   | { readonly type: "suspended"; readonly ms: Millis }
   /** SIGTERM: stop everything in reverse, release, then say `drained`. */

@@ -12,6 +12,7 @@ import { allInterfaceNames } from "../../network/port.ts";
 import { describeOrderingCycle } from "../../services/agents/unitorder.ts";
 import type { Finding, FoundAddress } from "../../services/types.ts";
 import type { EventLoop } from "../loop.ts";
+import { ResourceProbes } from "../resources/probes.ts";
 import { reservationsOf, startPatrol } from "./foreign.ts";
 import type { OwnAddresses } from "./ownedaddresses.ts";
 import { findings, missingChecks, missingPrograms } from "./programs.ts";
@@ -53,8 +54,21 @@ export async function patrol(
   const block = createAddressBlock(file.node, interfaces, file.guard);
   let found: readonly Finding[] = [];
   let outside: readonly Finding[] = [];
-  const report = (): void => loop.toHolder({ type: "foreign", findings: [...found, ...outside] });
+  const report = (): void =>
+    loop.toHolder({
+      type: "foreign",
+      findings: [...probes.findings, ...found, ...outside],
+      probed: probes.probed,
+    });
+  const probes = new ResourceProbes({
+    self: file.node,
+    probe: (spec) => thread.call("probe", spec),
+    // A new thread gets the settings with the adoptions.
+    retune: (specs) => void thread.call("retune", specs).catch(() => {}),
+    changed: report,
+  });
   const reserve = (wanted: ClusterDocument): void => {
+    probes.follow(wanted);
     thread.call("reserve", reservationsOf(wanted, file.node)).catch((error: unknown) => {
       log.warn(`units of groups may be started without a lease: ${messageOf(error)}`);
     });
@@ -102,6 +116,7 @@ export async function patrol(
   return {
     close: () => {
       patrolling.close();
+      probes.close();
       outsiders.close();
       block.close();
     },

@@ -1,8 +1,10 @@
 /** Finds services that this machine cannot run, before it is granted their group. */
+
 import { accessSync, constants, statSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import { fieldName, inOrder, type PathSegment, type Problem, type Source } from "../../configuration/yaml.ts";
+import { shapeOf } from "../../consensus/ledger/resources.ts";
 import {
   type ClusterDocument,
   type GroupName,
@@ -13,6 +15,7 @@ import {
 import { messageOf } from "../../errors.ts";
 import { findProgram } from "../../services/agents/exec.ts";
 import { NO_PERL } from "../../services/agents/guard.ts";
+import { belongsToSystem, missingAgent } from "../../services/agents/resources/kinds.ts";
 import { hasSystemd, missingUnit, type UnitState } from "../../services/agents/unit.ts";
 import type { Foreign } from "./foreign.ts";
 
@@ -60,6 +63,7 @@ function knowable(group: GroupSpec, running: GroupSpec | undefined): readonly Me
 }
 
 function startsAlike(one: MemberSpec, other: MemberSpec | undefined): boolean {
+  if (one.type === "resource") return other?.type === "resource" && shapeOf(one) === shapeOf(other);
   if (one.type === "unit") return other?.type === "unit" && one.unit === other.unit;
   return (
     one.type === "command" &&
@@ -81,8 +85,13 @@ export function missingPrograms(
   return document.groups.flatMap((group): Lack[] => {
     const [first] = servicesOf(group);
     if (first !== undefined && perl !== null) return [{ group: group.name, member: first.name, text: perl }];
-    return knowable(group, running.get(group.name)).flatMap((member) => {
-      if (member.type !== "command") return [];
+    const known = knowable(group, running.get(group.name));
+    return group.members.flatMap((member, index) => {
+      if (member.type === "resource" && (index < known.length || belongsToSystem(member))) {
+        const text = missingAgent(member);
+        return text === null ? [] : [{ group: group.name, member: member.name, text }];
+      }
+      if (member.type !== "command" || index >= known.length) return [];
       const key = `${member.command[0]}\0${pathOf(member)}`;
       if (!faults.has(key)) faults.set(key, programFault(member.command, pathOf(member)));
       const text = faults.get(key) ?? null;
@@ -203,6 +212,7 @@ function contentOf(group: GroupSpec | undefined, member: string, check: boolean)
   const found = group?.members.find(({ name }) => name === member);
   if (check) return found?.check?.question.type === "command" ? found.check.question.command[0] : caOf(found);
   if (found?.type === "command") return found.command[0];
+  if (found?.type === "resource") return found.subject;
   return found?.type === "unit" ? found.unit : undefined;
 }
 
@@ -212,7 +222,9 @@ function placeOf(source: Source, at: number, group: GroupSpec, name: string, che
   const written = Array.isArray(groups) ? groups[at] : null;
   const index = group.members.findIndex((member) => member.name === name);
   const long = written instanceof Map && written.has("members");
-  const own = group.members[index]?.type === "unit" ? ["unit"] : ["command", 0];
+  const member = group.members[index];
+  const own =
+    member?.type === "resource" ? [member.kind] : member?.type === "unit" ? ["unit"] : ["command", 0];
   const ofCheck = caOf(group.members[index]) === undefined ? ["command", 0] : ["ca"];
   const what = check ? ["check", ...ofCheck] : own;
   return ["groups", at, ...(long ? ["members", index] : []), ...what];

@@ -206,7 +206,7 @@ function groupStatus(
     local: describeLocal(seen),
     parts: spec.members.map((member) => ({
       name: member.name,
-      type: member.type,
+      type: member.type === "resource" ? member.kind : member.type,
       what: whatOf(member),
       state: states.get(member.name)?.state ?? "",
       check: states.get(member.name)?.check ?? "",

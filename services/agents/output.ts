@@ -21,6 +21,19 @@ export interface Output {
   close(): void;
 }
 
+const EXIT_REASON = "ocf-exit-reason:";
+
+/** Keeps the last line that is not empty, unless a resource agent has marked an earlier one as its reason. */
+export function lastWords(before: string, line: string): string {
+  const isLess = line.trim() === "" || (before.startsWith(EXIT_REASON) && !line.startsWith(EXIT_REASON));
+  return isLess ? before : line;
+}
+
+export function withReason(exit: string, words: string): string {
+  const line = plain(words.replace(EXIT_REASON, ""));
+  return line === "" ? exit : `${exit}: ${line}`;
+}
+
 /** The output pipes of all services, by service name. */
 export class ServiceOutputs {
   readonly #runtimeDirectory: string;
@@ -39,7 +52,7 @@ export class ServiceOutputs {
     let output = this.#outputs.get(name);
     if (output === undefined) {
       output = openOutput(filesOf(this.#runtimeDirectory, name).output, (line) => {
-        if (line.trim() !== "") this.#lastLines.set(name, line);
+        this.#lastLines.set(name, lastWords(this.#lastLines.get(name) ?? "", line));
         this.#onLine(name, line);
       });
       this.#outputs.set(name, output);
@@ -54,8 +67,7 @@ export class ServiceOutputs {
 
   /** Appends the service's last line of output, which usually gives the reason for its exit. */
   explainExit(name: string, exit: string): string {
-    const line = plain(this.#lastLines.get(name) ?? "");
-    return line === "" ? exit : `${exit}: ${line}`;
+    return withReason(exit, this.#lastLines.get(name) ?? "");
   }
 
   close(): void {

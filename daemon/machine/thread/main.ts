@@ -100,6 +100,8 @@ function open({ node, runtime, cards, macTakeover = [], urgent }: MachineSetting
     reserve: (units) => runner.reserve(units),
     units: () => runner.units(),
     outsiders: () => runner.outsiders(),
+    probe: runner.probe,
+    retune: runner.retune,
     poll: polled.poll,
     unitStates,
     activatorsOf,

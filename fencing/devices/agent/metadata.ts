@@ -1,4 +1,4 @@
-/** What a fence agent says about itself: its parameters and its actions. */
+/** What a fence agent or a resource agent says about itself: its parameters and its actions. */
 import { stat } from "node:fs/promises";
 import type { XmlElement } from "@rgrove/parse-xml";
 import type { Deadline } from "../driver.ts";
@@ -18,6 +18,8 @@ export interface Metadata {
   readonly name: string;
   readonly parameters: ReadonlyMap<string, Parameter>;
   readonly actions: readonly string[];
+  /** A resource agent may list an action once for each depth and role. */
+  readonly advice: readonly { action: string; timeout: string; depth: number; role: string }[];
   /** It cuts a node off from storage or a network, and leaves it running. */
   readonly isolates: boolean;
 }
@@ -69,6 +71,12 @@ export async function parseMetadata(xml: string): Promise<Metadata> {
     name: root.attributes.name ?? "the agent",
     parameters: new Map(parameters.map((parameter) => [parameter.name, parameter])),
     actions: actions.map(({ name = "" }) => name),
+    advice: actions.map(({ name = "", timeout = "", depth, role = "" }) => ({
+      action: name,
+      timeout,
+      depth: Number(depth ?? 0),
+      role,
+    })),
     isolates: actions.some(({ name, automatic }) => name === "on" && automatic === "1"),
   };
 }

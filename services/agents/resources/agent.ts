@@ -25,6 +25,8 @@ export interface Operation {
   readonly cgroup: string;
   /** In milliseconds, for the whole operation. */
   readonly timeout: number;
+  /** True for the recurring monitor of a resource that should run, and false for a probe. */
+  readonly recurs?: boolean;
   /** Runs a program that reads or removes. It needs no lease, and what it leaves behind is killed. */
   readonly run: RunProgram;
   /** Logs a warning. */
@@ -41,6 +43,8 @@ export interface Health {
   readonly state: "running" | "degraded" | "failed" | "stopped";
   readonly why: string;
 }
+
+export const works = ({ state }: Health): boolean => state === "running" || state === "degraded";
 
 /** `start` and `stop` throw with the reason, and can be repeated without harm. */
 export interface ResourceAgent {

@@ -1,26 +1,47 @@
 /** Calls an init script with `start`, `status` and `stop`. */
 import { resolve } from "node:path";
 import type { Resource } from "../../port.ts";
-import { type ResourceAgent, type RunProgram, succeed } from "./agent.ts";
+import { isLasting, WRONG_HERE } from "../../resources.ts";
+import { type Health, type Operation, type ResourceAgent, type RunProgram, succeed, works } from "./agent.ts";
 
 export const lsbProgram = (subject: string): string => resolve("/etc/init.d", subject);
 
 /** Without this, a script hands its work to systemd, and the service runs outside its guarded cgroup. */
-const DIRECT = { SYSTEMCTL_SKIP_REDIRECT: "true", _SYSTEMCTL_SKIP_REDIRECT: "true" };
-/** Dead with a pid file, dead with a lock file, and not running. */
+const DIRECT = { SYSTEMCTL_SKIP_REDIRECT: "true", _SYSTEMCTL_SKIP_REDIRECT: "true", LC_MESSAGES: "C" };
+/** Of `status`: dead with a pid file, dead with a lock file, and not running. */
 const NOT_RUNNING = [1, 2, 3];
+/** Of `start`: wrong arguments, no such action, no permission, not installed, not configured. */
+const LASTING = [2, 3, 4, 5, 6];
+
+/** Scripts for heartbeat may always exit with 0, because it read their text. */
+const saysStopped = (output: string): boolean =>
+  /\b(stopped|not running)\b/i.test(output) && !/(?<!not )\b(running|OK)\b/i.test(output);
 
 export function lsbAgent({ subject, args }: Resource): ResourceAgent {
   const call = (run: RunProgram, action: string) => run([lsbProgram(subject), ...args, action], DIRECT);
+  async function monitor({ run }: Operation): Promise<Health> {
+    const { status, summary, output } = await call(run, "status");
+    if (/^\W*usage:/im.test(output))
+      return { state: "failed", why: `${subject} answers status with its usage; ${WRONG_HERE}` };
+    const isStopped = status === 0 ? saysStopped(output) : NOT_RUNNING.includes(status ?? 4);
+    return {
+      state: isStopped ? "stopped" : status === 0 ? "running" : "failed",
+      why: `${subject} status ${summary}`,
+    };
+  }
   return {
-    async start({ launch }) {
-      await succeed(`${subject} start`, call(launch, "start"));
+    async start(operation) {
+      const before = await monitor(operation);
+      if (isLasting(before.why)) throw new Error(before.why);
+      // What runs already has no guard, and the script's start would leave it so.
+      if (works(before)) await succeed(`${subject} stop`, call(operation.launch, "stop"));
+      const { status, summary } = await call(operation.launch, "start");
+      if (status !== 0)
+        throw new Error(
+          `${subject} start ${summary}${LASTING.includes(status ?? 1) ? `; ${WRONG_HERE}` : ""}`,
+        );
     },
-    async monitor({ run }) {
-      const { status, summary } = await call(run, "status");
-      const state = status === 0 ? "running" : NOT_RUNNING.includes(status ?? 4) ? "stopped" : "failed";
-      return { state, why: `${subject} status ${summary}` };
-    },
+    monitor,
     async stop({ run }) {
       await succeed(`${subject} stop`, call(run, "stop"));
     },

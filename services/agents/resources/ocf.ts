@@ -1,7 +1,16 @@
 /** Calls a resource agent by the OCF resource agent API 1.1. */
 import { join } from "node:path";
 import type { Resource } from "../../port.ts";
-import { type Health, type Operation, type ResourceAgent, type RunProgram, succeed } from "./agent.ts";
+import { WRONG_EVERYWHERE, WRONG_HERE } from "../../resources.ts";
+import {
+  type Health,
+  type Operation,
+  type Ran,
+  type ResourceAgent,
+  type RunProgram,
+  succeed,
+  works,
+} from "./agent.ts";
 
 const ocfRoot = (): string => process.env.OCF_ROOT ?? "/usr/lib/ocf";
 
@@ -14,32 +23,65 @@ const STATES: Readonly<Record<number, Health["state"]>> = {
   190: "degraded",
   191: "degraded",
 };
+/** A parameter that does not fit here, no such action, no permission, missing software, a wrong parameter. */
+const LASTING: Readonly<Record<number, string>> = {
+  2: WRONG_HERE,
+  3: WRONG_HERE,
+  4: WRONG_HERE,
+  5: WRONG_HERE,
+  6: WRONG_EVERYWHERE,
+};
+const UNIMPLEMENTED = 3;
+const SECRET = /pass|secret|token|key$/i;
+
+export function ocfEnvironment(subject: string, instance: string): Record<string, string> {
+  const [provider = "", type = ""] = subject.split(":");
+  return {
+    OCF_ROOT: ocfRoot(),
+    OCF_RA_VERSION_MAJOR: "1",
+    OCF_RA_VERSION_MINOR: "1",
+    OCF_RESOURCE_INSTANCE: instance,
+    OCF_RESOURCE_PROVIDER: provider,
+    OCF_RESOURCE_TYPE: type,
+    OCF_OUTPUT_FORMAT: "text",
+  };
+}
 
 export function ocfAgent({ subject, parameters, monitor }: Resource): ResourceAgent {
-  const [provider = "", type = ""] = subject.split(":");
-  const call = (run: RunProgram, action: string, { name, timeout }: Operation) =>
-    run([ocfProgram(subject), action], {
-      OCF_ROOT: ocfRoot(),
-      OCF_RA_VERSION_MAJOR: "1",
-      OCF_RA_VERSION_MINOR: "1",
-      OCF_RESOURCE_INSTANCE: name,
-      OCF_RESOURCE_PROVIDER: provider,
-      OCF_RESOURCE_TYPE: type,
-      // Not part of the API, but many agents plan their stop by it.
+  const entries = Object.entries(parameters);
+  const secrets = entries.flatMap(([name, value]) => (SECRET.test(name) && value !== "" ? [value] : []));
+  async function call(run: RunProgram, action: string, { name, timeout, recurs }: Operation): Promise<Ran> {
+    const environment = {
+      ...ocfEnvironment(subject, name),
+      OCF_CHECK_LEVEL: String(recurs ? monitor.depth : 0),
+      // Not part of the API. Agents plan their stop by the first, and know a probe by the second.
       OCF_RESKEY_CRM_meta_timeout: String(timeout),
-      ...(action === "monitor" && { OCF_CHECK_LEVEL: String(monitor.depth) }),
-      ...Object.fromEntries(Object.entries(parameters).map(([key, value]) => [`OCF_RESKEY_${key}`, value])),
-    });
+      OCF_RESKEY_CRM_meta_interval: String(recurs ? monitor.every : 0),
+      ...Object.fromEntries(entries.map(([key, value]) => [`OCF_RESKEY_${key}`, value])),
+    };
+    const ran = await run([ocfProgram(subject), action], environment);
+    const said = secrets.reduce((text, secret) => text.replaceAll(secret, "***"), ran.summary);
+    const verdict = LASTING[ran.status ?? 1];
+    return { ...ran, summary: `${action} ${said}${verdict === undefined ? "" : `; ${verdict}`}` };
+  }
+  async function examine(operation: Operation): Promise<Health> {
+    const { status, summary } = await call(operation.run, "monitor", operation);
+    return { state: STATES[status ?? 1] ?? "failed", why: `${subject} ${summary}` };
+  }
   return {
     async start(operation) {
-      await succeed(`${subject} start`, call(operation.launch, "start", operation));
+      const { run, launch } = operation;
+      // What runs already has no guard, and the agent's start would leave it so.
+      if (works(await examine(operation))) await succeed(subject, call(launch, "stop", operation));
+      const { status, summary } = await call(run, "validate-all", operation);
+      // Small agents answer an action that they lack with their usage and status 2.
+      const lacksAction = status === UNIMPLEMENTED || /usage:/i.test(summary);
+      if (!lacksAction && (status ?? 1) in LASTING) throw new Error(`${subject} ${summary}`);
+      await succeed(subject, call(launch, "start", operation));
     },
-    async monitor(operation) {
-      const { status, summary } = await call(operation.run, "monitor", operation);
-      return { state: STATES[status ?? 1] ?? "failed", why: `${subject} monitor ${summary}` };
-    },
+    monitor: examine,
     async stop(operation) {
-      await succeed(`${subject} stop`, call(operation.run, "stop", operation));
+      await succeed(subject, call(operation.run, "stop", operation));
     },
   };
 }

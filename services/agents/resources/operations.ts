@@ -5,11 +5,12 @@ import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { createCgroup, emptyCgroup, killAll, removeCgroup } from "../cgroup.ts";
-import { plain } from "../checks/answers.ts";
 import { endOf, type Start, startCommand } from "../exec.ts";
 import { filesOf } from "../files.ts";
-import type { ServiceOutputs } from "../output.ts";
+import { lastWords, type ServiceOutputs, withReason } from "../output.ts";
+import { ownTurn } from "../spawnqueue.ts";
 import type { Ran, StartOperation } from "./agent.ts";
+import { agentPath } from "./path.ts";
 
 export interface OperationDeps {
   /** The cgroup above those of the services. */
@@ -21,7 +22,7 @@ export interface OperationDeps {
 
 export interface OperationRequest {
   readonly name: string;
-  readonly action: "start" | "monitor" | "stop" | "announcement";
+  readonly action: "start" | "monitor" | "probe" | "stop" | "announcement";
   readonly timeout: Millis;
   readonly marks: Readonly<Record<string, string>>;
   readonly cancel?: AbortSignal;
@@ -45,6 +46,7 @@ export async function operate<T>(
   await emptyCgroup(free, KILL_MS);
   cancel?.throwIfAborted();
   createCgroup(free);
+  const PATH = agentPath(deps.runtimeDirectory);
   const over = new AbortController();
   const timer = setTimeout(() => over.abort(`did not end within ${timeout} ms and was killed`), timeout);
   const cancelled = (): void => over.abort("was cancelled");
@@ -54,10 +56,11 @@ export async function operate<T>(
       name,
       cgroup: guarded,
       timeout,
+      recurs: action === "monitor",
       warn: (text) => deps.onTrouble(name, text),
       run: (command, own) =>
         captured(
-          { command, environment: { ...own, ...marks }, cgroup: free, permit: free },
+          { command, environment: { PATH, ...own, ...marks }, cgroup: free, permit: free },
           files.output,
           over.signal,
         ),
@@ -66,7 +69,7 @@ export async function operate<T>(
         deps.outputs.forgetLastLine(name);
         const start = {
           command,
-          environment: { ...own, ...marks },
+          environment: { PATH, ...own, ...marks },
           cgroup: guarded,
           permit: files.permit,
           output,
@@ -82,13 +85,15 @@ export async function operate<T>(
   } finally {
     clearTimeout(timer);
     cancel?.removeEventListener("abort", cancelled);
-    killAll(free);
+    // If a process does not die, the next operation reports it.
+    await emptyCgroup(free, KILL_MS).catch(() => {});
     removeCgroup(free);
   }
 }
 
 /** Does not wait for a program once the operation is over: one that waits for a dead disk cannot be killed. */
 async function finished(start: Start, signal: AbortSignal): Promise<Omit<Ran, "output">> {
+  await ownTurn();
   signal.throwIfAborted();
   const child = await startCommand(start);
   child.unref();
@@ -106,8 +111,7 @@ async function captured(start: Omit<Start, "output">, beside: string, signal: Ab
     const tail = Buffer.alloc(Math.min(size, OUTPUT_MAX));
     readSync(file, tail, 0, tail.length, size - tail.length);
     const output = tail.toString();
-    const last = plain(output.trimEnd().split("\n").at(-1) ?? "");
-    return { status, output, summary: last === "" ? summary : `${summary}: ${last}` };
+    return { status, output, summary: withReason(summary, output.split("\n").reduce(lastWords, "")) };
   } finally {
     closeSync(file);
   }

@@ -6,6 +6,8 @@ import type { ResourceSpec } from "../../port.ts";
 export interface ResourceRecord {
   readonly spec: ResourceSpec;
   readonly marks: Readonly<Record<string, string>>;
+  /** `refused`: its agent has answered the start with a fault that lasts. */
+  readonly phase: "starting" | "refused" | "up" | "stopping";
 }
 
 const SUFFIX = ".resource";
@@ -27,10 +29,8 @@ export class ResourceRecords {
   }
 
   /** Within a group, in the order of their start. */
-  names(): string[] {
-    return [...this.#records.values()]
-      .sort((a, b) => a.spec.position - b.spec.position)
-      .map(({ spec }) => spec.name);
+  all(): ResourceRecord[] {
+    return [...this.#records.values()].sort((a, b) => a.spec.position - b.spec.position);
   }
 
   put(record: ResourceRecord): void {

@@ -1,171 +1,195 @@
 /**
- * Adds resources to a runner of processes. That runner provides the cgroup and the service guard. This one calls
- * the agent, one operation at a time, and counts a resource as stopped only when its agent says so (X1).
+ * Adds resources to a runner of processes. That runner provides the cgroup and the service guard. This one orders
+ * the operations: one at a time for a member (X1), and the stops of a group in reverse (X2).
  */
+import { existsSync } from "node:fs";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
-import type { Resource, ResourceSpec, ServiceRunner, ServiceSpec } from "../../port.ts";
-import { groupOf, marksOf } from "../files.ts";
+import type { ResourceSpec, ServiceRunner, ServiceSpec } from "../../port.ts";
+import { NOT_ADOPTED } from "../../resources.ts";
+import { filesOf, groupOf, marksOf } from "../files.ts";
 import { Queues } from "../spawnqueue.ts";
-import { filesystemAgent } from "../storage/filesystem.ts";
-import { nfsAgent } from "../storage/nfs.ts";
-import { withVolumeGroupRules } from "../storage/volumegroup.ts";
-import type { Health, ResourceAgent } from "./agent.ts";
-import { lsbAgent } from "./lsb.ts";
-import { ocfAgent } from "./ocf.ts";
+import { works } from "./agent.ts";
+import { agentOf } from "./kinds.ts";
 import { type OperationDeps, operate } from "./operations.ts";
-import { type ResourceRecord, ResourceRecords } from "./records.ts";
+import { ResourceRecords } from "./records.ts";
+import {
+  examine,
+  type Marked,
+  type ProbeFinding,
+  probeResource,
+  type StepDeps,
+  startResource,
+  stopResource,
+} from "./steps.ts";
 
-const AGENTS: Readonly<Record<Resource["kind"], (resource: ResourceSpec) => ResourceAgent>> = {
-  ocf: (resource) => withVolumeGroupRules(resource, ocfAgent),
-  lsb: lsbAgent,
-  filesystem: filesystemAgent,
-  nfs: nfsAgent,
-};
-const agentOf = (spec: ResourceSpec): ResourceAgent => AGENTS[spec.kind](spec);
-const works = ({ state }: Health): boolean => state === "running" || state === "degraded";
+/** A resource that should run. */
+interface Wanted extends Marked {
+  spec: ResourceSpec;
+  /** Cancels its start and its monitors. */
+  readonly control: AbortController;
+  /** Until it has its own guard, the end of a guard is that of an earlier start. */
+  guarded: boolean;
+  degraded: boolean;
+  /** Set between two monitors. */
+  timer: NodeJS.Timeout | undefined;
+  /** The addresses that its agent has been told of. Null if it needs none, as after an adoption. */
+  told: Set<string> | null;
+}
 
 export class ResourceRunner implements ServiceRunner {
   readonly #processes: ServiceRunner;
-  readonly #deps: OperationDeps & { readonly node: string };
+  readonly #deps: StepDeps & { readonly node: string };
   readonly #records: ResourceRecords;
   readonly #operations = new Queues();
   /** By group. The holder asks for all kills at once, but a disk must wait for what uses it (X2). */
   readonly #kills = new Queues();
-  /** Cancels the start and the monitors of each resource that should run. */
-  readonly #wanted = new Map<string, AbortController>();
-  /** The addresses that each agent has been told of. An adopted resource has no entry: its clients saw no restart. */
-  readonly #told = new Map<string, Set<string>>();
+  readonly #wanted = new Map<string, Wanted>();
+  readonly #probes = new Map<string, AbortController>();
   readonly #listeners: Parameters<ServiceRunner["onExit"]>[0][] = [];
 
   constructor(processes: ServiceRunner, deps: OperationDeps & { readonly node: string }) {
     this.#processes = processes;
-    this.#deps = deps;
     this.#records = new ResourceRecords(deps.runtimeDirectory);
-    processes.onExit((name, why, byGuard) => this.#ended(name, why, byGuard));
-  }
-
-  start(spec: ServiceSpec, token: bigint, deadline: Millis, adopt: boolean): Promise<void> {
-    const { name } = spec;
-    if (spec.type !== "resource" && !this.#isResource(name))
-      return this.#processes.start(spec, token, deadline, adopt);
-    this.#cancel(name);
-    const wanted = new AbortController();
-    this.#wanted.set(name, wanted);
-    return this.#operations.inTurn(name, async () => {
-      const adopts = adopt && spec.type === "resource" && this.#records.get(name)?.spec.shape === spec.shape;
-      if (!adopts) await this.#stopAgent(name);
-      wanted.signal.throwIfAborted();
-      await this.#processes.start(spec, token, deadline, adopts);
-      if (spec.type !== "resource") return this.#cancel(name);
-      await this.#startAgent({ spec, marks: marksOf(this.#deps.node, name, token) }, adopts, wanted.signal);
+    this.#deps = { ...deps, records: this.#records };
+    processes.onExit((name, why, byGuard) => {
+      if (this.#wanted.get(name)?.guarded !== false) this.#ended(name, why, byGuard);
     });
   }
 
-  async #startAgent(record: ResourceRecord, adopts: boolean, cancel: AbortSignal): Promise<void> {
-    const { spec, marks } = record;
-    if (adopts && works(await this.#monitor(record, cancel))) await this.#deps.outputs.open(spec.name);
-    else {
-      await this.#stopAgent(spec.name);
-      const request = {
-        name: spec.name,
-        action: "start",
-        timeout: spec.startTimeout,
-        marks,
-        cancel,
-      } as const;
-      await operate(this.#deps, request, (operation) =>
-        agentOf(spec).start({
-          ...operation,
-          // A start that is refused before its first change leaves nothing to stop.
-          launch: (...program) => {
-            this.#records.put(record);
-            return operation.launch(...program);
-          },
-        }),
-      );
-      if (agentOf(spec).announced) this.#told.set(spec.name, new Set());
+  async start(spec: ServiceSpec, token: bigint, deadline: Millis, adopt: boolean): Promise<void> {
+    const { name } = spec;
+    if (spec.type !== "resource") {
+      if (!this.#isResource(name)) return this.#processes.start(spec, token, deadline, adopt);
+      // The member was a resource in an earlier document. The holder starts it again.
+      await this.stop(name, 0);
+      throw new Error(NOT_ADOPTED);
     }
-    this.#records.put(record);
-    this.#keepMonitoring(record, cancel, "running");
-  }
-
-  #keepMonitoring(record: ResourceRecord, cancel: AbortSignal, before: Health["state"]): void {
-    const { name, monitor } = record.spec;
-    setTimeout(async () => {
-      if (cancel.aborted) return;
-      const health = await this.#operations.inTurn(name, () => this.#monitor(record, cancel));
-      if (cancel.aborted) return;
-      if (!works(health)) return this.#ended(name, health.why, false);
-      if (health.state === "degraded" && before !== "degraded")
-        this.#deps.onTrouble(name, `it runs, but may fail soon: ${health.why}`);
-      this.#keepMonitoring(record, cancel, health.state);
-    }, monitor.every).unref();
-  }
-
-  #monitor({ spec, marks }: ResourceRecord, cancel: AbortSignal): Promise<Health> {
-    const request = {
-      name: spec.name,
-      action: "monitor",
-      timeout: spec.monitor.timeout,
+    this.#cancel(name);
+    const marks = marksOf(this.#deps.node, name, token);
+    const control = new AbortController();
+    const wanted: Wanted = {
+      spec,
       marks,
-      cancel,
-    } as const;
-    return operate(this.#deps, request, agentOf(spec).monitor).catch((error) => ({
-      state: "failed",
-      why: messageOf(error),
-    }));
+      control,
+      guarded: false,
+      degraded: false,
+      timer: undefined,
+      told: null,
+    };
+    this.#wanted.set(name, wanted);
+    return this.#operations.inTurn(name, async () => {
+      if (!adopt) await stopResource(this.#deps, name, 0);
+      else if (!(await this.#isAdoptable(wanted))) throw new Error(NOT_ADOPTED);
+      control.signal.throwIfAborted();
+      await this.#processes.start(spec, token, deadline, adopt);
+      wanted.guarded = true;
+      if (adopt) await this.#deps.outputs.open(name);
+      else await startResource(this.#deps, wanted, control.signal);
+      if (!adopt && agentOf(spec).announced) wanted.told = new Set();
+      this.#monitorAfter(wanted, adopt ? 0 : wanted.spec.monitor.every);
+    });
   }
 
-  async #stopAgent(name: string, timeout: Millis = 0): Promise<void> {
+  async #isAdoptable(wanted: Wanted): Promise<boolean> {
+    const { name, shape, onlyProcesses } = wanted.spec;
     const record = this.#records.get(name);
-    if (record === undefined) return;
-    const { spec, marks } = record;
-    const agent = agentOf(spec);
-    await operate(
-      this.#deps,
-      { name, action: "stop", timeout: timeout || spec.stopTimeout, marks },
-      async (operation) => {
-        await agent.stop(operation);
-        const health = await agent.monitor(operation);
-        if (health.state !== "stopped") throw new Error(`it is still there after its stop: ${health.why}`);
-      },
-    );
-    this.#records.delete(name);
+    if (record?.phase !== "up" || record.spec.shape !== shape) return false;
+    // The old guard has not fired yet. It would during a slow monitor.
+    if (existsSync(filesOf(this.#deps.runtimeDirectory, name).permit)) return true;
+    return !onlyProcesses && works(await examine(this.#deps, wanted, "monitor", wanted.control.signal));
+  }
+
+  #monitorAfter(wanted: Wanted, pause: Millis): void {
+    const { name } = wanted.spec;
+    const { signal } = wanted.control;
+    if (signal.aborted) return;
+    clearTimeout(wanted.timer);
+    wanted.timer = setTimeout(async () => {
+      wanted.timer = undefined;
+      const health = await this.#operations.inTurn(name, () =>
+        examine(this.#deps, wanted, "monitor", signal),
+      );
+      if (signal.aborted) return;
+      if (!works(health)) return this.#ended(name, health.why, false);
+      if (health.state === "degraded" && !wanted.degraded)
+        this.#deps.onTrouble(name, `it runs, but may fail soon: ${health.why}`);
+      wanted.degraded = health.state === "degraded";
+      this.#monitorAfter(wanted, wanted.spec.monitor.every);
+    }, pause).unref();
+  }
+
+  /** Applies new timeouts and monitor settings to resources that run. */
+  retune(specs: readonly ResourceSpec[]): void {
+    for (const spec of specs) {
+      const wanted = this.#wanted.get(spec.name);
+      if (wanted?.spec.shape !== spec.shape) continue;
+      const { monitor, position } = wanted.spec;
+      wanted.spec = { ...spec, position };
+      const record = this.#records.get(spec.name);
+      if (record?.phase === "up" && wanted.guarded) this.#records.put({ ...record, spec: wanted.spec });
+      if (wanted.timer !== undefined && monitor.every !== spec.monitor.every) this.#monitorAfter(wanted, 0);
+    }
+  }
+
+  /** Null also for a resource that this node has started. A start does not wait for a probe. */
+  probe(spec: ResourceSpec): Promise<ProbeFinding | null> {
+    const { name, shape } = spec;
+    const isOurs = () =>
+      this.#isResource(name) || this.#records.all().some((each) => each.spec.shape === shape);
+    if (isOurs()) return Promise.resolve(null);
+    return this.#operations.inTurn(name, async () => {
+      if (isOurs()) return null;
+      const control = new AbortController();
+      this.#probes.set(name, control);
+      const found = await probeResource(this.#deps, spec, control.signal);
+      this.#probes.delete(name);
+      return control.signal.aborted || isOurs() ? null : found;
+    });
   }
 
   stop(name: string, timeout: Millis): Promise<void> {
     if (!this.#isResource(name)) return this.#processes.stop(name, timeout);
     this.#cancel(name);
     return this.#operations.inTurn(name, async () => {
-      await this.#stopAgent(name, timeout);
+      await stopResource(this.#deps, name, timeout);
       await this.#processes.kill(name);
     });
   }
 
   kill(name: string): Promise<void> {
     const resource = this.#isResource(name);
-    this.#cancel(name);
+    if (resource) this.#cancel(name);
     const killed = this.#processes.kill(name);
     const settled = killed.catch(() => {});
     const undone = this.#kills.inTurn(groupOf(name), async () => {
       await settled;
       if (!resource) return;
       await this.#operations.inTurn(name, async () => {
-        // A start that still runs could undo the stop, so its processes must be gone first.
+        // A start may have made a new guard meanwhile.
         await this.#processes.kill(name);
-        await this.#stopAgent(name);
+        const user = this.#unstoppedAfter(name);
+        if (user !== undefined) throw new Error(`it waits for ${user}, which has not stopped`);
+        await stopResource(this.#deps, name, 0);
       });
     });
     return resource ? undone : killed;
   }
 
+  /** A later resource of the group whose stop has begun and not succeeded (X2). */
+  #unstoppedAfter(name: string): string | undefined {
+    const position = this.#records.get(name)?.spec.position ?? Number.POSITIVE_INFINITY;
+    const later = this.#records
+      .all()
+      .filter(({ spec }) => groupOf(spec.name) === groupOf(name) && spec.position > position);
+    return later.find(({ phase }) => phase !== "up")?.spec.name;
+  }
+
   announced(group: string, ip: string): void {
-    for (const [name, told] of this.#told) {
-      const [record, cancel] = [this.#records.get(name), this.#wanted.get(name)?.signal];
-      if (groupOf(name) !== group || told.has(ip) || !record || !cancel) continue;
+    for (const [name, { spec, marks, told, control }] of this.#wanted) {
+      if (told === null || groupOf(name) !== group || told.has(ip)) continue;
       told.add(ip);
-      const { spec, marks } = record;
+      const cancel = control.signal;
       const request = { name, action: "announcement", timeout: spec.startTimeout, marks, cancel } as const;
       this.#operations
         .inTurn(name, () =>
@@ -180,7 +204,8 @@ export class ResourceRunner implements ServiceRunner {
   }
 
   async running(): Promise<string[]> {
-    return [...new Set([...this.#records.names(), ...(await this.#processes.running())])];
+    const recorded = this.#records.all().map(({ spec }) => spec.name);
+    return [...new Set([...recorded, ...(await this.#processes.running())])];
   }
 
   onExit(listener: (name: string, why: string, byGuard: boolean) => void): void {
@@ -189,8 +214,7 @@ export class ResourceRunner implements ServiceRunner {
 
   /** Ends the monitoring. The resources stay as they are. */
   close(): void {
-    for (const name of [...this.#wanted.keys()]) this.#cancel(name);
-    this.#deps.outputs.close();
+    for (const name of [...this.#wanted.keys(), ...this.#probes.keys()]) this.#cancel(name);
   }
 
   #isResource(name: string): boolean {
@@ -198,9 +222,11 @@ export class ResourceRunner implements ServiceRunner {
   }
 
   #cancel(name: string): void {
-    this.#wanted.get(name)?.abort();
+    const wanted = this.#wanted.get(name);
+    clearTimeout(wanted?.timer);
+    wanted?.control.abort();
     this.#wanted.delete(name);
-    this.#told.delete(name);
+    this.#probes.get(name)?.abort();
   }
 
   #ended(name: string, why: string, byGuard: boolean): void {

@@ -1,0 +1,92 @@
+/** Probes the document's resources at startup, after a change, and periodically (X3). */
+import type { ClusterDocument } from "../../consensus/ledger/types.ts";
+import type { ProbeFinding } from "../../services/agents/resources/steps.ts";
+import { FOUND_ACTIVE } from "../../services/placement/verdicts.ts";
+import type { ResourceSpec } from "../../services/port.ts";
+import { type GroupResources, resourcesIn } from "../../services/resources.ts";
+import type { Finding } from "../../services/types.ts";
+
+export interface ProbeDeps {
+  readonly self: string;
+  readonly probe: (spec: ResourceSpec) => Promise<ProbeFinding | null>;
+  readonly retune: (specs: readonly ResourceSpec[]) => void;
+  readonly changed: () => void;
+}
+
+/** Agents are large shell scripts, and an idle node should stay idle. */
+const EVERY_MS = 60_000;
+const RETRY_MS = 10_000;
+
+export class ResourceProbes {
+  readonly #deps: ProbeDeps;
+  /** By the key of a group. `findings` is null before the first result. */
+  readonly #groups = new Map<string, Watched>();
+
+  constructor(deps: ProbeDeps) {
+    this.#deps = deps;
+  }
+
+  get findings(): Finding[] {
+    return [...this.#groups.values()].flatMap(({ findings }) => findings ?? []);
+  }
+
+  get probed(): ReadonlySet<string> {
+    return new Set([...this.#groups].flatMap(([key, { findings }]) => (findings === null ? [] : [key])));
+  }
+
+  follow(document: ClusterDocument): void {
+    const isWitness = document.nodes.some(({ name, role }) => name === this.#deps.self && role === "witness");
+    const groups = isWitness ? [] : resourcesIn(document);
+    if (groups.length + this.#groups.size === 0) return;
+    const before = new Map(this.#groups);
+    this.close();
+    this.#deps.retune(groups.flatMap(({ specs }) => specs));
+    for (const group of groups) {
+      const watched: Watched = { ...group, findings: before.get(group.key)?.findings ?? null };
+      this.#groups.set(group.key, watched);
+      void this.#probe(watched);
+    }
+    // The caller may be inside the loop's notification.
+    queueMicrotask(this.#deps.changed);
+  }
+
+  close(): void {
+    for (const { timer } of this.#groups.values()) clearTimeout(timer);
+    this.#groups.clear();
+  }
+
+  async #probe(watched: Watched): Promise<void> {
+    // The call fails only while the machine thread restarts.
+    const findings = await this.#findingsOf(watched).catch(() => watched.findings);
+    if (this.#groups.get(watched.key) !== watched) return;
+    watched.timer = setTimeout(
+      () => this.#probe(watched),
+      findings?.length === 0 ? EVERY_MS : RETRY_MS,
+    ).unref();
+    if (gistOf(findings) === gistOf(watched.findings)) return;
+    watched.findings = findings;
+    this.#deps.changed();
+  }
+
+  async #findingsOf({ group, specs }: GroupResources): Promise<Finding[]> {
+    const findings: Finding[] = [];
+    for (const spec of specs) {
+      const found = await this.#deps.probe(spec);
+      if (found?.type === "unfit") findings.push({ group, text: `${spec.name}: ${found.why}` });
+      if (found?.type !== "active") continue;
+      // Only the first finding of a group reaches the ledger.
+      const text = `${spec.name} ${FOUND_ACTIVE} (${found.why}); stop it, and keep it from starting at boot`;
+      findings.unshift({ group, text });
+    }
+    return findings;
+  }
+}
+
+interface Watched extends GroupResources {
+  findings: readonly Finding[] | null;
+  timer?: NodeJS.Timeout;
+}
+
+/** Agents print the time, and each new text would be an entry in the log. */
+const gistOf = (findings: Watched["findings"]) =>
+  findings?.map(({ text }) => text.replace(/\d+/g, "")).join();

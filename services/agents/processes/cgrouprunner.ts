@@ -1,0 +1,348 @@
+/**
+ * Starts and stops services, each in its own cgroup and under its own service guard. The guard holds the
+ * deadline before the command exists, and ends only after the cgroup is verified empty (G8).
+ */
+
+import type { ChildProcess } from "node:child_process";
+import { join } from "node:path";
+import type { Millis } from "../../../consensus/core/types.ts";
+import { LeaseholdError } from "../../../errors.ts";
+import type { ServiceRunner, ServiceSpec } from "../../port.ts";
+import { close, reopen } from "../activators.ts";
+import { createCgroup, emptyCgroup, isPopulated, killAll, signalAll, waitEmpty } from "../cgroup.ts";
+import { isAlive, type MainProcess, recallMain } from "../exec.ts";
+import { forbidStart, marksOf, permitStart } from "../files.ts";
+import { endOtherGuards, type ServiceGuard, startGuard } from "../guard.ts";
+import type { Output, ServiceOutputs } from "../output.ts";
+import { type Reservation, Reservations } from "../reserved.ts";
+import { ownTurn, Queues } from "../spawnqueue.ts";
+import { foreignUnit, runs, startUnit, stopUnit, type UnitState, unitState, whyEnded } from "../unit.ts";
+import type { UnitCgroup } from "../unitcgroups.ts";
+import { watchMain, watchUnit } from "../watching.ts";
+
+import { launchCommand } from "./command.ts";
+import { type ServicePlaces, unitsIn } from "./places.ts";
+
+export interface RunnerOptions {
+  readonly node: string;
+  /** For the services' output pipes and the record of their main processes; made when missing. */
+  readonly runtimeDirectory: string;
+  /** A line a service wrote. */
+  readonly onOutput: (service: string, line: string) => void;
+  /** Reports a problem during a stop that continues regardless, in one sentence. */
+  readonly onTrouble: (service: string, text: string) => void;
+  /** The boot-time clock. */
+  readonly now: () => Millis;
+}
+
+/** How long the kernel may take to end killed processes before a stop counts as failed. */
+const KILL_MS = 5000;
+/** The guards' cgroup. No service can have this name. */
+const GUARDS = "@guards";
+
+/** A service, from its start or adoption until its cgroup is empty. */
+interface RunningService {
+  readonly guard: ServiceGuard;
+  readonly unwatch: (() => void)[];
+  /** For a unit: the sockets, timers and paths that start it. */
+  readonly triggers: readonly string[];
+  /** Null when adopted. */
+  child: ChildProcess | null;
+  /** A stop was requested, or a final exit was reported. A unit's exit is not final while its guard lives. */
+  over: boolean;
+}
+
+export class CgroupRunner implements ServiceRunner {
+  readonly #options: RunnerOptions;
+  readonly #places: ServicePlaces;
+  readonly #guards: string;
+  readonly #services = new Map<string, RunningService>();
+  readonly #reservations: Reservations;
+  readonly #outputs: ServiceOutputs;
+  /** Serialises the starts and stops of each service. A kill does not wait. */
+  readonly #queues = new Queues();
+  readonly #listeners: ((name: string, why: string, byGuard: boolean) => void)[] = [];
+  readonly #returnListeners: ((name: string) => void)[] = [];
+  /** Each service's latest deadline, including one that arrives while its guard is starting. */
+  readonly #extended = new Map<string, Millis>();
+
+  constructor(options: RunnerOptions, places: ServicePlaces, outputs: ServiceOutputs) {
+    this.#options = options;
+    this.#places = places;
+    this.#outputs = outputs;
+    this.#guards = join(places.home, GUARDS);
+    this.#reservations = new Reservations(options.runtimeDirectory);
+    createCgroup(this.#guards); // fails early on a machine that forbids cgroups
+  }
+
+  start(spec: ServiceSpec, token: bigint, deadline: Millis, adopt: boolean): Promise<void> {
+    return this.#queues.inTurn(spec.name, () => this.#start(spec, token, deadline, adopt));
+  }
+
+  async #start(spec: ServiceSpec, token: bigint, deadline: Millis, adopt: boolean): Promise<void> {
+    if (!adopt) this.#retire(spec.name); // the end of the old guard is no failure of this start
+    const found = await this.#locate(spec);
+    const own = spec.type === "unit" ? this.#services.get(spec.name) : undefined;
+    if (adopt && spec.type === "unit" && own !== undefined && this.#isGuarded(own)) {
+      if (found !== null && whyEnded(found) === null) return this.#runUnit(spec, deadline, own, true);
+    }
+    const left = adopt && own === undefined ? this.#adoptable(spec, found) : null;
+    if (left === null) await this.#clear(spec.name);
+    else this.#retire(spec.name);
+    let state = await this.#locate(spec);
+    if (spec.type === "unit" && state !== null && left === null) {
+      // After a reload the unit may be in another slice, and the guard needs the right cgroup.
+      if (await this.#reservations.ensure(spec.unit, spec.name, state)) state = await this.#locate(spec);
+    }
+    const cgroups = this.#places.cgroups(spec.name);
+    const [cgroup, ...parts] = cgroups;
+    createCgroup(this.#guards);
+    if (spec.type !== "unit") createCgroup(cgroup);
+    const opening = spec.type === "command" ? this.#outputs.open(spec.name) : null; // meanwhile
+    opening?.catch(() => {});
+    const unit = spec.type === "unit" ? spec.unit : "";
+    const files = this.#places.files(spec.name);
+    permitStart(files, marksOf(this.#options.node, spec.name, token));
+    await ownTurn();
+    const until = this.#latest(spec.name, deadline);
+    const guarded = { cgroup, parts, home: this.#guards, deadline: until, unit, permit: files.permit };
+    const guard = await startGuard(guarded, this.#options.now);
+    // The old guard ends only now, so an adopted service is guarded at every moment.
+    await endOtherGuards(cgroup, this.#guards, guard.pid, this.#guardsOfOthers(spec.name));
+    const service: RunningService = {
+      guard,
+      unwatch: [],
+      triggers: state?.triggers ?? [],
+      child: null,
+      over: false,
+    };
+    this.#services.set(spec.name, service);
+    guard.extend(this.#latest(spec.name, deadline));
+    guard.onEnd((why, atDeadline) => this.#guardEnded(spec.name, service, why, atDeadline));
+    if (spec.type === "resource") return; // its agent starts it
+    try {
+      if (spec.type === "unit") return await this.#runUnit(spec, deadline, service, left !== null);
+      const output = await opening!;
+      if (left?.main != null && isAlive(left.main) && isPopulated(cgroup)) {
+        service.unwatch.push(watchMain(cgroup, left.main, (why) => this.#ended(spec.name, service, why)));
+        return;
+      }
+      if (left !== null) await emptyCgroup(cgroup, KILL_MS);
+      await this.#launch(spec, token, deadline, service, output);
+    } catch (error) {
+      await this.#clear(spec.name);
+      throw error;
+    }
+  }
+
+  /** Records a unit's cgroups and returns its state. First ends a different unit of the same service name. */
+  async #locate(spec: ServiceSpec): Promise<UnitState | null> {
+    const known = this.#places.unitOf(spec.name);
+    if (spec.type !== "unit") {
+      if (known !== undefined) await this.#clear(spec.name);
+      return null;
+    }
+    if (known !== undefined && known.unit !== spec.unit) await this.#clear(spec.name);
+    const state = await unitState(spec.unit);
+    // Record the cgroups before the unit starts, so that the next daemon finds them after a crash.
+    const parts = [...state.parts].map(([unit, { cgroup }]) => ({ unit, cgroup }));
+    const place: UnitCgroup = { unit: spec.unit, cgroup: state.cgroup, parts };
+    const foreign = foreignUnit(spec.unit, state, known?.unit === spec.unit);
+    if (foreign !== null) throw new LeaseholdError("service", foreign); // only Leasehold starts members (R15)
+    this.#places.recordUnit(spec.name, place);
+    return state;
+  }
+
+  /** The predecessor's service, if it can be adopted. */
+  #adoptable(spec: ServiceSpec, found: UnitState | null): { readonly main: MainProcess | null } | null {
+    if (spec.type === "unit")
+      return isPopulated(this.#places.cgroups(spec.name)) || (found !== null && runs(found))
+        ? { main: null }
+        : null;
+    if (spec.type === "resource") return { main: null };
+    const main = recallMain(this.#places.files(spec.name).main);
+    return main === null ? null : { main };
+  }
+
+  async #runUnit(
+    spec: Extract<ServiceSpec, { type: "unit" }>,
+    granted: Millis,
+    service: RunningService,
+    adopted: boolean,
+  ): Promise<void> {
+    const { name, unit } = spec;
+    if (!adopted) {
+      const deadline = this.#latest(name, granted);
+      // No service starts after its deadline (T4).
+      if (service.over || this.#options.now() >= deadline) {
+        throw new LeaseholdError("service", `${name} was not started: its deadline has passed`);
+      }
+      await reopen(service.triggers).catch(() => {}); // the unit's own start tells whether it needs them
+      await startUnit(unit, spec.startTimeout);
+    }
+    if (!isPopulated(this.#places.cgroups(name))) service.guard.letStop();
+    for (const unwatch of service.unwatch.splice(0)) unwatch();
+    service.unwatch.push(
+      watchUnit(this.#places.cgroups(name), unit, (why) => this.#unitChanged(name, service, why)),
+    );
+  }
+
+  #unitChanged(name: string, service: RunningService, why: string | null): void {
+    if (!this.#isGuarded(service)) this.#ended(name, service, why ?? "its deadline has passed", true);
+    else if (why === null) for (const listener of this.#returnListeners) listener(name);
+    else for (const listener of this.#listeners) listener(name, why, false);
+  }
+
+  #isGuarded(service: RunningService): boolean {
+    return !service.over && !service.guard.isDue(this.#options.now());
+  }
+
+  async #launch(
+    spec: Extract<ServiceSpec, { type: "command" }>,
+    token: bigint,
+    granted: Millis,
+    service: RunningService,
+    output: Output,
+  ): Promise<void> {
+    await ownTurn();
+    const deadline = this.#latest(spec.name, granted);
+    // No service starts after its deadline (T4).
+    if (service.over || this.#options.now() >= deadline) {
+      throw new LeaseholdError("service", `${spec.name} was not started: its deadline has passed`);
+    }
+    this.#outputs.forgetLastLine(spec.name);
+    service.child = await launchCommand({
+      command: spec.command,
+      environment: { ...spec.environment, ...marksOf(this.#options.node, spec.name, token) },
+      cgroup: this.#places.cgroups(spec.name)[0],
+      files: this.#places.files(spec.name),
+      output,
+      isDue: () => service.guard.isDue(this.#options.now()),
+      explain: (exit) => this.#outputs.explainExit(spec.name, exit),
+      onEnd: (why, byGuard) => this.#ended(spec.name, service, why, byGuard),
+    });
+  }
+
+  #latest(name: string, deadline: Millis): Millis {
+    return Math.max(deadline, this.#extended.get(name) ?? Number.NEGATIVE_INFINITY);
+  }
+
+  extend(name: string, deadline: Millis): void {
+    this.#extended.set(name, this.#latest(name, deadline));
+    this.#services.get(name)?.guard.extend(deadline);
+  }
+
+  stop(name: string, timeout: Millis): Promise<void> {
+    return this.#queues.inTurn(name, async () => {
+      const [cgroup] = this.#places.cgroups(name);
+      this.#extended.delete(name);
+      this.#retire(name);
+      const unit = this.#places.unitOf(name)?.unit;
+      const triggers = this.#services.get(name)?.triggers ?? [];
+      // If the orderly stop fails, `#end` kills the service and verifies that it is gone.
+      if (unit !== undefined) {
+        await stopUnit(unit, timeout).catch((error: Error) => {
+          this.#options.onTrouble(name, `${unit} was not stopped in order and is killed: ${error.message}`);
+        });
+        await close(triggers).catch((error: Error) => this.#options.onTrouble(name, error.message));
+      } else {
+        signalAll(cgroup, "SIGTERM");
+        if (!(await waitEmpty(cgroup, timeout)))
+          this.#options.onTrouble(name, `it did not end within ${timeout} ms of SIGTERM and is killed`);
+      }
+      await this.#end(name);
+    });
+  }
+
+  async kill(name: string): Promise<void> {
+    this.#extended.delete(name);
+    this.#retire(name);
+    killAll(this.#places.cgroups(name)); // at once, also while a start or an orderly stop is under way
+    await this.#queues.inTurn(name, () => this.#end(name));
+  }
+
+  running(): Promise<string[]> {
+    return this.#places.running();
+  }
+
+  reserve(units: readonly Reservation[]): Promise<void> {
+    return this.#reservations.set(units, this.#places.units());
+  }
+
+  onExit(listener: (name: string, why: string, byGuard: boolean) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  onReturn(listener: (name: string) => void): void {
+    this.#returnListeners.push(listener);
+  }
+
+  /** Closes pipes and watches, and removes empty cgroups. Services and their guards keep running. */
+  close(): void {
+    for (const service of this.#services.values()) {
+      this.#stopWatching(service);
+      service.child?.unref();
+    }
+    this.#outputs.close();
+    this.#services.clear();
+    this.#places.close();
+  }
+
+  // -------------------------------------------------------------- ending a service
+
+  /** Withdraws the permit and stops reporting the service's exit. */
+  #retire(name: string): void {
+    forbidStart(this.#places.files(name));
+    const service = this.#services.get(name);
+    if (service !== undefined) this.#stopWatching(service);
+  }
+
+  #stopWatching(service: RunningService): void {
+    service.over = true;
+    for (const unwatch of service.unwatch.splice(0)) unwatch();
+  }
+
+  async #end(name: string): Promise<void> {
+    const place = this.#places.unitOf(name);
+    await this.#clear(name);
+    if (place !== undefined) this.#reservations.release(unitsIn(place));
+  }
+
+  /** Kills what is in the service's cgroup, verifies that it is empty, and only then ends its guards. */
+  async #clear(name: string): Promise<void> {
+    const cgroups = this.#places.cgroups(name);
+    const place = this.#places.unitOf(name);
+    this.#retire(name);
+    await emptyCgroup(cgroups, KILL_MS);
+    if (place !== undefined) {
+      // The cgroups are also empty between two processes of a unit, so systemd must confirm the stop.
+      await stopUnit(place.unit, KILL_MS);
+      await emptyCgroup(cgroups, KILL_MS);
+    }
+    await this.#services.get(name)?.guard.end();
+    this.#services.delete(name);
+    await endOtherGuards(cgroups[0], this.#guards, null, this.#guardsOfOthers(name));
+    this.#places.forget(name, place);
+  }
+
+  #guardEnded(name: string, service: RunningService, why: string, atDeadline: boolean): void {
+    // Without its guard a service may outlive its lease; after a kill at the deadline this finds nothing.
+    if (!service.over) forbidStart(this.#places.files(name)); // no permit without a guard (G9)
+    if (this.#services.get(name) === service) killAll(this.#places.cgroups(name));
+    this.#ended(name, service, why, atDeadline);
+  }
+
+  #ended(name: string, service: RunningService, why: string, byGuard = false): void {
+    if (service.over) return;
+    this.#stopWatching(service);
+    for (const listener of this.#listeners) listener(name, why, byGuard);
+  }
+
+  /** The pids of other services' guards, which `endOtherGuards` can skip. */
+  #guardsOfOthers(name: string): ReadonlySet<number> {
+    const pids = new Set<number>();
+    for (const [other, { guard }] of this.#services)
+      if (other !== name && guard.isAlive()) pids.add(guard.pid);
+    return pids;
+  }
+}

@@ -1,0 +1,108 @@
+/** Where the services of a node are: their cgroups and their files. */
+import { existsSync, mkdirSync, readdirSync, rmdirSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { cgroupMount, isPopulated, removeCgroup } from "../cgroup.ts";
+import { forgetMain } from "../exec.ts";
+import { checkedName, filesOf, forbidStart, forgetStart, type ServiceFiles } from "../files.ts";
+import { ownTurn } from "../spawnqueue.ts";
+import { type UnguardedProcess, unguardedOf } from "../unguarded.ts";
+import { runs, unitStates } from "../unit.ts";
+import { forgetUnitCgroup, recallUnitCgroups, recordUnitCgroup, type UnitCgroup } from "../unitcgroups.ts";
+
+export class ServicePlaces {
+  /** Commands and resources run below this cgroup. */
+  readonly home: string;
+  readonly #node: string;
+  readonly #runtimeDirectory: string;
+  readonly #unitCgroups: Map<string, UnitCgroup>;
+
+  constructor(node: string, runtimeDirectory: string) {
+    this.#node = node;
+    this.#runtimeDirectory = runtimeDirectory;
+    this.home = join(cgroupMount(), "leasehold", checkedName(node));
+    mkdirSync(runtimeDirectory, { recursive: true, mode: 0o700 });
+    this.#unitCgroups = recallUnitCgroups(runtimeDirectory);
+    // Withdraw old permits, since their guards may be gone. An adopted unit gets a new permit.
+    for (const name of this.#unitCgroups.keys()) forbidStart(this.files(name));
+  }
+
+  unitOf(name: string): UnitCgroup | undefined {
+    return this.#unitCgroups.get(name);
+  }
+
+  recordUnit(name: string, place: UnitCgroup): void {
+    recordUnitCgroup(this.#runtimeDirectory, name, place);
+    this.#unitCgroups.set(name, place);
+  }
+
+  /** Call when the service's cgroups are empty. `place` is that of a unit. */
+  forget(name: string, place: UnitCgroup | undefined): void {
+    if (place === undefined) {
+      removeCgroup(this.cgroups(name)[0]);
+      forgetMain(this.files(name).main);
+    } else {
+      forgetStart(this.files(name));
+      forgetUnitCgroup(this.#runtimeDirectory, name);
+      this.#unitCgroups.delete(name);
+    }
+  }
+
+  /** Removes the cgroups that are empty. */
+  close(): void {
+    removeCgroup(this.home);
+    try {
+      rmdirSync(dirname(this.home));
+    } catch {
+      // Another node on this machine still uses it.
+    }
+  }
+
+  async running(): Promise<string[]> {
+    const commands = existsSync(this.home)
+      ? readdirSync(this.home, { withFileTypes: true })
+          .filter((entry) => entry.isDirectory() && !entry.name.startsWith("@"))
+          .map((entry) => entry.name)
+      : [];
+    const names = [...new Set([...commands, ...this.#unitCgroups.keys()])];
+    const populated = names.filter((name) => isPopulated(this.cgroups(name)));
+    return [...populated, ...(await this.#exited(names.filter((name) => !populated.includes(name))))];
+  }
+
+  /** Units that are active without a process (RemainAfterExit=). If systemd does not answer, all units. */
+  async #exited(names: readonly string[]): Promise<string[]> {
+    const units = names.filter((name) => this.#unitCgroups.has(name));
+    if (units.length === 0) return [];
+    const states = await unitStates(units.map((name) => this.#unitCgroups.get(name)!.unit)).catch(() => null);
+    return units.filter((name) => {
+      const state = states?.get(this.#unitCgroups.get(name)?.unit ?? "");
+      return states === null || (state !== undefined && runs(state));
+    });
+  }
+
+  units(): ReadonlySet<string> {
+    return new Set([...this.#unitCgroups.values()].flatMap(unitsIn));
+  }
+
+  async outsiders(): Promise<UnguardedProcess[]> {
+    await ownTurn();
+    const places = [...this.#unitCgroups.values()].flatMap((place) => [place, ...place.parts]);
+    return unguardedOf(
+      this.#node,
+      places.map(({ cgroup }) => cgroup),
+    );
+  }
+
+  /** The service's own cgroup, followed by those of its parts. */
+  cgroups(name: string): [string, ...string[]] {
+    const place = this.#unitCgroups.get(name);
+    return place === undefined
+      ? [join(this.home, checkedName(name))]
+      : [place.cgroup, ...place.parts.map(({ cgroup }) => cgroup)];
+  }
+
+  files(name: string): ServiceFiles {
+    return filesOf(this.#runtimeDirectory, name);
+  }
+}
+
+export const unitsIn = (place: UnitCgroup): string[] => [place, ...place.parts].map(({ unit }) => unit);

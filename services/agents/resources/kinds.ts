@@ -1,0 +1,38 @@
+/** The agent of each kind of resource. */
+import { existsSync } from "node:fs";
+import { messageOf } from "../../../errors.ts";
+import type { Resource } from "../../port.ts";
+import { findProgram } from "../exec.ts";
+import { filesystemAgent } from "../storage/filesystem.ts";
+import { nfsAgent } from "../storage/nfs.ts";
+import { withVolumeGroupRules } from "../storage/volumegroup.ts";
+import type { ResourceAgent } from "./agent.ts";
+import { lsbAgent, lsbProgram } from "./lsb.ts";
+import { ocfAgent, ocfProgram } from "./ocf.ts";
+
+const AGENTS: Readonly<Record<Resource["kind"], (resource: Resource) => ResourceAgent>> = {
+  ocf: (resource) => withVolumeGroupRules(resource, ocfAgent),
+  lsb: lsbAgent,
+  filesystem: filesystemAgent,
+  nfs: nfsAgent,
+};
+
+export const agentOf = (resource: Resource): ResourceAgent => AGENTS[resource.kind](resource);
+
+/** False for a script that may be on a file system that its group mounts. */
+export const belongsToSystem = ({ kind, subject }: Resource): boolean =>
+  kind !== "lsb" || lsbProgram(subject).startsWith("/etc/");
+
+/** Why this machine cannot call the agent, or null. */
+export function missingAgent({ kind, subject }: Resource): string | null {
+  if (kind !== "ocf" && kind !== "lsb") return null;
+  const program = kind === "ocf" ? ocfProgram(subject) : lsbProgram(subject);
+  const from = subject.startsWith("heartbeat:") ? "the package resource-agents" : "it";
+  if (!existsSync(program)) return `${program} is not there; check its name, or install ${from}`;
+  try {
+    findProgram(program, "");
+    return null;
+  } catch (error) {
+    return messageOf(error).replace("give its full path", "check its mode");
+  }
+}

@@ -1,0 +1,123 @@
+/** The start, monitor, probe and stop of one resource, with its record (X1). The caller runs one at a time. */
+import { join } from "node:path";
+import type { Millis } from "../../../consensus/core/types.ts";
+import { messageOf } from "../../../errors.ts";
+import type { ResourceSpec } from "../../port.ts";
+import { isLasting, WRONG_HERE } from "../../resources.ts";
+import { emptyCgroup } from "../cgroup.ts";
+import { type Health, works } from "./agent.ts";
+import { agentOf, missingAgent } from "./kinds.ts";
+import { type OperationDeps, operate } from "./operations.ts";
+import type { ResourceRecord, ResourceRecords } from "./records.ts";
+
+export interface StepDeps extends OperationDeps {
+  readonly records: ResourceRecords;
+}
+export type Marked = Omit<ResourceRecord, "phase">;
+
+const KILL_MS: Millis = 5000;
+
+export async function startResource(
+  deps: StepDeps,
+  { spec, marks }: Marked,
+  cancel: AbortSignal,
+): Promise<void> {
+  const { name, startTimeout: timeout } = spec;
+  const record = (phase: ResourceRecord["phase"]) => deps.records.put({ spec, marks, phase });
+  const missing = missingAgent(spec);
+  if (missing !== null) throw new Error(`${missing}; ${WRONG_HERE}`);
+  try {
+    await operate(deps, { name, action: "start", timeout, marks, cancel }, (operation) =>
+      agentOf(spec).start({
+        ...operation,
+        // A start that is refused before its first change leaves nothing to stop.
+        launch: (...program) => {
+          record("starting");
+          return operation.launch(...program);
+        },
+      }),
+    );
+  } catch (error) {
+    if (deps.records.get(name) !== undefined && isLasting(messageOf(error))) record("refused");
+    throw error;
+  }
+  record("up");
+}
+
+export function examine(
+  deps: StepDeps,
+  { spec, marks }: Marked,
+  action: "monitor" | "probe",
+  cancel?: AbortSignal,
+): Promise<Health> {
+  const request = {
+    name: spec.name,
+    action,
+    timeout: spec.monitor.timeout,
+    marks,
+    ...(cancel && { cancel }),
+  };
+  return operate(deps, request, agentOf(spec).monitor).catch((error) => ({
+    state: "failed",
+    why: messageOf(error),
+  }));
+}
+
+/** Throws unless nothing is left. A `timeout` of 0 stands for the recorded one. */
+export async function stopResource(deps: StepDeps, name: string, timeout: Millis): Promise<void> {
+  const record = deps.records.get(name);
+  if (record === undefined) return;
+  const { spec, marks, phase } = record;
+  const killProcesses = () => emptyCgroup(join(deps.home, name), KILL_MS);
+  if (phase === "up") deps.records.put({ ...record, phase: "stopping" });
+  // A start that still runs, also one of an earlier daemon, could undo the stop.
+  else if (phase !== "stopping") await killProcesses();
+  const request = { name, action: "stop", timeout: timeout || spec.stopTimeout, marks } as const;
+  const failure = await operate(deps, request, agentOf(spec).stop).then(() => null, messageOf);
+  if (failure !== null) {
+    if (!spec.onlyProcesses && phase !== "refused") throw new Error(failure);
+    deps.onTrouble(name, `${failure}; its processes are killed`);
+    await killProcesses();
+  }
+  const health = await examine(deps, record, "probe");
+  // An agent that lacks its software or its parameters can only repeat that.
+  const cannotSay = !works(health) && (spec.onlyProcesses || isLasting(health.why));
+  if (health.state !== "stopped" && !cannotSay)
+    throw new Error(`it is still there after its stop: ${health.why}`);
+  if (spec.onlyProcesses) await killProcesses();
+  deps.records.delete(name);
+}
+
+/** `active`: it is there without Leasehold. `unfit`: this machine must not get it for another reason. */
+export interface ProbeFinding {
+  readonly type: "active" | "unfit";
+  readonly why: string;
+}
+
+/** Looks for a resource that this node has not started (X3). */
+export function probeResource(
+  deps: StepDeps,
+  spec: ResourceSpec,
+  cancel: AbortSignal,
+): Promise<ProbeFinding | null> {
+  const request = {
+    name: spec.name,
+    action: "probe",
+    timeout: spec.monitor.timeout,
+    marks: {},
+    cancel,
+  } as const;
+  return operate(deps, request, async (operation): Promise<ProbeFinding | null> => {
+    // The search for missing programs reports this.
+    if (missingAgent(spec) !== null) return null;
+    const agent = agentOf(spec);
+    const health = await agent.monitor(operation);
+    const setting = (await agent.objection?.(operation)) ?? null;
+    const { state, why } = health;
+    if (works(health) || (state === "failed" && spec.kind === "filesystem"))
+      return { type: "active", why: setting === null ? why : `${why}; ${setting}` };
+    if (setting !== null) return { type: "unfit", why: setting };
+    // A later member may fail only because the earlier ones are not here.
+    return state === "failed" && spec.position === 0 ? { type: "unfit", why } : null;
+  }).catch((error) => ({ type: "unfit", why: messageOf(error) }));
+}
