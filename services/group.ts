@@ -369,7 +369,7 @@ function serviceSpecOf(local: LocalGroup, { spec }: LocalService): ServiceSpec {
   const { startTimeout } = spec;
   if (spec.type === "resource") {
     const position = local.members.findIndex((member) => member.name === spec.name);
-    return resourceSpecOf(local.name, spec, position);
+    return resourceSpecOf(local.spec!, spec, position);
   }
   return spec.type === "unit"
     ? { type: "unit", name, unit: spec.unit, startTimeout }

@@ -14,10 +14,18 @@ export const NOT_ADOPTED = "it did not outlast the previous daemon";
 /** Whether a restart on this node would be in vain. */
 export const isLasting = (why: string): boolean => why.includes(WRONG_HERE) || why.includes(WRONG_EVERYWHERE);
 
-export function resourceSpecOf(group: GroupName, member: ResourceMember, position: number): ResourceSpec {
+export function resourceSpecOf(group: GroupSpec, member: ResourceMember, position: number): ResourceSpec {
   const { check, restarts, ...resource } = member;
-  const onlyProcesses = footprintOf(member) === "processes";
-  return { ...resource, name: `${group}.${member.name}`, shape: shapeOf(member), position, onlyProcesses };
+  // In a group with hard proofs, a script of any name may be what activates the storage.
+  const onlyProcesses =
+    footprintOf(member) === "processes" && (member.kind === "ocf" || group.proofs !== "hard");
+  return {
+    ...resource,
+    name: `${group.name}.${member.name}`,
+    shape: shapeOf(member),
+    position,
+    onlyProcesses,
+  };
 }
 
 export interface GroupResources {
@@ -36,9 +44,10 @@ export function resourcesIn(document: ClusterDocument): readonly GroupResources[
   return found;
 }
 
-function resourcesOf({ name: group, members }: GroupSpec): GroupResources[] {
+function resourcesOf(spec: GroupSpec): GroupResources[] {
+  const { name: group, members } = spec;
   const specs = members.flatMap((member, position) =>
-    member.type === "resource" ? [resourceSpecOf(group, member, position)] : [],
+    member.type === "resource" ? [resourceSpecOf(spec, member, position)] : [],
   );
   return specs.length === 0
     ? []

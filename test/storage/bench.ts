@@ -61,6 +61,7 @@ export const resource = (
   args: [],
   shape: name,
   position: 0,
+  onlyProcesses: false,
   monitor: { every, timeout: PATIENCE_MS, depth: 0 },
   startTimeout: PATIENCE_MS,
   stopTimeout: PATIENCE_MS,

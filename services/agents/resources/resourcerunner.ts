@@ -39,7 +39,7 @@ interface Wanted extends Marked {
 
 export class ResourceRunner implements ServiceRunner {
   readonly #processes: ServiceRunner;
-  readonly #deps: StepDeps & { readonly node: string };
+  readonly #deps: StepDeps;
   readonly #records: ResourceRecords;
   readonly #operations = new Queues();
   /** By group. The holder asks for all kills at once, but a disk must wait for what uses it (X2). */

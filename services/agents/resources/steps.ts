@@ -11,6 +11,7 @@ import { type OperationDeps, operate } from "./operations.ts";
 import type { ResourceRecord, ResourceRecords } from "./records.ts";
 
 export interface StepDeps extends OperationDeps {
+  readonly node: string;
   readonly records: ResourceRecords;
 }
 export type Marked = Omit<ResourceRecord, "phase">;
@@ -104,7 +105,7 @@ export function probeResource(
     name: spec.name,
     action: "probe",
     timeout: spec.monitor.timeout,
-    marks: {},
+    marks: { LEASEHOLD_NODE: deps.node },
     cancel,
   } as const;
   return operate(deps, request, async (operation): Promise<ProbeFinding | null> => {
