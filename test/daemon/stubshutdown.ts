@@ -12,7 +12,7 @@ const NAMES = ["front", "listeners", "audit", "store", "gate", "thread"];
 export function stubShutdown(own: { readonly [Part in keyof Shutdown]?: unknown }): Started {
   const ends = {
     ...Object.fromEntries(NAMES.map((name) => [name, part])),
-    loop: { handOver: async () => ({}), stop: () => {} },
+    loop: { handOver: async () => ({}), stop: () => {}, toReplica: () => {} },
     replica: { ledger: { document: null }, timing: { ttl: 0, heartbeat: 0 }, levelInLog: 1 },
     log: { info: () => {}, warn: (text: string) => void process.stderr.write(`${text}\n`) },
     manager: { environment: {}, mainProcess: () => {}, heard: async () => {} },
