@@ -55,6 +55,7 @@ const TEST_PROGRAMS = {
   fence_ipmilan: "fence-agents",
   ipmi_sim: "openipmi",
   ipmitool: "ipmitool",
+  "ocf-tester": "resource-agents",
   stonith: "cluster-glue",
   telnet: "telnet",
   pg_virtualenv: "postgresql",
