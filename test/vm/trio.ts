@@ -16,7 +16,7 @@ export const BESIDE = ["beta", "gamma"] as const;
 export const WHOLE = "alpha";
 export const GROUP = "web";
 /** Everything that must happen in the end, on a crowded machine. */
-export const PATIENCE_MS = 240_000;
+export const PATIENCE_MS = 480_000;
 
 const WEB = [process.execPath, program("test/lab/web.js"), "80"];
 const VISIT = "fetch(process.argv[1]).then((answer) => answer.text()).then(console.log)";

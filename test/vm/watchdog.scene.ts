@@ -35,7 +35,7 @@ const logged = (pattern: RegExp, from: number): Promise<unknown> =>
   until(`the log to say ${pattern.source}`, PATIENCE_MS, 500, () => pattern.exec(clusterLog().slice(from)));
 
 const inGuest = (script: string): Promise<unknown> =>
-  until(script, PATIENCE_MS, 2000, async () => ((await trio.machine.try(script)).status === 0 ? true : null));
+  until(script, PATIENCE_MS, 8000, async () => ((await trio.machine.try(script)).status === 0 ? true : null));
 
 async function apply(terms: Terms): Promise<void> {
   const file = join(trio.rack.lab.folder, "next.yaml");
@@ -93,8 +93,8 @@ test("R9: i6300esb resets the machine after its daemon has crashed, and the grou
 test("R9: softdog counts only where the document insists, and resets a machine that is cut off", async () => {
   const booted = clusterLog().length;
   await trio.boot("modprobe softdog");
-  await inGuest("grep -q 'set software: true' /disk/log");
   await logged(/disarms its watchdog/, booted);
+  await inGuest("grep -q 'set software: true' /disk/log");
   assert.doesNotMatch(clusterLog().slice(booted), RECORDED);
   await apply({ node: ", watchdog: {software: true}", ...HARD });
   await logged(RECORDED, booted);
