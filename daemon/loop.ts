@@ -325,7 +325,7 @@ export class EventLoop {
       case "applied":
         for (const event of effect.events) {
           this.logDecision(event, effect);
-          if (event.type === "promised") this.moves.promised(event.group, this.parts);
+          if (effect.index > this.parts.replayedTo) this.moves.applied(event, this.parts);
           if (event.type === "restart-wanted" && event.node === this.parts.self)
             this.restartWanted(event.by, effect.index);
         }

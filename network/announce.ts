@@ -109,7 +109,10 @@ export function createAnnouncer(): Announcer & { send(iface: string, frame: Buff
 
   return {
     send: (iface, frame) => sender(iface).send(frame),
-    prepare: (iface, ip) => void firstFrame(sender(iface), ip),
+    prepare(iface, ip) {
+      firstFrame(sender(iface), ip);
+      prober(iface, familyOf(ip) === 6 ? "solicitation" : "arp");
+    },
     announceOnce(iface, ip) {
       const socket = sender(iface);
       socket.send(firstFrame(socket, ip));

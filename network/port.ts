@@ -138,7 +138,7 @@ export interface Addresses {
 }
 
 export interface Announcer {
-  /** Does all that `announceOnce` does, except to send. */
+  /** Opens the sockets for `announceOnce` and `probe`, and sends nothing. */
   prepare?(iface: string, ip: string): void;
   /** Sends the first frame of a burst alone. */
   announceOnce?(iface: string, ip: string): void;

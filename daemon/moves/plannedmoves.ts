@@ -4,15 +4,17 @@
  */
 import type { Millis } from "../../consensus/core/types.ts";
 import { groupSpecOf } from "../../consensus/ledger/query.ts";
-import { addressesOf, type GroupName } from "../../consensus/ledger/types.ts";
+import { addressesOf, type GroupName, type LedgerEvent } from "../../consensus/ledger/types.ts";
 import type { NodeParts } from "../parts.ts";
 import { Postponement } from "./postponement.ts";
-import { rehearse } from "./rehearsal.ts";
+import { rehearse, rehearseTakeover } from "./rehearsal.ts";
 
 const PREPARATION_MS: Millis = 40;
 const SILENCE_MS: Millis = 8;
 /** When many groups move, the first prepares for all. */
 const PREPARED_FOR_MS: Millis = 1000;
+/** A daemon that has just become ready is busy, and may be in a handover. */
+const SETTLED_AFTER_MS: Millis = 500;
 
 export class PlannedMoves {
   /** The holder learns of a Promise after this, and serves on while its successor prepares. */
@@ -20,9 +22,22 @@ export class PlannedMoves {
   /** Proposals and log lines wait for this, so that the handoff and the address go first. */
   readonly silence = new Postponement(SILENCE_MS);
   #preparedAt: Millis = Number.NEGATIVE_INFINITY;
+  #hasRehearsed = false;
 
-  /** Call when a Promise is applied. */
-  promised(group: GroupName, { replica: { ledger }, self, now, prepare }: NodeParts): void {
+  /** A takeover has the same cold code, and gives little notice. So a daemon also rehearses after its start. */
+  applied(event: LedgerEvent, parts: NodeParts): void {
+    if (event.type === "promised") this.#promised(event.group, parts);
+    else if (event.type === "suspected" && event.session.node !== parts.self) prepareTakeover(parts);
+    else if (event.type === "readied" && event.session.node === parts.self && !this.#hasRehearsed) {
+      this.#hasRehearsed = true;
+      setTimeout(() => {
+        prepareTakeover(parts);
+        rehearseTakeover(parts.replica.ledger, parts.replica.session);
+      }, SETTLED_AFTER_MS).unref();
+    }
+  }
+
+  #promised(group: GroupName, { replica: { ledger }, self, now, prepare }: NodeParts): void {
     const lease = ledger.leases.get(group);
     const spec = groupSpecOf(ledger, group);
     if (lease?.heir == null || spec === null || now() - this.#preparedAt < PREPARED_FOR_MS) return;
@@ -33,5 +48,14 @@ export class PlannedMoves {
     if (first !== undefined) prepare?.(first.ip);
     // In a turn of its own, after the messages about this entry have left.
     setTimeout(() => rehearse(ledger, lease, self), 1);
+  }
+}
+
+function prepareTakeover({ replica: { ledger }, self, prepare }: NodeParts): void {
+  for (const spec of ledger.document?.groups ?? []) {
+    const [first] = ledger.leases.get(spec.name)?.holder?.node === self ? [] : addressesOf(spec);
+    if (first === undefined) continue;
+    prepare?.(first.ip);
+    return;
   }
 }

@@ -3,8 +3,8 @@
  * runs so rarely that V8 would otherwise compile it while the address is silent. Pure.
  */
 import type { NodeId } from "../../consensus/core/types.ts";
-import { groupSpecOf } from "../../consensus/ledger/query.ts";
-import type { Handoff, Lease, Ledger } from "../../consensus/ledger/types.ts";
+import { groupSpecOf, tokenOf } from "../../consensus/ledger/query.ts";
+import type { Handoff, Lease, Ledger, SessionId } from "../../consensus/ledger/types.ts";
 import { decodeEnvelopes, encodeEnvelopes } from "../../proto/codec.ts";
 import { advance, createHolder } from "../../services/holder.ts";
 import type { HolderAction, HolderEvent } from "../../services/types.ts";
@@ -17,7 +17,7 @@ const EVENTS_MAX = 30;
 export function rehearse(ledger: Ledger, lease: Lease, self: NodeId): HolderAction["type"][] {
   const { group, holder, heir, token } = lease;
   const spec = groupSpecOf(ledger, group);
-  if (ledger.document === null || spec === null || holder === null || heir === null) return [];
+  if (ledger.document === null || spec === null || holder === null) return [];
   const document = { ...ledger.document, groups: [{ ...spec, members: spec.members.slice(0, MEMBERS_MAX) }] };
   const { ttl } = document.timing;
   const scratch = createHolder({ self, ttl, cards: [] });
@@ -32,16 +32,25 @@ export function rehearse(ledger: Ledger, lease: Lease, self: NodeId): HolderActi
   };
   const show = (as: Lease): void =>
     play({ type: "ledger", ledger: { ...ledger, document, leases: new Map([[group, as]]) } });
-  const release = { type: "release", group, session: holder, token, failed: false, evidence: "" } as const;
-  const word: Handoff = { release, successor: heir.session, token: heir.token };
   const holds = holder.node === self;
   play({ type: "leftovers", addresses: [], services: [], guard: { ok: true, detail: "" } });
-  play({ type: "session", session: holds ? holder : heir.session, validUntil: ttl });
+  play({ type: "session", session: holds || heir === null ? holder : heir.session, validUntil: ttl });
   if (holds) show({ ...lease, heir: null, move: null, promised: false });
+  if (heir === null) return played;
   show(lease);
+  const release = { type: "release", group, session: holder, token, failed: false, evidence: "" } as const;
+  const word: Handoff = { release, successor: heir.session, token: heir.token };
   decodeEnvelopes(encodeEnvelopes([{ type: "let-go", ...word }]));
   if (!holds) play({ type: "let-go", from: holder.node, word });
   return played;
+}
+
+/** Plays the grant of the first group to this session. */
+export function rehearseTakeover(ledger: Ledger, session: SessionId): HolderAction["type"][] {
+  const [first] = ledger.leases.values();
+  if (first === undefined) return [];
+  const token = tokenOf(ledger.epoch, ledger.applied);
+  return rehearse(ledger, { ...first, state: "held", holder: session, token, heir: null }, session.node);
 }
 
 function successOf(action: HolderAction): HolderEvent[] {

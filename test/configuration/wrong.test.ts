@@ -227,7 +227,7 @@ const WRONG: readonly [string, string, string | RegExp][] = [
   [
     "an unknown profile",
     CLUSTER.replace("fast", "faster"),
-    'c.yaml:2: profile: expected swift, fast or default, not "faster"',
+    'c.yaml:2: profile: expected swift or fast or default, not "faster"',
   ],
   ["ports that collide", `${CLUSTER}ports: {api: 7410}\n`, /^c\.yaml:13: ports: peer and api are both 7410/],
   [

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PendingActions } from "../../daemon/machine/thread/pending.ts";
 import { WorkQueue } from "../../daemon/machine/workqueue.ts";
-import { rehearse } from "../../daemon/moves/rehearsal.ts";
+import { rehearse, rehearseTakeover } from "../../daemon/moves/rehearsal.ts";
 import { serving } from "./serving.ts";
 import { address, OTHER, SELF, spec, TTL, WEB, World } from "./world.ts";
 
@@ -67,6 +67,7 @@ test("a rehearsal plays each side of a move to its end, and leaves the ledger al
   const before = structuredClone(world.ledger);
   assert.ok(rehearse(world.ledger, world.lease(), SELF).includes("let-go"));
   assert.ok(rehearse(world.ledger, world.lease(), OTHER).includes("announce"));
+  assert.ok(rehearseTakeover(world.ledger, successor).includes("probe"));
   assert.deepEqual(world.ledger, before);
 });
 
