@@ -62,6 +62,7 @@ export class MachineCondition implements Condition {
 
   polled(report: PollingReport): void {
     this.#polling = report;
+    this.#outdated = true;
   }
 
   cutOff(): string | null {

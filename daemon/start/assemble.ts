@@ -358,14 +358,17 @@ async function startWatchers(deps: StartDeps, opened: Opened, parts: NodeParts) 
   const { gate, thread, ours, actions } = opened.machine;
   const { streams } = opened.transports;
   const isLocalMove = spotLocalMoves(file.cards, () => addressesOn(readLinks()));
+  const teamed = allInterfaceNames(file.cards.filter(({ standby }) => standby !== undefined));
   const watch = openWatch({
     cards: interfaceNames(file),
     gate: gate.watched,
     order: keepAddressOrder(file.cards, (ip) => ours.has(ip)),
     onChange: (change) => {
+      // The polling reports these, after the local switch (L5).
+      if (isLocalMove(change) || (change.type === "link" && teamed.includes(change.card))) return;
       // Reading all interfaces for each of a thousand floating addresses would stall the engine.
       if (!("ip" in change) || whyStationary(file.cards, change.ip) !== null) condition.changed();
-      if (!isLocalMove(change)) actions.notified(change);
+      actions.notified(change);
     },
   });
   const stopPolling = startPolling(deps, opened);
