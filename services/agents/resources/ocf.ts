@@ -73,11 +73,12 @@ export function ocfAgent({ subject, parameters, monitor }: Resource): ResourceAg
       const { run, launch } = operation;
       // What runs already has no guard, and the agent's start would leave it so.
       if (works(await examine(operation))) await succeed(subject, call(launch, "stop", operation));
-      const { status, summary } = await call(run, "validate-all", operation);
-      // Small agents answer an action that they lack with their usage and status 2.
-      const lacksAction = status === UNIMPLEMENTED || /usage:/i.test(summary);
-      if (!lacksAction && (status ?? 1) in LASTING) throw new Error(`${subject} ${summary}`);
-      await succeed(subject, call(launch, "start", operation));
+      const started = await call(launch, "start", operation);
+      if (started.status === 0) return;
+      // This only explains. Some agents, nginx among them, reject parameters with which they start well.
+      const valid = await call(run, "validate-all", operation).catch(() => null);
+      if (valid?.status && valid.status !== UNIMPLEMENTED) operation.warn(`${subject} ${valid.summary}`);
+      throw new Error(`${subject} ${started.summary}`);
     },
     monitor: examine,
     async stop(operation) {
