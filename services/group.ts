@@ -53,6 +53,8 @@ import type { HolderAction } from "./types.ts";
 
 /** How long a probe waits for an answer. The packet is that of RFC 5227, but the timers are shorter. */
 const PROBE_WINDOW_MS: Millis = 10;
+/** A TTL below 100 ms is for quiet wired networks, where a host answers within a millisecond. */
+const SWIFT_PROBE_WINDOW_MS: Millis = 4;
 /** The window of a probe that delays nothing. A sleeping host may answer slowly. */
 const SLOW_PROBE_WINDOW_MS: Millis = 1000;
 const ANNOUNCE_AT_MS: readonly Millis[] = [0, 100, 300, 1000, 3000, 10_000];
@@ -255,7 +257,7 @@ function addAddress(local: LocalGroup, member: LocalAddress, context: GroupConte
   const deadline = context.validUntil;
   if (!member.probe.clear) {
     enter(local, "probing", `probing whether another machine answers for ${ip}`, now);
-    return [sendProbe(local, member, context, Math.min(PROBE_WINDOW_MS, Math.floor(context.ttl / 10)))];
+    return [sendProbe(local, member, context, context.ttl < 100 ? SWIFT_PROBE_WINDOW_MS : PROBE_WINDOW_MS)];
   }
   const id = context.nextId();
   beginMaking(resource, id);
