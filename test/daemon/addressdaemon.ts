@@ -58,6 +58,6 @@ const handOver = async () => {
   clearInterval(renewing);
   return { validUntil };
 };
-const daemon = stubShutdown({ sweeper, gate, loop: { handOver, stop: () => {} } });
+const daemon = stubShutdown({ sweeper, gate, loop: { handOver, stop: () => {}, toReplica: () => {} } });
 process.on("SIGUSR2", () => void daemon.restart("a test"));
 if (!takesOver) sayNumber();
