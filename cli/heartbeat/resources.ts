@@ -118,7 +118,7 @@ function service({ around, local }: Draft, { script, args }: Resource): Translat
     around.find(`resource.d/${script}`) ?? (DRBD.test(script) ? `/etc/ha.d/resource.d/${script}` : null);
   const member = { lsb: own ?? script, ...(args.length > 0 && { args }) };
   if (own !== null)
-    return { ...taken(`lsb: every node needs ${own}, whose status must exit with 3 when stopped`), member };
+    return { ...taken(`lsb: every node needs ${own}, with a status action that works`), member };
   const unit = `${script}.service`;
   if (local !== undefined && args.length === 0 && UNIT_FOLDERS.some((at) => around.find(`${at}/${unit}`)))
     return { ...better(`unit: ${unit}, which this machine has`), member: { unit } };
