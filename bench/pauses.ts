@@ -6,6 +6,8 @@ import { whoHas } from "../test/lab/plan.ts";
 import { startProber } from "../test/lab/probing.ts";
 import { sleep } from "../test/lab/shell.ts";
 
+/** Longer pauses of three daemons would often overlap, and add up to more than any profile tolerates. */
+const PAUSE_MAX_MS = 100;
 /** Time between two pauses of one daemon: 800 to 1200 ms. */
 const BETWEEN_MS = 800;
 const BETWEEN_SPREAD_MS = 400;
@@ -41,6 +43,7 @@ export async function measurePauses(
   note: (text: string) => void,
 ): Promise<Pauses> {
   note(`pauses: seed ${seed}, ${minutes} minutes, profile ${profile}`);
+  const longest = Math.min(PAUSE_MAX_MS, TOLERATED_PAUSE_MS[profile]);
   const cluster = await Cluster.raise({ profile });
   try {
     const before = webOf(await cluster.settled(30_000));
@@ -52,7 +55,7 @@ export async function measurePauses(
         await sleep(BETWEEN_MS + draw() * BETWEEN_SPREAD_MS);
         cluster.freeze(node);
         try {
-          await sleep(draw() * TOLERATED_PAUSE_MS[profile]);
+          await sleep(draw() * longest);
         } finally {
           cluster.thaw(node);
         }
@@ -81,7 +84,7 @@ export async function measurePauses(
       seed,
       minutes,
       pauses,
-      pause_ms_max: TOLERATED_PAUSE_MS[profile],
+      pause_ms_max: longest,
       takeovers: again + (again === 0 ? moved : 0),
       lost,
       dual_active_ms: dual,
