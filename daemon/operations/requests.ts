@@ -1,4 +1,5 @@
 /** Operator requests. Their progress is read from the ledger, so any node can follow them. */
+
 import type { MoveProgress, MoveRequest, Progress } from "../../api/messages.ts";
 import type { OperatorRequest } from "../../api/port.ts";
 import { type NodeId, nodeId } from "../../consensus/core/types.ts";
@@ -10,7 +11,9 @@ import {
   type Ledger,
   type SessionId,
 } from "../../consensus/ledger/types.ts";
-import { describeFailureHistory } from "../../services/placement/failures.ts";
+import { describeFailure, describeFailureHistory } from "../../services/placement/failures.ts";
+import { failedOn } from "../../services/placement/place.ts";
+import { isWrongEverywhere } from "../../services/placement/verdicts.ts";
 import { wholeGroupOf, whyNotAlone } from "./includedgroups.ts";
 import { follow, type OperationPlan, type Proposer, requesterOf, type Step } from "./proposal.ts";
 
@@ -140,6 +143,8 @@ function start(group: GroupName, by: string, why: WhyNowhere, { leases }: Ledger
     look: (ledger) => {
       const lease = ledger.leases.get(group);
       if (lease === undefined) return undone(`${group} is not a group of the cluster any more`);
+      const refuser = isWrongEverywhere(ledger, lease) ? failedOn(lease) : null;
+      if (refuser !== null) return undone(`${group} failed on ${refuser}${describeFailure(lease, refuser)}`);
       if (ledger.stopped.has(group)) return undone(`${group} was stopped again meanwhile`);
       if (lease.state !== "held") {
         const reason = why(group);

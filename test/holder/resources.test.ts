@@ -1,0 +1,63 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { currentSession } from "../../consensus/ledger/query.ts";
+import { NOT_PROBED } from "../../services/placement/verdicts.ts";
+import { resourcesIn, WRONG_HERE } from "../../services/resources.ts";
+import { groupWith } from "../services/resources/documents.ts";
+import { fails, phaseOf } from "./serving.ts";
+import { SELF, spec, TTL, World } from "./world.ts";
+
+function serving(more = ""): World {
+  const { members } = groupWith(`{ocf: my:volume}, {ocf: my:disk, ${more}}, {command: [web], name: app}`);
+  const world = new World();
+  world.commit({ type: "raise-level", to: 3, by: "" });
+  world.configure(spec("web", { members }));
+  world.start();
+  world.contact();
+  assert.equal(currentSession(world.ledger, SELF)?.ready?.unfit?.[0]?.reason, NOT_PROBED);
+  world.feed({
+    type: "foreign",
+    findings: [],
+    probed: new Set(resourcesIn(world.ledger.document!).map(({ key }) => key)),
+  });
+  world.grant();
+  world.pass(TTL);
+  world.told();
+  return world;
+}
+
+function steps(world: World): string {
+  world.pass(10 * TTL);
+  return world
+    .told()
+    .flatMap((line) => /^(start|stop|kill)\b.*(volume|disk|app)/.exec(line)?.slice(1) ?? [])
+    .join(" ");
+}
+
+test("X2: a resource restarts only after the services that follow it have stopped", () => {
+  const world = serving();
+  world.exit("web", "volume");
+  assert.equal(steps(world), "stop app stop disk start volume start disk start app");
+  assert.equal(phaseOf(world), "running");
+});
+
+test("X2: the same holds after a failed check", () => {
+  const world = serving("check: {command: [test], every: 200ms, timeout: 100ms, failures: 1}");
+  world.ending = fails("check");
+  assert.match(steps(world), /^stop app stop disk start disk start app/);
+});
+
+test("X2: a resource is not restarted under a service that cannot be stopped", () => {
+  const world = serving();
+  world.ending = ({ type }) => ({ ok: type !== "stop-service" && type !== "kill-service", detail: "" });
+  world.exit("web", "disk");
+  assert.doesNotMatch(steps(world), /start|disk|volume/);
+  assert.deepEqual([phaseOf(world), world.lease().state], ["stop-failed", "held"]);
+});
+
+test("a lasting fault gives the group up without a restart", () => {
+  const world = serving();
+  world.exit("web", "disk", WRONG_HERE);
+  assert.equal(steps(world), "stop app stop disk stop volume");
+  assert.ok(world.lease().failures.has(SELF));
+});

@@ -1,0 +1,79 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { FOUND_ACTIVE, inRevision, NOT_PROBED, WRONG_EVERYWHERE } from "../../services/placement/verdicts.ts";
+import { alpha, beta, db, document, gamma, groupSpec, prefer, session, World, web } from "../ledger/world.ts";
+import { groupWith } from "../services/resources/documents.ts";
+import { Leader, one } from "./leader.ts";
+
+const { members } = groupWith("{ocf: my:disk}");
+
+function readyWorld(first: ReturnType<typeof document>): World {
+  const world = new World();
+  world.done({ type: "raise-level", to: 3, by: "" });
+  world.configure(first);
+  world.join(session("alpha"), session("beta"), session("gamma"));
+  return world;
+}
+
+function heldWorld(first: ReturnType<typeof document>): World {
+  const world = readyWorld(first);
+  world.give(session("alpha"));
+  return world;
+}
+
+test("X3: storage is placed nowhere while a node has not probed it, or has found it active", () => {
+  const world = readyWorld(one({ members, proofs: "hard", accepts: ["released", "fenced"] }));
+  const leader = new Leader(world);
+  for (const reason of [NOT_PROBED, `web.disk ${FOUND_ACTIVE}`, "its agent is missing"]) {
+    assert.equal(leader.holder, undefined);
+    const { revision } = world.ledger;
+    world.done({
+      type: "ready",
+      session: session("gamma"),
+      revision,
+      guard: true,
+      reason: "",
+      unfit: [{ group: web, reason }],
+    });
+    leader.later(60_000).act();
+  }
+  assert.equal(leader.holder, "alpha");
+});
+
+test("a group with wrong parameters is tried nowhere until the next revision", () => {
+  const world = heldWorld(one({ members }));
+  const leader = new Leader(world);
+  const evidence = inRevision(WRONG_EVERYWHERE, world.ledger.revision);
+  leader.act({
+    type: "release",
+    group: web,
+    session: session("alpha"),
+    token: world.lease().token,
+    failed: true,
+    evidence,
+  });
+  for (let day = 0; day < 3; day += 1) assert.deepEqual(leader.later(86_400_000).act(), []);
+  world.configure(one({ members: groupWith("{ocf: my:disk, params: {a: b}}").members }));
+  world.ready(session("beta"));
+  leader.act();
+  assert.equal(leader.holder, "beta");
+});
+
+test("a group fails over to its replica, which leaves only when the group works", () => {
+  const replica = groupSpec("db", 101, { replicaOf: web, prefers: prefer(alpha, gamma) });
+  const world = heldWorld(
+    document({ groups: [groupSpec("web", 100, { prefers: prefer(alpha, beta) }), replica] }),
+  );
+  const leader = new Leader(world);
+  leader.act();
+  leader.later(60_000).act();
+  assert.equal(world.lease(db).holder?.node, gamma);
+  leader.act(world.releaseCommand(session("alpha")));
+  assert.equal(leader.holder, gamma);
+  assert.deepEqual(leader.later(60_000).act(), []);
+  leader.running("its check fails");
+  assert.deepEqual(leader.later(60_000).act(), []);
+  leader.running();
+  leader.act();
+  assert.equal(world.lease(db).move?.to, alpha);
+});

@@ -1,0 +1,89 @@
+/** The agents of the package resource-agents. With OCF_TESTER=1, its tester judges the same parameters first. */
+import assert from "node:assert/strict";
+import { execSync, spawnSync } from "node:child_process";
+import { existsSync, mkdirSync } from "node:fs";
+import { test } from "node:test";
+import { isPopulated } from "../../../services/agents/cgroup.ts";
+import { ocfProgram } from "../../../services/agents/resources/ocf.ts";
+import { cgroupOf, eventually, exits, runner, specOf, start, troubles, WORK } from "./stage.ts";
+
+const found = (script: string): string => spawnSync("sh", ["-c", script], { encoding: "utf8" }).stdout.trim();
+const nginx = found("command -v nginx");
+const pg = found("ls -d /usr/lib/postgresql/*/bin/initdb | tail -1 | xargs -r dirname");
+const TEMP = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((name) => `${name}_temp_path ${WORK};`);
+const NGINX = `pid ${WORK}/nginx.pid;\nerror_log ${WORK}/log;\nevents {}
+http {\naccess_log off; ${TEMP.join(" ")}\nserver {\nlisten 127.0.0.1:80;\n}\n}`;
+
+interface Case {
+  readonly params: string;
+  readonly prepare?: string;
+  /** Prints something while the resource is there. */
+  readonly look: string;
+  readonly breakIt: string;
+  /** The server that it runs; empty if that is not installed. */
+  readonly server?: string;
+}
+
+const CASES: Record<string, Case> = {
+  Dummy: { params: "", look: "ls /run/resource-agents/Dummy*", breakIt: "rm /run/resource-agents/Dummy*" },
+  IPaddr2: {
+    params: "ip: 192.0.2.10, cidr_netmask: 24, nic: lan0, arp_count: 1",
+    prepare:
+      "ip link add lan0 up type veth peer name lan1; ip link set lan1 up; ip address add 192.0.2.1/24 dev lan0",
+    look: "ip address show to 192.0.2.10",
+    breakIt: "ip address del 192.0.2.10/24 dev lan0",
+  },
+  Filesystem: {
+    params: `device: data, directory: ${WORK}/data, fstype: tmpfs, force_unmount: false`,
+    prepare: "mkdir data",
+    look: `findmnt ${WORK}/data`,
+    breakIt: "umount -l data",
+  },
+  nginx: {
+    server: nginx,
+    params: `httpd: ${nginx}, configfile: ${WORK}/nginx.conf`,
+    prepare: `echo '${NGINX}' > nginx.conf`,
+    look: "ss -Hltn sport = 80",
+    breakIt: "kill $(cat nginx.pid)",
+  },
+  pgsql: {
+    server: pg,
+    params: `pgctl: ${pg}/pg_ctl, psql: ${pg}/psql, pgdata: ${WORK}/pg, pgport: 5432`,
+    prepare: `install -d -o postgres pg /run/postgresql; runuser -u postgres -- ${pg}/initdb -N -A trust pg`,
+    look: "ss -Hltn sport = 5432",
+    breakIt: "kill -QUIT $(head -1 pg/postmaster.pid)",
+  },
+};
+
+mkdirSync("/run/resource-agents");
+for (const [type, { params, prepare = ":", look, breakIt, server }] of Object.entries(CASES)) {
+  const program = ocfProgram(`heartbeat:${type}`);
+  const skip = (server === "" || !existsSync(program)) && "not installed";
+  test(`${type} is probed, started, found broken, restarted and stopped`, { skip }, async (t) => {
+    execSync(prepare, { cwd: WORK });
+    const spec = specOf(`ocf: ${type}, params: {${params}}, monitor: {every: 200ms}`);
+    if (process.env.OCF_TESTER) {
+      const options = Object.entries(spec.parameters).map(([name, value]) => `-o ${name}=${value}`);
+      t.diagnostic(
+        found(`ocf-tester -n tested ${options.join(" ")} ${program} 2>&1 | grep -E '^\\* rc|passed|failed'`),
+      );
+      // The tester leaves the resource running when it gives up.
+      await start(spec);
+      await runner.stop(spec.name, 0);
+    }
+    assert.equal(await runner.probe(spec), null);
+    await start(spec);
+    assert.ok(found(look));
+    if (server) assert.deepEqual([isPopulated(cgroupOf(spec.name)), await runner.outsiders()], [true, []]);
+    assert.equal(exits.join(), "");
+    execSync(breakIt, { cwd: WORK });
+    await eventually("the failure", () => exits.length === 1);
+    await start(spec);
+    assert.ok(found(look));
+    await runner.stop(spec.name, 0);
+    assert.deepEqual([found(look), troubles], ["", []]);
+    await start(spec);
+    await runner.kill(spec.name);
+    assert.deepEqual([found(look), await runner.running()], ["", []]);
+  });
+}

@@ -1,0 +1,127 @@
+/** The details of OCF and LSB, and agents that misbehave. */
+import assert from "node:assert/strict";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { test } from "node:test";
+import { identify } from "../../../services/agents/exec.ts";
+import { NOT_ADOPTED, WRONG_EVERYWHERE, WRONG_HERE } from "../../../services/resources.ts";
+import { installAgents } from "./agents.ts";
+import { eventually, exits, nextDaemon, runner, specOf, start, troubles, WORK } from "./stage.ts";
+
+const script = installAgents("/run/ocf");
+const thing = (more = "", name = "it", position = 0) =>
+  specOf(`ocf: test:thing, name: ${name}, params: {at: ${WORK}/${name}, password: 0750}, ${more}`, position);
+const lines = (file: string) =>
+  existsSync(`${WORK}/${file}`) ? readFileSync(`${WORK}/${file}`, "utf8").split("\n").slice(0, -1) : [];
+function on(action: string, text: string, name = "it"): void {
+  mkdirSync(`${WORK}/${name}`, { recursive: true });
+  writeFileSync(`${WORK}/${name}/on-${action}`, text);
+}
+
+test("an agent can tell a probe from a monitor, and new settings apply without a restart", async () => {
+  const said = "$OCF_RA_VERSION_MINOR $OCF_RESOURCE_INSTANCE $OCF_RESKEY_password";
+  on("monitor", `echo ${said} $OCF_RESKEY_CRM_meta_interval $OCF_CHECK_LEVEL >> ${WORK}/seen`);
+  await start(thing("monitor: {every: 1h, depth: 20}"));
+  runner.retune([thing("monitor: {every: 10m, depth: 10}")]);
+  await eventually("a monitor", () => lines("seen").length === 2);
+  assert.deepEqual(lines("seen"), ["1 web.it 0750 0 0", "1 web.it 0750 600000 10"]);
+  assert.deepEqual(lines("calls"), ["monitor it", "start it", "monitor it"]);
+});
+
+for (const status of [2, 4, 5, 6])
+  test(`status ${status} of start says where to try, and is no failed stop`, async () => {
+    for (const each of ["start", "validate-all", "stop", "monitor"])
+      on(each, `echo ocf-exit-reason:bad 0750 >&2; echo noise; exit ${status}`);
+    const verdict = status === 6 ? WRONG_EVERYWHERE : WRONG_HERE;
+    const message = `test:thing start exited with status ${status}: bad ***; ${verdict}`;
+    await assert.rejects(start(thing()), { message });
+    assert.match(troubles.join(), /validate-all exited/);
+    await runner.stop("web.it", 0);
+    assert.deepEqual(await runner.running(), []);
+  });
+
+test("a missing agent is no failed stop", async () => {
+  await assert.rejects(start(specOf("ocf: test:none")), /none is not there.*cannot run on this node/);
+  await runner.stop("web.none", 0);
+});
+
+test("X1: a refused start that has left something is a failed stop", async () => {
+  on("start", ': > "$at/there"; exit 5');
+  on("stop", "exit 5");
+  await assert.rejects(start(thing()));
+  await assert.rejects(runner.kill("web.it"), /still there/);
+});
+
+test("X1: a stop that lies or fails leaves the resource present", async () => {
+  await start(thing());
+  for (const status of [0, 1, 5, 7]) {
+    on("stop", `exit ${status}`);
+    await assert.rejects(runner.kill("web.it"));
+    assert.deepEqual(await runner.running(), ["web.it"]);
+  }
+});
+
+test("X1: a start that the previous daemon did not finish is not adopted", async () => {
+  on("start", ': > "$at/there"; sleep 600');
+  const starting = start(thing()).catch(() => {});
+  await eventually("the start", () => existsSync(`${WORK}/it/there`));
+  nextDaemon();
+  await starting;
+  await assert.rejects(start(thing(), true), { message: NOT_ADOPTED });
+});
+
+test("X2: an earlier resource is stopped only after a later one", async () => {
+  await start(thing("", "disk", 0));
+  await start(thing("", "it", 1));
+  const killBoth = () => Promise.allSettled([runner.kill("web.it"), runner.kill("web.disk")]);
+  on("stop", "exit 1");
+  await killBoth();
+  on("stop", "");
+  await killBoth();
+  assert.deepEqual(
+    lines("calls").filter((line) => line.startsWith("stop")),
+    ["stop it", "stop it", "stop disk"],
+  );
+});
+
+test("a monitor that hangs round after round runs once at a time, dies with its children, and fails", async () => {
+  on(
+    "monitor",
+    `[ $OCF_RESKEY_CRM_meta_interval = 0 ] || { setsid sleep 600 & echo $! >> ${WORK}/pids; wait; }`,
+  );
+  for (const round of [1, 2]) {
+    await start(thing("monitor: {every: 200ms, timeout: 1500ms}"));
+    await eventually("the failure", () => exits.length === round);
+    assert.match(exits.at(-1)!, /monitor did not end within 1500 ms/);
+    assert.deepEqual(
+      lines("pids").map((pid) => identify(Number(pid))),
+      Array(round).fill(null),
+    );
+  }
+});
+
+test("a degraded resource is logged once and keeps running", async () => {
+  await start(thing("monitor: {every: 200ms}"));
+  on("monitor", `echo >> ${WORK}/seen; exit 190`);
+  await eventually("three monitors", () => lines("seen").length >= 3);
+  assert.deepEqual([troubles.length, exits], [1, []]);
+});
+
+test("X4: su and runuser change the user and keep the marks, also for a login", async () => {
+  const forms = ["su nobody", "su - nobody", "runuser -l nobody"];
+  const say = `-s /bin/sh -c 'echo "$(id -un) $LEASEHOLD_TOKEN $OCF_RESOURCE_TYPE"' >> ${WORK}/seen`;
+  on(
+    "start",
+    [...forms.map((form) => `${form} ${say}`), `runuser -u nobody -- id -un >> ${WORK}/seen`].join("\n"),
+  );
+  await start(thing());
+  assert.deepEqual(lines("seen"), ["nobody 7 thing", "nobody 7 ", "nobody 7 ", "nobody"]);
+});
+
+test("a script may say stopped with status 0, and one without status is not started", async () => {
+  const spec = specOf(`lsb: ${script}, args: [${WORK}/it]`);
+  on("status", "echo 'stopped (Secondary)'; exit 0");
+  assert.equal(await runner.probe(spec), null);
+  on("status", "echo 'Usage: script start|stop'; exit 3");
+  await assert.rejects(start(spec), /answers status with its usage/);
+  await runner.stop(spec.name, 0);
+});
