@@ -11,8 +11,8 @@ import type { NetworkInterface } from "./port.ts";
 export interface AddressOrder {
   /** The netlink port that reorders. Its removals are undone at once, so the watch ignores its events. */
   readonly port: number;
-  /** Call when an address was added. Throws KernelError. */
-  came(iface: string, ip: string): void;
+  /** Call when an address was added. Throws or rejects with LeaseholdError. */
+  came(iface: string, ip: string): void | Promise<void>;
   close(): void;
 }
 

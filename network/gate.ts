@@ -56,6 +56,8 @@ export interface KernelGate extends Gate {
    * Whether the gate is open on the interfaces now, whichever process has opened it. May throw KernelError.
    */
   isOpen(): boolean;
+  /** Whether this guarded interface has appeared since `arm`, which must then be called again. */
+  lacksHook(name: string): boolean;
   /** Drops all but the netdev tables, because a released build would never open the others. Never throws. */
   keepNetdevTablesOnly(): void;
   close(): void;
@@ -81,6 +83,7 @@ function openGate(interfaces: readonly string[]): KernelGate {
     keepNetdevTablesOnly: () => {},
     checkGuard: async () => ({ ok: true, detail, ipv6: checkIpv6(interfaces) }),
     isOpen: () => true,
+    lacksHook: () => false,
     close: () => {},
   };
 }
@@ -187,6 +190,12 @@ class NftablesGate implements KernelGate {
     const answer = performOnSets(this.#socket, this.#sets, operation, this.#joining);
     if (answer.ok) this.#joining = operation.type === "arm" ? [] : null;
     return answer;
+  }
+
+  lacksHook(name: string): boolean {
+    const [present] = presentInterfaces([name]);
+    if (this.#sets === null || present === undefined) return false;
+    return !this.#cards.some((hooked) => hooked.name === name && hooked.index === present.index);
   }
 
   /** Chains go with their interface, and a new interface of the same name has none. */

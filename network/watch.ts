@@ -3,6 +3,7 @@
  * of the gate's own frequent renewals, so they do not wake the daemon.
  */
 
+import { LeaseholdError } from "../errors.ts";
 import type { AddressOrder } from "./addressorder.ts";
 import { netlinkFilter } from "./kernel/filter.ts";
 import { type NetlinkMessage, type NetlinkSocket, parseMessages } from "./kernel/netlink.ts";
@@ -201,17 +202,17 @@ class Links {
     if (known) this.#addresses.delete(key);
     else this.#addresses.add(key);
     this.#report({ type, card: iface, ip: address.ip, prefix: address.prefix });
-    if (type === "address-added") this.#keepAddressOrder(iface, address.ip);
+    if (type === "address-added") void this.#keepAddressOrder(iface, address.ip);
   }
 
   /**
    * Reordering can fail after it has removed an address. An overrun makes the receiver check all addresses.
    */
-  #keepAddressOrder(iface: string, ip: string): void {
+  async #keepAddressOrder(iface: string, ip: string): Promise<void> {
     try {
-      this.#order?.came(iface, ip);
+      await this.#order?.came(iface, ip);
     } catch (error) {
-      if (!(error instanceof KernelError)) throw error;
+      if (!(error instanceof LeaseholdError)) throw error;
       this.#report({ type: "overrun" });
     }
   }

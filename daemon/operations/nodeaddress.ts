@@ -5,7 +5,7 @@ import { addressesOf, type ClusterDocument } from "../../consensus/ledger/types.
 import { LeaseholdError, messageOf } from "../../errors.ts";
 import type { NodeParts } from "../parts.ts";
 import { LISTEN, REACH } from "../paths/nodeaddresses.ts";
-import { isHeard } from "../status/paths.ts";
+import { isRunning } from "../status/paths.ts";
 
 function refuse(text: string): never {
   throw new LeaseholdError("refused", text);
@@ -50,7 +50,7 @@ export function checkAddresses(
 }
 
 /**
- * Has the node listen at its new addresses, and all nodes that are heard connect to them. Returns false if the
+ * Has the node listen at its new addresses, and all nodes that run connect to them. Returns false if the
  * node is away, so that nothing can be tried. Throws `refused`.
  */
 export async function tryAddresses(
@@ -60,11 +60,11 @@ export async function tryAddresses(
 ): Promise<boolean> {
   const { calls, replica } = parts;
   calls?.checkLevel();
-  if (calls === undefined || !isHeard(parts, node)) return false;
+  if (calls === undefined || !isRunning(parts, node)) return false;
   const nodes = replica.ledger.document?.nodes ?? [];
   const before = nodes.find(({ name }) => name === node)?.addresses ?? [];
   const changed = addresses.map((ip, path) => (ip === before[path] ? null : ip));
-  const others = nodes.filter(({ name }) => name !== node && isHeard(parts, name));
+  const others = nodes.filter(({ name }) => name !== node && isRunning(parts, name));
   try {
     await calls.ask(node, LISTEN, changed);
     await Promise.all(others.map(({ name }) => calls.ask(name, REACH, changed)));

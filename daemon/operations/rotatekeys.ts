@@ -7,7 +7,7 @@ import { makeHeartbeatKey } from "../../identity/authority.ts";
 import { nextKeyState, phaseOf } from "../../identity/rotation.ts";
 import type { NodeParts } from "../parts.ts";
 import type { KeyExchange } from "../paths/keyexchange.ts";
-import { isHeard } from "../status/paths.ts";
+import { isRunning } from "../status/paths.ts";
 
 export interface RotationDeps {
   readonly keys: KeyExchange;
@@ -44,7 +44,7 @@ export function rotateKeys(
       keys,
       nodes: () => (replica.ledger.document?.nodes ?? []).map(({ name }) => name),
       removed: () => replica.ledger.retired,
-      isHeard: (node) => isHeard(parts, node),
+      isHeard: (node) => isRunning(parts, node),
       drain: () => sleep(replica.timing.suspectAfter),
     };
     return rotate(deps, (text) => say("moving", text));

@@ -1,7 +1,8 @@
 /** Keeps the transports in line with the document and the keys while the daemon runs. */
 import { join } from "node:path";
 import { withZone } from "../../configuration/zones.ts";
-import type { ClusterDocument } from "../../consensus/ledger/types.ts";
+import type { Position } from "../../consensus/core/types.ts";
+import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
 import { CALLS_FROM } from "../../consensus/transport/calls.ts";
 import { parseKeyState, saveKeyState } from "../../identity/rotation.ts";
@@ -13,6 +14,10 @@ import { NodeAddresses } from "./nodeaddresses.ts";
 
 export type FollowedPaths = ReturnType<typeof followPaths>;
 
+/** `last` was the log's end at the start. A later leader may have replaced it with a shorter log. */
+const isReplaying = ({ applied, appliedTerm }: Ledger, last: Position): boolean =>
+  applied < last.index && appliedTerm <= last.term;
+
 /** Call before the first stream can be up. */
 export function followPaths(deps: StartDeps, storage: Storage, replica: Replica, transports: Transports) {
   const { file, loop } = deps;
@@ -20,8 +25,7 @@ export function followPaths(deps: StartDeps, storage: Storage, replica: Replica,
   const self = file.node;
   // While the log is replayed, the ledger's document may name addresses that no node has any more.
   const document = (): ClusterDocument =>
-    (replica.ledger.applied < storage.contents.last.index ? null : replica.ledger.document) ??
-    storage.document;
+    (isReplaying(replica.ledger, storage.contents.last) ? null : replica.ledger.document) ?? storage.document;
   const listenAt = async (path: number, ip: string): Promise<void> => {
     heartbeats.listenAt(path, ip);
     await streams.listenAt(ip);

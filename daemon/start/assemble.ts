@@ -13,7 +13,6 @@ import type { DeviceWatch } from "../../fencing/edges/devicewatch.ts";
 import { watchDevices } from "../../fencing/edges/devicewatch.ts";
 import type { Identity } from "../../identity/identity.ts";
 import { hasPermit, useUpPermit } from "../../identity/permit.ts";
-import { keepAddressOrder } from "../../network/addressorder.ts";
 import type { GuardCheck } from "../../network/gate.ts";
 import { createGate } from "../../network/gate.ts";
 import { createAlarm } from "../../network/kernel/alarm.ts";
@@ -39,6 +38,7 @@ import { serviceOf } from "../machine/names.ts";
 import { leftoverAddresses, patrol } from "../machine/patrol.ts";
 import { whyStationary } from "../machine/stationary.ts";
 import { watchForSuspend } from "../machine/suspend.ts";
+import { orderOnThread } from "../machine/thread/addressorder.ts";
 import { bootId as readBootId } from "../machine/withdraw.ts";
 import type { NodeParts } from "../parts.ts";
 import { type FollowedPaths, followPaths } from "../paths/follow.ts";
@@ -362,8 +362,10 @@ async function startWatchers(deps: StartDeps, opened: Opened, parts: NodeParts) 
   const watch = openWatch({
     cards: interfaceNames(file),
     gate: gate.watched,
-    order: keepAddressOrder(file.cards, (ip) => ours.has(ip)),
+    order: orderOnThread(file.cards, thread),
     onChange: (change) => {
+      // A renewal does not notice a new interface. An overrun has the holder verify the tables (L1).
+      if (change.type === "link" && gate.lacksHook(change.card)) actions.notified({ type: "overrun" });
       // The polling reports these, after the local switch (L5).
       if (isLocalMove(change) || (change.type === "link" && teamed.includes(change.card))) return;
       // Reading all interfaces for each of a thousand floating addresses would stall the engine.

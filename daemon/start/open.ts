@@ -136,6 +136,7 @@ export function openMachine(
     settings: {
       node: self,
       runtime: file.runtime,
+      bootId,
       cards,
       macTakeover: file.macTakeover ?? [],
       urgent: file.urgent,

@@ -1,5 +1,6 @@
 /** What `status` and `doctor` say about the heartbeats. */
 import type { NodeId } from "../../consensus/core/types.ts";
+import { currentSession, nodeSpecOf } from "../../consensus/ledger/query.ts";
 import { heardOf } from "../../consensus/sessions/liveness.ts";
 import { describePath } from "../../consensus/transport/pathwatch.ts";
 import { phaseOf } from "../../identity/rotation.ts";
@@ -9,6 +10,13 @@ import type { NodeParts } from "../parts.ts";
 export function isHeard({ self, replica, now }: NodeParts, node: NodeId): boolean {
   const heard = heardOf(replica.liveness, node);
   return node === self || (heard !== null && now() - heard.receivedAt < replica.timing.suspectAfter);
+}
+
+/** Learners send each other no heartbeats, so one knows of another only by its session. */
+export function isRunning(parts: NodeParts, node: NodeId): boolean {
+  const { ledger } = parts.replica;
+  const areLearners = [parts.self, node].every((name) => nodeSpecOf(ledger, name)?.voter === false);
+  return isHeard(parts, node) || (areLearners && currentSession(ledger, node) !== null);
 }
 
 /** One sentence for each faulty path to a node that is heard, and one for an unfinished rotation. */

@@ -72,12 +72,15 @@ export class MacLinks {
     this.#put(address, mac, link, parent);
   }
 
-  /** Call when `ip` is on no interface any more. Its MAC address goes too, unless another address shares it. */
-  removed(ip: string): void {
+  /**
+   * Call when `ip` is on no interface any more. Its MAC address goes too, unless another floating address shares
+   * it. A DHCP client may have put an address of its own on the interface.
+   */
+  removed(ip: string, floats: (other: string) => boolean): void {
     const name = this.#marked.get(ip);
     if (name === undefined) return;
     for (const link of this.#named(name)) {
-      const [other] = listAddresses(this.#socket, link.name);
+      const other = listAddresses(this.#socket, link.name).find((each) => floats(each.ip));
       if (other === undefined) this.#release(link);
       else this.#mark(link, other.ip, parseMark(link.alias)?.restore ?? null);
     }

@@ -30,6 +30,8 @@ export interface UpkeepDeps {
   readonly addresses: Pick<Addresses, "add" | "find">;
   readonly announcer: Pick<Announcer, "announce"> & { send(iface: string, frame: Buffer): void };
   readonly takeovers: readonly MacTakeover[];
+  /** Whether Leasehold has added this address. */
+  readonly floats: (ip: string) => boolean;
   /** The interface that carries the address's subnet now. */
   readonly interfaceFor: (ip: string) => NetworkInterface | null;
   /** Runs work between the holder's actions. */
@@ -102,7 +104,7 @@ export class Upkeep {
   /** Call when `ip` is on no interface any more. The removal is complete only if this returns (E3). */
   removed(ip: string, setup?: AddressSetup): void {
     const plan = setup === undefined || this.#kept.has(ip) ? null : this.#plan(ip, setup);
-    this.#links.removed(ip);
+    this.#links.removed(ip, this.#deps.floats);
     if (plan !== null) uninstall(this.#socket, plan);
     this.#dropRoutes(ip);
     this.#claims.forget(ip);

@@ -9,7 +9,7 @@ export function withdrawUpkeep(ips: Iterable<string>): void {
   const socket = openRoute();
   try {
     const links = new MacLinks(socket, [], () => {});
-    for (const ip of ips) tolerating(["ENODEV"], () => links.removed(ip));
+    for (const ip of ips) tolerating(["ENODEV"], () => links.removed(ip, () => false));
     uninstallAll(socket);
     links.close();
   } finally {

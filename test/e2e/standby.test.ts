@@ -11,6 +11,7 @@ import { openConnections } from "../lab/standby/connections.ts";
 import { allWell, carriedBy, grantOf, warningOf } from "../lab/standby/scenarios.ts";
 import {
   failSilently,
+  makeStandby,
   placesOf,
   primaryPort,
   STANDBY,
@@ -55,6 +56,33 @@ const aboutGroups = (node: string, since: number): string[] =>
     .log(node, since)
     .map(({ msg }) => msg)
     .filter((text) => /^(web|mac): |incomplete|another program/.test(text));
+
+story("L1: a standby that is created anew while the gate is open gets the gate's hooks", async () => {
+  const node = cluster.lab.node("alpha");
+  const grant = await grantOf(cluster, "alpha");
+  await makeStandby(cluster.lab, node);
+  await until("the new standby in the gate", 20_000, 100, async () => {
+    const table = await run(inside(node.namespace, "nft list table netdev leasehold-alpha".split(" ")));
+    return (/hook egress .*lan1/.test(table) && /"lan1" timeout/.test(table)) || null;
+  });
+  await allWell(cluster);
+  assert.equal(await grantOf(cluster, "alpha"), grant);
+});
+
+story("M1: a stationary address that returns is put first again, unseen by the holder", async (since) => {
+  const { namespace } = cluster.lab.node("alpha");
+  await run(inside(namespace, ["sh", "-c", "echo 1 > /proc/sys/net/ipv4/conf/lan0/promote_secondaries"]));
+  await ip(["address del 10.77.0.1/24 dev lan0", "address add 10.77.0.1/24 dev lan0"], namespace);
+  await until("the floating address to be second", 20_000, 100, async () => {
+    const listed = await run(["ip", "-n", namespace, "-4", "address", "show", "lan0", "secondary"]);
+    return listed.includes(cluster.lab.plan.floating) || null;
+  });
+  await allWell(cluster);
+  assert.deepEqual(
+    aboutGroups("alpha", since).filter((text) => /another program/.test(text)),
+    [],
+  );
+});
 
 story("a dead switch, a restart in place and a deaf interface cost no connection and no token", async () => {
   const { lab, names } = cluster;

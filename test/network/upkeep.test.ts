@@ -82,6 +82,7 @@ function holder(t: TestContext, takeovers: readonly MacTakeover[] = []) {
     addresses,
     announcer,
     takeovers,
+    floats: (ip) => ip === FLOATING || ip === FLOATING6,
     interfaceFor: () => ({ ...LAN, name: state.carrier }),
     inOrder: (work) => (typeof work === "function" ? work() : Array.from(work)),
     claimed: (ip, mac) => state.claims.push(`${ip} ${mac}`),
@@ -267,6 +268,14 @@ test("E3: a shared MAC address goes with the last address, also after a restart 
   assert.ok(!readLinks().some(({ mac, up }) => mac === MAC && up));
   assert.equal(everyRoute(), AT_FIRST);
   withdrawUpkeep([]);
+});
+
+test("E3: an address that a DHCP client has put on the macvlan does not keep the MAC address", (t) => {
+  const { upkeep, remove } = holder(t);
+  upkeep.add("lan0", FLOATING, 24, OWN);
+  show(`addr add 169.254.7.7/16 dev ${MACVLAN}`);
+  remove(FLOATING);
+  assert.ok(!readLinks().some(({ mac, up }) => mac === MAC && up));
 });
 
 test("E3: the sweeper sets the macvlan down, and a withdrawal deletes it with its routes", async (t) => {

@@ -20,7 +20,7 @@ function open(t: TestContext, now = bootNow) {
   const events: HolderEvent[] = [];
   const broken: unknown[] = [];
   const thread = new MachineThread({
-    settings: { node: `thread-${process.pid}`, runtime, cards: [], urgent: false },
+    settings: { node: `thread-${process.pid}`, runtime, bootId: "", cards: [], urgent: false },
     now,
     onEvents: (some) => events.push(...some),
     log: () => {},

@@ -4,6 +4,7 @@ import { type MessagePort, parentPort } from "node:worker_threads";
 import { inSubnet } from "../../../consensus/ledger/subnet.ts";
 import { messageOf } from "../../../errors.ts";
 import { createAddresses } from "../../../network/addresses.ts";
+import { keepAddressOrder } from "../../../network/addressorder.ts";
 import { createAnnouncer } from "../../../network/announce.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { rankBelowEngine } from "../../../network/kernel/priority.ts";
@@ -18,6 +19,7 @@ import type { HolderEvent } from "../../../services/types.ts";
 import { openPolledInterfaces } from "../../interfaces/threadside.ts";
 import { Machine } from "../actions.ts";
 import { serviceOf } from "../names.ts";
+import { readRecord, recordIn } from "../ownedaddresses.ts";
 import type { FromMachine, MachineCalls, MachineSettings, ToMachine } from "./protocol.ts";
 import { Signals } from "./signals.ts";
 
@@ -40,9 +42,12 @@ function post(message: FromMachine): void {
 const log = (level: "info" | "warn", text: string, fields: Record<string, string> = {}): void =>
   post({ type: "log", level, fields, text });
 
-function open({ node, runtime, cards, macTakeover = [], urgent }: MachineSettings, signals: Signals) {
+function open({ node, runtime, bootId, cards, macTakeover = [], urgent }: MachineSettings, signals: Signals) {
   if (urgent) rankBelowEngine();
   const addresses = createAddresses();
+  // The engine records an address before it asks for the addition (M5).
+  const floats = (ip: string): boolean => readRecord(recordIn(runtime), bootId).includes(ip);
+  const order = keepAddressOrder(cards, floats);
   const announcer = createAnnouncer();
   const checkRunner = createCheckRunner({ node, onTrouble: (text) => log("warn", text) });
   const runner = createRunner({
@@ -73,6 +78,7 @@ function open({ node, runtime, cards, macTakeover = [], urgent }: MachineSetting
     addresses,
     announcer,
     takeovers: macTakeover,
+    floats,
     interfaceFor,
     inOrder: (work) => machine.inOrder(work),
     claimed: (ip, mac) => feed({ type: "network", change: { type: "address-claimed", ip, mac } }),
@@ -103,6 +109,8 @@ function open({ node, runtime, cards, macTakeover = [], urgent }: MachineSetting
     probe: runner.probe,
     retune: runner.retune,
     poll: polled.poll,
+    orderPort: () => order.port,
+    reorder: order.came,
     unitStates,
     activatorsOf,
     prepare: (ip) => machine.prepare(ip),
@@ -113,6 +121,7 @@ function open({ node, runtime, cards, macTakeover = [], urgent }: MachineSetting
     polled.close();
     upkeep.close();
     announcer.close();
+    order.close();
     addresses.close();
   });
   return { machine, calls, signals, runner, checkRunner };

@@ -12,6 +12,7 @@ import type { ThreadAction } from "../actions.ts";
 export interface MachineSettings {
   readonly node: string;
   readonly runtime: string;
+  readonly bootId: string;
   readonly cards: readonly NetworkInterface[];
   readonly macTakeover?: readonly MacTakeover[];
   readonly urgent: boolean;
@@ -23,6 +24,8 @@ export interface MachineCalls
   readonly poll: PolledInterfaces["poll"];
   readonly unitStates: typeof unitStates;
   readonly activatorsOf: typeof activatorsOf;
+  orderPort(): number;
+  reorder(iface: string, ip: string): void;
   prepare(ip: string): void;
   ownersOf(ips: readonly string[], neighbours: readonly Neighbour[]): Promise<ReadonlyMap<string, string>>;
 }

@@ -28,18 +28,21 @@ export async function wireStandbys(lab: Lab): Promise<void> {
     ],
     switchNamespace,
   );
-  await lab.atEveryBoot(async (node) => {
-    const port = standbyPort(node.name);
-    await ipForce([`link del ${port}`], switchNamespace);
-    await ip(
-      [
-        `link add ${port} type veth peer name ${STANDBY} address ${standbyMac(node)} netns ${node.namespace}`,
-        `link set ${port} master ${bridgeOf("lan")} up`,
-        `link set ${primaryPort(node.name)} master ${SWITCH_A}`,
-      ],
-      switchNamespace,
-    );
-  });
+  await lab.atEveryBoot((node) => makeStandby(lab, node));
+}
+
+/** Replaces the node's standby if it has one. */
+export async function makeStandby({ plan: { switchNamespace } }: Lab, node: NodePlan): Promise<void> {
+  const port = standbyPort(node.name);
+  await ipForce([`link del ${port}`], switchNamespace);
+  await ip(
+    [
+      `link add ${port} type veth peer name ${STANDBY} address ${standbyMac(node)} netns ${node.namespace}`,
+      `link set ${port} master ${bridgeOf("lan")} up`,
+      `link set ${primaryPort(node.name)} master ${SWITCH_A}`,
+    ],
+    switchNamespace,
+  );
 }
 
 /** Pulls or plugs in cables at the switch. */
