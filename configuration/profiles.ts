@@ -22,7 +22,7 @@ export const PROFILES = {
     electionMin: 120,
     electionMax: 180,
   },
-  /** For all other networks. It tolerates pauses of half a second. */
+  /** For all other networks. It tolerates pauses of 300 ms. */
   default: {
     ttl: 1000,
     rho: 0.01,
@@ -42,7 +42,7 @@ export const isProfileName = (name: string): name is ProfileName => Object.hasOw
 export const TOLERATED_PAUSE_MS: Readonly<Record<ProfileName, number>> = {
   swift: 25,
   fast: 100,
-  default: 500,
+  default: 300,
 };
 
 /** Why a timing cannot be safe or cannot work; empty when it can. One sentence each. */

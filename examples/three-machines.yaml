@@ -2,7 +2,7 @@
 # The same file on every node; later changes go to the running cluster with: leasehold apply -f FILE
 cluster: shop
 
-# default: a lost holder is replaced after about a second; pauses of half a second are tolerated.
+# default: a lost holder is replaced after about a second; pauses of 300 ms are tolerated.
 # fast: about a quarter of a second, for machines on a quiet wired network.
 profile: default
 
