@@ -29,6 +29,8 @@ export interface InspectableDevice extends FenceDevice {
   inspect(outlet: string, timeout: Millis): Promise<Inspection>;
   /** Why the newest commands and queries have failed; null if the last one succeeded. */
   trouble(): string | null;
+  /** The outlet has read as off while its node ran. Until it reads as on, `status` gives null for off (R8). */
+  distrust(outlet: string): void;
 }
 
 /** One answered probe or none; `sentAt` by the daemon's one clock. */

@@ -77,12 +77,14 @@ function addDevice(
     return impossible(`expected the parameters ${known.names}`);
   const nodes = type === "ipmi" ? [nodeNamed(draft.nodes, get("hostname") ?? "") ?? []].flat() : switched;
   if (nodes.length === 0) return impossible("it switches none of the nodes");
+  // The agent asks for the level administrator, which a BMC refuses to an operator's account.
+  const privilege = get("priv")?.toLowerCase() === "operator" && { privlvl: "operator" };
   const fields = {
     type,
     address: get("ipaddr"),
     port: Number(get("port")) || undefined,
     user: get("login") ?? get("userid"),
-    options: type === "ipmi" && get("interface") !== "lanplus" ? { lanplus: false } : undefined,
+    options: type === "ipmi" && get("interface") !== "lanplus" ? { lanplus: false, ...privilege } : undefined,
   };
   const same = draft.devices.find((each) => isDeepStrictEqual(each.fields, fields));
   if (same !== undefined && same.password !== password)

@@ -69,7 +69,10 @@ export async function inspectOutlet(parts: NodeParts, node: NodeId, outlet: Outl
   if (read.status === null) return read;
   if (namesOf(parts).some((name) => name !== node && name === read.label))
     return failed(`the device calls this outlet ${read.label}; correct the power of ${node}, or that name`);
-  if (read.status === "off" && ranBefore && (await keepsRunning(parts, node)))
+  if (read.status === "off" && ranBefore && (await keepsRunning(parts, node))) {
+    const spec = specOf(parts, outlet);
+    if (spec !== undefined && node !== parts.self) openDevice(spec).distrust(outlet.outlet);
     return failed(`the outlet reads as off while ${node} runs; check that it feeds ${node}`);
+  }
   return read;
 }

@@ -50,7 +50,9 @@ function checkKind(fd: number, { software }: WatchdogSpec): void {
   const options = info.readUInt32LE(0);
   const [identity = ""] = info.toString("latin1", 8).split("\0");
   if ((options & WDIOF_MAGICCLOSE) === 0)
-    throw new Error(`a crash would disarm ${identity}; use another device`);
+    throw new Error(
+      `the driver of ${identity} does not promise to stay armed after a crash; use another device`,
+    );
   if ((options & WDIOF_ALARMONLY) !== 0) throw new Error(`${identity} resets nothing; use another device`);
   if (/software/i.test(identity) && !software)
     throw new Error(

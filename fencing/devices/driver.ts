@@ -22,6 +22,13 @@ export function deviceOf(name: string, driver: Driver): InspectableDevice {
   let queue: Promise<unknown> = Promise.resolve();
   let trouble: string | null = null;
   const inspections = new Set<AbortController>();
+  const distrusted = new Set<string>();
+
+  async function read(outlet: string, deadline: Deadline): Promise<OutletState> {
+    const state = await driver.read(outlet, deadline);
+    if (state.status === "on") distrusted.delete(outlet);
+    return state;
+  }
 
   function request<T>(
     timeout: Millis,
@@ -71,14 +78,18 @@ export function deviceOf(name: string, driver: Driver): InspectableDevice {
       trouble = null;
       return (await urgent(timeout, (deadline) => driver.switch(outlet, action, deadline))) !== null;
     },
-    async status(outlet, timeout) {
-      return (await urgent(timeout, (deadline) => driver.read(outlet, deadline)))?.status ?? null;
-    },
+    distrust: (outlet) => void distrusted.add(outlet),
+    status: (outlet, timeout) =>
+      urgent(timeout, async (deadline) => {
+        const { status } = await read(outlet, deadline);
+        if (distrusted.has(outlet)) throw new Error("the outlet also read as off while its node ran");
+        return status;
+      }),
     async inspect(outlet, timeout) {
       const stop = new AbortController();
       inspections.add(stop);
       try {
-        return await request(timeout, (deadline) => driver.read(outlet, deadline), stop);
+        return await request(timeout, (deadline) => read(outlet, deadline), stop);
       } catch (error) {
         return { status: null, trouble: messageOf(error), gaveWay: error === GAVE_WAY };
       } finally {

@@ -1,8 +1,12 @@
 /** How fence agents are run, shown with small scripts, and with Debian's agents where their ways matter. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
-import { test } from "node:test";
+import { once } from "node:events";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:https";
+import type { AddressInfo } from "node:net";
+import { type TestContext, test } from "node:test";
+import { makeInviterCertificate, newAuthority } from "../../identity/authority.ts";
 import { program } from "../lab/documents.ts";
 import { stopped, until } from "../lab/shell.ts";
 import { answerOf, deviceWith, fileWith, LONG_MS, PASSWORD, passwordFile } from "./fixture.ts";
@@ -74,8 +78,8 @@ test("an agent ends at its deadline even if the daemon is frozen", async (t) => 
 });
 
 test("R8: with settle, off counts only if it is read a second time", async () => {
-  const once = scripted("[ -s $notes ] && exit 0; echo read >$notes; exit 2", ", settle: 20ms");
-  assert.equal(await answerOf(once.device), "on");
+  const briefly = scripted("[ -s $notes ] && exit 0; echo read >$notes; exit 2", ", settle: 20ms");
+  assert.equal(await answerOf(briefly.device), "on");
   assert.equal(await answerOf(scripted("exit 2", ", settle: 20ms").device), "off");
 });
 
@@ -95,3 +99,62 @@ test("the password is not among the arguments that fence_ipmilan gives ipmitool"
   assert.match(readFileSync(notes, "utf8"), /-I lanplus .* power status -E/);
   assert.doesNotMatch(readFileSync(notes, "utf8"), /s3cret/);
 });
+
+test("options that would delay a shot or lose the password are refused", async () => {
+  for (const option of ["delay: 5", "use_sudo: true"]) {
+    const options = `options: {${option}, ipmitool_path: /bin/false}`;
+    const device = deviceWith(`type: ipmi, address: 127.0.0.1, password-file: ${passwordFile}, ${options}`);
+    assert.match(await answerOf(device), /leave it out/);
+  }
+});
+
+test("R8: an outlet that read as off while its node ran proves nothing until it has read as on", async () => {
+  const code = fileWith("2");
+  const { device } = scripted(`exit $(cat ${code})`);
+  device.distrust("1");
+  assert.equal(await device.status("1", LONG_MS), null);
+  assert.match(device.trouble()!, /while its node ran/);
+  assert.equal(await device.status("2", LONG_MS), "off");
+  writeFileSync(code, "0");
+  assert.equal(await answerOf(device), "on");
+  writeFileSync(code, "2");
+  assert.equal(await device.status("1", LONG_MS), "off");
+});
+
+/** Switches outlet 100 off through an HTTPS server. A request for `offPath` cuts the power. */
+async function switchesOff(
+  t: TestContext,
+  type: string,
+  offPath: RegExp,
+  answer: (path: string, on: boolean) => object,
+) {
+  const { certificate: cert, key } = await makeInviterCertificate(await newAuthority());
+  let on = true;
+  const server = createServer({ cert, key }, ({ url = "" }, response) => {
+    on &&= !offPath.test(url);
+    response.end(JSON.stringify(answer(url, on)));
+  }).listen(0, "127.0.0.1");
+  t.after(() => server.close());
+  await once(server, "listening");
+  const device = deviceWith(
+    `type: ${type}, address: 127.0.0.1, port: ${(server.address() as AddressInfo).port}, user: admin, ` +
+      `password-file: ${passwordFile}, options: {ssl_insecure: true}`,
+  );
+  assert.ok(await device.command("100", "off", LONG_MS), device.trouble() ?? "");
+  assert.deepEqual([on, await answerOf(device, "100")], [false, "off"]);
+}
+
+test("proxmox finds the host of a virtual machine, and stops it", (t) =>
+  switchesOff(t, "proxmox", /host\/qemu\/100\/status\/stop$/, (path, on) => ({
+    data: path.endsWith("/nodes")
+      ? [{ node: "host" }]
+      : { ticket: "t", CSRFPreventionToken: "c", status: on ? "running" : "stopped" },
+  })));
+
+test("redfish finds the system, and switches it off", (t) =>
+  switchesOff(t, "redfish", /^\/reset$/, (_, on) => ({
+    Systems: { "@odata.id": "/systems" },
+    Members: [{ "@odata.id": "/systems/1" }],
+    Actions: { "#ComputerSystem.Reset": { target: "/reset" } },
+    PowerState: on ? "On" : "Off",
+  })));

@@ -104,6 +104,8 @@ test("a device switches the peer of the node that reaches it, or the node that i
     [[{ device: "ipmi" }], [{ device: "wti", outlet: "3" }]],
   );
   assert.deepEqual(fencing.devices[1].options, { lanplus: false });
+  const operator = documentOf(pair("stonith_host * ipmilan left 10.0.9.2 623 md5 operator ha b"));
+  assert.deepEqual(operator.fencing.devices[0].options, { lanplus: false, privlvl: "operator" });
   const files = {
     "ha.cf": "node left right\nstonith wti_nps /etc/ha.d/conf/wti",
     "conf/wti": "# x\n10.0.9.1 a#b\n",

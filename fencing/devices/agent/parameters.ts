@@ -12,7 +12,8 @@ const PRESETS: Readonly<Record<ShortForm, Preset>> = {
   redfish: { agent: "fence_redfish" },
   apc: { agent: "fence_apc" },
   virsh: { agent: "fence_virsh" },
-  proxmox: { agent: "fence_pve" },
+  // The agent needs this or pve_node, though its metadata does not say so. It also follows a migration.
+  proxmox: { agent: "fence_pve", options: { pve_node_auto: "1" } },
 };
 
 export const presetOf = ({ type, agent = "" }: RemoteDeviceSpec): Preset =>
@@ -31,6 +32,7 @@ const RESERVED = new Map([
   ["action", "is set for each request"],
   ["plug", SET_BY_OUTLET],
   ["port", SET_BY_OUTLET],
+  ["delay", "would make a shot land after its turn (R11)"],
   ["help", "makes the agent do nothing"],
   ["version", "makes the agent do nothing"],
   ["missing_as_off", "would let a misspelt outlet count as off (R8)"],
@@ -135,6 +137,8 @@ function whyWrong({ name, value, secret }: Setting, metadata: Metadata): string 
   const parameter = metadata.parameters.get(name);
   const reserved = RESERVED.get(parameter?.current ?? name);
   if (reserved !== undefined) return `${reserved}; leave it out`;
+  if (parameter?.current === "use_sudo" && isYes(value) && metadata.parameters.has("ipmitool_path"))
+    return "would keep the password from ipmitool, and the daemon is root anyway; leave it out";
   if (parameter === undefined) {
     const names = new Set([...metadata.parameters.values()].map(({ current }) => current));
     const known = [...names].filter((each) => !RESERVED.has(each)).join(", ");
