@@ -70,8 +70,10 @@ function readDevice(reading: FieldReader, at: FieldLocation, claims: UniqueValue
   if (name !== null) claims.take("device", name, `fence device ${name}`, fields("name"));
   const settle = reading.duration(fields("settle"), 1, 0) ?? 0;
   const usual = type === "lab" || type === "wti" ? DIRECT_MS : AGENT_MS + settle;
-  const bound = reading.duration(fields("bound"), 1, usual + settle);
   const timeout = reading.duration(fields("timeout"), 10 + settle, usual);
+  // A command can act until its timeout, and must not do so in the peer's turn (R11).
+  const longest = type === "lab" ? usual : Math.max(usual, timeout ?? 0);
+  const bound = reading.duration(fields("bound"), 1, longest + settle);
   const own = type === "lab" ? readLab(reading, fields) : readRemote(reading, fields, type);
   if (name === null || own === null || bound === null || timeout === null) return null;
   const device = { name, ...own, bound, timeout, ...(settle > 0 && { settle }) };

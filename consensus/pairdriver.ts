@@ -344,6 +344,13 @@ export class PairDriver {
       : refuse("the ping targets did not answer in time");
   }
 
+  /** This node's turn to fire at `target` (R11). Null unless that is its peer in a split, and can fire back. */
+  turnAgainst(target: NodeId, now: Millis): ReturnType<typeof turnOf> | null {
+    const facts = this.facts(now);
+    if (facts?.peer !== target || facts.ownLevels.length === 0) return null;
+    return phaseOf(this.pair, facts, now) === "apart" ? turnOf(this.pair, facts, now) : null;
+  }
+
   /** When the pair next needs a tick. */
   dueAt(now: Millis): Millis {
     const facts = this.facts(now);

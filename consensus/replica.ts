@@ -122,6 +122,10 @@ export class Replica {
   get arbitration(): ArbitrationState {
     return this.pairDriver.state;
   }
+  /** For an operator's shot. Null if it needs no turn. */
+  turnAgainst(target: NodeId, now: Millis): ReturnType<PairDriver["turnAgainst"]> {
+    return this.pairDriver.turnAgainst(target, now);
+  }
   /** The level of the protocol in force, and what the next one waits for; for status. */
   levelState(now: Millis): LevelState {
     return this.levels.state(now);

@@ -1,11 +1,13 @@
 /** When a node gives up on stopping a group, and resets its machine (F7). */
 import type { Millis } from "../consensus/core/types.ts";
 import { groupSpecOf, maintainedBy } from "../consensus/ledger/query.ts";
-import { type GroupName, type Ledger, servicesOf } from "../consensus/ledger/types.ts";
+import { type GroupName, type GroupSpec, type Ledger, servicesOf } from "../consensus/ledger/types.ts";
 
 /** A group that this node is stopping, for whatever reason: a move, a surrender, the end of its session. */
 export interface Stop {
   readonly group: GroupName;
+  /** What was started. The document may have dropped a slow member since. Null for leftovers. */
+  readonly started: GroupSpec | null;
   readonly failed: boolean;
   /** When this stop began, or began to fail. */
   readonly since: Millis;
@@ -17,9 +19,9 @@ const PATIENCE_MS = 10_000;
 
 /** Describes the first stop that has failed for good or does not end. Null if there is none. */
 export function hopelessStop(ledger: Ledger, stops: readonly Stop[], now: Millis): string | null {
-  for (const { group, failed, since, why } of stops) {
+  for (const { group, started, failed, since, why } of stops) {
     if (maintainedBy(ledger, group) !== null) continue;
-    const spec = groupSpecOf(ledger, group);
+    const spec = started ?? groupSpecOf(ledger, group);
     // An orderly stop first waits for a start that is under way.
     const services = failed || spec === null ? [] : servicesOf(spec);
     const allowed = services.reduce((sum, each) => sum + each.startTimeout + each.stopTimeout, PATIENCE_MS);

@@ -125,15 +125,17 @@ function advance(state: Succession, open: Case, facts: SuccessionFacts, now: Mil
     return facts.switchOn && open.switched.length > 0;
   };
   const needed = targetOf(open, facts) !== undefined;
-  const stop = facts.stops.find((each) => each.node === node && each.incarnation >= incarnation);
+  const stops = facts.stops.filter((each) => each.node === node && each.incarnation >= incarnation);
+  // After an operator's proof, the machine may be meant to stay off (F4).
+  const conclude = (): boolean => !stops.some(({ kind }) => kind === "operator") && switchOn();
   switch (step.type) {
     case "fire":
       if (needed) return true;
       // A failed shot may have left a node that is back with one of its two supplies off.
-      return facts.hasSession(node) ? switchOn() : stop === undefined && open.switched.length > 0;
+      if (facts.hasSession(node)) return switchOn();
+      return stops.length > 0 ? conclude() : open.switched.length > 0;
     case "prove":
-      // After another proof, such as an operator's, the machine may be meant to stay off (F4).
-      if (stop !== undefined && !needed) return stop.evidence === step.proof.evidence && switchOn();
+      if (stops.length > 0 && !needed) return conclude();
       // It is heard although it was read as off, so the outlet may be another machine's (F3).
       if (facts.heardAt(node, incarnation) > step.askedAt) fail(state, open, now);
       else if (now - step.askedAt > COMMIT_PATIENCE_MS && now >= facts.validUntil) return switchOn();

@@ -15,6 +15,7 @@ const POLL_MS = 100;
 /** An off command that could not be journalled within this time is not sent. */
 const JOURNAL_MS = 10_000;
 const TAKEOVER_MS = 15_000;
+const TURN_TRIES = 3;
 const ON_TRIES = 3;
 const ON_PAUSE_MS = 2000;
 
@@ -41,6 +42,21 @@ async function keepOff({ parts, node }: Switching, keep: boolean): Promise<void>
 const order = ({ parts, node, cause }: Switching, action: "off" | "on", outlets: readonly Outlet[]) =>
   parts.fencing.power({ node, action, outlets, until: parts.now() + JOURNAL_MS }, cause);
 
+/** In a split pair the peer fires too, so an operator's shot also waits for this node's turn (R11). */
+async function offInTurn(switching: Switching, outlets: readonly Outlet[]): ReturnType<typeof order> {
+  const { parts, node, cause, report } = switching;
+  const look = () => parts.replica.turnAgainst(node, parts.now());
+  for (let tries = 1; ; tries++) {
+    let turn = look();
+    if (turn?.mine === false) report("wanted", `${node} may be firing too; waiting for this node's turn`);
+    for (; turn?.mine === false; turn = look()) await sleep(Math.min(POLL_MS, turn.at - parts.now()));
+    if (turn === null) return order(switching, "off", outlets);
+    const outcome = await parts.fencing.power({ node, action: "off", outlets, until: turn.at }, cause);
+    // The window may have closed while the journal was written.
+    if (outcome.attempts.length > 0 || tries === TURN_TRIES) return outcome;
+  }
+}
+
 /** Tries the levels in order, until one reads as off and the node has fallen silent. */
 export async function switchOff(switching: Switching, levels = switching.levels): Promise<void> {
   const { parts, node, report } = switching;
@@ -48,7 +64,7 @@ export async function switchOff(switching: Switching, levels = switching.levels)
   for (const outlets of levels) {
     const where = outlets.map(describeOutlet).join(" and ");
     report("wanted", `switching ${node} off by ${where}`);
-    const { attempts, askedAt, trouble } = await order(switching, "off", outlets);
+    const { attempts, askedAt, trouble } = await offInTurn(switching, outlets);
     const result = describeAttempts(attempts) || "the journal of shots cannot be written";
     if (askedAt === null) {
       report("wanted", trouble === "" ? result : `${result} (${trouble})`);

@@ -11,7 +11,7 @@ import { OwnWatchdog, type OwnWatchdogDeps } from "./ownwatchdog.ts";
 
 export interface SelfFenceDeps extends OwnWatchdogDeps {
   readonly hardware: ResetHardware;
-  readonly groups: () => Iterable<Pick<LocalGroup, "name" | "phase" | "since" | "why">>;
+  readonly groups: () => Iterable<Pick<LocalGroup, "name" | "spec" | "phase" | "since" | "why">>;
   /** Writes the reset down. False: there have been too many. Never rejects. */
   readonly admit: (why: string) => Promise<boolean>;
 }
@@ -113,9 +113,9 @@ export class SelfFence {
 
   #hopeless(at: Millis): string | null {
     const stops: Stop[] = [];
-    for (const { name, phase, since, why } of this.#deps.groups())
+    for (const { name, spec, phase, since, why } of this.#deps.groups())
       if (phase === "stopping" || phase === "stop-failed")
-        stops.push({ group: name, failed: phase === "stop-failed", since, why });
+        stops.push({ group: name, started: spec, failed: phase === "stop-failed", since, why });
     return hopelessStop(this.#deps.replica.ledger, stops, at);
   }
 

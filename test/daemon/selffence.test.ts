@@ -1,4 +1,5 @@
 /** The watchdog and self-fencing on a real ledger. The hardware is a stand-in that only takes notes. */
+
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -6,11 +7,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setImmediate as settle } from "node:timers/promises";
-import type { ClusterDocument, Command } from "../../consensus/ledger/types.ts";
+import type { ClusterDocument, Command, GroupSpec } from "../../consensus/ledger/types.ts";
 import { admitReset } from "../../daemon/selffence/resets.ts";
 import { SelfFence } from "../../daemon/selffence/selffence.ts";
 import type { GroupPhase } from "../../services/localgroup.ts";
 import { document, heldWorld, session, web } from "../ledger/world.ts";
+import { groupWith } from "../services/resources/documents.ts";
 
 const withWatchdog = (timeout = 5000): Partial<ClusterDocument> => ({
   nodes: document().nodes.map((node) => ({
@@ -26,6 +28,7 @@ class Node {
   readonly proposed: Command[] = [];
   phase: GroupPhase = "running";
   broken: Error | null = null;
+  spec: GroupSpec | null = null;
   admitted = true;
   #now = 0;
   readonly #done: string[] = [];
@@ -46,7 +49,7 @@ class Node {
       now: () => this.#now,
       note: () => {},
       propose: (commands) => this.proposed.push(...commands),
-      groups: () => [{ name: web, phase: this.phase, since: 0, why: "a surrender" }],
+      groups: () => [{ name: web, spec: this.spec, phase: this.phase, since: 0, why: "a surrender" }],
       admit: async () => this.admitted,
       hardware: {
         sysrq: () => act("sysrq"),
@@ -155,4 +158,12 @@ test("F7: a process with a lab's boot id does not take the kernel for its own", 
   const script = `import("${module}").then((it) => console.log(it.whyKernelIsShared()))`;
   const { stdout } = spawnSync(process.execPath, ["-e", script], { env: { LEASEHOLD_BOOT_ID: "lab" } });
   assert.match(String(stdout), /LEASEHOLD_BOOT_ID is set/);
+});
+
+test("F7: a member that the document has dropped keeps its time to stop", async () => {
+  const node = new Node(ASKED);
+  node.spec = groupWith("{filesystem: /dev/sdb, at: /srv/data}");
+  node.phase = "stopping";
+  assert.deepEqual(await node.live(60), []);
+  assert.deepEqual(await node.live(80), ["sysrq"]);
 });

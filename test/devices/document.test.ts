@@ -125,3 +125,10 @@ test("the metadata of 61 agents reads as their table says", { skip: !existsSync(
     );
   }
 });
+
+test("R11: a longer timeout lengthens the turn, so that a slow shot cannot cross the peer's", () => {
+  const boundOf = (device: string) => read(documentWith(device)).document.devices?.[0]?.bound;
+  assert.equal(boundOf(`${IPMI}, timeout: 40s`), 40_000);
+  assert.equal(boundOf(`${IPMI}, timeout: 2s`), 10_000);
+  assert.equal(boundOf("type: lab, socket: /run/pdu, timeout: 40s"), 5000);
+});

@@ -103,7 +103,9 @@ test("F4: a machine stays off with switchOn: false, or after an operator's proof
   for (const [switchOn, other, expected] of [
     [true, {}, "on"],
     [false, {}, "nothing"],
-    [true, { evidence: "root says so" }, "nothing"],
+    [true, { kind: "operator", evidence: "root says so" }, "nothing"],
+    [true, { kind: "watchdog", evidence: "it came before the device's answer" }, "on"],
+    [true, { kind: "rebooted", evidence: "it came back during the shot" }, "on"],
   ] as const) {
     const node = new Successor();
     assert.equal(node.next(0, { stops: [{ ...node.proves(), ...other }], targets: [], switchOn }), expected);

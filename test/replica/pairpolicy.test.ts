@@ -1,8 +1,11 @@
 /** A pair of real replicas with a watchdog on record (R9), and with shots that outlast a process (F4). */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex } from "../../consensus/core/types.ts";
 import { incarnation } from "../../consensus/ledger/types.ts";
+import { switchOff } from "../../daemon/fence/switching.ts";
+import type { NodeParts } from "../../daemon/parts.ts";
 import { a, b, group, HARD, leaseOn, Pair } from "./pair.ts";
 
 const WATCHDOG = { device: "/dev/watchdog", timeout: 1000, software: false };
@@ -55,3 +58,35 @@ for (const attended of [false, true]) {
     assert.equal(pair.asked.includes("b: off a"), attended);
   });
 }
+
+test("R11: in a split, operators' shots on the two nodes are a turn apart", async () => {
+  const pair = await new Pair().together();
+  await pair.decide({ type: "maintain", group: null, on: true, by: "root" });
+  await pair.level();
+  assert.equal(pair.at("b").replica.turnAgainst(a, pair.now), null);
+  pair.cut();
+  await pair.until("split", () =>
+    [a, b].every((each) => pair.at(each).replica.arbitration.phase === "apart"),
+  );
+  const firedAt: number[] = [];
+  for (const [self, node] of [
+    [a, b],
+    [b, a],
+  ] as const) {
+    const { replica } = pair.at(self);
+    let now = pair.now;
+    const power = async () => {
+      firedAt.push(now);
+      throw new Error("fired");
+    };
+    const report = (_: string, text: string): void => {
+      if (text.includes("turn")) now = replica.turnAgainst(node, now)!.at;
+    };
+    const parts = { self, replica, now: () => now, fencing: { power } } as unknown as NodeParts;
+    await assert.rejects(
+      switchOff({ parts, node, levels: [[]], cause: { by: "", reason: "" }, report }),
+      /fired/,
+    );
+  }
+  assert.ok(Math.abs(firedAt[0]! - firedAt[1]!) > pair.at("a").replica.ledger.document!.devices![0]!.bound);
+});
