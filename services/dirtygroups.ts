@@ -3,6 +3,7 @@
  * in the same turn. Any other event reaches the groups that it touches and those with a timer due. The
  * actions are the same as if every group were evaluated: a test compares both. Pure.
  */
+
 import type { Millis } from "../consensus/core/types.ts";
 import type { GroupName } from "../consensus/ledger/types.ts";
 import { failingIn } from "./checks.ts";
@@ -11,6 +12,7 @@ import { announceAt } from "./group.ts";
 import { inJeopardy, type LocalGroup, PASSING_TTLS } from "./localgroup.ts";
 import { isAddress } from "./member.ts";
 import type { PendingProposals } from "./pendingproposals.ts";
+import { resourcesIn } from "./resources.ts";
 import { concernedBy } from "./servedaddresses.ts";
 import type { Holder, SharedInputs } from "./state.ts";
 import { openRecord } from "./view.ts";
@@ -56,8 +58,9 @@ function inputsChanged(holder: Holder, now: Millis): boolean {
     if (up === false) down = true;
   }
   // The peers and the ledger's copy of our interfaces matter only while an interface is down or a check
-  // fails.
-  record(inputs, down || dirty.unwell.size > 0 ? view.peers : null);
+  // fails. The peers' probes also matter for resources (X3).
+  const probes = view.document !== null && resourcesIn(view.document).length > 0;
+  record(inputs, down || probes || dirty.unwell.size > 0 ? view.peers : null);
   record(inputs, down ? view.cards : null);
   const { changed } = inputs;
   inputs.at = 0;

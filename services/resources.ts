@@ -3,10 +3,10 @@ import { footprintOf } from "../consensus/ledger/footprints.ts";
 import { shapeOf } from "../consensus/ledger/resources.ts";
 import type { ResourceMember } from "../consensus/ledger/spec.ts";
 import type { ClusterDocument, GroupName, GroupSpec } from "../consensus/ledger/types.ts";
-import { WRONG_EVERYWHERE } from "./placement/verdicts.ts";
+import { FOUND_ACTIVE, WRONG_EVERYWHERE } from "./placement/verdicts.ts";
 import type { ResourceSpec } from "./port.ts";
 
-export { WRONG_EVERYWHERE };
+export { FOUND_ACTIVE, WRONG_EVERYWHERE };
 export const WRONG_HERE = "it cannot run on this node";
 /** The detail of an adoption that found nothing to adopt. The resource is not at fault. */
 export const NOT_ADOPTED = "it did not outlast the previous daemon";

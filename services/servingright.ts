@@ -9,6 +9,7 @@ import {
   type SessionId,
   sameSession,
 } from "../consensus/ledger/types.ts";
+import { awaitedProbe } from "./addedresources.ts";
 import { failingIn } from "./checks.ts";
 import { brokenInterface, describeInterface, type InterfaceState } from "./interfaces.ts";
 import { type GroupGoal, inJeopardy, isStopped, type LocalGroup, type Right } from "./localgroup.ts";
@@ -261,6 +262,12 @@ function goalForOurs(
     return { type: "keep", token: lease.token, spec, by, unfollowed, validUntil };
   }
   if (leave !== null) return stop(false, leave.why);
+  if (local.token === lease.token && local.spec !== null && wanted !== undefined) {
+    const by = awaitedProbe(view, local.spec, wanted);
+    const unfollowed = `revision ${view.revision} adds a resource`;
+    if (by !== null)
+      return { type: "keep", token: lease.token, spec: local.spec, by, unfollowed, validUntil };
+  }
   if (changed !== null) return stop(false, changed);
   // `shouldLeave` has handled a group that is not in the document.
   return wanted === undefined ? { type: "wait" } : serve(basis, local, lease, wanted, now);

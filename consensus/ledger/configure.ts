@@ -2,6 +2,7 @@
 
 import type { NodeId } from "../core/types.ts";
 import { exclusiveTo } from "./addressoptions.ts";
+import { disksOf, movedDisk } from "./disks.ts";
 import { documentFault } from "./document.ts";
 import { closeFormer, forgetTimings } from "./forget.ts";
 import { groupSpecOf } from "./query.ts";
@@ -111,9 +112,9 @@ function reconcile(ledger: Ledger, document: ClusterDocument): LedgerEvent[] {
   return events;
 }
 
-/** Adds the group's current addresses to those that its holder may already answer for. */
+/** Adds the group's current addresses and disks to those that its holder may already use. */
 const withAddresses = (before: readonly string[], spec: GroupSpec): readonly string[] => {
-  const own = exclusiveTo(spec);
+  const own = [...exclusiveTo(spec), ...disksOf(spec)];
   return own.every((ip) => before.includes(ip)) ? before : [...new Set([...before, ...own])];
 };
 
@@ -162,6 +163,9 @@ function heldFault(ledger: Ledger, document: ClusterDocument): string | null {
       if (owner === lease.group) continue;
       return `The group ${lease.group} ${where}; its address ${ip} cannot go to ${owner} before it is released.`;
     }
+    const moved = movedDisk(lease, ledger.document, document);
+    if (moved !== null)
+      return `The group ${lease.group} ${where}; its ${moved.disk} cannot go to ${moved.to} before it is released.`;
     if (isWitnessIn(document, lease.holder.node)) {
       return `The node ${lease.holder.node} cannot become a witness: ${lease.group} ${where}.`;
     }

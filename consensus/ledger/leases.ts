@@ -1,6 +1,7 @@
 /** Claim, Grant, Release, Adopt and Report. Each names a session and a token (N6). */
 
 import { exclusiveTo } from "./addressoptions.ts";
+import { disksOf } from "./disks.ts";
 import { afterHolder } from "./promises.ts";
 import {
   acceptsProof,
@@ -101,7 +102,7 @@ export function grant(ledger: Ledger, at: EntryPosition, command: CommandOf<"gra
     grantedOn: proof,
     stopped: null,
     claim: null,
-    mayAnswer: exclusiveTo(spec),
+    mayAnswer: [...exclusiveTo(spec), ...disksOf(spec)],
     move: null,
     heir: null,
     promised: false,

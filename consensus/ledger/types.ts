@@ -67,7 +67,7 @@ export interface Lease {
   readonly stopped: Proof | null;
   readonly claim: { readonly successor: SessionId; readonly index: LogIndex; readonly reason: string } | null;
   /**
-   * Every address that the group has had since the newest grant. The holder may answer for each until it is
+   * Every address and disk that the group has had since the newest grant. The holder may use each until it is
    * proven to have stopped, so none may go to another group.
    */
   readonly mayAnswer: readonly string[];

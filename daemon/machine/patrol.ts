@@ -3,6 +3,7 @@
 import type { Logger } from "pino";
 import type { NodeFile } from "../../configuration/node.ts";
 import type { Entry } from "../../consensus/core/types.ts";
+import { isDisk } from "../../consensus/ledger/disks.ts";
 import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
 import { addressesOf, type Batch } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
@@ -134,7 +135,8 @@ export function everManaged(
   restored: Ledger | null = null,
 ): ReadonlySet<string> {
   const ips = new Set(prefixesOf(file, log, restored).keys());
-  for (const { mayAnswer } of restored?.leases.values() ?? []) for (const ip of mayAnswer) ips.add(ip);
+  for (const { mayAnswer } of restored?.leases.values() ?? [])
+    for (const ip of mayAnswer) if (!isDisk(ip)) ips.add(ip);
   return ips;
 }
 

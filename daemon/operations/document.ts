@@ -1,4 +1,5 @@
 /** Checks, applies, lists and rolls back documents. An apply is a compare-and-swap on the revision. */
+
 import { isDeepStrictEqual } from "node:util";
 import type {
   ApplyReply,
@@ -10,6 +11,7 @@ import type {
 } from "../../api/messages.ts";
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
+import { movedDisk } from "../../consensus/ledger/disks.ts";
 import { NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
 import { groupSpecOf } from "../../consensus/ledger/query.ts";
 import type { CommandOf } from "../../consensus/ledger/refuse.ts";
@@ -286,6 +288,8 @@ function stillHeld(ledger: Ledger, document: ClusterDocument): string[] {
   return [...ledger.leases.values()].flatMap((lease) => {
     if (lease.state === "vacant" || lease.holder === null) return [];
     if (!names.has(lease.group)) return [describeRemovedGroup(lease, lease.holder.node)];
+    const moved = movedDisk(lease, ledger.document, document);
+    if (moved !== null) return [describeMovedDisk(lease, lease.holder.node, moved.disk, moved.to)];
     return lease.mayAnswer.flatMap((ip) => {
       const owner = owners.get(sameAddressKey(ip)) ?? lease.group;
       return owner === lease.group
@@ -300,6 +304,14 @@ function describeRemovedGroup({ state, group }: Lease, holder: string): string {
     ? `${group} runs on ${holder} and cannot be removed before it is stopped. ` +
         `Run \`leasehold stop ${group}\`, then apply again`
     : `${group} may still run on ${holder} and cannot be removed before that is ruled out. ${orphanAdvice(group)}`;
+}
+
+function describeMovedDisk({ state, group }: Lease, holder: string, disk: string, to: GroupName): string {
+  const advice =
+    state === "held"
+      ? `Run \`leasehold stop ${group}\`, apply again, then run \`leasehold start ${group}\``
+      : orphanAdvice(group);
+  return `the ${disk} cannot go to ${to} yet: ${group} may still use it on ${holder}. ${advice}`;
 }
 
 function describeMovedAddress(

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { currentSession } from "../../consensus/ledger/query.ts";
-import { NOT_PROBED } from "../../services/placement/verdicts.ts";
+import { FOUND_ACTIVE, NOT_PROBED } from "../../services/placement/verdicts.ts";
 import { resourcesIn, WRONG_HERE } from "../../services/resources.ts";
 import { groupWith } from "../services/resources/documents.ts";
 import { fails, phaseOf } from "./serving.ts";
@@ -60,4 +60,17 @@ test("a lasting fault gives the group up without a restart", () => {
   world.exit("web", "disk", WRONG_HERE);
   assert.equal(steps(world), "stop app stop disk stop volume");
   assert.ok(world.lease().failures.has(SELF));
+});
+
+test("X3: a disk that is added to a running group waits for the other nodes' probes", () => {
+  const world = serving();
+  const session = world.other();
+  const wanted = groupWith("{filesystem: /dev/sdb, at: /srv/disk}");
+  world.configure(wanted);
+  for (const reason of [NOT_PROBED, `web.disk ${FOUND_ACTIVE}`, null]) {
+    assert.deepEqual([steps(world), phaseOf(world)], ["", "running"]);
+    const unfit = reason === null ? [] : [{ group: wanted.name, reason }];
+    world.commit({ type: "ready", session, revision: world.ledger.revision, guard: true, reason: "", unfit });
+  }
+  assert.equal(steps(world), "stop app stop disk stop volume start disk");
 });

@@ -1,7 +1,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FOUND_ACTIVE, inRevision, NOT_PROBED, WRONG_EVERYWHERE } from "../../services/placement/verdicts.ts";
-import { alpha, beta, db, document, gamma, groupSpec, prefer, session, World, web } from "../ledger/world.ts";
+import {
+  alpha,
+  beta,
+  configureCommand,
+  db,
+  document,
+  gamma,
+  groupSpec,
+  prefer,
+  session,
+  World,
+  web,
+} from "../ledger/world.ts";
 import { groupWith } from "../services/resources/documents.ts";
 import { Leader, one } from "./leader.ts";
 
@@ -76,4 +88,34 @@ test("a group fails over to its replica, which leaves only when the group works"
   leader.running();
   leader.act();
   assert.equal(world.lease(db).move?.to, alpha);
+});
+
+const DISK = "{filesystem: /dev/sdb, at: /srv/data}";
+
+test("X3: after a start has found its disk in use, only that node tries again", () => {
+  const world = heldWorld(one({ ...groupWith(DISK), prefers: prefer(beta) }));
+  const leader = new Leader(world);
+  leader.act({ ...world.releaseCommand(session("alpha"), web, true), evidence: `it ${FOUND_ACTIVE}` });
+  assert.equal(world.lease().state, "vacant");
+  leader.act();
+  leader.later(600_000).act();
+  leader.act();
+  assert.deepEqual([world.lease().state, leader.holder], ["held", alpha]);
+});
+
+test("X8: a disk goes to another group only after its holder has released it", () => {
+  const volumes = "{ocf: heartbeat:LVM-activate, params: {vgname: shared}}";
+  for (const [before, after] of [
+    [DISK, "{filesystem: /dev/sdb, at: /srv/other}"],
+    ["{ocf: heartbeat:Filesystem, params: {device: /dev/sdb}}", DISK],
+    [volumes, volumes],
+  ] as const) {
+    const world = heldWorld(one(groupWith(before)));
+    const split = document({ groups: [groupSpec("web", 100), { ...groupWith(after), name: db }] });
+    world.refused(configureCommand(world.ledger.revision, split), "group-held");
+    world.configure(document());
+    world.refused(configureCommand(world.ledger.revision, split), "group-held");
+    world.release(session("alpha"));
+    world.configure(split);
+  }
 });

@@ -1,6 +1,8 @@
 /** Mounts, watches and unmounts one file system. */
+
 import { setTimeout as wait } from "node:timers/promises";
 import type { Resource } from "../../port.ts";
+import { FOUND_ACTIVE } from "../../resources.ts";
 import {
   type Health,
   type Operation,
@@ -84,7 +86,8 @@ async function start(resource: Resource, operation: StartOperation): Promise<voi
   if (setting !== null) throw new Error(setting);
   const { state, why } = await examine(resource, place, operation);
   if (state === "running") return operation.warn(`${at} was mounted already, and now belongs to the group`);
-  if (state !== "stopped") throw new Error(why);
+  // The last probe may be older than that use, so the Release must keep the other nodes away (X3).
+  if (state !== "stopped") throw new Error(`it ${FOUND_ACTIVE}: ${why}`);
   if (disk === null && namesDisk(subject))
     throw new Error(`this machine has no block device ${subject}; check the path to the disk`);
   const other = listMounts().find((mount) => isWithin(mount.at, at));
