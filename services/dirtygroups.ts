@@ -52,9 +52,11 @@ function inputsChanged(holder: Holder, now: Millis): boolean {
   record(inputs, gating.openings);
   record(inputs, gating.armed);
   let down = false;
-  for (const { up, gone } of basis.cards) {
+  for (const { up, gone, polled } of basis.cards) {
     record(inputs, up);
     record(inputs, gone);
+    // A lost standby changes no link, and must still be reported at once.
+    record(inputs, polled);
     if (up === false) down = true;
   }
   // The peers and the ledger's copy of our interfaces matter only while an interface is down or a check
