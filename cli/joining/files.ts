@@ -99,8 +99,8 @@ const SHOWN_LINES_MAX = 60;
 
 export function showFile(heading: string, text: string): void {
   const lines = text.trimEnd().split("\n");
-  // A group's environment may hold what a terminal's log should not.
-  if (lines.length > SHOWN_LINES_MAX || text.includes("environment:")) print(`\n${heading}.`);
+  // An environment or an agent's parameters may hold what a terminal's log should not.
+  if (lines.length > SHOWN_LINES_MAX || /\b(environment|params):/.test(text)) print(`\n${heading}.`);
   else print(`\n${heading}:\n${lines.map((line) => `    ${line}`.trimEnd()).join("\n")}`);
 }
 

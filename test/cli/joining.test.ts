@@ -1,4 +1,5 @@
 /** The code of an invitation, and who gets keys with it. */
+
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
@@ -8,6 +9,7 @@ import { createServer } from "node:tls";
 import { makeCode, parseCode } from "../../cli/joining/code.ts";
 import type { Conversation } from "../../cli/joining/conversation.ts";
 import type { Bundle } from "../../cli/joining/files.ts";
+import { showFile } from "../../cli/joining/files.ts";
 import { Gathering } from "../../cli/joining/gathering.ts";
 import { carrierOf } from "../../cli/joining/interfaces.ts";
 import type { Applicant, Offer } from "../../cli/joining/messages.ts";
@@ -162,4 +164,12 @@ test("each machine of a pair has its own BMC, and no password is in the document
     readPower("left", "password=sesame", {}, async () => ""),
     /password-file/,
   );
+});
+
+test("a document with an agent's parameters is not shown at the new machine's prompt", ({ mock }) => {
+  const write = mock.method(process.stdout, "write", () => true);
+  showFile("Wrote cluster.yaml", "- ocf: heartbeat:pgsql\n  params: {monitor_password: sesame}\n");
+  const shown = write.mock.calls.map((call) => call.arguments[0]).join("");
+  write.mock.restore();
+  assert.equal(shown.trim(), "Wrote cluster.yaml.");
 });
