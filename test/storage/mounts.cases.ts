@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { test } from "node:test";
+import { CLEAR, RECORD_CONNECTIONS, RUN } from "../../services/agents/storage/nfsscripts.ts";
 import { until } from "../lab/shell.ts";
 import {
   failure,
@@ -94,4 +95,14 @@ test("a start that fails says why, and its stop succeeds", async () => {
     await assert.rejects(start(member), why);
     await stop(member);
   }
+});
+
+test("NFS: a state folder that root has lost is reported, and the stop unmounts it and keeps its files", async () => {
+  const here = (script: string) => sh(script.replaceAll(RUN, `${folder}/nfs`));
+  await sh("mkdir -p state/sm nfs/statd; ln -s $PWD/state nfs/shared; mount --bind state nfs/statd");
+  await here(RECORD_CONNECTIONS);
+  await sh("chown -R nobody state");
+  await assert.rejects(here(`exec >&2${RECORD_CONNECTIONS}`), /run: chown root \/.*state/);
+  await here(CLEAR);
+  assert.deepEqual([existsSync(`${folder}/nfs`), existsSync(`${folder}/state/sm`)], [false, true]);
 });

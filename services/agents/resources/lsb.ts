@@ -1,7 +1,8 @@
 /** Calls an init script with `start`, `status` and `stop`. */
-import { resolve } from "node:path";
+import { basename, resolve } from "node:path";
 import type { Resource } from "../../port.ts";
 import { isLasting, WRONG_HERE } from "../../resources.ts";
+import { realPathOf } from "../storage/kernelfiles.ts";
 import { type Health, type Operation, type ResourceAgent, type RunProgram, succeed, works } from "./agent.ts";
 
 export const lsbProgram = (subject: string): string => resolve("/etc/init.d", subject);
@@ -19,10 +20,16 @@ const saysStopped = (output: string): boolean =>
 
 export function lsbAgent({ subject, args }: Resource): ResourceAgent {
   const call = (run: RunProgram, action: string) => run([lsbProgram(subject), ...args, action], DIRECT);
+  const unit = `${basename(subject, ".sh")}.service`;
+  const isMasked = (): boolean =>
+    ["/etc", "/run"].some((top) => realPathOf(`${top}/systemd/system/${unit}`) === "/dev/null");
+  const masked = `${subject} does nothing while ${unit} is masked; unmask that unit, and disable it`;
   async function monitor({ run }: Operation): Promise<Health> {
     const { status, summary, output } = await call(run, "status");
     if (/^\W*usage:/im.test(output))
       return { state: "failed", why: `${subject} answers status with its usage; ${WRONG_HERE}` };
+    // Debian's init-functions then end the script with 0, whatever the action.
+    if (status === 0 && output === "" && isMasked()) return { state: "failed", why: masked };
     const isStopped = status === 0 ? saysStopped(output) : NOT_RUNNING.includes(status ?? 4);
     return {
       state: isStopped ? "stopped" : status === 0 ? "running" : "failed",
@@ -32,6 +39,7 @@ export function lsbAgent({ subject, args }: Resource): ResourceAgent {
   return {
     async start(operation) {
       const before = await monitor(operation);
+      if (before.why === masked) throw new Error(`${masked}; ${WRONG_HERE}`);
       if (isLasting(before.why)) throw new Error(before.why);
       // What runs already has no guard, and the script's start would leave it so.
       if (works(before)) await succeed(`${subject} stop`, call(operation.launch, "stop"));
@@ -42,6 +50,7 @@ export function lsbAgent({ subject, args }: Resource): ResourceAgent {
         );
     },
     monitor,
+    objection: async (operation) => (isMasked() && (await monitor(operation)).why === masked ? masked : null),
     async stop({ run }) {
       await succeed(`${subject} stop`, call(run, "stop"));
     },

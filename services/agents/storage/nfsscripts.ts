@@ -43,7 +43,7 @@ export const START = `${COMMON}
 set -e
 folder=$1 grace=$2 threads=$3 name=$4
 shift 4
-mkdir -p "$run/pipefs" "$run/before" "$folder"
+mkdir -p "$run/pipefs" "$run/before" "$run/statd" "$folder"
 [ -O "$folder" ] && [ ! -L "$folder" ] || { echo "$folder must be a folder of root"; exit 1; }
 perl -e '${PREPARE}' "$run" "$folder"
 # statd would not record a client again that it finds in sm/.
@@ -55,7 +55,9 @@ cp -a "$state/sm" "$state/sm.bak" "$state/state" "$state/connections" "$run/befo
 mount -t rpc_pipefs sunrpc "$run/pipefs"
 echo "$grace" > /proc/sys/fs/nfs/nlm_grace_period
 nfsdcld -p "$run/pipefs" -s "$folder/nfsdcld"
-rpc.statd --no-notify -P "$folder" || { echo "rpc.statd did not start; it needs rpcbind"; exit 1; }
+# statd gives up root, and the folders above its state may be closed to its user.
+mount --bind "$folder" "$run/statd"
+rpc.statd --no-notify -P "$run/statd" || { echo "rpc.statd did not start; it needs rpcbind"; exit 1; }
 
 # The table of exports outlives a power cut.
 : > /var/lib/nfs/etab
@@ -72,6 +74,9 @@ export const NOTIFY = `${COMMON}
 cp -a "$run/before" "$run/notify-$1" && exec sm-notify -f -n -P "$run/notify-$1" -v "$1"`;
 
 export const RECORD_CONNECTIONS = `${COMMON}
+# chown -R on the export reaches the state too. Say so before a takeover depends on it.
+[ ! -d "$state" ] || [ -O "$state" ] ||
+  { echo "the next start will fail; run: chown root $(readlink "$state")"; exit 1; }
 now=$(connections)
 [ -z "$now" ] || [ "$now" = "$(cat "$state/connections")" ] ||
   echo "$now" | dd of="$state/connections" oflag=nofollow conv=fsync status=none`;
@@ -93,4 +98,7 @@ ss -HKtn 'sport = :2049' > /dev/null 2>&1 || :`;
 
 export const CLEAR = `${COMMON}
 [ ! -e "$run/pipefs/nfsd" ] || umount "$run/pipefs" || exit
+# Lazily, with whatever is mounted below. The stop of the file system verifies that its disk is free (X6).
+! grep -q " $run/statd " /proc/self/mounts || umount --no-canonicalize --lazy "$run/statd" || exit
+[ ! -d "$run/statd" ] || rmdir "$run/statd" || exit
 exec rm -rf --one-file-system "$run"`;

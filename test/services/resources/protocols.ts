@@ -1,6 +1,6 @@
 /** The details of OCF and LSB, and agents that misbehave. */
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { identify } from "../../../services/agents/exec.ts";
 import { NOT_ADOPTED, WRONG_EVERYWHERE, WRONG_HERE } from "../../../services/resources.ts";
@@ -123,5 +123,16 @@ test("a script may say stopped with status 0, and one without status is not star
   assert.equal(await runner.probe(spec), null);
   on("status", "echo 'Usage: script start|stop'; exit 3");
   await assert.rejects(start(spec), /answers status with its usage/);
+  await runner.stop(spec.name, 0);
+});
+
+test("a script that does nothing because its unit is masked does not count as running", async (t) => {
+  const spec = specOf(`lsb: ${script}, args: [${WORK}/it]`, 1);
+  mkdirSync("/run/systemd/system", { recursive: true });
+  t.after(() => rmSync("/run/systemd", { recursive: true }));
+  symlinkSync("/dev/null", "/run/systemd/system/script.service");
+  for (const action of ["start", "status", "stop"]) on(action, "exit 0");
+  assert.equal((await runner.probe(spec))?.type, "unfit");
+  await assert.rejects(start(spec), /script.service is masked/);
   await runner.stop(spec.name, 0);
 });
