@@ -19,7 +19,7 @@ import { type AddressRecord, parseAddress, RTM_DELADDR, RTM_NEWADDR } from "./rt
 
 const RTM_GETADDR = 22;
 const HEADER = 8;
-const IFA = { address: 1, local: 2, label: 3, flags: 8 } as const;
+const IFA = { address: 1, local: 2, label: 3, lifetimes: 6, flags: 8 } as const;
 const [NO_DAD, PERMANENT, NO_PREFIX_ROUTE] = [0x2, 0x80, 0x200];
 
 export interface WholeAddress extends AddressRecord {
@@ -50,6 +50,19 @@ export function plainAddress(index: number, { ip, prefix }: Cidr): WholeAddress 
   header.writeUInt32LE(index, 4);
   const body = Buffer.concat([header, attribute(IFA.local, bytes), attribute(IFA.address, bytes)]);
   return { index, family, ip, prefix, secondary: false, permanent: true, body };
+}
+
+/** The same address without an end of its lifetime. */
+export function madePermanent(address: WholeAddress): WholeAddress {
+  if (address.permanent) return address;
+  const attributes = listAttributes(address.body.subarray(HEADER)).flatMap(([type, value]) =>
+    type === IFA.lifetimes ? [] : [attribute(type, value)],
+  );
+  return {
+    ...address,
+    permanent: true,
+    body: Buffer.concat([address.body.subarray(0, HEADER), ...attributes]),
+  };
 }
 
 type Target = { readonly name: string; readonly index: number };

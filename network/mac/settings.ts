@@ -27,6 +27,16 @@ export function makeQuiet(iface: string): void {
   ensure(6, iface, "disable_ipv6", [1]);
 }
 
+/**
+ * udev applies sysctl.d to a new interface a moment after its creation, and so undoes settings. Red Hat's files
+ * make rp_filter strict.
+ */
+export function restoreSettings(iface: string, parent: string, family: Family): void {
+  ensure(4, iface, "arp_ignore", [1, 2, 8]);
+  if (family === 4) confineArp(parent);
+  enableFamily(iface, family);
+}
+
 export function enableFamily(iface: string, family: Family): void {
   // The strict check drops packets from beyond a router, because the route back uses the other interface.
   if (family === 4) ensure(4, iface, "rp_filter", [2]);

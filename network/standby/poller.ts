@@ -94,7 +94,7 @@ export class Poller {
     const isAlone = round - this.provenIn > 1;
     for (const { ip, type } of hosts) {
       const isDue = type === "node" || (type === "router" && round % ROUNDS === 0);
-      if (isDue || isAlone) frames.push(this.#ask(ip));
+      if (isDue || isAlone) frames.push(this.#ask(ip, type));
     }
     return frames;
   }
@@ -135,13 +135,15 @@ export class Poller {
     return { type: "send", on: this.station.name, to, message };
   }
 
-  #ask(ip: string): Sending {
+  #ask(ip: string, type: Host["type"]): Sending {
     const question = this.#questions.get(ip) ?? { mac: null, open: null, everAnswered: false, unanswered: 0 };
     const to = question.mac;
     question.mac = null;
     question.open = to === null ? "broadcast" : "unicast";
     question.unanswered += 1;
     this.#questions.set(ip, question);
-    return { type: "ask", on: this.station.name, to, ip };
+    // Only a node is sure to answer the other form of the question.
+    const isSpared = type === "node" || (type === "neighbour" && !this.inDoubt);
+    return { type: "ask", on: this.station.name, to, ip, mayStart: to === null && isSpared };
   }
 }

@@ -46,7 +46,14 @@ export interface Host {
 /** `to` is a MAC address, or null for a broadcast. */
 export type Sending =
   | { readonly type: "send"; readonly on: string; readonly to: string | null; readonly message: PollMessage }
-  | { readonly type: "ask"; readonly on: string; readonly to: string | null; readonly ip: string };
+  | {
+      readonly type: "ask";
+      readonly on: string;
+      readonly to: string | null;
+      readonly ip: string;
+      /** The host may be starting, so the question must not look like a rival's probe for its address (L6). */
+      readonly mayStart: boolean;
+    };
 
 /** The kernel's view of an interface. */
 export type LinkCondition = "up" | "no-carrier" | "disabled" | "gone";

@@ -77,6 +77,8 @@ export function uninstallAll(socket: NetlinkSocket): void {
 /** `ifup` and DHCP clients make several changes in a row. */
 const SETTLE_MS = 20;
 const LINK_EVENTS = 0x1;
+/** RTNLGRP_IPV4_NETCONF, which reports changes of rp_filter. */
+const SETTING_EVENTS = 1 << 23;
 const NLM_F_REPLACE = 0x100;
 
 /** IPv4 routes vanish without an event when their link or subnet goes, so the return of those counts too. */
@@ -86,10 +88,10 @@ function matters({ type, flags, body }: NetlinkMessage): boolean {
   return type !== RTM_NEWRULE;
 }
 
-/** Calls back shortly after changes of links, routes and rules. Throws KernelError. */
+/** Calls back shortly after changes of links, their settings, routes and rules. Throws KernelError. */
 export function watchRouting(changed: () => void): Watch {
   const what = "the kernel's route events";
-  const socket = openNetlink(0, LINK_EVENTS | ROUTE_EVENTS | RULE_EVENTS, what);
+  const socket = openNetlink(0, LINK_EVENTS | SETTING_EVENTS | ROUTE_EVENTS | RULE_EVENTS, what);
   let timer: NodeJS.Timeout | null = null;
   const soon = (): void => {
     timer ??= setTimeout(() => {

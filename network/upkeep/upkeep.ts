@@ -6,11 +6,13 @@
  * therefore puts the address under upkeep again.
  */
 import { LeaseholdError } from "../../errors.ts";
+import { familyOf } from "../kernel/ipv6.ts";
 import { changeLink, findLink, type LinkDetails } from "../kernel/linkcontrol.ts";
 import { tolerating } from "../kernel/routefields.ts";
 import { listLinks, openRoute } from "../kernel/rtnetlink.ts";
 import type { Watch } from "../kernel/syscalls.ts";
 import { MacLinks } from "../mac/links.ts";
+import { restoreSettings } from "../mac/settings.ts";
 import {
   type Addresses,
   type AddressSetup,
@@ -97,6 +99,7 @@ export class Upkeep {
     const link = this.#linkOf(ip, setup);
     if (link === null) return;
     announcer.announce(link.name, ip);
+    if (setup.mac !== null) restoreSettings(link.name, card, familyOf(ip));
     if (setup.refresh.length > 0)
       refreshNeighbours(this.#socket, link, ip, setup.refresh, (frame) => announcer.send(link.name, frame));
   }
@@ -186,6 +189,11 @@ export class Upkeep {
     return install(this.#socket, plan, ip);
   }
 
+  #restoreSettings(ip: string, { setup }: Kept): void {
+    const [link, parent] = [setup.mac && this.#links.find(setup.mac), this.#deps.interfaceFor(ip)];
+    if (link && parent !== null) restoreSettings(link.name, parent.name, familyOf(ip));
+  }
+
   /** Only the holder adds an address, so one that the sweeper has removed gets nothing back (G11). */
   #restoreAll(): void {
     const { addresses, inOrder, note } = this.#deps;
@@ -196,8 +204,9 @@ export class Upkeep {
           const kept = this.#kept.get(ip);
           if (kept === undefined) return;
           this.#logging(ip, kept, () => {
-            if (this.#restoreLink(ip, kept) && this.#route(ip, kept) > 0)
-              note("warn", `routes of ${ip} were removed; they are back`);
+            if (!this.#restoreLink(ip, kept)) return;
+            if (this.#route(ip, kept) > 0) note("warn", `routes of ${ip} were removed; they are back`);
+            this.#restoreSettings(ip, kept);
           });
         });
       }

@@ -1,9 +1,11 @@
 /** Local switches on the real kernel: `unshare --net node proveswitch.js veth bridge VLAN bond`. */
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { test } from "node:test";
 import { createGate } from "../../network/gate.ts";
+import { ETH_P_ARP, openPacketSocket, parseArp } from "../../network/kernel/packet.ts";
 import { readLinks } from "../../network/links.ts";
 import { allInterfaceNames, type Cidr, type NetworkInterface } from "../../network/port.ts";
 import { run } from "../lab/shell.ts";
@@ -170,6 +172,62 @@ story(
       );
       return heard.size === 2;
     });
+  },
+);
+
+story("L6: a node that starts hears no probe for its address, and is found again", "veth", async (bench) => {
+  const [bystander, poller] = [openPacketSocket("eth1", ETH_P_ARP), openPacketSocket("eth2", ETH_P_ARP)];
+  const [askers, answerers]: [string[], unknown[]] = [[], []];
+  bystander.listen(({ bytes }) => {
+    const arp = parseArp(bytes);
+    if (arp?.targetIp === "10.0.0.2") askers.push(arp.senderIp);
+  });
+  poller.listen(({ bytes }) => void answerers.push(parseArp(bytes)?.senderIp));
+  await run(
+    bench.outside(["sh", "-c", "cd /proc/sys/net/ipv4/conf/all; echo 1 > rp_filter; echo 2 > arp_ignore"]),
+  );
+  bench.start([primary("eth0", FOUR)], [{ ip: "10.0.0.2", type: "node", expected: false }]);
+  await bench.until("some questions", () => askers.length > 3);
+  assert.ok(!askers.includes("0.0.0.0"));
+  await bench.far("address add 10.0.0.2/24 dev lan");
+  await bench.until("an answer", () => answerers.includes("10.0.0.2"));
+  for (const socket of [bystander, poller]) socket.close();
+});
+
+story(
+  "a standby keeps the stationary addresses despite a network manager and DHCP",
+  "veth",
+  async (bench) => {
+    const before = await picture();
+    await ip("address change 10.0.0.1/24 dev eth0 valid_lft 600 preferred_lft 600");
+    bench.start(CARDS);
+    await run(["sh", "-c", "echo 1 > /proc/sys/net/ipv6/conf/eth2/disable_ipv6"]);
+    await bench.far("link set far0 down");
+    await bench.logged(/from eth0/);
+    assert.deepEqual(await picture(), moved(before, /eth0/g));
+    execFileSync("ip", ["-batch", "-"], {
+      input: "route del default\naddress del 10.0.0.1/24 dev eth2\naddress del fd00::1/64 dev eth2\n",
+    });
+    await bench.logged(/another program has removed the addresses from eth2/);
+    assert.deepEqual(on("eth2").sort(), ["10.0.0.1", "10.9.0.1", "fd00::1"]);
+    assert.match(await ip("route show"), /default via 10.0.0.254 dev eth2/);
+  },
+);
+
+story(
+  "the source stays stationary if networkd is first to see the loss of carrier",
+  "veth",
+  async (bench) => {
+    await run(["sh", "-c", "echo 1 > /proc/sys/net/ipv4/conf/eth0/promote_secondaries"]);
+    await ip("address add 10.0.0.100/24 dev eth0");
+    const [before, held] = [await picture(), [] as Generator<void>[]];
+    bench.held = held;
+    bench.start(CARDS);
+    await bench.far("link set far0 down");
+    await bench.until("the switch to be due", () => held.length > 0);
+    await ip("route del default\naddress del 10.0.0.1/24 dev eth0");
+    Array.from(held[0]!);
+    assert.deepEqual(await picture(), moved(before, /eth0/g));
   },
 );
 

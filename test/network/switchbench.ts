@@ -11,6 +11,7 @@ import { join } from "node:path";
 import { openPolledInterfaces, type PolledInterfaces } from "../../daemon/interfaces/threadside.ts";
 import { createAnnouncer } from "../../network/announce.ts";
 import type { NetworkInterface, PolledLink } from "../../network/port.ts";
+import type { Host } from "../../network/standby/types.ts";
 import { run, until } from "../lab/shell.ts";
 
 /** How eth$i is made from the cable's ends near$i and far$i, and which port the switch gets. */
@@ -68,7 +69,7 @@ export class SwitchBench {
   }
 
   /** Starts the polling, in place of an earlier one. */
-  start(cards: readonly NetworkInterface[]): void {
+  start(cards: readonly NetworkInterface[], hosts: readonly Host[] = []): void {
     this.#polled?.close();
     const polled = openPolledInterfaces({
       node: "alpha",
@@ -83,7 +84,7 @@ export class SwitchBench {
       log: (_, text) => void this.log.push(text),
     });
     this.#polled = polled;
-    polled.poll({ downAfter: 200, hosts: [], suspects: [] }, "bench", [{ id: 1, secret: randomBytes(32) }]);
+    polled.poll({ downAfter: 200, hosts, suspects: [] }, "bench", [{ id: 1, secret: randomBytes(32) }]);
   }
 
   async until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { after, type TestContext, test } from "node:test";
 import { startSweeper } from "../../daemon/machine/sweeper.ts";
@@ -335,4 +335,14 @@ test("another machine's MAC address is found without knowing its IP address", as
     true,
   );
   assert.equal(await isMacInUse(MAC, LAN, [PEER], 50), false);
+});
+
+test("a macvlan's rp_filter is loose again after udev has applied Red Hat's settings", async (t) => {
+  holder(t).upkeep.add("lan0", FLOATING, 24, OWN);
+  const path = `/proc/sys/net/ipv4/conf/${MACVLAN}/rp_filter`;
+  // The later rounds have no event of the new link to help them.
+  for (let round = 0; round < 4; round++) {
+    writeFileSync(path, "1");
+    await soon("the repair", () => readFileSync(path, "utf8") === "2\n");
+  }
 });

@@ -5,7 +5,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { inSubnet } from "../../../consensus/ledger/subnet.ts";
-import { plainAddress, type WholeAddress } from "../../kernel/addresscopy.ts";
+import { madePermanent, plainAddress, type WholeAddress } from "../../kernel/addresscopy.ts";
 import type { NeighbourEntry } from "../../kernel/neighbourtable.ts";
 import type { RouteRecord } from "../../kernel/routes.ts";
 import { ruleFor } from "../../kernel/rules.ts";
@@ -56,6 +56,13 @@ export class Belongings {
     return this.carrier !== this.primary.name;
   }
 
+  /** A network manager removes from the standby what it has not configured there. */
+  get isFlushed(): boolean {
+    const [link, before] = [this.#tables.link(this.carrier), this.#remembered];
+    if (!this.isSwitched || link?.carrier !== true || before?.index !== link.index) return false;
+    return before.stationary.some((address) => !this.#tables.has(link.index, address));
+  }
+
   get routers(): string[] {
     return this.#remembered?.routes.flatMap(({ gateway }) => gateway ?? []) ?? [];
   }
@@ -73,7 +80,7 @@ export class Belongings {
   /** Looks at the carrier, unless it is failing. `neighbours` is null if not read. Throws KernelError. */
   remember(neighbours: readonly NeighbourEntry[] | null): void {
     const link = this.#tables.link(this.carrier);
-    if (link === null || !link.up || !link.carrier || !this.isOn(link.name)) return;
+    if (link === null || !link.up || !link.carrier || !this.isOn(link.name) || this.isFlushed) return;
     if (neighbours !== null) this.#noteNeighbours(neighbours.filter(({ index }) => index === link.index));
     if (this.#version === this.#tables.version) return;
     this.#version = this.#tables.version;
@@ -96,7 +103,10 @@ export class Belongings {
     const there = this.#tables.addressesOn(index);
     const stationary = addresses.map((own) => {
       const same = ({ ip }: Cidr): boolean => ip === own.ip;
-      return there.find(same) ?? before?.stationary.find(same) ?? plainAddress(index, own);
+      // No DHCP client renews an address on the standby.
+      return madePermanent(
+        there.find(same) ?? this.#remembered?.stationary.find(same) ?? plainAddress(index, own),
+      );
     });
     const others = there.filter(
       (each) =>
@@ -105,10 +115,11 @@ export class Belongings {
     );
     const isIntact = link?.up === true && link.carrier && this.isOn(from);
     const found = [
+      ...(this.isFlushed ? (this.#remembered?.routes ?? []) : []),
       ...(isIntact || before?.index !== index ? [] : before.routes),
       ...this.#routesOn(from, index),
     ];
-    const routes = [...new Map(found.map((route) => [routeKey(route), route])).values()];
+    const routes = [...new Map(found.map((route) => [`${routeKey(route)} ${route.source}`, route])).values()];
     // The primary's rules stay, and the standby has copies while it carries the addresses.
     const copies = this.#tables.rules.flatMap((rule) =>
       rule.interfaces.includes(name) ? [ruleFor(rule, name, standby.name)] : [],

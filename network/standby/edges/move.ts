@@ -13,6 +13,7 @@ import {
 } from "../../kernel/routes.ts";
 import { addRule, deleteRule, type RuleRecord } from "../../kernel/rules.ts";
 import { KernelError } from "../../kernel/syscalls.ts";
+import { contains } from "../../upkeep/routeplan.ts";
 import type { KernelTables } from "./tables.ts";
 
 export interface Move {
@@ -81,7 +82,7 @@ export function* performMove(move: Move, deps: MoveDeps): Generator<void, void> 
     copied = copy(stillThere(later.splice(0, BATCH)));
     announce(copied);
   }
-  drop(last.reverse());
+  drop(last.reverse().filter(({ index }) => index !== to.index));
 }
 
 type Attempt = (tolerated: readonly string[], act: () => void) => boolean;
@@ -107,15 +108,23 @@ function moveNeighbours({ neighbours, to: { index } }: Move, socket: NetlinkSock
   }
 }
 
-function moveRoutes({ routes, from, to }: Move, socket: NetlinkSocket, attempt: Attempt): void {
+function moveRoutes({ routes, from, to, stationary }: Move, socket: NetlinkSocket, attempt: Attempt): void {
   const isDirect = ({ gateway, index }: RouteRecord): boolean => gateway === null && index !== 0;
+  // If a network manager has removed the stationary address, a floating one has become the subnet's source.
+  const isPromoted = ({ protocol, source, destination }: RouteRecord): boolean =>
+    protocol === PROTOCOL_KERNEL &&
+    source !== null &&
+    !stationary.some(({ ip }) => ip === source) &&
+    stationary.some(({ ip, prefix }) => prefix === destination.prefix && contains(destination, ip));
   // The kernel accepts a gateway only if a direct route leads to it.
   for (const route of [...routes.filter(isDirect), ...routes.filter((each) => !isDirect(each))]) {
     const add = (): boolean =>
       attempt(["EEXIST"], () => addRoute(socket, routeThrough(route, from, to.index), "prepend"));
     const remove = (): boolean => attempt(["ESRCH", "ENODEV", "EINVAL"], () => deleteRoute(socket, route));
-    // IPv6 would merge the copy's next hops with those of the original.
-    if (route.family === 6 && route.index === 0) {
+    if (isPromoted(route)) remove();
+    else if (!route.indexes.includes(from)) add();
+    else if (route.family === 6 && route.index === 0) {
+      // IPv6 would merge the copy's next hops with those of the original.
       remove();
       add();
     } else if (add() || route.protocol === PROTOCOL_KERNEL) remove();

@@ -6,7 +6,7 @@ import { familyOf } from "../../kernel/ipv6.ts";
 import type { NeighbourEntry } from "../../kernel/neighbourtable.ts";
 import { type LinkRecord, openRoute } from "../../kernel/rtnetlink.ts";
 import { KernelError } from "../../kernel/syscalls.ts";
-import type { NetworkInterface } from "../../port.ts";
+import { type NetworkInterface, subnetsOn } from "../../port.ts";
 import { Team, teamsOf } from "../team.ts";
 import {
   type Host,
@@ -168,8 +168,10 @@ export class Polling {
         continue;
       open?.close();
       this.#sockets.delete(name);
-      const families = new Set(primaries.map(({ stationary }) => familyOf(stationary.ip)));
-      const sockets = openPollSockets(link, families, this.#deps.seal, {
+      const subnets = primaries.flatMap((primary) =>
+        subnetsOn(primary).filter(({ ip }) => familyOf(ip) === familyOf(primary.stationary.ip)),
+      );
+      const sockets = openPollSockets(link, subnets, this.#deps.seal, {
         heard: (from, message) => this.#send(team.heard(name, from, message)),
         answered: (ip, mac) => poller.answered(ip, mac),
       });

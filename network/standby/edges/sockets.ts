@@ -1,7 +1,7 @@
 /** The packet sockets through which one interface polls and asks. They need no address on the interface. */
 import { frameFilter, interfaceFilter } from "../../kernel/filter.ts";
 import { macBytes } from "../../kernel/ipv4.ts";
-import { type Family, ip6Text } from "../../kernel/ipv6.ts";
+import { familyOf, ip6Text } from "../../kernel/ipv6.ts";
 import {
   buildQuestion,
   ETH_P_IPV6,
@@ -19,6 +19,8 @@ import {
 } from "../../kernel/packet.ts";
 import type { LinkRecord } from "../../kernel/rtnetlink.ts";
 import { KernelError } from "../../kernel/syscalls.ts";
+import type { Cidr } from "../../port.ts";
+import { contains, networkOf } from "../../upkeep/routeplan.ts";
 import type { PollMessage, Sending } from "../types.ts";
 import { buildPoll, ETH_P_POLL, parsePoll, type Seal } from "./frames.ts";
 
@@ -36,14 +38,15 @@ export interface PollListener {
 
 const [ARP_OPERATION_OFFSET, ARP_REPLY] = [21, 2];
 
-/** `families`: those of the addresses that will be asked for. Throws KernelError. */
+/** `subnets`: those of the addresses that will be asked for. Throws KernelError. */
 export function openPollSockets(
   link: LinkRecord,
-  families: ReadonlySet<Family>,
+  subnets: readonly Cidr[],
   seal: Seal,
   listener: PollListener,
 ): PollSockets {
   const { name, index, mac } = link;
+  const families = new Set(subnets.map(({ ip }) => familyOf(ip)));
   const sockets: PacketSocket[] = [];
   const close = (): void => {
     for (const socket of sockets) socket.close();
@@ -76,7 +79,7 @@ export function openPollSockets(
     try {
       sockets[0]?.send(
         type === "ask"
-          ? question(mac, to, sending.ip)
+          ? question(mac, sending, subnets)
           : buildPoll(seal, mac, to ?? BROADCAST, sending.message),
       );
     } catch (error) {
@@ -87,8 +90,16 @@ export function openPollSockets(
 }
 
 /** The question names no address that can move, so it changes no neighbour's entry for one. */
-function question(mac: string, to: string | null, ip: string): Buffer {
-  if (!ip.includes(":")) return arpQuestion(mac, "0.0.0.0", ip, to ?? BROADCAST);
+function question(
+  mac: string,
+  { to, ip, mayStart }: Sending & { type: "ask" },
+  subnets: readonly Cidr[],
+): Buffer {
+  if (familyOf(ip) === 4) {
+    // No host has the subnet's lowest address, and Linux answers it since 5.14.
+    const subnet = mayStart && subnets.find((each) => each.prefix < 31 && contains(each, ip));
+    return arpQuestion(mac, subnet ? networkOf(subnet).ip : "0.0.0.0", ip, to ?? BROADCAST);
+  }
   const [first = 0, ...rest] = macBytes(mac);
   const linkLocal = [
     0xfe,

@@ -50,7 +50,7 @@ export async function survey({ only, member }: SurveyOptions): Promise<Surveyed[
         if (member !== undefined && message.returned === stamp && sender.node !== member.node)
           link.stations.set(from, sender);
       };
-      opened.push(openPollSockets(link, new Set(), member?.seal ?? UNSIGNED, { heard, answered: () => {} }));
+      opened.push(openPollSockets(link, [], member?.seal ?? UNSIGNED, { heard, answered: () => {} }));
     }
     for (let i = 0; i < TRIES; i++) {
       for (const { link, send } of opened) {

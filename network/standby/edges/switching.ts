@@ -65,8 +65,10 @@ export class Switching {
       this.#prepare(primary.name, belongings);
       this.#prepare(primary.standby.name, belongings);
       const idle = isSwitched ? primary.name : primary.standby.name;
-      if (this.#queued > 0 || this.#troubled.has(primary.name) || !belongings.isOn(idle)) continue;
-      this.perform({ primary, from: idle, to: carrier, why: `${idle} has a stationary address again` });
+      if (this.#queued > 0 || this.#troubled.has(primary.name)) continue;
+      const repeat = (why: string): void => this.perform({ primary, from: idle, to: carrier, why });
+      if (belongings.isOn(idle)) repeat(`${idle} has a stationary address again`);
+      else if (belongings.isFlushed) repeat(`another program has removed the addresses from ${carrier}`);
     }
   }
 
@@ -92,6 +94,7 @@ export class Switching {
       const move = belongings.plan(from, this.#isNode);
       if (move === null) throw new Error(`${to} is gone`);
       const onProblem = (text: string): void => void problems.push(text);
+      if ([...move.stationary, ...move.others].some(({ family }) => family === 6)) enableIpv6(to, onProblem);
       const onRouted = (): void => onSwitched(from, to);
       yield* performMove(move, { socket: this.#socket, tables: this.#tables, announce, onProblem, onRouted });
       const count = move.stationary.length + move.others.length;
@@ -105,7 +108,7 @@ export class Switching {
       problems.push(messageOf(error));
     }
     this.#queued -= 1;
-    if (problems.length > 0 && belongings.isOn(from)) this.#troubled.add(name);
+    if (problems.length > 0 && (belongings.isOn(from) || belongings.isFlushed)) this.#troubled.add(name);
     else this.#troubled.delete(name);
     if (problems.length > 0)
       log("warn", `the switch from ${from} to ${to} is incomplete: ${problems.slice(0, 3).join("; ")}`);
@@ -142,6 +145,16 @@ export class Switching {
         `${name} cannot be prepared for a local switch (${messageOf(error)}); ${remedy}`,
       );
     }
+  }
+}
+
+/** NetworkManager turns IPv6 off on an interface for which it has no IPv6 settings. */
+function enableIpv6(iface: string, onProblem: (text: string) => void): void {
+  const path = `/proc/sys/net/ipv6/conf/${iface}/disable_ipv6`;
+  try {
+    if (readFileSync(path, "utf8").trim() !== "0") writeFileSync(path, "0");
+  } catch (error) {
+    onProblem(`IPv6 cannot be turned on for ${iface}: ${messageOf(error)}`);
   }
 }
 
