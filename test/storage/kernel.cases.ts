@@ -57,7 +57,7 @@ test("an error of ext4, and a path that is gone, are failures after which the di
   const { device, at, member } = await newDisk("frail", 1000);
   await sh(`ln -s ${device} /dev/frail`);
   for (const [fault, why] of [
-    [`echo test >/sys/fs/ext4/${device.slice(5)}/trigger_fs_error`, /read-only/],
+    [`echo test >/sys/fs/ext4/${device.slice(5)}/trigger_fs_error`, /read-only/i],
     ["rm /dev/frail", /the path to .* is gone/],
   ] as const) {
     await start({ ...member, subject: "/dev/frail" });

@@ -76,7 +76,7 @@ test("X6: the group's users of a bind mount are ended, and the users of its sour
 test("a file system that turns read-only, or that somebody unmounts, has failed", async () => {
   const member = memory("failing", `${folder}/failing`, 200);
   for (const [fault, why] of [
-    ["mount -o remount,ro failing", /has become read-only/],
+    ["mount -o remount,ro failing", /read-only/i],
     ["umount -l failing", /is not mounted/],
   ] as const) {
     await start(member);

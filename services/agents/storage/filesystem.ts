@@ -23,13 +23,23 @@ shift 2
 [ -z "$disk" ] || blockdev --flushbufs "$disk" || exit
 said=$(mount "$@" "$at" 2>&1) || { set -f; echo $said; exit 1; }`;
 
+/**
+ * After an error, ext4 may refuse writes while the table still says rw. A file without a name finds that out, and
+ * leaves no trace. A full disk is no failure, because it is as full on every node.
+ */
+const WRITABLE = `
+use Fcntl qw(O_DIRECTORY O_WRONLY);
+my ($O_TMPFILE, $EIO, $EROFS) = (020000000 | O_DIRECTORY, 5, 30);
+die "$!$/" if !sysopen(my $file, $ARGV[0], $O_TMPFILE | O_WRONLY) && ($! == $EIO || $! == $EROFS)`;
+
 /** The cache would hide a lost disk. XFS fails every stat after it has shut down, and statfs asks an NFS server. */
 const EXAMINE = `
 set -e
-disk=$1 at=$2 file=$3
+disk=$1 at=$2 file=$3 mode=$4
 [ -z "$disk" ] || dd if="$disk" of=/dev/null iflag=direct bs=4096 count=1 status=none
 [ -d "$at/." ] || stat "$at/."
 [ -n "$disk" ] || stat -f "$at"
+[ "$mode" = ro ] || perl -e '${WRITABLE}' "$at"
 [ -z "$file" ] || dd if=/dev/zero of="$at/$file" bs=512 count=1 oflag=nofollow conv=fsync,notrunc status=none`;
 
 /** From this `monitor.depth` on, the monitor also writes. */
@@ -129,6 +139,7 @@ async function examine(resource: Resource, place: Place, operation: Operation): 
     disk?.path ?? "",
     at,
     file,
+    isForReading(resource) ? "ro" : "rw",
   ]);
   return status === 0
     ? { state: "running", why: `${subject} is mounted at ${at}` }

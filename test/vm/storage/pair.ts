@@ -104,9 +104,9 @@ ${name === "client" ? "" : "modprobe -a xfs nfsd; rm -rf /etc/leasehold; ln -s /
   }
 
   /** Both still reach the client, the ping targets and the power switch. */
-  async cutLinks(): Promise<void> {
-    this.#isCut = true;
-    const lines = SERVERS.map((name) => `link set ${name}-lan type bridge_slave isolated on`);
+  async cutLinks(isCut = true): Promise<void> {
+    this.#isCut = isCut;
+    const lines = SERVERS.map((name) => `link set ${name}-lan type bridge_slave isolated ${isCut ? "on" : "off"}`);
     await ip(lines, this.rack.lab.plan.switchNamespace);
   }
 
