@@ -5,7 +5,6 @@
 import assert from "node:assert/strict";
 import { after, before, type TestContext, test } from "node:test";
 import { until } from "../lab/shell.ts";
-import { startDaemon } from "./daemon.ts";
 import { Rack } from "./rack.ts";
 import { GROUP, install } from "./storage/files.ts";
 import { DEVICES, HOSTS, PATIENCE_MS, Pair, peerOf, SERVERS, type Server } from "./storage/pair.ts";
@@ -61,7 +60,8 @@ async function takeover(t: TestContext, fault: () => Promise<unknown>): Promise<
 }
 
 async function peerReturns(): Promise<void> {
-  await startDaemon(await pair.boot(peerOf(holder)));
+  await pair.boot(peerOf(holder));
+  await pair.startDaemon(peerOf(holder));
   assert.equal(await pair.settled(GROUP), holder);
 }
 
@@ -87,7 +87,7 @@ step("the disks notice two mounts, and not one after the other", async () => {
 });
 
 step("the imported pair serves NFS 3 and 4.2 from XFS and ext4", async (t) => {
-  for (const name of SERVERS) await startDaemon(pair.machine(name));
+  await Promise.all(SERVERS.map((name) => pair.startDaemon(name)));
   holder = await pair.settled(GROUP);
   await type(t, "fence", "test", peerOf(holder));
   await type(t, "status");
@@ -132,5 +132,7 @@ step("the loss of a disk's path moves the group", async () => {
   pair.disks.xfs.cutPath(holder);
   await pair.mounted(peerOf(holder));
   assert.equal(await pair.settled(GROUP), peerOf(holder));
-  await pair.machine("client").run("for mount in /mnt/*; do echo line >$mount/last && sync $mount/last || exit; done");
+  await pair
+    .machine("client")
+    .run("for mount in /mnt/*; do echo line >$mount/last && sync $mount/last || exit; done");
 });

@@ -103,10 +103,20 @@ ${name === "client" ? "" : "modprobe -a xfs nfsd; rm -rf /etc/leasehold; ln -s /
     return machine;
   }
 
+  /** Resolves when it is ready. Emulation makes optimised code, and questions over TLS, expensive. */
+  async startDaemon(name: Server): Promise<void> {
+    const daemon = `${process.execPath} --no-opt /usr/lib/leasehold/daemon/main.js --config /disk/node.yaml`;
+    const script = `setsid ${daemon} >/disk/log 2>&1 </dev/null &
+until grep -q '${name} is ready' /disk/log; do kill -0 $! || exit; sleep 3; done`;
+    await this.machine(name).run(`: >/disk/log; ${script}`, PATIENCE_MS);
+  }
+
   /** Both still reach the client, the ping targets and the power switch. */
   async cutLinks(isCut = true): Promise<void> {
     this.#isCut = isCut;
-    const lines = SERVERS.map((name) => `link set ${name}-lan type bridge_slave isolated ${isCut ? "on" : "off"}`);
+    const lines = SERVERS.map(
+      (name) => `link set ${name}-lan type bridge_slave isolated ${isCut ? "on" : "off"}`,
+    );
     await ip(lines, this.rack.lab.plan.switchNamespace);
   }
 
