@@ -3,18 +3,18 @@
 cluster: storage
 
 nodes:
-  - {name: left, addresses: [10.77.0.1], power: [{device: pdu, outlet: left}]}
-  - {name: right, addresses: [10.77.0.2], power: [{device: pdu, outlet: right}]}
+  - {name: left, addresses: [10.77.0.1], power: [{device: wti, outlet: left}]}
+  - {name: right, addresses: [10.77.0.2], power: [{device: wti, outlet: right}]}
 
 arbitration:
   targets: [10.77.0.251, 10.77.0.252, 10.77.0.253]
 
 fencing:
   devices:
-    - {name: pdu, type: wti, address: 10.77.0.250, password-file: /etc/leasehold/pdu.password}
+    - {name: wti, type: wti, address: 10.77.0.250, password-file: /etc/leasehold/wti.password}
 
 groups:
-  - name: files
+  - name: nfs
     members:
       - {filesystem: /dev/disk/by-id/wwn-0x600a0b80001, at: /srv/data, type: xfs, options: noatime}
       - {nfs: /srv/data, clients: [10.77.0.0/24]}

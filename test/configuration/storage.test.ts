@@ -12,7 +12,8 @@ const withMembers = (...members: string[]): string =>
   withGroups(`  - {name: files, members: [${members.join(", ")}]}\n`);
 
 test("storage implies hard proofs, and means the same when it is rendered", () => {
-  const full = `{nfs: /srv/data, clients: "*", fsid: 0, options: "ro, all_squash", state: /srv/data/s, grace: 90s, threads: 4, serverName: files, exports: [{path: /srv/data/a b}, {path: /srv/data/c, clients: ["fd00::/64"]}]}`;
+  const full = `{nfs: /srv/data, clients: "*", fsid: 0, options: "ro, all_squash", state: /srv/data/s, grace: 90s,
+      threads: 4, serverName: files, exports: [{path: /srv/data/a b}, {path: /srv/data/c, clients: ["fd00::/64"]}]}`;
   const example = readFileSync(new URL("../../../examples/storage-pair.yaml", import.meta.url), "utf8");
   for (const text of [
     withMembers(DISK),

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Operation } from "../../services/agents/resources/agent.ts";
 import { ocfAgent } from "../../services/agents/resources/ocf.ts";
+import { sendRestartNotice } from "../../services/agents/storage/restartnotice.ts";
 import { withVolumeGroupRules } from "../../services/agents/storage/volumegroup.ts";
 import { tryRun } from "../lab/shell.ts";
 import {
@@ -81,6 +82,11 @@ test("NFS: a busy export is no release, and rpc_pipefs below the state folder is
   await start(member);
   await sh("rpc.statd --no-notify");
   await assert.rejects(start(server), /rpc.statd runs outside the group/);
+  for (const ip of ["127.0.0.1", "::1"])
+    assert.deepEqual(
+      await sendRestartNotice({ ip, state: 3, isCurrent: () => true }, `0 0 0 0 0 ${ip} left`),
+      [],
+    );
   await sh("pid=$(cat /run/rpc.statd.pid); kill $pid; while kill -0 $pid; do sleep 0.2; done");
   await start(server);
   await sh(`mkdir client pool/.leasehold-nfs/rpc_pipefs; mount -t rpc_pipefs none pool/.leasehold-nfs/rpc_pipefs
@@ -107,7 +113,8 @@ test("NFS: an unmount whose server is gone fails at its time-out, and stalls no 
   for (const each of [member, server, remote, bound]) await start(each);
   const bystander = await outsider(t, "cd /");
   await sh(`echo line >near/file
-nft 'add table ip gone; add chain ip gone in { type filter hook input priority 0; }; add rule ip gone in tcp dport 2049 drop'`);
+nft 'add table ip gone; add chain ip gone in { type filter hook input priority 0; }'
+nft 'add rule ip gone in tcp dport 2049 drop'`);
   await outsider(t, `(echo more >>${folder}/near/file) >/dev/null 2>&1 & :`);
   await stop(bound);
   const hanging = assert.rejects(stop(remote, 8000), /did not end|is busy/);

@@ -12,7 +12,17 @@ import { prepareImages } from "./images.ts";
 import { NoMachines } from "./needs.ts";
 
 const SHORT = ["ways"];
-const SCENES = [...SHORT, "guard", "standby", "addresses", "three", "watchdog", "powerloss"];
+const SCENES = [
+  ...SHORT,
+  "guard",
+  "standby",
+  "addresses",
+  "three",
+  "watchdog",
+  "powerloss",
+  "disks",
+  "storage",
+];
 
 const { values } = parseArgs({
   options: {

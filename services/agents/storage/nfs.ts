@@ -1,10 +1,11 @@
 /** Runs the kernel's NFS server so that clients take its successor for the same server after a restart (X7). */
 import { createHash } from "node:crypto";
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import type { NfsExport, Resource } from "../../port.ts";
 import { emptyCgroup, processesIn } from "../cgroup.ts";
+import { plain } from "../checks/answers.ts";
 import { findProgram } from "../exec.ts";
 import { groupOf } from "../files.ts";
 import {
@@ -16,7 +17,8 @@ import {
 } from "../resources/agent.ts";
 import { enabledUnits, namesIn, textOf } from "./kernelfiles.ts";
 import { isWithin, listMounts, unescaped } from "./mounts.ts";
-import { CLEAR, NOTIFY, RECORD_CONNECTIONS, RUN, START, STOP } from "./nfsscripts.ts";
+import { CLEAR, RECORD_CONNECTIONS, RUN, START, STOP } from "./nfsscripts.ts";
+import { sendRestartNotice } from "./restartnotice.ts";
 import { tickle } from "./tickle.ts";
 
 const DAEMONS = ["nfsdcld", "rpc.statd", "rpc.mountd"];
@@ -34,13 +36,7 @@ export function nfsAgent(resource: Resource): ResourceAgent {
     start: (operation) => start(resource, operation),
     monitor: (operation) => monitor(resource, operation),
     objection: async () => objection(),
-    async announced({ launch }, ip) {
-      const connections = textOf(`${RUN}/before/connections`);
-      const again = wait(TICKLE_AGAIN_MS);
-      await tickle(ip, connections).finally(() => succeed("sm-notify", launch(script(NOTIFY, ip))));
-      // Not awaited, because the next address waits for this operation. By then this address may be gone.
-      again.then(() => tickle(ip, connections)).catch(() => {});
-    },
+    announced: callClients,
     async stop({ run, cgroup, timeout }) {
       if (!existsSync(RUN)) return;
       await succeed("the stop of the NFS server", run(script(STOP)));
@@ -48,6 +44,28 @@ export function nfsAgent(resource: Resource): ResourceAgent {
       await succeed(`the removal of ${RUN}`, run(script(CLEAR)));
     },
   };
+}
+
+/** The repetitions are not awaited, because the next address waits for this operation. */
+async function callClients({ warn }: Operation, ip: string): Promise<void> {
+  const before = `${RUN}/before`;
+  const startedAt = () => statSync(before, { throwIfNoEntry: false })?.ctimeMs;
+  const started = startedAt();
+  const notice = {
+    ip,
+    state: readFileSync(`${before}/state`).readInt32LE(),
+    isCurrent: () => startedAt() === started,
+  };
+  const records = namesIn(`${before}/sm.bak`).map((name) => textOf(`${before}/sm.bak/${name}`));
+  void sendRestartNotice(notice, records.join("\n")).then((silent) => {
+    if (silent.length > 0) warn(`NFSv3 locks may be lost: no statd answers on ${plain(silent.join(", "))}`);
+  });
+  const connections = textOf(`${before}/connections`);
+  await tickle(ip, connections);
+  // By then the address may be gone.
+  wait(TICKLE_AGAIN_MS)
+    .then(() => tickle(ip, connections))
+    .catch(() => {});
 }
 
 function objection(): string | null {

@@ -48,7 +48,7 @@ mkdir -p "$run/pipefs" "$run/before" "$run/statd" "$folder"
 perl -e '${PREPARE}' "$run" "$folder"
 # statd would not record a client again that it finds in sm/.
 retire
-cp -a "$state/sm" "$state/sm.bak" "$state/state" "$state/connections" "$run/before/"
+cp -a "$state/sm.bak" "$state/state" "$state/connections" "$run/before/"
 
 [ -d /proc/fs/nfsd ] && [ -d /proc/sys/fs/nfs ] || modprobe nfsd
 [ -e /proc/fs/nfsd/threads ] || mount -t nfsd nfsd /proc/fs/nfsd
@@ -66,12 +66,11 @@ while [ $# -gt 0 ]; do exportfs -i -o "$1" "$2"; shift 2; done
 [ -s /var/lib/nfs/etab ] || { echo "nothing is exported; give the member clients, or fill /etc/exports"; exit 1; }
 rpc.mountd
 # NFSv4.1 clients give up their locks if the server has another name than before.
-exec unshare --uts sh -ec 'echo "$0" > /proc/sys/kernel/hostname; exec rpc.nfsd "$@"' \\
-  "$name" --lease-time "$grace" --grace-time "$grace" "$threads"`;
-
-/** A client accepts the notice only from the address that it has mounted. Each run uses up its copy of the list. */
-export const NOTIFY = `${COMMON}
-cp -a "$run/before" "$run/notify-$1" && exec sm-notify -f -n -P "$run/notify-$1" -v "$1"`;
+unshare --uts sh -ec 'echo "$0" > /proc/sys/kernel/hostname; exec rpc.nfsd "$@"' \\
+  "$name" --lease-time "$grace" --grace-time "$grace" "$threads"
+# Without NFSv3 locks to reclaim, new locks need not wait.
+set -- "$run"/before/sm.bak/*
+[ -e "$1" ] || echo Y > /proc/fs/lockd/nlm_end_grace || :`;
 
 export const RECORD_CONNECTIONS = `${COMMON}
 # chown -R on the export reaches the state too. Say so before a takeover depends on it.

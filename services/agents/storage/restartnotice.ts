@@ -33,7 +33,13 @@ function xdr(item: Item): Buffer {
 }
 
 /** One call of RFC 5531, without credentials. `what` is program, version and procedure. Rejects without an answer. */
-async function call(socket: Socket, host: string, port: number, what: number[], args: Item[]): Promise<Buffer> {
+async function call(
+  socket: Socket,
+  host: string,
+  port: number,
+  what: number[],
+  args: Item[],
+): Promise<Buffer> {
   const id = randomInt(2 ** 31);
   const accepted = Buffer.concat([id, 1, 0, 0, 0, 0].map(xdr));
   socket.send(Buffer.concat([id, 0, 2, ...what, 0, 0, 0, 0, ...args].map(xdr)), port, host);
@@ -44,14 +50,22 @@ async function call(socket: Socket, host: string, port: number, what: number[], 
 
 async function statdPort(socket: Socket, host: string, ipv6: boolean): Promise<number> {
   const ask = (version: number, ...args: Item[]) =>
-    call(socket, host, RPCBIND.port, [RPCBIND.program, version, RPCBIND.lookUp], [STATD.program, STATD.version, ...args]);
+    call(
+      socket,
+      host,
+      RPCBIND.port,
+      [RPCBIND.program, version, RPCBIND.lookUp],
+      [STATD.program, STATD.version, ...args],
+    );
   if (!ipv6) return (await ask(2, UDP, 0)).readUInt32BE();
   const [, high, low] = /\.(\d+)\.(\d+)\0*$/.exec((await ask(3, "udp6", "", "")).toString("latin1")) ?? [];
   return Number(high) * 256 + Number(low);
 }
 
 async function tryOnce({ ip, state }: RestartNotice, host: string): Promise<boolean> {
-  const socket = createSocket(isIPv6(ip) ? "udp6" : "udp4").unref().on("error", () => {});
+  const socket = createSocket(isIPv6(ip) ? "udp6" : "udp4")
+    .unref()
+    .on("error", () => {});
   try {
     await once(socket.bind(0, ip), "listening");
     const port = await statdPort(socket, host, isIPv6(ip));

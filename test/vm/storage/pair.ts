@@ -19,6 +19,8 @@ export const WTI = { host: "10.77.0.250", port: 23, password: "ips800" } as cons
 export const DEVICES = { xfs: "/dev/vdd", ext4: "/dev/vde" } as const;
 /** A daemon's start takes a minute of processor time here. */
 export const PATIENCE_MS = 600_000;
+const AS_SERVER =
+  "modprobe -a xfs nfsd; rm -rf /etc/leasehold; ln -s /disk /etc/leasehold; ln -sf /disk/exports /etc/";
 
 export class Pair {
   readonly rack: Rack;
@@ -99,7 +101,7 @@ ${Object.entries(HOSTS)
   .join("\n")}
 ip link set lo up; ip addr add ${HOSTS[name]}/24 dev eth0; ip link set eth0 up
 mkdir /run/rpcbind; rpcbind
-${name === "client" ? "" : "modprobe -a xfs nfsd; rm -rf /etc/leasehold; ln -s /disk /etc/leasehold; ln -sf /disk/exports /etc/"}`);
+${name === "client" ? "" : AS_SERVER}`);
     return machine;
   }
 
