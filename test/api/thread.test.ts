@@ -79,7 +79,8 @@ for (const [fault, logged] of [
   test(`a thread that ${fault} is started again, and leaves nothing in the engine`, async () => {
     view.free = false;
     view.gone.length = 0;
-    const waiting = leases.acquire("job", { wait: 120_000 });
+    // After half the TTL the client would need a longer renewal than the fixture gives.
+    const waiting = leases.acquire("job", { wait: 120_000, ttl: 120_000 });
     const watch = leases.watch("");
     await watch.next();
     await soon("the wait", () => view.gone.length === 1);
