@@ -32,7 +32,7 @@ export const usualConfig = (): string => process.env.LEASEHOLD_CONFIG ?? USUAL_C
 async function findTarget({ config, socket, endpoint, secrets }: Where): Promise<Target> {
   if (endpoint !== undefined) {
     if (!/^(\[[0-9a-fA-F:.]+\]|[^:\s]+):\d{1,5}$/.test(endpoint)) {
-      const text = `--endpoint ${endpoint}: expected HOST:PORT, an IPv6 address in brackets`;
+      const text = `--endpoint ${endpoint}: expected HOST:PORT, an IPv6 address in brackets; the usual port is 7411`;
       throw new LeaseholdError("invalid-argument", text);
     }
     if (secrets === undefined) {

@@ -169,9 +169,11 @@ function readiness({ role, standby, ready, reason }: Member, groups: readonly st
 
 /** Why a node is not ready, or not for some groups, where that is too long for its column. */
 function objections({ name, role, standby, ready, reason }: Member, groups: readonly string[]): string[] {
-  if (role === "witness" || standby !== "") return [];
+  if (role === "witness") return [];
+  // Also on standby: a resource that is active there keeps its group from every node (X3).
   const unfit = unfitFor(reason, groups);
   if (unfit !== null) return [...unfit].map(([why, of]) => `! ${name}: not for ${few(of)}: ${why}`);
+  if (standby !== "") return [];
   return reason.length > SHORT_CHARS_MAX ? [`! ${name}: ${ready ? "" : "not ready: "}${reason}`] : [];
 }
 

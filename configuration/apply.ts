@@ -104,7 +104,11 @@ function checkIdentity({ reading, fields, cluster, nodes }: Written, current: Cl
   const missing = [...known.keys()].filter((name) => !written.has(name));
   // A node whose name could not be read may be the missing one.
   if (missing.length > 0 && !written.has(null) && isGiven(fields("nodes")))
-    reading.complain(fields("nodes"), `${missing.join(", ")} is missing; the set of nodes ${keep}`);
+    reading.complain(
+      fields("nodes"),
+      `${missing.join(", ")} is missing; the set of nodes ${keep}. ` +
+        "Begin with the one in force: leasehold config",
+    );
 }
 
 function warningsOf(document: ClusterDocument, context: ApplyContext, reach: Reach): string[] {

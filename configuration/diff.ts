@@ -224,7 +224,7 @@ function bodyLines(what: string, before: MemberSpec, after: MemberSpec): string[
   ];
   if (before.type === "resource" && after.type === "resource")
     lines.push(
-      ...environmentLines(`${what}:`, before.parameters, after.parameters),
+      ...environmentLines(`${what}: parameters`, before.parameters, after.parameters),
       ...change(`${what}: monitor`, formatMonitor(before.monitor), formatMonitor(after.monitor)),
     );
   if (before.type !== "command" || after.type !== "command")

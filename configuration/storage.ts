@@ -24,6 +24,9 @@ export const filesystem: ResourceSyntax = {
     const options = readOptions(reading, fields("options"), /^(remount|move|bg|nofail)$/);
     refuseRestarts(reading, fields("restarts"));
     if (subject === null || at === null) return null;
+    // Only a file system without a device, such as tmpfs or ZFS, has a bare name.
+    if (!/^\/|[=:]/.test(subject) && /^(|auto|ext\d|xfs|btrfs)$/.test(type ?? ""))
+      return reading.wrong(fields("filesystem"), expected);
     if (SYSTEM_FOLDER.test(at)) return reading.wrong(fields("at"), "a folder that the system can do without");
     claims.take("mount point", at, owner, fields("at"));
     if (/^(\/dev\/|[A-Z]+=)/.test(subject)) claims.take("disk", subject, owner, fields("filesystem"));

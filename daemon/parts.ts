@@ -9,7 +9,7 @@ import type { Dropped } from "../consensus/transport/dropcounters.ts";
 import type { HeartbeatSocket, PeerStreams } from "../consensus/transport/port.ts";
 import type { Envelope } from "../consensus/types.ts";
 import type { DeviceWatch } from "../fencing/edges/devicewatch.ts";
-import type { DeviceFacts } from "../fencing/failoverreadiness.ts";
+import type { DeviceFacts, PeerOutletFailure } from "../fencing/failoverreadiness.ts";
 import type { Alarm } from "../network/kernel/alarm.ts";
 import type { Holder } from "../services/holder.ts";
 import type { MachineAction } from "./machine/actions.ts";
@@ -44,6 +44,7 @@ export interface NodeParts {
   readonly dropCounters?: () => readonly { readonly where: string; readonly dropped: readonly Dropped[] }[];
   /** The fence devices, and when each last answered. Absent if there are none. */
   readonly devices?: () => readonly DeviceFacts[];
+  readonly peerOutlets?: () => readonly PeerOutletFailure[];
   /** Reads the outlets of a node now. */
   readonly inspectDevices?: DeviceWatch["round"];
   /** The state of this machine's interfaces, clock and log. */

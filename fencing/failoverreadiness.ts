@@ -60,6 +60,11 @@ export interface DeviceFacts {
   readonly trouble?: string;
 }
 
+/** An outlet whose newest query has failed on the node `from`. */
+export interface PeerOutletFailure extends Required<Omit<DeviceFacts, "answeredAt">> {
+  readonly from: NodeId;
+}
+
 /** Facts that apply to a pair only. */
 export interface PairFacts {
   readonly arbitration: {
@@ -87,6 +92,7 @@ export interface ReadinessFacts {
   readonly nodes: readonly NodeFacts[];
   readonly groups: readonly GroupFacts[];
   readonly devices: readonly DeviceFacts[];
+  readonly peerOutlets?: readonly PeerOutletFailure[];
   /** Null unless exactly two nodes vote. */
   readonly pair: PairFacts | null;
   /** What serves on this machine without a lease (R15). */
@@ -176,7 +182,33 @@ function unfenced(facts: ReadinessFacts, dead: NodeId, now: Millis): Obstacle[] 
   if (facts.pair !== null) return [];
   return facts.groups
     .filter(({ holder, hard, resting }) => holder === dead && hard === true && !resting)
-    .flatMap(({ name }) => withoutProof(facts, dead, `${name} stays down`, now) ?? []);
+    .flatMap(
+      (group) => withoutProof(facts, dead, `${group.name} stays down`, now) ?? unarmed(facts, dead, group),
+    );
+}
+
+const isSameOutlet = (a: DeviceFacts, b: PeerOutletFailure): boolean =>
+  a.name === b.name && a.node === b.node && a.level === b.level;
+
+/** The possible successors that can use no level of `dead`. Only the successor fires (F1). */
+function unarmed(
+  { nodes, devices, peerOutlets = [] }: ReadinessFacts,
+  dead: NodeId,
+  group: GroupFacts,
+): Obstacle[] {
+  if (nodes.some(({ name, watchdog }) => name === dead && watchdog === true)) return [];
+  const outlets = devices.filter(({ node }) => node === dead);
+  return group.others.flatMap(({ node, fit }) => {
+    const failing = outlets.filter((outlet) =>
+      peerOutlets.some((each) => each.from === node && isSameOutlet(outlet, each)),
+    );
+    if (!fit || !outlets.every(({ level }) => failing.some((each) => each.level === level))) return [];
+    return {
+      dead,
+      of: `${group.name} may stay down`,
+      why: `${node} may be its successor, and cannot switch ${dead} off`,
+    };
+  });
 }
 
 /** Why nothing could be decided without `dead`; null when it could. */
@@ -291,7 +323,8 @@ function stranded({ groups }: ReadinessFacts, dead: NodeId): Obstacle[] {
 }
 
 /** Problems that an operator should fix before the next failure. */
-function warningsOf({ nodes, devices, pair, foreign, troubles }: ReadinessFacts, now: Millis): string[] {
+function warningsOf(facts: ReadinessFacts, now: Millis): string[] {
+  const { nodes, devices, peerOutlets = [], pair, foreign, troubles } = facts;
   const found: string[] = [...troubles];
   for (const { name, heard } of nodes) if (!heard) found.push(`${name} is away`);
   if (pair?.arbitration?.acceptNonTransitiveRisk === true) found.push(RISK_SENTENCE);
@@ -305,6 +338,15 @@ function warningsOf({ nodes, devices, pair, foreign, troubles }: ReadinessFacts,
     const state = device.trouble === undefined ? since : `fails: ${device.trouble}`;
     found.push(`fence device ${device.name}, which switches ${device.node} off, ${state}`);
   }
+  // What fails here too has been said above.
+  const elsewhere = peerOutlets.filter((each) =>
+    devices.some((own) => isSameOutlet(own, each) && isFresh(own, now)),
+  );
+  found.push(
+    ...new Set(
+      elsewhere.map(({ name, from, trouble }) => `fence device ${name} fails on ${from}: ${trouble}`),
+    ),
+  );
   for (const { name, paths, livePaths, heard } of nodes) {
     if (!heard || paths === 0) continue;
     if (paths === 1)

@@ -26,7 +26,8 @@ function unheard({ members, node }: StatusReply): string | null {
 export const founded: Goal = (status) => {
   if (status.revision === 0) return unheard(status) ?? "the nodes have not elected a leader";
   const unready = status.members.find(({ ready, role }) => !ready && role !== "witness");
-  if (unready !== undefined) return `${unready.name} is not ready: ${unready.reason}`;
+  if (unready !== undefined)
+    return `${unready.name} is not ready${unready.reason ? `: ${unready.reason}` : " yet"}`;
   const idle = status.groups.find(({ state }) => state !== "running");
   return idle === undefined ? null : `${idle.name} does not run: ${idle.trouble || idle.reason}`;
 };
@@ -62,17 +63,14 @@ export async function waitUntil(goal: Goal, { runtime }: Places, daemon: Launche
   }
 }
 
-export function reportFounding(
-  { cluster, members, groups, warnings, outlook }: StatusReply,
-  places: Places,
-): void {
+export function reportFounding({ cluster, members, groups, warnings, outlook }: StatusReply): void {
   print(`\nCluster ${cluster} is founded: ${members.map(({ name }) => name).join(", ")}.`);
   for (const { address, holder } of groups) print(`${address} answers on ${holder}.`);
   for (const warning of warnings) print(`Warning: ${warning}`);
   if (outlook?.survives === false && members.length < 3) print(`Warning: ${outlook.sentence}`);
   const ip = groups[0]?.address.split("/")[0] ?? "ADDRESS";
   print(`
-Next, on any one node, edit ${places.document} and run: leasehold apply -f ${places.document}
+Next, on any one node, run \`leasehold config > cluster.yaml\`, add to it, and \`leasehold apply -f cluster.yaml\`:
   a service, below the address:  - unit: nginx.service
   a check, below the service:      check: {http: "http://${ip.includes(":") ? `[${ip}]` : ip}/"}
   a power device:                see fencing.md in the manual, then: leasehold fence test NODE

@@ -84,7 +84,7 @@ export async function create(cluster: string, options: CreateOptions): Promise<v
   } finally {
     stopAnswering();
   }
-  reportFounding(await waitUntil(founded, places, await launch(places)), places);
+  reportFounding(await waitUntil(founded, places, await launch(places)));
 }
 
 /** Checks the options and this machine, and asks the questions. */

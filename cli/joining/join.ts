@@ -48,7 +48,7 @@ export async function join(target: string, options: JoinOptions): Promise<void> 
   try {
     const goal = offer.name === null ? founded : joined(offer.votes);
     const status = await waitUntil(goal, places, await launch(places));
-    if (offer.name === null) return reportFounding(status, places);
+    if (offer.name === null) return reportFounding(status);
     print(`\n${status.node} has joined cluster ${status.cluster} as a ${offer.votes ? "voter" : "learner"}.`);
     for (const warning of status.warnings) print(`Warning: ${warning}`);
     print("Next, install the groups' services here, and run: leasehold doctor");

@@ -108,7 +108,11 @@ export async function renewKey(name: string | undefined, options: IssueOptions):
   const may = listed?.may ?? (old === null ? null : rightsIn(new X509Certificate(old.cert).subjectAltName));
   if (may === null && existsSync(options.config) && readSettings(options.config).node === name)
     return renewOwnKey(authority, options);
-  if (may === null || listed?.serials.length === 0) {
+  if (listed?.serials.length === 0) {
+    const text = `no valid key ${name} is left: it is revoked. For a new one: leasehold keys add ${name} --may RIGHT`;
+    throw new LeaseholdError("not-found", text);
+  }
+  if (may === null) {
     const text = `no valid key ${name} is listed or in ${directory}. For a node, run \`leasehold keys renew\` on it`;
     throw new LeaseholdError("not-found", text);
   }

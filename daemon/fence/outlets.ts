@@ -42,12 +42,24 @@ export async function inspectHere(parts: NodeParts, outlet: Outlet): Promise<Ins
   return openDevice(spec).inspect(outlet.outlet, spec.timeout);
 }
 
+/** The peers that may have to switch `node` off. */
+export const shootersAt = (parts: NodeParts, node: NodeId): NodeId[] =>
+  (parts.replica.ledger.document?.nodes ?? [])
+    .filter(
+      ({ name, role }) => name !== parts.self && name !== node && role !== "witness" && isHeard(parts, name),
+    )
+    .map(({ name }) => name);
+
 /** A peer reads this node's own outlets. It is the peer that must reach them, and many hosts cannot reach their BMC. */
-async function inspectOwn(parts: NodeParts, outlet: Outlet): Promise<Inspection> {
-  const { self, calls, replica } = parts;
-  const peer = replica.ledger.document?.nodes.find(
-    ({ name, role }) => name !== self && role !== "witness" && isHeard(parts, name),
-  )?.name;
+const inspectOwn = (parts: NodeParts, outlet: Outlet): Promise<Inspection> =>
+  inspectFrom(parts, shootersAt(parts, parts.self)[0], outlet);
+
+export async function inspectFrom(
+  parts: NodeParts,
+  peer: NodeId | undefined,
+  outlet: Outlet,
+): Promise<Inspection> {
+  const { calls } = parts;
   if (peer === undefined || calls?.isAllowed !== true) return inspectHere(parts, outlet);
   try {
     const read = (await calls.ask(

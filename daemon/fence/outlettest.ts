@@ -1,7 +1,7 @@
 /** `leasehold fence test`: whether a node's outlets are the right ones. */
 import { strictMajority } from "../../fencing/arbitration.ts";
 import { diskOf } from "../status/disk.ts";
-import { describeOutlet, isHeard } from "./outlets.ts";
+import { describeOutlet, inspectFrom, isHeard, shootersAt } from "./outlets.ts";
 import { awaitTakeover, type Switching, switchOff, switchOn, within } from "./switching.ts";
 
 /** A server can take many minutes to boot. */
@@ -22,6 +22,13 @@ export async function testByReading({ parts, node, report }: Switching): Promise
     throw new Error(`not every outlet of ${node} can be relied on; nothing was switched`);
   if (!isHeard(parts, node) || readings.some(({ read }) => read.status === "off"))
     throw new Error(`the devices answer, but ${node} is silent, so its outlets cannot be compared with it`);
+  // One peer has read this node's own outlets already.
+  for (const peer of shootersAt(parts, node).slice(node === parts.self ? 1 : 0))
+    for (const { outlet } of readings) {
+      const read = await inspectFrom(parts, peer, outlet);
+      if (read.status === null)
+        throw new Error(`${peer} could not switch ${node} off by ${describeOutlet(outlet)}: ${read.trouble}`);
+    }
   const named = readings.every(({ read }) => read.status !== null && read.label === node);
   return (
     `${node} runs, and its outlets are on${named ? " and carry its name" : ""}. Nothing was switched; ` +

@@ -29,6 +29,7 @@ import { createHolder } from "../../services/holder.ts";
 import type { HandedOver } from "../../services/types.ts";
 import type { ApiThread } from "../api/thread.ts";
 import { inspectOutlet } from "../fence/outlets.ts";
+import { hearOutlets, reportOutlets } from "../fence/peeroutlets.ts";
 import { directPolling } from "../interfaces/engineside.ts";
 import { keepRenewing } from "../keys/renewal.ts";
 import { EventLoop } from "../loop.ts";
@@ -110,6 +111,7 @@ export async function assemble(
   const deviceWatch: DeviceWatch = watchDevices({
     document,
     inspect: (node, outlet) => inspectOutlet(parts, node, outlet),
+    afterRound: () => reportOutlets(parts, deviceWatch.facts()),
     note,
     now: bootNow,
   });
@@ -129,7 +131,7 @@ export async function assemble(
   };
   const basic = nodeParts(deps, opened);
   const selfFence = openSelfFence(deps, replica, basic.holder);
-  const parts = { ...basic, selfFence };
+  const parts = { ...basic, selfFence, peerOutlets: hearOutlets(basic) };
   loop.connect(parts);
   // The store may fail while no write is pending. That must not stay hidden until the next failover.
   void storage.store.failed.then((error) => parts.onPoisoned(error.message));

@@ -35,6 +35,7 @@ export function readinessNow(parts: NodeParts, foreign: readonly string[]): Outl
     nodes,
     groups: groupsOf(parts, nodes),
     devices: devices?.() ?? [],
+    peerOutlets: parts.peerOutlets?.() ?? [],
     pair: pairFacts(parts, nodes),
     foreign,
     cutOff: parts.condition?.cutOff() ?? null,

@@ -13,6 +13,7 @@ export interface DeviceWatchOptions {
   readonly now: () => Millis;
   /** Told when an outlet begins to fail, and when it works again. */
   readonly note?: (level: "info" | "warn", text: string) => void;
+  readonly afterRound?: () => void;
   /** Milliseconds between two rounds; when something did not answer, a tenth of it. */
   readonly every?: Millis;
 }
@@ -49,6 +50,7 @@ export function watchDevices({
   inspect,
   now,
   note,
+  afterRound,
   every = EVERY_MS,
 }: DeviceWatchOptions): DeviceWatch {
   const answers = new Map<string, Pick<DeviceFacts, "answeredAt" | "trouble">>();
@@ -76,6 +78,7 @@ export function watchDevices({
     }
     const known = new Set(outletsOf(document()).map(({ key }) => key));
     for (const key of answers.keys()) if (!known.has(key)) answers.delete(key);
+    if (!closed) afterRound?.();
     return readings;
   };
 

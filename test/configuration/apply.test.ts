@@ -139,7 +139,8 @@ test("name, nodes, addresses, votes and ports of a running cluster stay", () => 
   );
   assert.deepEqual(lines, [
     "c.yaml:1: cluster: is store; this cluster is shop, and keeps its name",
-    "c.yaml:3: nodes: gamma is missing; the set of nodes cannot be changed by applying a document",
+    "c.yaml:3: nodes: gamma is missing; the set of nodes cannot be changed by applying a document. " +
+      "Begin with the one in force: leasehold config",
     "c.yaml:4: nodes[0].voter: whether alpha votes cannot be changed by applying a document: expected true",
     "c.yaml:5: nodes[1].addresses: the addresses of beta cannot be changed by applying a document: " +
       "expected 10.0.0.2, 10.1.0.2",

@@ -41,6 +41,8 @@ test("X7: the export lies between the disk and the address, whatever the written
 test("storage that would not survive a takeover is refused", () => {
   const cases: [RegExp, ...string[]][] = [
     [/at: is missing/, "{filesystem: /dev/sdb}"],
+    [/expected a device/, "{filesystem: sdb1, at: /mnt}"],
+    [/expected a device/, "{filesystem: dev/sdb1, at: /mnt, type: xfs}"],
     [/the system can do without/, "{filesystem: /dev/sdb, at: /srv/..}"],
     [/already used/, DISK, "{filesystem: LABEL=data, at: /mnt}"],
     [/moves the whole group/, "{filesystem: /dev/sdb, at: /mnt, restarts: {limit: 1}}"],

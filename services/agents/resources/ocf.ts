@@ -1,4 +1,5 @@
 /** Calls a resource agent by the OCF resource agent API 1.1. */
+import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { Resource } from "../../port.ts";
 import { WRONG_EVERYWHERE, WRONG_HERE } from "../../resources.ts";
@@ -31,6 +32,8 @@ const LASTING: Readonly<Record<number, string>> = {
   5: WRONG_HERE,
   6: WRONG_EVERYWHERE,
 };
+/** Agents keep their state here. Pacemaker makes it, and otherwise only systemd does. */
+const STATE_FOLDER = "/run/resource-agents";
 const UNIMPLEMENTED = 3;
 const SECRET = /pass|secret|token|key$/i;
 
@@ -45,6 +48,14 @@ export function ocfEnvironment(subject: string, instance: string): Record<string
     OCF_RESOURCE_TYPE: type,
     OCF_OUTPUT_FORMAT: "text",
   };
+}
+
+function makeStateFolder(): void {
+  try {
+    mkdirSync(STATE_FOLDER, { mode: 0o1755 });
+  } catch {
+    // It is there, or an agent that needs it will say so.
+  }
 }
 
 export function ocfAgent({ subject, parameters, monitor }: Resource): ResourceAgent {
@@ -71,6 +82,7 @@ export function ocfAgent({ subject, parameters, monitor }: Resource): ResourceAg
   return {
     async start(operation) {
       const { run, launch } = operation;
+      makeStateFolder();
       // What runs already has no guard, and the agent's start would leave it so.
       if (works(await examine(operation))) await succeed(subject, call(launch, "stop", operation));
       const started = await call(launch, "start", operation);

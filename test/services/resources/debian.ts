@@ -55,7 +55,8 @@ const CASES: Record<string, Case> = {
   },
 };
 
-mkdirSync("/run/resource-agents");
+// The product makes this folder itself; the tester does not.
+if (process.env.OCF_TESTER) mkdirSync("/run/resource-agents");
 for (const [type, { params, prepare = ":", look, breakIt, server }] of Object.entries(CASES)) {
   const program = ocfProgram(`heartbeat:${type}`);
   const skip = (server === "" || !existsSync(program)) && "not installed";

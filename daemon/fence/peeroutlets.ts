@@ -1,0 +1,31 @@
+/** Which outlets the other nodes cannot use. Any of them may have to fire, with its own agents, files and routes. */
+import type { NodeId } from "../../consensus/core/types.ts";
+import type { DeviceFacts, PeerOutletFailure } from "../../fencing/failoverreadiness.ts";
+import type { NodeParts } from "../parts.ts";
+import { isHeard, namesOf, shootersAt } from "./outlets.ts";
+
+const FAILING = "fence-failing";
+
+/** Each report replaces the node's last one, so a lost report is made good after the next round of queries. */
+export function reportOutlets(parts: NodeParts, facts: readonly DeviceFacts[]): void {
+  const { self, calls } = parts;
+  if (facts.length === 0 || calls?.isAllowed !== true) return;
+  const failing = facts.filter(({ trouble }) => trouble !== undefined);
+  for (const peer of namesOf(parts))
+    if (peer !== self && isHeard(parts, peer)) calls.tell(peer, FAILING, failing);
+}
+
+/** Collects the reports. The result lists the failures of those nodes that could be asked to fire. */
+export function hearOutlets(parts: NodeParts): () => PeerOutletFailure[] {
+  const reports = new Map<NodeId, readonly DeviceFacts[]>();
+  parts.calls?.serve(FAILING, (from, body) => {
+    reports.set(from, body as DeviceFacts[]);
+    return null;
+  });
+  return () =>
+    [...reports].flatMap(([from, failing]) =>
+      failing
+        .filter(({ node }) => shootersAt(parts, node).includes(from))
+        .map(({ name, node, level, trouble = "" }) => ({ from, name, node, level, trouble })),
+    );
+}
