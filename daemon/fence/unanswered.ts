@@ -19,7 +19,8 @@ export function unansweredWarnings(parts: NodeParts): string[] {
     if (heardAt > at || isHeard(parts, node) || !isAwaited(parts, node)) return [];
     return [
       `${node} is silent, and its fence device does not answer either (${devices}). ` +
-        `Both may have lost power, but nothing proves that. If you have seen that ${node} is off, run: ` +
+        "Both may have lost power, or it still runs and this node cannot use the device. " +
+        `If you have seen that ${node} is off, run: ` +
         `leasehold fence confirm ${node}`,
     ];
   });

@@ -499,3 +499,9 @@ test("upgrade says what the next level waits for, and finish ends with 1 while a
   assert.equal(refused.code, 1);
   assert.equal(JSON.parse(refused.out).text, "beta speaks level 1 only");
 });
+
+test("status names a resource that is active on a node on standby", () => {
+  const reason = "not for web (web.data is active without Leasehold)";
+  const text = render({ ...STATUS, members: [{ ...STATUS.members[0]!, standby: "anna", reason }] });
+  assert.match(text, /^! alpha: not for web: web.data is active/m);
+});
