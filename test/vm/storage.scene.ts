@@ -102,6 +102,7 @@ step("the holder's power is cut", async (t) => {
   await takeover(t, () => pair.machine(holder).kill());
   await type(t, "fence", "history");
   await peerReturns();
+  await type(t, "doctor");
 });
 
 step("the holder is frozen", async (t) => {

@@ -116,7 +116,7 @@ until grep -q '${name} is ready' /disk/log; do kill -0 $! || exit; sleep 3; done
   /** Both still reach the client, the ping targets and the power switch. */
   async cutLinks(isCut = true): Promise<void> {
     this.#isCut = isCut;
-    const lines = SERVERS.map(
+    const lines = SERVERS.filter((name) => !this.machine(name).hasEnded).map(
       (name) => `link set ${name}-lan type bridge_slave isolated ${isCut ? "on" : "off"}`,
     );
     await ip(lines, this.rack.lab.plan.switchNamespace);
