@@ -281,10 +281,20 @@ export function move(
         if (arrived) return undone(`${to} lost ${group} before it ran there; ${now}`);
         return undone(`${group} stays on ${lease.holder?.node ?? "nobody"}: the move was taken back`);
       }
-      return lease.state === "vacant" ? step("released", `${group} was stopped and released`) : null;
+      if (lease.state === "vacant") return step("released", `${group} was stopped and released`);
+      const delay = slowStopOf(lease);
+      return delay === null ? null : { stage: "wanted", text: delay, done: false, ok: true };
     },
   };
   return follow(proposer, plan, (step) => report({ requestId, ...step }));
+}
+
+/** A holder reports a stop only if it is slow. */
+function slowStopOf({ state, group, holder, report }: Lease): string | null {
+  if (state !== "held") return null;
+  if (report?.state === "stop-failed") return `${holder?.node} cannot stop ${group}: ${report.reason}`;
+  if (report?.state !== "stopping") return null;
+  return `${holder?.node} is still stopping ${group}; if that lasts, see \`journalctl -u leaseholdd\` there`;
 }
 
 const heldOn = (ledger: Ledger, node: NodeId): GroupName[] =>

@@ -158,3 +158,10 @@ test("a refused hand-over ends a restart with its reason, or points to the log t
   assert.match(lastLine(restart("too old", 0), on("n1")), /n1 did not hand over: too old\. .*reload/);
   assert.match(lastLine(restart(null, 60_000), on("n1")), /The log on n1 says why/);
 });
+
+test("a move says that it waits for a slow or failed stop", () => {
+  const during = (state: string) =>
+    lastLine(moveToN2, on("n1", MOVING), on("n1", { ...MOVING, report: { state, reason: "busy" } }));
+  assert.match(during("stopping"), /^waiting: n1 is still stopping web/);
+  assert.equal(during("stop-failed"), "waiting: n1 cannot stop web: busy");
+});
