@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { LeaseholdError } from "../errors.ts";
 import type { KeyList, ListedKey } from "./keymessages.ts";
-import { LEASES } from "./methods.ts";
+import { CLUSTER, LEASES } from "./methods.ts";
 import { missingRight, rightsIn } from "./rights.ts";
 
 /** As in node certificates, see consensus/transport/certificates.ts. */
@@ -68,6 +68,8 @@ export class Access {
           `It may: ${key.rights.join(", ")}. On a node, \`leasehold keys add NAME --may RIGHT\` makes another`,
       );
     }
+    if (path === CLUSTER.getDocument.path)
+      return { ...request, hideValues: missingRight(key.rights, CLUSTER.apply.path, "") !== null };
     if (by === undefined && path !== LEASES.acquire.path) return request;
     // The proven name comes first. What the client says of itself cannot close the brackets.
     const claim = by

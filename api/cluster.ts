@@ -16,6 +16,7 @@ import type { LogFeed } from "./logfeed.ts";
 import type { GroupWish, NodeWish, Progress } from "./messages.ts";
 import { CLUSTER, type Method } from "./methods.ts";
 import type { ClusterView, OperatorRequest, Remote } from "./port.ts";
+import { HIDDEN } from "./rights.ts";
 import type { StatusFeed } from "./statusfeed.ts";
 import { checkName, checkRevision, checkText, invalid } from "./validation.ts";
 
@@ -79,6 +80,8 @@ export function clusterService(
         if (size > DOCUMENT_BYTES_MAX) {
           throw invalid(`the document has ${size} bytes; expected at most ${DOCUMENT_BYTES_MAX}`);
         }
+        if (request.yaml.includes(HIDDEN))
+          throw invalid("the document has hidden values; get it again with a key that has the right operate");
         checkName(request.file, "the file's name", true);
         checkRevision(request.baseRevision, "base_revision");
         checkText(request.by, "the requester");
@@ -87,8 +90,8 @@ export function clusterService(
       },
       MESSAGE_BYTES_MAX,
     ),
-    getDocument: unary(context, CLUSTER.getDocument, ({ revision }) =>
-      view.document(checkRevision(revision, "revision")),
+    getDocument: unary(context, CLUSTER.getDocument, ({ revision, hideValues = false }) =>
+      view.document(checkRevision(revision, "revision"), hideValues),
     ),
     history: unary(context, CLUSTER.history, () => view.history()),
     rollback: unary(context, CLUSTER.rollback, (request) => {

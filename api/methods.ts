@@ -75,7 +75,8 @@ export const CLUSTER = {
   move: method<MoveRequest, MoveProgress>("Cluster/Move", "MoveRequest", "MoveProgress", "reply"),
   log: method<{ newest: number }, LogReply>("Cluster/Log", "LogRequest", "LogReply"),
   apply: method<ApplyRequest, ApplyReply>("Cluster/Apply", "ApplyRequest", "ApplyReply"),
-  getDocument: method<{ revision: number }, GetDocumentReply>(
+  /** `hideValues` is not on the wire: access.ts sets it. */
+  getDocument: method<{ revision: number; hideValues?: boolean }, GetDocumentReply>(
     "Cluster/GetDocument",
     "GetDocumentRequest",
     "GetDocumentReply",

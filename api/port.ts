@@ -91,7 +91,7 @@ export interface ClusterView {
   apply(request: ApplyRequest): Promise<ApplyReply>;
   rollback(request: RollbackRequest): Promise<ApplyReply>;
   /** Returns a stored revision, or for 0 the one in force. */
-  document(revision: number): Promise<GetDocumentReply>;
+  document(revision: number, hideValues?: boolean): Promise<GetDocumentReply>;
   history(): Promise<HistoryReply>;
   explain(group: string): Promise<ExplainReply>;
   /** Whether this node holds and runs the group. For null, whether this daemon is fit to serve. */

@@ -41,6 +41,8 @@ export const NEEDS: ReadonlyMap<string, Need> = new Map([
 ]);
 
 export const ALL = "all";
+/** Stands in a document for a value that `look` does not cover. */
+export const HIDDEN = "hidden-without-the-right-operate";
 const LEASE = "lease=";
 const RIGHT = /^(all|look|operate|lease=([^*\p{Cc}]{1,255}\*?|\*))$/u;
 const RIGHTS_MAX = 32;

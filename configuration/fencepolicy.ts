@@ -83,7 +83,7 @@ export function fencePolicyLines({ fencePolicy, devices = [] }: ClusterDocument)
 }
 
 /** Warnings about valid settings that leave a failure uncovered. */
-export function fencePolicyWarnings({ nodes, groups }: ClusterDocument): string[] {
+export function fencePolicyWarnings({ nodes, groups, devices = [] }: ClusterDocument): string[] {
   const found: string[] = [];
   const voters = nodes.filter(({ voter }) => voter);
   if (voters.length === 2 && voters.every(({ watchdog }) => watchdog !== undefined))
@@ -91,6 +91,12 @@ export function fencePolicyWarnings({ nodes, groups }: ClusterDocument): string[
       "both voters have a watchdog: when one is lost, the other resets too, unless a fence device " +
         "answers first; keep the watchdog of one, or add a third voter",
     );
+  for (const { name, type, bound, timeout } of voters.length === 2 ? devices : [])
+    if (type !== "lab" && bound < timeout)
+      found.push(
+        `the bound of ${name} is below its timeout of ${formatDuration(timeout)}: a slow shot can cross ` +
+          "the peer's and leave both nodes off; raise bound, or lower timeout",
+      );
   const hard = groups.find(({ proofs }) => proofs === "hard");
   const bare = nodes.filter((node) => node.role !== "witness" && !node.power && !node.watchdog);
   if (voters.length > 2 && hard !== undefined && bare.length > 0)

@@ -35,6 +35,7 @@ import {
 } from "./pace.ts";
 import type { NodeParts } from "./parts.ts";
 import { describeDisk } from "./status/disk.ts";
+import { isReplayed } from "./storage/replay.ts";
 import { isSnapshotEffect } from "./storage/snapshots.ts";
 
 type Event =
@@ -325,9 +326,9 @@ export class EventLoop {
       case "applied":
         for (const event of effect.events) {
           this.logDecision(event, effect);
-          if (effect.index > this.parts.replayedTo) this.moves.applied(event, this.parts);
-          if (event.type === "restart-wanted" && event.node === this.parts.self)
-            this.restartWanted(event.by, effect.index);
+          if (isReplayed(effect, this.parts.replayedTo)) continue;
+          this.moves.applied(event, this.parts);
+          if (event.type === "restart-wanted" && event.node === this.parts.self) this.restartWanted(event.by);
         }
         // Locks change nothing for the holder, which would look at all its groups again.
         if (!hasOnlyLocks(effect.batch)) this.moves.preparation.run(this.deliverLedger);
@@ -415,8 +416,8 @@ export class EventLoop {
     // Applications take thousands of locks a second, and the audit file leaves them out.
     const lock = event.type === "acquired" || (event.type === "yielded" && event.how === "released");
     if (lock && !this.parts.log.isLevelEnabled("debug")) return;
-    const quiet =
-      lock || event.type === "refused" || event.type === "reported" || index <= this.parts.replayedTo;
+    const replayed = isReplayed({ index, term }, this.parts.replayedTo);
+    const quiet = lock || event.type === "refused" || event.type === "reported" || replayed;
     const text = forDisplay(event.type, describe(event, this.parts.replica.ledger));
     this.lines.add(() => {
       this.parts.log[quiet ? "debug" : "info"]({ event: event.type, index }, text);
@@ -441,8 +442,7 @@ export class EventLoop {
     this.changed();
   }
 
-  private restartWanted(by: string, index: number): void {
-    if (index <= this.parts.replayedTo) return;
+  private restartWanted(by: string): void {
     for (const listener of this.restartListeners) listener(by);
   }
 

@@ -1,7 +1,7 @@
 /** The parts of a node: the replica, the holder, and the I/O that performs their effects. */
 
 import type { Logger } from "pino";
-import type { Millis, NodeId } from "../consensus/core/types.ts";
+import type { Millis, NodeId, Position } from "../consensus/core/types.ts";
 import type { Replica } from "../consensus/replica.ts";
 import type { Store } from "../consensus/store/port.ts";
 import type { PeerCalls } from "../consensus/transport/calls.ts";
@@ -28,8 +28,8 @@ export interface NodeParts {
   readonly log: Logger;
   readonly now: () => Millis;
   readonly wallClock: () => number;
-  /** The last index of the log at this start. Entries up to it are replayed. */
-  readonly replayedTo: number;
+  /** The end of the log at this start. Entries up to it are replayed. */
+  readonly replayedTo: Position;
   /** The longest time between two ticks. */
   readonly tickGapMax: Millis;
   /** The alarm that rings for ticks. */

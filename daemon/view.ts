@@ -207,8 +207,8 @@ export class NodeView implements ClusterView {
     return this.documents.rollback(request);
   }
 
-  document(revision: number): Promise<GetDocumentReply> {
-    return this.documents.document(revision);
+  document(revision: number, hideValues?: boolean): Promise<GetDocumentReply> {
+    return this.documents.document(revision, hideValues);
   }
 
   history(): Promise<HistoryReply> {

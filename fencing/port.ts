@@ -25,6 +25,8 @@ export type Inspection =
 
 /** A device that also tells an operator what is wrong with it. No text holds a secret. */
 export interface InspectableDevice extends FenceDevice {
+  /** The same device, which neither switches off nor vouches for an outlet that it names after one of `nodes` (R8). */
+  sparing(nodes: readonly string[]): FenceDevice;
   /** Like `status`, but ends as soon as a command or a status needs the device. */
   inspect(outlet: string, timeout: Millis): Promise<Inspection>;
   /** Why the newest commands and queries have failed; null if the last one succeeded. */

@@ -1,7 +1,7 @@
-/** Signs certificates with the `openssl` program. Secrets reach it as files, never as arguments. */
-import { execFile } from "node:child_process";
+/** Signs certificates with the `openssl` program. Secrets reach it as files without a name, never as arguments. */
+import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { LeaseholdError } from "../errors.ts";
@@ -26,6 +26,7 @@ export interface CertificateRequest {
 const VALID_FROM = "19700101000000Z";
 const VALID_UNTIL = "20991231235959Z";
 const PROGRAM_TIMEOUT_MS = 20_000;
+const KEY = "/proc/self/fd/3";
 
 /** The certificate, as PEM. Throws `certificate` with what openssl said. */
 export async function signCertificate(request: CertificateRequest): Promise<string> {
@@ -37,7 +38,6 @@ export async function signCertificate(request: CertificateRequest): Promise<stri
       writeFileSync(path, text, { mode: 0o600 });
       return path;
     };
-    const key = put("subject.key", request.key);
     const config = put("openssl.cnf", configuration(dir, request));
     put("index.txt", "");
     put("index.txt.attr", "unique_subject = no\n");
@@ -47,17 +47,11 @@ export async function signCertificate(request: CertificateRequest): Promise<stri
     put("serial", `${serial.toString("hex").toUpperCase()}\n`);
     const csr = join(dir, "subject.csr");
     const out = join(dir, "subject.crt");
-    await openssl(["req", "-new", "-sha256", "-config", config, "-key", key, "-out", csr]);
-    const signer =
-      request.issuer === null
-        ? ["-selfsign", "-keyfile", key]
-        : [
-            "-cert",
-            put("issuer.crt", request.issuer.certificate),
-            "-keyfile",
-            put("issuer.key", request.issuer.key),
-          ];
-    await openssl(["ca", "-batch", "-notext", "-config", config, ...signer, "-in", csr, "-out", out]);
+    await withKey(dir, request.key, ["req", "-new", "-sha256", "-config", config, "-key", KEY, "-out", csr]);
+    const { issuer } = request;
+    const signer = issuer === null ? ["-selfsign"] : ["-cert", put("issuer.crt", issuer.certificate)];
+    const files = ["-config", config, "-keyfile", KEY, "-in", csr, "-out", out];
+    await withKey(dir, (issuer ?? request).key, ["ca", "-batch", "-notext", ...signer, ...files]);
     return readFileSync(out, "utf8");
   } finally {
     rmSync(dir, { recursive: true, force: true });
@@ -94,31 +88,38 @@ ${request.extensions.join("\n")}
 `;
 }
 
-function openssl(args: readonly string[]): Promise<void> {
+/** Runs openssl with `key` at KEY. The file loses its name while it is empty, so a kill leaves no key behind. */
+async function withKey(dir: string, key: string, args: readonly string[]): Promise<void> {
+  const path = join(dir, "key");
+  const fd = openSync(path, "wx+", 0o600);
+  try {
+    rmSync(path);
+    writeFileSync(fd, key);
+    await openssl(args, fd);
+  } finally {
+    closeSync(fd);
+  }
+}
+
+const NOT_FOUND =
+  "the `openssl` program is needed to make certificates and was not found in PATH; " +
+  "install it (Debian: apt-get install openssl) and try again";
+
+function openssl(args: readonly string[], keyFd: number): Promise<void> {
   return new Promise((resolve, reject) => {
-    // Standard input is closed so that a prompt fails instead of hanging. LC_ALL=C keeps errors searchable.
-    const child = execFile(
-      "openssl",
-      args,
-      { timeout: PROGRAM_TIMEOUT_MS, env: { PATH: process.env.PATH ?? "", LC_ALL: "C" } },
-      (error, _stdout, stderr) => {
-        if (error === null) return resolve();
-        if ((error as NodeJS.ErrnoException).code === "ENOENT") {
-          return reject(
-            new LeaseholdError(
-              "certificate",
-              "the `openssl` program is needed to make certificates and was not found in PATH; " +
-                "install it (Debian: apt-get install openssl) and try again",
-            ),
-          );
-        }
-        reject(
-          new LeaseholdError("certificate", `openssl ${args[0]} failed: ${stderr.trim() || error.message}`, {
-            cause: error,
-          }),
-        );
-      },
+    // Standard input is empty so that a prompt fails instead of hanging. LC_ALL=C keeps errors searchable.
+    const child = spawn("openssl", args, {
+      signal: AbortSignal.timeout(PROGRAM_TIMEOUT_MS),
+      env: { PATH: process.env.PATH ?? "", LC_ALL: "C" },
+      stdio: ["ignore", "ignore", "pipe", keyFd],
+    });
+    const said: Buffer[] = [];
+    const fail = (why: string): void =>
+      reject(new LeaseholdError("certificate", `openssl ${args[0]} failed: ${said.join("").trim() || why}`));
+    child.stderr?.on("data", (chunk: Buffer) => said.push(chunk));
+    child.on("error", ({ code, message }: NodeJS.ErrnoException) =>
+      code === "ENOENT" ? reject(new LeaseholdError("certificate", NOT_FOUND)) : fail(message),
     );
-    child.stdin?.end();
+    child.on("close", (status, signal) => (status === 0 ? resolve() : fail(signal ?? `status ${status}`)));
   });
 }

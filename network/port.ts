@@ -33,6 +33,8 @@ export interface MacTakeover {
   readonly substitute: string;
   /** It is not under `cards`, so it has no traffic of its own and may take `mac` itself. */
   readonly dedicated: boolean;
+  /** Its index at the daemon's start, if it was there. The gate may have no hook on a later one (E2). */
+  readonly gatedIndex?: number | undefined;
 }
 
 /** What the machine sets up with a floating address that has options. */

@@ -47,7 +47,7 @@ import {
 } from "./member.ts";
 import type { ServiceSpec } from "./port.ts";
 import { resourceSpecOf } from "./resources.ts";
-import { beginMaking, isQuiet } from "./resourcestate.ts";
+import { beginMaking, isGone, isQuiet } from "./resourcestate.ts";
 import { clearAway, stopDependents, takeDown } from "./stopping.ts";
 import type { HolderAction } from "./types.ts";
 
@@ -73,6 +73,7 @@ export function pursue(local: LocalGroup, goal: GroupGoal, context: GroupContext
       return [...ended, ...takeDown(local, goal, context)];
     case "serve":
       local.unfollowed = null;
+      local.served = goal.token;
       return serve(local, goal, context);
     case "keep":
       return [...ended, ...keep(local, goal, { ...context, validUntil: goal.validUntil })];
@@ -192,6 +193,8 @@ function startMembers(local: LocalGroup, goal: Serve, context: GroupContext): Ho
   let below = true;
   let serviceBelow = true;
   for (const member of local.members) {
+    // A leftover that the document no longer names will never be up.
+    if (member.spec === null && isGone(member.resource)) continue;
     const up = member.resource.presence === "present" && member.resource.undoing === null;
     if (isAddress(member)) {
       // An address the kernel does not manage would be up without a guard.

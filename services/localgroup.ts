@@ -133,6 +133,8 @@ export interface LocalGroup {
   gaveUp: string | null;
   /** The token under which an earlier session of this node held the group. That lease comes by Adopt. */
   inherited: Token | null;
+  /** The last token under which this process could start members, and not only keep them. */
+  served: Token | null;
   /** Served under the previous daemon's session, from the handover until the Adopt (G4). */
   carried: boolean;
   /** While the goal is `keep`, its reason. A service that exits is then not restarted. */
@@ -169,6 +171,7 @@ export function newLocalGroup(name: GroupName, order: number, now: Millis): Loca
     members: [],
     gaveUp: null,
     inherited: null,
+    served: null,
     carried: false,
     kept: null,
     unfollowed: null,

@@ -262,11 +262,12 @@ function goalForOurs(
     return { type: "keep", token: lease.token, spec, by, unfollowed, validUntil };
   }
   if (leave !== null) return stop(false, leave.why);
-  if (local.token === lease.token && local.spec !== null && wanted !== undefined) {
-    const by = awaitedProbe(view, local.spec, wanted);
-    const unfollowed = `revision ${view.revision} adds a resource`;
+  // A new grant has had its probes at the placement (X3).
+  if ((local.token === lease.token || local.inherited === lease.token) && wanted !== undefined) {
+    const by = awaitedProbe(view, local, wanted);
+    const unfollowed = `revision ${view.revision} has a resource to start`;
     if (by !== null)
-      return { type: "keep", token: lease.token, spec: local.spec, by, unfollowed, validUntil };
+      return { type: "keep", token: lease.token, spec: local.spec ?? wanted, by, unfollowed, validUntil };
   }
   if (changed !== null) return stop(false, changed);
   // `shouldLeave` has handled a group that is not in the document.

@@ -1,7 +1,7 @@
 /** The disks that only a group's holder may use (X8). The ledger stores these texts, so a change needs a level. */
 import { footprintOf } from "./footprints.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "./spec.ts";
-import type { Lease } from "./types.ts";
+import type { Lease, ProofKind } from "./types.ts";
 
 const DISK = "disk ";
 /** Several nodes may mount a folder or a network file system. */
@@ -34,4 +34,10 @@ export function movedDisk(lease: Lease, current: ClusterDocument | null, next: C
     if (to !== undefined) return { disk, to };
   }
   return null;
+}
+
+/** What a held lease accepts once its holder knows `spec` (N10). A dropped disk may still be mounted (X8). */
+export function acceptedUnder(lease: Lease, spec: GroupSpec): readonly ProofKind[] {
+  const staysHard = lease.accepts?.includes("guard") === false && lease.mayAnswer.some(isDisk);
+  return staysHard ? spec.accepts.filter((kind) => kind !== "guard") : spec.accepts;
 }

@@ -1,6 +1,7 @@
 /** The ledger's own validation of a document. configuration/ checks the YAML earlier, with line numbers. */
 import { macsOf, optionsFault } from "./addressoptions.ts";
 import { checkFault } from "./checks.ts";
+import { disksOf } from "./disks.ts";
 import { isAddress, sameAddressKey } from "./subnet.ts";
 import {
   addressesOf,
@@ -37,8 +38,23 @@ function faultOf(document: ClusterDocument): string | null {
     twice("group", document.groups, (g) => g.name) ??
     twice("address", document.groups.flatMap(addressesOf), (a) => sameAddressKey(a.ip)) ??
     twice("MAC address", document.groups.flatMap(macsOf), (mac) => mac) ??
-    twice("unit", document.groups.flatMap(units), (unit) => unit)
+    twice("unit", document.groups.flatMap(units), (unit) => unit) ??
+    sharedDisk(document.groups)
   );
+}
+
+/** Two groups may run on two nodes (X8). */
+function sharedDisk(groups: readonly GroupSpec[]): string | null {
+  const users = new Map<string, GroupName>();
+  for (const group of groups) {
+    for (const disk of disksOf(group)) {
+      const first = users.get(disk) ?? group.name;
+      if (first !== group.name)
+        return `The ${disk} is used by ${first} and ${group.name}; keep it in one group.`;
+      users.set(disk, first);
+    }
+  }
+  return null;
 }
 
 const units = (group: GroupSpec): string[] =>

@@ -1,7 +1,7 @@
 /** Claim, Grant, Release, Adopt and Report. Each names a session and a token (N6). */
 
 import { exclusiveTo } from "./addressoptions.ts";
-import { disksOf } from "./disks.ts";
+import { acceptedUnder, disksOf } from "./disks.ts";
 import { afterHolder } from "./promises.ts";
 import {
   acceptsProof,
@@ -212,7 +212,11 @@ export function adopt(ledger: Ledger, command: CommandOf<"adopt">): LedgerEvent[
   }
   const followed = spec !== null && live.record.ready?.revision === ledger.revision;
   // The document's proofs apply only once the holder is ready for it (N10).
-  putLease(ledger, { ...fit.lease, holder: to, ...(followed ? { accepts: spec.accepts } : {}) });
+  putLease(ledger, {
+    ...fit.lease,
+    holder: to,
+    ...(followed ? { accepts: acceptedUnder(fit.lease, spec) } : {}),
+  });
   return [{ type: "adopted", group, token, from, to }, ...closeSuperseded(ledger, to.node)];
 }
 

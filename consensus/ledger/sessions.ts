@@ -1,5 +1,7 @@
 /** Sessions in the ledger: admitted, ready, suspected, cleared, ended (N2, N5, N7). */
+
 import type { LogIndex, NodeId } from "../core/types.ts";
+import { acceptedUnder } from "./disks.ts";
 import { dropClaims, forgetTimings } from "./forget.ts";
 import { afterHolder, endPromises } from "./promises.ts";
 import {
@@ -114,7 +116,7 @@ export function ready(ledger: Ledger, command: CommandOf<"ready">): LedgerEvent[
   for (const lease of heldBy(ledger, record.id)) {
     // The holder knows this revision, so its accepted proofs apply from here on (N10).
     const spec = groupSpecOf(ledger, lease.group);
-    if (spec !== null) putLease(ledger, { ...lease, accepts: spec.accepts });
+    if (spec !== null) putLease(ledger, { ...lease, accepts: acceptedUnder(lease, spec) });
   }
   for (const { heir, ...lease } of promisedTo(ledger, record.id)) {
     const spec = groupSpecOf(ledger, lease.group);

@@ -38,6 +38,11 @@ export function createPower(deps: PowerDeps): Power {
     const spec = document()?.devices?.find((each) => each.name === name);
     return spec === undefined ? null : { device: openDevice(spec), timeout: spec.timeout };
   };
+  const against = (node: NodeId) => (name: string) => {
+    const known = device(name);
+    const others = (document()?.nodes ?? []).map((each) => each.name).filter((other) => other !== node);
+    return known && { ...known, device: known.device.sparing(others) };
+  };
   return {
     journal,
     unanswered,
@@ -51,7 +56,7 @@ export function createPower(deps: PowerDeps): Power {
       const where = outlets.map((each) => `${each.device} (${each.outlet})`).join(", ");
       log.warn({ node, action, ...cause }, `power ${action} of ${node} is asked of ${where}`);
       const { attempts, askedAt } = await carryOut(
-        { device, now, sleep, journal: (line) => write(deps, { ...line, ...cause }) },
+        { device: against(node), now, sleep, journal: (line) => write(deps, { ...line, ...cause }) },
         order,
       );
       const failed = new Set(attempts.filter(({ accepted }) => !accepted).map((each) => each.device));

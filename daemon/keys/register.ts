@@ -1,30 +1,36 @@
 /** The ledger's list of clients' keys, as the API reads and changes it. */
 import type { ChangeKeyRequest, KeyList } from "../../api/keymessages.ts";
-import type { Entry } from "../../consensus/core/types.ts";
+import type { Entry, Position } from "../../consensus/core/types.ts";
 import { changeKeys, KEYS_FROM_LEVEL, type KeyCommand } from "../../consensus/ledger/keys.ts";
 import type { Batch } from "../../consensus/ledger/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { type Proposer, proposeAndWait, refusalIn } from "../operations/proposal.ts";
+import { isAhead } from "../storage/replay.ts";
 
 export class KeyRegister {
   readonly #proposer: Proposer;
   /** After a start the log is applied only when a leader is heard. A revoked key must not work until then. */
-  readonly #stored: readonly { readonly index: number; readonly at: number; readonly command: KeyCommand }[];
+  readonly #stored: readonly (Position & { readonly at: number; readonly command: KeyCommand })[];
 
   /** `stored` is the log as this daemon found it on its disk. */
   constructor(proposer: Proposer, stored: readonly Entry[]) {
     this.#proposer = proposer;
-    this.#stored = stored.flatMap(({ index, payload }) => {
+    this.#stored = stored.flatMap(({ index, term, payload }) => {
       if (payload.type !== "command") return [];
       const { at, commands } = payload.command as Batch;
-      return commands.flatMap((command) => (command.type === "key" ? [{ index, at, command }] : []));
+      return commands.flatMap((command) => (command.type === "key" ? [{ index, term, at, command }] : []));
     });
+  }
+
+  #unapplied() {
+    const ledger = this.#proposer.ledger();
+    return this.#stored.filter((entry) => isAhead(entry, ledger));
   }
 
   list(): KeyList {
     const ledger = this.#proposer.ledger();
     let keys = ledger.keys ?? [];
-    for (const { command, at } of this.#stored.filter(({ index }) => index > ledger.applied)) {
+    for (const { command, at } of this.#unapplied()) {
       const outcome = changeKeys(keys, command, at);
       if ("keys" in outcome) keys = outcome.keys;
     }
@@ -35,8 +41,8 @@ export class KeyRegister {
   watch(listener: (list: KeyList) => void): () => void {
     let seen: readonly unknown[] | null = null;
     const look = (): void => {
-      const { keys, retired, applied } = this.#proposer.ledger();
-      const state = [keys, retired.size, Math.min(applied, this.#stored.at(-1)?.index ?? 0)];
+      const { keys, retired } = this.#proposer.ledger();
+      const state = [keys, retired.size, this.#unapplied().length];
       if (seen?.every((part, at) => part === state[at])) return;
       seen = state;
       listener(this.list());

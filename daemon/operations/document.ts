@@ -12,6 +12,7 @@ import type {
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
 import { movedDisk } from "../../consensus/ledger/disks.ts";
+import { documentFault } from "../../consensus/ledger/document.ts";
 import { NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
 import { groupSpecOf } from "../../consensus/ledger/query.ts";
 import type { CommandOf } from "../../consensus/ledger/refuse.ts";
@@ -27,6 +28,7 @@ import { addressesOf, type Lease } from "../../consensus/ledger/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { type AskOwners, describeConflicts, newAddresses } from "./addressconflicts.ts";
 import type { DocumentWorker, Ports } from "./documentworker.ts";
+import { withHiddenValues } from "./hiddenvalues.ts";
 import { type Proposer, proposeAndWait, refusalIn } from "./proposal.ts";
 import { tooNewFor } from "./upgrade.ts";
 
@@ -96,9 +98,10 @@ export class DocumentOperations {
     return this.#change(yaml, `revision ${revision}`, { by, note, dryRun, baseRevision: base });
   }
 
-  async document(revision: number): Promise<GetDocumentReply> {
+  async document(revision: number, hideValues?: boolean): Promise<GetDocumentReply> {
     const kept = this.#revision(revision === 0 ? this.#ledger.revision : revision);
-    const yaml = await this.#worker.run<"render">({ type: "render", document: kept.document });
+    const document = hideValues ? withHiddenValues(kept.document) : kept.document;
+    const yaml = await this.#worker.run<"render">({ type: "render", document });
     return { yaml, revision: kept.revision };
   }
 
@@ -165,6 +168,8 @@ export class DocumentOperations {
     const command = { type: "configure", baseRevision: revision, document, by, note } as const;
     const tooNew = tooNewFor(this.#ledger, command);
     if (tooNew !== null) return this.#refused([wholeDocument(tooNew)]);
+    const fault = documentFault(document);
+    if (fault !== null) return this.#refused([wholeDocument(fault)]);
     const held = stillHeld(this.#ledger, document);
     if (held.length > 0) return this.#refused(held.map(wholeDocument));
     const conflicts = await this.#conflicts(document);

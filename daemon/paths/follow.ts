@@ -1,22 +1,18 @@
 /** Keeps the transports in line with the document and the keys while the daemon runs. */
 import { join } from "node:path";
 import { withZone } from "../../configuration/zones.ts";
-import type { Position } from "../../consensus/core/types.ts";
-import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
+import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
 import { CALLS_FROM } from "../../consensus/transport/calls.ts";
 import { parseKeyState, saveKeyState } from "../../identity/rotation.ts";
 import { loadSecretFile } from "../../identity/secrets.ts";
 import { followPeers } from "../peers.ts";
 import type { StartDeps, Storage, Transports } from "../start/open.ts";
+import { isAhead } from "../storage/replay.ts";
 import { KeyExchange } from "./keyexchange.ts";
 import { NodeAddresses } from "./nodeaddresses.ts";
 
 export type FollowedPaths = ReturnType<typeof followPaths>;
-
-/** `last` was the log's end at the start. A later leader may have replaced it with a shorter log. */
-const isReplaying = ({ applied, appliedTerm }: Ledger, last: Position): boolean =>
-  applied < last.index && appliedTerm <= last.term;
 
 /** Call before the first stream can be up. */
 export function followPaths(deps: StartDeps, storage: Storage, replica: Replica, transports: Transports) {
@@ -25,7 +21,7 @@ export function followPaths(deps: StartDeps, storage: Storage, replica: Replica,
   const self = file.node;
   // While the log is replayed, the ledger's document may name addresses that no node has any more.
   const document = (): ClusterDocument =>
-    (isReplaying(replica.ledger, storage.contents.last) ? null : replica.ledger.document) ?? storage.document;
+    (isAhead(storage.contents.last, replica.ledger) ? null : replica.ledger.document) ?? storage.document;
   const listenAt = async (path: number, ip: string): Promise<void> => {
     heartbeats.listenAt(path, ip);
     await streams.listenAt(ip);

@@ -22,6 +22,7 @@ export class OwnWatchdog {
   readonly #deps: OwnWatchdogDeps;
   #open: { readonly armed: Armed; readonly device: Watchdog } | null = null;
   #unusable = false;
+  #busySince: Millis | null = null;
 
   constructor(deps: OwnWatchdogDeps) {
     this.#deps = deps;
@@ -50,12 +51,21 @@ export class OwnWatchdog {
       for (const act of acts) this.#perform(act);
     } catch (error) {
       const busy = (error as NodeJS.ErrnoException).code === "EBUSY";
-      this.#unusable = !busy;
+      this.#unusable = !busy || this.#isFedByAnother();
       const why = busy ? "another process has it, such as systemd with RuntimeWatchdogSec" : messageOf(error);
       trouble = `this node cannot use its watchdog: ${why}`;
     }
     if (trouble !== null && trouble !== this.trouble) note("warn", trouble);
     this.trouble = trouble;
+  }
+
+  /** Call while the device is busy. The previous daemon does not keep it for a whole timeout (F6). */
+  #isFedByAnother(): boolean {
+    const { replica, now } = this.#deps;
+    this.#busySince ??= now();
+    return (
+      now() - this.#busySince >= (replica.ledger.watchdogs.get(replica.session.node)?.armed?.timeout ?? 0)
+    );
   }
 
   #isOnRecord(): boolean {
@@ -68,6 +78,7 @@ export class OwnWatchdog {
     switch (act.type) {
       case "arm":
         this.#open = { armed: act.armed, device: hardware.arm(act.armed.spec, this.#isOnRecord()) };
+        this.#busySince = null;
         note("info", `the watchdog ${act.armed.spec.device} is armed`);
         return;
       case "feed":

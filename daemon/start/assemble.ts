@@ -236,7 +236,7 @@ function nodeParts(deps: StartDeps, opened: Opened): NodeParts {
     log,
     now: bootNow,
     wallClock,
-    replayedTo: contents.last.index,
+    replayedTo: contents.last,
     // Longer than a heartbeat, so that a follower wakes only for its leader's heartbeats. Rarer ticks would
     // look like pauses (Raft rule 48).
     tickGapMax: Math.min(1.25 * timing.heartbeat, timing.electionMin / 2),

@@ -26,6 +26,7 @@ import type { KernelGate } from "../../network/gate.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
 import { datagramsOf, socketAddress } from "../../network/kernel/datagrams.ts";
 import { processBehind } from "../../network/kernel/syscalls.ts";
+import { withGatedIndexes } from "../../network/mac/setaside.ts";
 import { decodeEnvelopes, decodeHeartbeat, encodeEnvelopes, encodeHeartbeat } from "../../proto/codec.ts";
 import { neighboursOf } from "../../services/neighbours.ts";
 import { createPlanner } from "../../services/placement/planner.ts";
@@ -138,7 +139,7 @@ export function openMachine(
       runtime: file.runtime,
       bootId,
       cards,
-      macTakeover: file.macTakeover ?? [],
+      macTakeover: withGatedIndexes(file.macTakeover ?? []),
       urgent: file.urgent,
     },
     now: bootNow,

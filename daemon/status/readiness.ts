@@ -3,7 +3,7 @@
 import type { Outlook, Pair } from "../../api/messages.ts";
 import { isVoter } from "../../consensus/core/config.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
-import { groupSpecOf, maintainedBy } from "../../consensus/ledger/query.ts";
+import { acceptedFor, groupSpecOf, maintainedBy } from "../../consensus/ledger/query.ts";
 import type { Lease } from "../../consensus/ledger/types.ts";
 import { heardOf } from "../../consensus/sessions/liveness.ts";
 import { heardByMajority } from "../../consensus/sessions/suspicion.ts";
@@ -108,7 +108,15 @@ function groupsOf({ replica, now }: NodeParts, nodes: readonly NodeFacts[]): Gro
     const failing = holder !== null && lease.report?.failing ? lease.report.reason : null;
     const awaited = holder === null ? null : awaitedOf(lease, holder);
     return [
-      { name: lease.group, holder, resting, failing, awaited, others, hard: !spec.accepts.includes("guard") },
+      {
+        name: lease.group,
+        holder,
+        resting,
+        failing,
+        awaited,
+        others,
+        hard: ![spec.accepts, acceptedFor(lease, spec)].every((kinds) => kinds.includes("guard")),
+      },
     ];
   });
 }

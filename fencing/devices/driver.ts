@@ -1,7 +1,7 @@
 /** What all devices share: one request at a time, a deadline that includes the wait, and no exceptions. */
 import type { Millis } from "../../consensus/core/types.ts";
 import { messageOf } from "../../errors.ts";
-import type { InspectableDevice, OutletState } from "../port.ts";
+import type { FenceDevice, InspectableDevice, OutletState } from "../port.ts";
 
 export interface Deadline {
   /** Aborted when the request must end. */
@@ -12,8 +12,14 @@ export interface Deadline {
 
 /** The protocol of one type of device. Each call is a new session. An error says why, without secrets. */
 export interface Driver {
-  switch(outlet: string, action: "off" | "on", deadline: Deadline): Promise<void>;
+  switch(outlet: string, action: "off" | "on", deadline: Deadline, spared: readonly string[]): Promise<void>;
   read(outlet: string, deadline: Deadline): Promise<OutletState>;
+}
+
+/** Throws if the device's name for an outlet is that of a node which must be spared. */
+export function checkLabel(label: string | undefined, spared: readonly string[]): void {
+  if (label !== undefined && spared.includes(label))
+    throw new Error(`the device calls this outlet ${label}; correct the node's power, or that name`);
 }
 
 const GAVE_WAY = new Error("the device is busy with a shot");
@@ -71,20 +77,26 @@ export function deviceOf(name: string, driver: Driver): InspectableDevice {
     }
   }
 
-  return {
+  const sparing = (nodes: readonly string[]): FenceDevice => ({
     name,
-    trouble: () => trouble,
     async command(outlet, action, timeout) {
       trouble = null;
-      return (await urgent(timeout, (deadline) => driver.switch(outlet, action, deadline))) !== null;
+      return (await urgent(timeout, (deadline) => driver.switch(outlet, action, deadline, nodes))) !== null;
     },
-    distrust: (outlet) => void distrusted.add(outlet),
     status: (outlet, timeout) =>
       urgent(timeout, async (deadline) => {
-        const { status } = await read(outlet, deadline);
+        const { status, label } = await read(outlet, deadline);
+        checkLabel(label, nodes);
         if (distrusted.has(outlet)) throw new Error("the outlet also read as off while its node ran");
         return status;
       }),
+  });
+
+  return {
+    ...sparing([]),
+    sparing,
+    trouble: () => trouble,
+    distrust: (outlet) => void distrusted.add(outlet),
     async inspect(outlet, timeout) {
       const stop = new AbortController();
       inspections.add(stop);

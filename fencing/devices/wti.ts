@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import { messageOf } from "../../errors.ts";
-import type { Deadline, Driver } from "./driver.ts";
+import { checkLabel, type Deadline, type Driver } from "./driver.ts";
 import { readSecret } from "./secret.ts";
 import { type Plug, plugsFor, plugsOf } from "./wti/plugs.ts";
 import { Telnet } from "./wti/telnet.ts";
@@ -21,10 +21,11 @@ const PAGES_MAX = 8;
 
 export function wtiDriver(spec: RemoteDeviceSpec): Driver {
   return {
-    switch: (outlet, action, deadline) =>
+    switch: (outlet, action, deadline, spared) =>
       inSession(spec, deadline, async (telnet) => {
         // By number, so that exactly the plugs are switched whose status is read.
-        for (const { id } of plugsFor(await list(telnet), outlet)) {
+        for (const { id, name } of plugsFor(await list(telnet), outlet)) {
+          if (action === "off") checkLabel(name, spared);
           telnet.send(`/${action} ${id},y`);
           let answer = await telnet.expect(PROMPT, CONFIRM);
           if (CONFIRM.test(answer)) {

@@ -33,8 +33,6 @@ export class MacLinks {
   readonly #warn: (text: string) => void;
   /** The names of the marked interfaces, by the IP address in their mark. */
   readonly #marked = new Map<string, string>();
-  /** The indexes of the interfaces at the start. The gate may have no hook on a later one (E2). */
-  readonly #hooked = new Set<number>();
   readonly #retired: LinkDetails[] = [];
   /** The macvlans whose twins have just taken their addresses, by index. */
   readonly #leaving = new Map<number, LinkDetails>();
@@ -45,7 +43,6 @@ export class MacLinks {
     this.#dedicated = takeovers.filter(({ dedicated }) => dedicated);
     this.#warn = warn;
     for (const link of listLinkDetails(socket)) {
-      this.#hooked.add(link.index);
       const mark = parseMark(link.alias);
       if (isRetired(link)) this.#retired.push(link);
       else if (mark !== null) this.#marked.set(mark.ip, link.name);
@@ -167,7 +164,7 @@ export class MacLinks {
     const takeover = this.#dedicated.find((each) => each.mac === mac);
     if (takeover === undefined) return null;
     const link = findLink(this.#socket, takeover.card);
-    const isNew = link !== null && !this.#hooked.has(link.index);
+    const isNew = link !== null && link.index !== takeover.gatedIndex;
     const fault = isNew
       ? `${link.name} appeared after the start; reload the daemon`
       : takeoverFault(this.#socket, takeover, link);

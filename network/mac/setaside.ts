@@ -41,6 +41,16 @@ export const setAside = (takeovers: readonly MacTakeover[]): string[] =>
     return null;
   });
 
+/** Call once in a process, before its gate is armed. The result outlasts a restart of the machine thread. */
+export function withGatedIndexes(takeovers: readonly MacTakeover[]): MacTakeover[] {
+  const socket = openRoute();
+  try {
+    return takeovers.map((each) => ({ ...each, gatedIndex: findLink(socket, each.card)?.index }));
+  } finally {
+    socket.close();
+  }
+}
+
 function forEach(takeovers: readonly MacTakeover[], act: typeof takeoverFault): string[] {
   const problems = takeovers.flatMap((takeover) => {
     const socket = openRoute();

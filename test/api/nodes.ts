@@ -123,7 +123,7 @@ function open(
     log: pino({ enabled: false }),
     now,
     wallClock: () => Date.now(),
-    replayedTo: 0,
+    replayedTo: { index: 0, term: 0 } as NodeParts["replayedTo"],
     tickGapMax: 20,
     fencing: {
       perform: () => {},

@@ -6,7 +6,9 @@ import type { LeaseAnswer } from "../../api/messages.ts";
 import { CLUSTER, LEASES, type Method } from "../../api/methods.ts";
 import { altNamesOf, checkRights, missingRight, NEEDS, rightsIn } from "../../api/rights.ts";
 import { Wire } from "../../client/wire.ts";
+import { withHiddenValues } from "../../daemon/operations/hiddenvalues.ts";
 import { makeClientCertificate } from "../../identity/authority.ts";
+import { documentOf, yamlWith } from "../services/resources/documents.ts";
 import { authority, closeAll, FixedView, serve } from "./fixture.ts";
 
 const view = new FixedView();
@@ -90,4 +92,19 @@ test("any lease's name survives the certificate, and a mistyped right is refused
   assert.deepEqual(rightsIn((await key("odd", ...may)).certificate.subjectAltName), may);
   for (const wrong of ["", "*", "Look", "lease", "lease=", "lease=a*b"])
     assert.throws(() => checkRights([wrong]), /is no right/);
+});
+
+test("look reads no value of params or environment, and its document cannot be applied", async ({ mock }) => {
+  const members = "{ocf: my:db, params: {password: sesame}}, {command: [web], environment: {WORD: sesame}}";
+  const document = documentOf(yamlWith(members));
+  mock.method(view, "document", async (revision: number, hide?: boolean) => ({
+    revision,
+    yaml: JSON.stringify(hide ? withHiddenValues(document) : document),
+  }));
+  const [look, operate] = [await key("reader", "look"), await key("writer", "operate")];
+  assert.match((await operate.wire.unary(CLUSTER.getDocument, { revision: 0 })).yaml, /sesame/);
+  const { yaml } = await look.wire.unary(CLUSTER.getDocument, { revision: 0 });
+  assert.doesNotMatch(yaml, /sesame/);
+  const request = { yaml, file: "", dryRun: false, baseRevision: 0, by: "", note: "" };
+  await assert.rejects(operate.wire.unary(CLUSTER.apply, request), /hidden values/);
 });

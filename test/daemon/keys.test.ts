@@ -64,6 +64,24 @@ test("a daemon that has not applied its log yet knows the revocations in it", ()
   assert.equal(register.list().keys[0]?.onlyThese, true);
 });
 
+test("a stored change of a key stops counting when a later leader has dropped it", () => {
+  const payload = { type: "command", command: { at: 0, commands: [change("revoke")] } };
+  const ledger = createLedger();
+  let changed = (): void => {};
+  const onChange = (listener: () => void) => {
+    changed = listener;
+    return () => {};
+  };
+  const stored = [{ index: 9, term: 1, payload } as Entry];
+  const counts: number[] = [];
+  new KeyRegister({ ledger: () => ledger, propose: () => {}, onChange }, stored).watch(({ keys }) =>
+    counts.push(keys.length),
+  );
+  Object.assign(ledger, { applied: 5, appliedTerm: 2 });
+  changed();
+  assert.deepEqual(counts, [1, 0]);
+});
+
 async function node(name: string, keepsAuthority = true) {
   const secrets = join(folder, name);
   const heartbeat = formatHeartbeatKeys([makeHeartbeatKey()]);

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { pino } from "pino";
 import { nodeId } from "../../consensus/core/types.ts";
+import { createLedger } from "../../consensus/ledger/apply.ts";
 import { incarnation } from "../../consensus/ledger/types.ts";
 import type { ReplicaEffect, ReplicaEvent } from "../../consensus/types.ts";
 import { EventLoop } from "../../daemon/loop.ts";
@@ -21,7 +22,7 @@ function nodeWith(handle: (event: ReplicaEvent) => ReplicaEffect[], more: Partia
     log: pino({ enabled: false }),
     now: () => 1000,
     wallClock: () => 0,
-    replayedTo: 0,
+    replayedTo: { index: 0, term: 0 },
     tickGapMax: 10,
     store: { write: () => Promise.resolve() },
     streams: { send: (_: unknown, { type }: { type: string }) => sent.push(type) },
@@ -89,4 +90,19 @@ test("T1: the holder learns of a suspend before any queued event", () => {
     "read, the gate being unknown",
     "this machine was suspended for 300 ms: shutting the gate before anything else",
   ]);
+});
+
+test("a restart that a later leader put in place of stored entries is no replay", () => {
+  const wanted = (index: number, term: number) => {
+    const events = [{ type: "restart-wanted", node: self, session: { node: self }, by: `term ${term}` }];
+    return { type: "applied", index, term, batch: null, events } as unknown as ReplicaEffect;
+  };
+  const effects = [wanted(4, 1), wanted(5, 2)];
+  const { node, parts, broken } = nodeWith(() => effects.splice(0));
+  Object.assign(parts, { replayedTo: { index: 9, term: 1 } });
+  Object.assign(parts.replica, { ledger: createLedger() });
+  const asked: string[] = [];
+  node.onRestartWanted((by) => asked.push(by));
+  node.toReplica({ type: "read", id: 1 });
+  assert.deepEqual([asked, broken], [["term 2"], []]);
 });

@@ -167,3 +167,18 @@ test("F7: a member that the document has dropped keeps its time to stop", async 
   assert.deepEqual(await node.live(60), []);
   assert.deepEqual(await node.live(80), ["sysrq"]);
 });
+
+test("F6: a watchdog that another program has taken goes off the record, until it is free", async () => {
+  const node = new Node(withWatchdog());
+  const recorded = () => node.world.ledger.watchdogs.get(node.replica.session.node)?.armed?.timeout;
+  await node.live(3);
+  node.replica.session = session("alpha", 2);
+  node.world.open(node.replica.session);
+  node.fence = node.process();
+  node.broken = Object.assign(new Error("busy"), { code: "EBUSY" });
+  await node.live(8);
+  assert.equal(recorded(), undefined);
+  node.broken = null;
+  await node.live(3);
+  assert.equal(recorded(), 5000);
+});

@@ -3,10 +3,14 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { type TestContext, test } from "node:test";
+import { pino } from "pino";
+import { nodeId } from "../../consensus/core/types.ts";
+import { createPower } from "../../daemon/fence/power.ts";
 import { plugsOf } from "../../fencing/devices/wti/plugs.ts";
+import { read } from "../configuration/complaints.ts";
 import { startWti, type WtiOptions } from "../lab/power/wti.ts";
 import { run, until } from "../lab/shell.ts";
-import { answerOf, deviceWith, fileWith, LONG_MS, PASSWORD, passwordFile } from "./fixture.ts";
+import { answerOf, deviceWith, documentWith, fileWith, LONG_MS, PASSWORD, passwordFile } from "./fixture.ts";
 
 async function emulated(t: TestContext, more: Partial<WtiOptions> = {}) {
   const thrown: string[] = [];
@@ -80,4 +84,25 @@ test("cluster-glue's stonith drives the emulator", {
   assert.match(await stonith("-l"), /alpha-2\nbeta/);
   for (const action of ["off", "on", "reset"]) await stonith("-T", action, "alpha-2");
   assert.deepEqual(thrown, ["2 off", "2 on", "2 off", "2 on"]);
+});
+
+test("R8: an outlet that is named after another node is not switched off, and proves nothing", async (t) => {
+  const { wti, thrown } = await emulated(t, { isOn: () => false });
+  const fields = `type: wti, address: 127.0.0.1, port: ${wti.port}, password-file: ${passwordFile}, timeout: 2s`;
+  const { document } = read(documentWith(fields));
+  const log = pino({ enabled: false });
+  const { power } = createPower({
+    document: () => document,
+    journal: fileWith(""),
+    log,
+    now: Date.now,
+    wallClock: Date.now,
+  });
+  const outlets = [{ device: "d", outlet: "3" }];
+  const shoot = (node: string) =>
+    power({ node: nodeId(node), action: "off", outlets, until: Date.now() + LONG_MS });
+  const { askedAt, trouble } = await shoot("alpha");
+  assert.deepEqual([askedAt, thrown], [null, []]);
+  assert.match(trouble, /calls this outlet beta/);
+  assert.notEqual((await shoot("beta")).askedAt, null);
 });

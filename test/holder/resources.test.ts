@@ -74,3 +74,21 @@ test("X3: a disk that is added to a running group waits for the other nodes' pro
   }
   assert.equal(steps(world), "stop app stop disk stop volume start disk");
 });
+
+test("X3: a daemon that crashes during that wait goes on waiting", () => {
+  const world = serving();
+  const session = world.other();
+  const wanted = groupWith("{ocf: my:volume}, {filesystem: /dev/sdb, at: /srv/new}");
+  const isMounted = () => [...world.machine.services.keys()].some((name) => name.endsWith("new"));
+  world.configure(wanted);
+  world.restart();
+  world.contact();
+  for (const reason of [NOT_PROBED, `web.new ${FOUND_ACTIVE}`, null]) {
+    world.pass(10 * TTL);
+    assert.deepEqual([isMounted(), world.lease().holder], [false, world.session]);
+    const unfit = reason === null ? [] : [{ group: wanted.name, reason }];
+    world.commit({ type: "ready", session, revision: world.ledger.revision, guard: true, reason: "", unfit });
+  }
+  world.pass(10 * TTL);
+  assert.deepEqual([isMounted(), phaseOf(world)], [true, "running"]);
+});

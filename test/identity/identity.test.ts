@@ -184,3 +184,14 @@ test("a damaged heartbeat key file is refused by file and line, without its cont
     );
   }
 });
+
+test("no file has a private key while openssl runs, so a kill leaves none behind", async (t) => {
+  const folder = mkdtempSync(join(dir, "signing-"));
+  const before = { PATH: process.env.PATH, TMPDIR: tmpdir() };
+  t.after(() => Object.assign(process.env, before));
+  const script = `PATH='${before.PATH}'; grep -rl 'PRIVATE KEY' ${folder}/*/ >>${folder}/found; exec openssl "$@"`;
+  writeFileSync(join(folder, "openssl"), `#!/bin/sh\n${script}\n`, { mode: 0o700 });
+  Object.assign(process.env, { PATH: folder, TMPDIR: folder });
+  await makeClientCertificate(authority, "app");
+  assert.equal(readFileSync(join(folder, "found"), "utf8"), "");
+});

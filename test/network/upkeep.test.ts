@@ -16,7 +16,7 @@ import { waitReadable } from "../../network/kernel/syscalls.ts";
 import { readLinks } from "../../network/links.ts";
 import { isMacInUse } from "../../network/mac/inuse.ts";
 import { macvlanName } from "../../network/mac/marks.ts";
-import { setAside } from "../../network/mac/setaside.ts";
+import { setAside, withGatedIndexes } from "../../network/mac/setaside.ts";
 import type { AddressSetup, MacTakeover, NetworkInterface } from "../../network/port.ts";
 import { closeConnections } from "../../network/upkeep/connections.ts";
 import { Upkeep } from "../../network/upkeep/upkeep.ts";
@@ -307,12 +307,22 @@ test("a macvlan follows a local switch with its addresses", (t) => {
   }
 });
 
+test("E2: a new machine thread does not use a dedicated interface that came after the daemon's start", (t) => {
+  const atStart = withGatedIndexes([
+    { card: "late0", mac: MAC, substitute: "02:4c:48:aa:bb:02", dedicated: true },
+  ]);
+  wire("late0");
+  for (const side of [inPeer, inHere]) side("link", "set", "late0", "up");
+  assert.equal(holder(t, atStart).upkeep.add("lan0", FLOATING, 24, OWN), MACVLAN);
+  inHere("link", "del", "late0");
+});
+
 test("E5: an interface has its floating factory MAC address only while it has the floating address", async (t) => {
   const takeover = { card: "lan1", mac: MAC, substitute: "02:4c:48:aa:bb:02", dedicated: true };
   show(`link set lan1 down address ${MAC}`);
   assert.deepEqual(setAside([takeover]), []);
   assert.equal(linkOf("lan1")?.mac, takeover.substitute);
-  const { upkeep, remove } = holder(t, [takeover]);
+  const { upkeep, remove } = holder(t, withGatedIndexes([takeover]));
   assert.equal(upkeep.add("lan0", FLOATING, 24, OWN), "lan1");
   assert.deepEqual(setAside([takeover]), [], "a restart in place");
   assert.equal(linkOf("lan1")?.mac, MAC);

@@ -119,3 +119,28 @@ test("X8: a disk goes to another group only after its holder has released it", (
     world.configure(split);
   }
 });
+
+test("X8: no document has one disk in two groups", () => {
+  const world = readyWorld(document());
+  const byAgent = "{ocf: heartbeat:Filesystem, params: {device: /dev/sdb}}";
+  for (const first of [DISK, byAgent]) {
+    const groups = [groupWith(first), { ...groupWith(byAgent), name: db }];
+    world.refused(configureCommand(world.ledger.revision, document({ groups })), "document-invalid");
+  }
+  world.configure(one(groupWith(`${DISK}, ${byAgent}`)));
+});
+
+test("X8: a lease whose disk was dropped accepts guard only from the next grant on", () => {
+  const world = heldWorld(one(groupWith(DISK)));
+  const acceptsGuard = () => world.lease().accepts?.includes("guard");
+  const [from, to] = [session("alpha"), session("alpha", 2)];
+  world.configure(document());
+  world.entry({ type: "ready", session: from, revision: world.ledger.revision, guard: true, reason: "" });
+  assert.equal(acceptsGuard(), false);
+  world.join(to);
+  world.done({ type: "adopt", group: web, token: world.lease().token, from, to });
+  assert.equal(acceptsGuard(), false);
+  world.release(to);
+  world.give(to);
+  assert.equal(acceptsGuard(), true);
+});
