@@ -49,9 +49,9 @@ export interface KernelGate extends Gate {
   readonly watched: { readonly tables: readonly Table[]; readonly port: number } | null;
   /**
    * Tries on a scratch table that this kernel's elements lapse and that late openings and renewals are
-   * refused. Never throws.
+   * refused. Processes that may run at once need different `scratch` names. Never throws.
    */
-  checkGuard(): Promise<GuardCheck>;
+  checkGuard(scratch?: string): Promise<GuardCheck>;
   /**
    * Whether the gate is open on the interfaces now, whichever process has opened it. May throw KernelError.
    */
@@ -252,10 +252,10 @@ class NftablesGate implements KernelGate {
     }
   }
 
-  async checkGuard(): Promise<GuardCheck> {
+  async checkGuard(scratch = "check"): Promise<GuardCheck> {
     const ipv6 = checkIpv6(this.#names);
     try {
-      return { ...(await tryGate(`${this.#name}-check`, this.#names)), ipv6 };
+      return { ...(await tryGate(`${this.#name}-${scratch}`, this.#names)), ipv6 };
     } catch (error) {
       return { ok: false, detail: error instanceof Error ? error.message : String(error), ipv6 };
     }

@@ -63,7 +63,8 @@ export async function preflight(file: NodeSettings & Partial<NodeFile>): Promise
   const own = document?.nodes.find(({ name }) => name === file.node);
   if (own?.role !== "witness" || file.cards.length > 0) {
     const gate = createGate({ node: file.node, cards: allInterfaceNames(file.cards), guard: file.guard });
-    const guard = await gate.checkGuard();
+    // A daemon may be starting now. If this check disturbed its own, it would run without a guard.
+    const guard = await gate.checkGuard("preflight");
     gate.close();
     if (!guard.ok) problems.push(guard.detail);
     const perl = missingPerl();

@@ -22,6 +22,7 @@ import { tooOldWarnings } from "../operations/upgrade.ts";
 import type { NodeParts } from "../parts.ts";
 import { diskOf, diskWarnings } from "./disk.ts";
 import { intrusionsAt } from "./droppedtraffic.ts";
+import { reportedInterfaceFaults } from "./interfacefaults.ts";
 import { heartbeatFindings } from "./paths.ts";
 
 /** `foreign`: what serves on this machine without a lease (R15). */
@@ -42,6 +43,7 @@ export function readinessNow(parts: NodeParts, foreign: readonly string[]): Outl
     troubles: [
       ...(parts.condition?.troubles() ?? []),
       ...diskWarnings(parts),
+      ...reportedInterfaceFaults(parts),
       ...heartbeatFindings(parts),
       ...intrusionsAt(parts),
       ...fencingTroubles(parts),

@@ -4,7 +4,6 @@ import type { StatusReply } from "../../api/messages.ts";
 import { isVoter } from "../../consensus/core/config.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
 import { describeProof } from "../../consensus/ledger/describe.ts";
-import { pollingFaults } from "../../consensus/ledger/polled.ts";
 import { currentSession } from "../../consensus/ledger/query.ts";
 import { describeResource } from "../../consensus/ledger/resources.ts";
 import {
@@ -29,6 +28,7 @@ import { describeRemoval, isRemoved } from "../removal.ts";
 import { diskOf, diskWarnings } from "./disk.ts";
 import { droppedOf, intrusionsAt, nonMembers } from "./droppedtraffic.ts";
 import type { Part } from "./holders.ts";
+import { reportedInterfaceFaults } from "./interfacefaults.ts";
 import { showInterfaces } from "./interfaces.ts";
 import { isHeard } from "./paths.ts";
 import { fencingTroubles, pairNow, readinessNow } from "./readiness.ts";
@@ -99,7 +99,7 @@ function ownWarnings({ condition }: NodeParts): string[] {
 }
 
 function warningsOf(parts: NodeParts): string[] {
-  const { replica, self, condition } = parts;
+  const { replica, self } = parts;
   const { ledger } = replica;
   const found: string[] = [];
   if (replica.leader === null) {
@@ -117,14 +117,7 @@ function warningsOf(parts: NodeParts): string[] {
       found.push(`${lease.group} is orphaned: no accepted proof shows that its last holder has stopped`);
     }
   }
-  for (const [node, interfaces] of ledger.cards) {
-    if (node === self && condition !== undefined) continue; // `ownWarnings` has fresher facts
-    found.push(...pollingFaults(interfaces).map((fault) => `${node}: ${fault}`));
-    const down = interfaces
-      .filter(({ up, polled }) => !up && polled === undefined)
-      .map((iface) => iface.name);
-    if (down.length > 0) found.push(`${node}: no carrier on ${down.join(", ")}; is a cable out?`);
-  }
+  found.push(...reportedInterfaceFaults(parts));
   const all = ledger.maintained.get(null);
   if (all !== undefined)
     found.push(`every group is under maintenance, by ${all}: nothing is moved or restarted`);

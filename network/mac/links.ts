@@ -86,8 +86,8 @@ export class MacLinks {
 
   /**
    * Moves each macvlan to the interface that carries its subnet now. An address is on the new macvlan before it
-   * leaves the old one, so no socket loses it. `arrived` is called in between. Yields after each macvlan, and
-   * never throws.
+   * leaves the old one, so no socket loses it. `arrived` is called in between, and once more when the old one is
+   * down. Yields after each macvlan, and never throws.
    */
   *follow(
     parentOf: (ip: string) => string | undefined,
@@ -103,6 +103,14 @@ export class MacLinks {
     // Setting an interface down blocks for milliseconds, so all twins serve first.
     for (const old of this.#leaving.values()) {
       this.#attempt(`${old.name} stays`, () => this.vacate(old));
+      // If the old interface works, its last frame has drawn the MAC address back to its switch port.
+      this.#attempt(`${old.mac} was not announced again`, () => {
+        const twin = this.find(old.mac);
+        if (twin?.up !== true) return;
+        const ip = parseMark(twin.alias)?.ip;
+        const address = listAddresses(this.#socket, twin.name).find((each) => each.ip === ip);
+        if (address !== undefined) arrived(address.ip, twin.name);
+      });
       yield;
     }
     this.#leaving.clear();

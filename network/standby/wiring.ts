@@ -120,7 +120,8 @@ export function miswiring(cards: readonly NetworkInterface[], links: readonly Su
     if (new Set(here.map(({ name, standby }) => standby ?? name)).size > 1)
       found.push(
         `${here.map(({ name }) => name).join(" and ")} are on one bridged net; ` +
-          "they are not separate networks, and one loop or storm stops both",
+          "they are not separate networks, and one loop or storm stops both; " +
+          "separate them, or name one as the standby of the other in the node file",
       );
     for (const link of net) {
       for (const other of net.filter(

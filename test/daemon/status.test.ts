@@ -45,6 +45,16 @@ test("a wiped voter counts for no majority: doctor says that the next failure st
   assert.match(render(status), /^gamma +yes +no \(unknown-disk\) /m);
 });
 
+test("doctor names a standby that another node has lost", async () => {
+  const group = await founded();
+  const parts = partsOf(group, group.at("alpha"));
+  const polled = { fault: "", standby: "eth2", standbyFault: "eth2 has no carrier", switched: false };
+  const eth0 = { name: "eth0", role: "primary", addresses: [], up: true, polled };
+  Object.assign(parts.replica.ledger, { cards: new Map([["beta", [eth0]]]) });
+  const findings = statusOf(parts, []).outlook?.findings.map(({ text }) => text);
+  assert.ok(findings?.includes("beta: eth2 has no carrier; eth0 has no standby"));
+});
+
 test("an unplugged machine says so first, and shows its interfaces as they are now", async () => {
   const group = await founded();
   const stationary = { ip: "10.0.0.1", prefix: 24 };

@@ -430,6 +430,13 @@ test("the self-check passes on this kernel and leaves nothing behind", async () 
   gate.close();
 });
 
+test("the self-check of `--check` does not disturb that of a starting daemon", async () => {
+  const gate = createGate({ node: "self-check", cards: [INTERFACE], guard: "on" });
+  const checks = await Promise.all([gate.checkGuard(), gate.checkGuard("preflight")]);
+  gate.close();
+  for (const { ok, detail } of checks) assert.ok(ok, detail);
+});
+
 test("the gate exists before its interfaces do, and covers them when they appear", async () => {
   const gate = createGate({ node: NODE, cards: ["late0"], guard: "on" });
   assert.ok((await gate.checkGuard()).ok);

@@ -18,6 +18,7 @@ import { isMacInUse } from "../../network/mac/inuse.ts";
 import { macvlanName } from "../../network/mac/marks.ts";
 import { setAside, withGatedIndexes } from "../../network/mac/setaside.ts";
 import type { AddressSetup, MacTakeover, NetworkInterface } from "../../network/port.ts";
+import { survey } from "../../network/standby/edges/survey.ts";
 import { closeConnections } from "../../network/upkeep/connections.ts";
 import { Upkeep } from "../../network/upkeep/upkeep.ts";
 import { withdrawUpkeep } from "../../network/upkeep/withdraw.ts";
@@ -315,6 +316,26 @@ test("E2: a new machine thread does not use a dedicated interface that came afte
   for (const side of [inPeer, inHere]) side("link", "set", "late0", "up");
   assert.equal(holder(t, atStart).upkeep.add("lan0", FLOATING, 24, OWN), MACVLAN);
   inHere("link", "del", "late0");
+});
+
+test("after a local switch, the last frame from a floating MAC address leaves by the new interface", (t) => {
+  const { upkeep, state } = holder(t);
+  upkeep.add("lan0", FLOATING, 24, OWN);
+  let senders = "";
+  t.mock.method(announcer, "announce", () => {
+    senders = show("-brief link show up type macvlan");
+  });
+  state.carrier = "lan1";
+  upkeep.follow();
+  assert.deepEqual(senders.match(/@lan\d/g), ["@lan1"]);
+});
+
+test("discovery leaves out macvlans, in use or retired", async (t) => {
+  const { upkeep, state } = holder(t);
+  upkeep.add("lan0", FLOATING, 24, OWN);
+  state.carrier = "lan1";
+  upkeep.follow();
+  assert.doesNotMatch((await survey({ only: [] })).map(({ name }) => name).join(), /lh/);
 });
 
 test("E5: an interface has its floating factory MAC address only while it has the floating address", async (t) => {

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { listWholeAddresses } from "../../kernel/addresscopy.ts";
 import { listLinkFacts } from "../../kernel/linkfacts.ts";
 import { openRoute } from "../../kernel/rtnetlink.ts";
+import { isMacvlanName, retiredName } from "../../mac/marks.ts";
 import type { PollMessage, Station } from "../types.ts";
 import { canBeSurveyed, type Surveyed } from "../wiring.ts";
 import type { Seal } from "./frames.ts";
@@ -12,14 +13,14 @@ import { openPollSockets, type PollSockets } from "./sockets.ts";
 const [TRIES, TRY_MS] = [4, 60];
 /** Without keys no other node answers. The random stamp still tells this survey's frames from others. */
 const UNSIGNED: Seal = { seal: (body) => Buffer.from(body), open: (body) => ({ ok: true, body }) };
-/** The macvlans of addresses that have their own MAC address. */
-const OWN_LINK = /^lh[0-9a-f]{12}\d$/;
 
 function readInterfaces() {
   const socket = openRoute();
   try {
     const addresses = listWholeAddresses(socket).filter(({ family, permanent }) => family === 4 || permanent);
-    const links = listLinkFacts(socket).filter(({ name }) => !OWN_LINK.test(name));
+    const links = listLinkFacts(socket).filter(
+      ({ name, index }) => !isMacvlanName(name) && name !== retiredName(index),
+    );
     return links.map((link) => ({
       ...link,
       portOf: links.find(({ index }) => index === link.master)?.name ?? null,
