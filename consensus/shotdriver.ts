@@ -13,7 +13,7 @@ import type { Millis, NodeId } from "./core/types.ts";
 import { switchesOn } from "./ledger/fencepolicy.ts";
 import { currentSession, hasEnded, nodeSpecOf } from "./ledger/query.ts";
 import { type Ledger, type SessionId, sameSession } from "./ledger/types.ts";
-import { executorOf, neededShots } from "./ledger/unproven.ts";
+import { claimsPassedOn, executorOf, neededShots } from "./ledger/unproven.ts";
 import type { OwnSession } from "./ownsession.ts";
 import type { Requests } from "./requests.ts";
 import { heardOf } from "./sessions/liveness.ts";
@@ -65,7 +65,10 @@ export class ShotDriver {
     const facts = this.facts(now);
     for (const act of considerSuccession(this.succession, facts, now)) {
       if (act.type === "power") emit(act);
-      else this.requests.proposeOwn([act], now);
+      else {
+        const commands = act.type === "pass-on" ? claimsPassedOn(ledger, session) : [act];
+        if (commands.length > 0) this.requests.proposeOwn(commands, now);
+      }
     }
     const before = this.warnings;
     this.warnings = successionWarnings(this.succession, facts, now);

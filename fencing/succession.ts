@@ -41,7 +41,8 @@ export interface Order {
   readonly outlets: readonly Outlet[];
   readonly until: Millis;
 }
-export type SuccessionAct = Order | ProveStop;
+/** `pass-on`: propose this node's Claims for another node, which may reach the devices (F2). */
+export type SuccessionAct = Order | ProveStop | { readonly type: "pass-on" };
 
 export interface PowerAnswer {
   readonly id: number;
@@ -63,6 +64,8 @@ interface Case {
   attempts: readonly FenceAttempt[];
   /** The outlets that this node has commanded off. */
   switched: readonly Outlet[];
+  /** A device has not accepted an off command of the newest shot. */
+  refused: boolean;
 }
 
 export interface Succession {
@@ -97,6 +100,7 @@ export function considerSuccession(state: Succession, facts: SuccessionFacts, no
       underway: null,
       attempts: [],
       switched: known?.switched ?? [],
+      refused: false,
     });
   }
   const acts: SuccessionAct[] = [];
@@ -105,8 +109,24 @@ export function considerSuccession(state: Succession, facts: SuccessionFacts, no
     if (!advance(state, open, facts, now)) state.cases.delete(open.target.node);
     else if (now >= open.notBefore) acts.push(...dueActs(state, open, facts, now));
   }
-  return acts;
+  return [...acts, ...passOn(state, facts, now)];
 }
+
+/** Once after each failed shot that a device has refused. It waits for this node's other shots (F2). */
+function passOn({ cases }: Succession, facts: SuccessionFacts, now: Millis): SuccessionAct[] {
+  const open = [...cases.values()].filter(
+    (each) => each.step.type !== "switch-on" && targetOf(each, facts) !== undefined,
+  );
+  if (!open.some(({ refused }) => refused) || !open.every(isBetweenShots)) return [];
+  for (const each of open) {
+    each.refused = false;
+    each.notBefore = Math.max(each.notBefore, now + TRY_AGAIN_MS);
+  }
+  return [{ type: "pass-on" }];
+}
+
+const isBetweenShots = ({ step, underway }: Case): boolean =>
+  underway === null && step.type === "fire" && step.level === 0;
 
 function enter(open: Case, step: Step, notBefore: Millis): void {
   open.step = step;
@@ -131,6 +151,7 @@ function advance(state: Succession, open: Case, facts: SuccessionFacts, now: Mil
   switch (step.type) {
     case "fire":
       if (needed) return true;
+      open.switched = open.switched.filter((outlet) => !isLeftToAnother(outlet, stops, facts.self));
       // A failed shot may have left a node that is back with one of its two supplies off.
       if (facts.hasSession(node)) return switchOn();
       return stops.length > 0 ? conclude() : open.switched.length > 0;
@@ -145,12 +166,19 @@ function advance(state: Succession, open: Case, facts: SuccessionFacts, now: Mil
   }
 }
 
+/** The node that has obtained the proof switches on what it has switched off (F2). */
+const isLeftToAnother = (outlet: Outlet, stops: readonly StopRecord[], self: NodeId): boolean =>
+  stops
+    .flatMap(({ by, attempts }) => (by === self ? [] : attempts))
+    .some((attempt) => attempt.action === "off" && attempt.accepted && includes([attempt], outlet));
+
 function dueActs(state: Succession, open: Case, facts: SuccessionFacts, now: Millis): SuccessionAct[] {
   const { step } = open;
   switch (step.type) {
     case "fire": {
       const target = targetOf(open, facts);
       if (target === undefined || now >= facts.validUntil) return []; // F1
+      if (open.refused && step.level === 0) return []; // The Claim is passed on first.
       const outlets = target.levels[step.level] ?? target.levels[0] ?? [];
       const action = isExhausted(state, target.node, facts, now) ? "status" : "off";
       return order(state, open, { action, outlets, until: facts.validUntil });
@@ -216,6 +244,7 @@ const includes = (outlets: readonly Outlet[], { device, outlet }: Outlet): boole
 
 function note(open: Case, { action, outlets }: Order, { attempts }: PowerAnswer): void {
   open.attempts = [...open.attempts, ...attempts].slice(-ATTEMPTS_MAX);
+  open.refused ||= attempts.some((each) => each.action === "off" && !each.accepted);
   if (action === "off")
     open.switched = [...outlets, ...open.switched.filter((each) => !includes(outlets, each))];
 }
@@ -243,6 +272,6 @@ export function successionWarnings(state: Succession, facts: SuccessionFacts, no
         `${node} has had three shots in ten minutes, and gets no more: check it and its fence device. ${confirm}`,
       ];
     const failed = open.attempts.length > 0 && state.failures.some((failure) => failure.node === node);
-    return failed ? [`no device has shown ${node} to be off; this node tries again. ${confirm}`] : [];
+    return failed ? [`no device has shown ${node} to be off; the cluster tries again. ${confirm}`] : [];
   });
 }

@@ -2,7 +2,15 @@
 import type { NodeId } from "../core/types.ts";
 import { FENCE_POLICY_FROM } from "./fencepolicy.ts";
 import { acceptedFor, acceptsProof, currentSession, groupSpecOf, maintainedBy, nodeSpecOf } from "./query.ts";
-import type { Lease, Ledger, ProofKind, SessionId } from "./types.ts";
+import { successorFor } from "./succession.ts";
+import {
+  type Command,
+  type Lease,
+  type Ledger,
+  type ProofKind,
+  type SessionId,
+  sameSession,
+} from "./types.ts";
 
 /** Whether the group is down for lack of a proof, and `kind` would be enough. */
 export function awaitsProof(ledger: Ledger, lease: Lease, kind: ProofKind): boolean {
@@ -49,4 +57,21 @@ export function executorOf(ledger: Ledger, needed: readonly NeededShot[]): Sessi
     if (oldest === null || claim.index < oldest.index) oldest = claim;
   }
   return oldest?.successor ?? null;
+}
+
+/** Gives the Claims of `from` to the next node in the document's order that may have them (F2). */
+export function claimsPassedOn(ledger: Ledger, from: SessionId): Command[] {
+  const own = neededShots(ledger).filter(({ lease }) => sameSession(lease.claim?.successor ?? null, from));
+  const nodes = ledger.document?.nodes ?? [];
+  const at = nodes.findIndex(({ name }) => name === from.node);
+  for (const { name } of [...nodes.slice(at + 1), ...nodes.slice(0, at)]) {
+    const successor = currentSession(ledger, name)?.id;
+    if (successor === undefined) continue;
+    const claims = own.map(({ target, lease }) => {
+      const reason = `it must first switch ${target} off, which ${from.node} could not`;
+      return { type: "claim", group: lease.group, successor, fromToken: lease.token, reason } as const;
+    });
+    if (claims.every((claim) => "record" in successorFor(ledger, claim, successor))) return claims;
+  }
+  return [];
 }

@@ -11,7 +11,7 @@ import {
   type SuccessionFacts,
   successionWarnings,
 } from "../../fencing/succession.ts";
-import { alpha, beta } from "../ledger/world.ts";
+import { alpha, beta, gamma } from "../ledger/world.ts";
 
 const TARGET = {
   node: alpha,
@@ -41,6 +41,7 @@ class Successor {
     this.facts = { ...this.facts, ...changed };
     [this.last] = considerSuccession(this.state, this.facts, this.now);
     if (this.last === undefined) return "nothing";
+    if (this.last.type === "pass-on") return "pass on";
     return this.last.type === "power" ? this.last.action : `prove ${this.last.incarnation}`;
   }
 
@@ -73,6 +74,23 @@ test("F1: a requested restart gets time to come back", () => {
   const node = new Successor();
   assert.equal(node.next(0, { targets: [{ ...TARGET, restarting: true }] }), "nothing");
   assert.equal(node.next(15_000), "off");
+});
+
+test("F2: after all levels have refused it, it passes its Claim on, and fires again if no node takes it", () => {
+  const node = new Successor();
+  const levels = [[{ device: "bmc", outlet: "1" }], ...TARGET.levels];
+  for (const _ of levels) {
+    assert.equal(node.next(0, { targets: [{ ...TARGET, levels }] }), "off");
+    node.answer(false);
+  }
+  assert.deepEqual([node.next(0), node.next(0), node.next(2000)], ["pass on", "nothing", "off"]);
+});
+
+test("F2: a former successor leaves it to the next to switch the machine on", () => {
+  const node = new Successor();
+  node.next(0, { self: gamma });
+  node.answer(false);
+  assert.equal(node.next(0, { stops: [new Successor().proves()], targets: [] }), "nothing");
 });
 
 test("F3: a late answer proves nothing about an incarnation that has begun since", () => {
