@@ -89,6 +89,11 @@ test("an agent is not run with an option that it would ignore", async () => {
   assert.equal(notes(), "");
 });
 
+test("R8: an agent may not report a machine as off because its network is cut", async () => {
+  const { device } = scripted("exit 2", ", options: {network_fencing: true}");
+  assert.match(await answerOf(device), /still writes to its disks/);
+});
+
 test("the password is not among the arguments that fence_ipmilan gives ipmitool", async () => {
   const notes = fileWith("");
   const ipmitool = fileWith(`#!/bin/sh\necho "$*" >${notes}\necho Chassis Power is off\n`);

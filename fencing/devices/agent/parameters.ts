@@ -35,6 +35,7 @@ const RESERVED = new Map([
   ["delay", "would make a shot land after its turn (R11)"],
   ["help", "makes the agent do nothing"],
   ["version", "makes the agent do nothing"],
+  ["network_fencing", "would let a machine that still writes to its disks count as off (R8)"],
   ["missing_as_off", "would let a misspelt outlet count as off (R8)"],
   ...["verbose", "verbose_level", "debug", "debug_file"].map(
     (name) => [name, "makes the agent log its dialogue, which can hold the password"] as const,
