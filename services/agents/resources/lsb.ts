@@ -1,9 +1,10 @@
 /** Calls an init script with `start`, `status` and `stop`. */
 import { basename, resolve } from "node:path";
+import { setTimeout as wait } from "node:timers/promises";
 import type { Resource } from "../../port.ts";
 import { isLasting, WRONG_HERE } from "../../resources.ts";
 import { realPathOf } from "../storage/kernelfiles.ts";
-import { type Health, type Operation, type ResourceAgent, type RunProgram, succeed, works } from "./agent.ts";
+import { type Health, type Operation, type ResourceAgent, type RunProgram, works } from "./agent.ts";
 
 export const lsbProgram = (subject: string): string => resolve("/etc/init.d", subject);
 
@@ -13,6 +14,9 @@ const DIRECT = { SYSTEMCTL_SKIP_REDIRECT: "true", _SYSTEMCTL_SKIP_REDIRECT: "tru
 const NOT_RUNNING = [1, 2, 3];
 /** Of `start`: wrong arguments, no such action, no permission, not installed, not configured. */
 const LASTING = [2, 3, 4, 5, 6];
+/** The share of an operation's time for which a stop waits until the service has ended. */
+const PATIENCE = 0.75;
+const PAUSE_MAX_MS = 1000;
 
 /** Scripts for heartbeat may always exit with 0, because it read their text. */
 const saysStopped = (output: string): boolean =>
@@ -36,13 +40,29 @@ export function lsbAgent({ subject, args }: Resource): ResourceAgent {
       why: `${subject} status ${summary}`,
     };
   }
+  async function stop(operation: Operation, run: RunProgram): Promise<void> {
+    const until = performance.now() + PATIENCE * operation.timeout;
+    const { status, summary } = await call(run, "stop");
+    if (status !== 0) {
+      // Its status may cover only a process, while the stop has failed to unmount a disk (X1).
+      const isStopped = (await monitor(operation)).state === "stopped";
+      const advice =
+        "; its status says stopped. If nothing is left, make the script exit with 0 in that case";
+      throw new Error(`${subject} stop ${summary}${isStopped ? advice : ""}`);
+    }
+    // Many scripts only send a signal, and return while the service still saves its data.
+    for (let pause = 50; works(await monitor(operation)); pause = Math.min(2 * pause, PAUSE_MAX_MS)) {
+      if (performance.now() > until) throw new Error(`${subject} still runs after its stop`);
+      await wait(pause);
+    }
+  }
   return {
     async start(operation) {
       const before = await monitor(operation);
       if (before.why === masked) throw new Error(`${masked}; ${WRONG_HERE}`);
       if (isLasting(before.why)) throw new Error(before.why);
       // What runs already has no guard, and the script's start would leave it so.
-      if (works(before)) await succeed(`${subject} stop`, call(operation.launch, "stop"));
+      if (works(before)) await stop(operation, operation.launch);
       const { status, summary } = await call(operation.launch, "start");
       if (status !== 0)
         throw new Error(
@@ -51,8 +71,6 @@ export function lsbAgent({ subject, args }: Resource): ResourceAgent {
     },
     monitor,
     objection: async (operation) => (isMasked() && (await monitor(operation)).why === masked ? masked : null),
-    async stop({ run }) {
-      await succeed(`${subject} stop`, call(run, "stop"));
-    },
+    stop: (operation) => stop(operation, operation.run),
   };
 }

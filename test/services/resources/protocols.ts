@@ -136,3 +136,21 @@ test("a script that does nothing because its unit is masked does not count as ru
   await assert.rejects(start(spec), /script.service is masked/);
   await runner.stop(spec.name, 0);
 });
+
+test("a script whose stop only sends a signal is given the time to end", async () => {
+  const spec = specOf(`lsb: ${script}, args: [${WORK}/it]`);
+  await start(spec);
+  on("stop", ': > "$at/ending"; exit 0');
+  on("status", 'echo >> "$at/ending"; [ $(wc -l < "$at/ending") -lt 3 ] || rm -f "$at/there"');
+  await runner.stop(spec.name, 0);
+  assert.deepEqual([await runner.running(), troubles], [[], []]);
+});
+
+test("X1: a script that cannot stop a crashed service has failed, and the remedy is named", async () => {
+  const spec = specOf(`lsb: ${script}, args: [${WORK}/it]`);
+  await start(spec);
+  rmSync(`${WORK}/it/there`);
+  on("stop", "echo no pid file; exit 1");
+  await assert.rejects(runner.stop(spec.name, 0), /no pid file.*make the script exit with 0/);
+  assert.deepEqual(await runner.running(), [spec.name]);
+});
