@@ -14,6 +14,8 @@ export interface FoundInterface {
   readonly up: boolean;
   /** Its first IPv4 address, then its IPv6 addresses. Empty without an IPv4 address. */
   readonly addresses: readonly Cidr[];
+  /** Its further IPv4 addresses. They may be floating addresses of another program. */
+  readonly unused?: readonly Cidr[];
   readonly fromDhcp: boolean;
 }
 
@@ -44,18 +46,29 @@ function askIp<Answer>(...argv: string[]): Answer[] {
 export const defaultRoute = (): { readonly dev?: string; readonly gateway?: string } =>
   askIp<object>("route").find((route) => "dst" in route && route.dst === "default") ?? {};
 
-/** `only` restricts them to these names. Ports of bridges and bonds are left out. */
-export function findInterfaces(only: readonly string[] | undefined): FoundInterface[] {
-  const all = askIp<Link>("address")
-    .filter(({ flags, master }) => master === undefined && !flags.some((f) => /^(LOOPBACK|NOARP)$/.test(f)))
-    .map(interfaceOf);
+/** `only` restricts them to these names. */
+export function findInterfaces(
+  only: readonly string[] | undefined,
+  links = askIp<Link>("address"),
+): FoundInterface[] {
+  const all = links.filter((link) => whyLeftOut(link) === null).map(interfaceOf);
   if (only === undefined) return all;
   return [...new Set(only)].map((name) => {
     const found = all.find((each) => each.name === name);
     if (found !== undefined && isUsable(found)) return found;
-    throw refused(`--card ${name}: expected an interface that is up and has an address. ${listed(all)}`);
+    const link = links.find(({ ifname }) => ifname === name);
+    const why = (link && whyLeftOut(link)) ?? "expected an interface that is up and has an address";
+    throw refused(`--card ${name}: ${why}. ${listed(all)}`);
   });
 }
+
+function whyLeftOut({ flags, master }: Link): string | null {
+  if (master !== undefined) return `it is a port of ${master}; name that interface`;
+  if (!flags.some((flag) => /^(LOOPBACK|NOARP)$/.test(flag))) return null;
+  return "this command uses only interfaces with ARP, which tunnels and the loopback lack; name another";
+}
+
+const cidrOf = ({ local, prefixlen }: Link["addr_info"][number]): Cidr => ({ ip: local, prefix: prefixlen });
 
 function interfaceOf({ ifname, flags, addr_info }: Link): FoundInterface {
   const lasting = addr_info.filter(({ scope, temporary }) => scope === "global" && temporary !== true);
@@ -65,7 +78,8 @@ function interfaceOf({ ifname, flags, addr_info }: Link): FoundInterface {
   return {
     name: ifname,
     up: flags.includes("LOWER_UP"),
-    addresses: chosen.map(({ local, prefixlen }) => ({ ip: local, prefix: prefixlen })),
+    addresses: chosen.map(cidrOf),
+    unused: four.filter((each) => each !== first).map(cidrOf),
     fromDhcp: first?.dynamic === true,
   };
 }
@@ -79,6 +93,12 @@ export const interfaceIn = (all: readonly FoundInterface[], ip: string): FoundIn
 export function carrierOf(all: readonly FoundInterface[], floating: Cidr): FoundInterface {
   const found = interfaceIn(all, floating.ip);
   if (found !== undefined) return found;
+  const second = all.find(({ up, unused }) => up && unused?.some((own) => inSubnet(floating.ip, own)));
+  if (second !== undefined)
+    throw refused(
+      `${formatCidr(floating)} is in a further subnet of ${second.name}, and this command uses only the first. ` +
+        "Create the cluster without that address, and add it later: see `carries` in networking.md",
+    );
   throw refused(
     `no interface that is up has a stationary address in the subnet of ${formatCidr(floating)}. ${listed(all)} ` +
       "Give one its own address in that subnet, in the system's network settings, and run this command again",

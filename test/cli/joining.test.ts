@@ -11,7 +11,7 @@ import type { Conversation } from "../../cli/joining/conversation.ts";
 import type { Bundle } from "../../cli/joining/files.ts";
 import { showFile } from "../../cli/joining/files.ts";
 import { Gathering } from "../../cli/joining/gathering.ts";
-import { carrierOf } from "../../cli/joining/interfaces.ts";
+import { carrierOf, findInterfaces } from "../../cli/joining/interfaces.ts";
 import type { Applicant, Offer } from "../../cli/joining/messages.ts";
 import { documentOf, type Plan } from "../../cli/joining/plan.ts";
 import { readPower } from "../../cli/joining/power.ts";
@@ -146,6 +146,23 @@ test("an interface without an address, and a port that is taken, are named", asy
   assert.throws(() => carrierOf([bare], { ip: "10.0.0.100", prefix: 24 }), /eth1 has no IPv4 address/);
   const { port } = (await inviter(t)).reception;
   await assert.rejects(answerProbes(["127.0.0.1"], { heartbeat: 0, peer: port, api: 0 }), /not free/);
+});
+
+test("a tunnel, a bridge's port and a further subnet are refused with their real reasons", () => {
+  const link = (ifname: string, flag: string, ...ips: string[]) => ({
+    ifname,
+    flags: ["LOWER_UP", flag],
+    addr_info: ips.map((local) => ({ family: "inet", local, prefixlen: 24, scope: "global" })),
+  });
+  const links = [
+    link("br0", "BROADCAST", "192.168.5.1", "10.0.0.1"),
+    link("wg0", "NOARP", "10.9.0.1"),
+    { ...link("eth0", "BROADCAST"), master: "br0" },
+  ];
+  assert.throws(() => findInterfaces(["wg0"], links), /tunnels/);
+  assert.throws(() => findInterfaces(["eth0"], links), /port of br0/);
+  const floating = { ip: "10.0.0.100", prefix: 24 };
+  assert.throws(() => carrierOf(findInterfaces(undefined, links), floating), /further subnet of br0/);
 });
 
 test("each machine of a pair has its own BMC, and no password is in the document or an argument", async () => {
