@@ -1,6 +1,6 @@
 /** Leases for applications: see docs/leases.md. */
 import { randomUUID } from "node:crypto";
-import type { LeaseState } from "../api/messages.ts";
+import type { AcquireRequest, LeaseState } from "../api/messages.ts";
 import { LEASES } from "../api/methods.ts";
 import { LeaseholdError } from "../errors.ts";
 import { BeatLine } from "./beatline.ts";
@@ -54,6 +54,8 @@ const TTL_MS = 10_000;
 const WAIT_CHUNK_MS = 30_000;
 const ANSWER_MS = 5_000;
 const RETRY_MS = 200;
+/** The shortest time to live. A program that has given up waits no longer for an answer. */
+const ABANDON_MS = 1_000;
 
 export function connectLeases({ endpoints: targets, credentials }: LeasesOptions): Leases {
   if (targets.length === 0) throw new LeaseholdError("invalid-argument", "expected at least one endpoint");
@@ -93,6 +95,7 @@ export function connectLeases({ endpoints: targets, credentials }: LeasesOptions
         if (latestNow() >= giveUpAt) throw new LeaseholdError("lease-held", held);
         onWaiting(held, failures);
       } catch (error) {
+        if (signal?.aborted) void abandon(endpoints, index, request);
         signal?.throwIfAborted();
         if (!isTransient(error)) throw error;
         failures += 1;
@@ -112,6 +115,19 @@ export function connectLeases({ endpoints: targets, credentials }: LeasesOptions
     return iterate<LeaseState>((listener, left) => follow(endpoints, name, listener, left), second, "all");
   }
   return { acquire, watch };
+}
+
+/** A grant may cross the cancellation. Repeating the request returns its token, which a release needs. */
+async function abandon(endpoints: Endpoints, index: number, request: AcquireRequest): Promise<void> {
+  const { name, owner } = request;
+  const call = { timeoutMs: ABANDON_MS };
+  try {
+    const again = { ...request, ttlMs: ABANDON_MS, waitMs: 0 };
+    const { acquired, token } = await endpoints.call(index, "acquire", again, call);
+    if (acquired) await endpoints.call(index, "release", { name, owner, token }, call);
+  } catch {
+    // The lease then lapses.
+  }
 }
 
 type Listener = (state: LeaseState) => void;

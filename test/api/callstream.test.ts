@@ -175,3 +175,22 @@ test("a listener's exception ends the watch and reaches the caller", async () =>
     (error) => error === bug,
   );
 });
+
+test("a lease that is granted while its caller gives up is released", async () => {
+  const { view, connect } = await node();
+  const caller = new AbortController();
+  const [grant, owners] = [view.acquire.bind(view), new Set<string>()];
+  let released = false;
+  view.acquire = (request, signal) => {
+    owners.add(request.owner);
+    caller.abort();
+    return grant(request, signal);
+  };
+  view.release = async () => {
+    released = true;
+    return { released, reason: "" };
+  };
+  await assert.rejects(connect().acquire("job", { signal: caller.signal }), { name: "AbortError" });
+  await soon("the release", () => released);
+  assert.equal(owners.size, 1);
+});
