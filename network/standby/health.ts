@@ -53,6 +53,11 @@ export class Health {
     return this.#link === "up" ? this.#silence : this.#link;
   }
 
+  /** Whether a round trip has succeeded lately, and since the link came up. */
+  get isProven(): boolean {
+    return this.hasLink && !this.poller.inDoubt && this.poller.provenIn > this.#upIn;
+  }
+
   get receives(): boolean {
     return this.poller.round - this.poller.receivedIn <= RECENT_ROUNDS;
   }

@@ -34,6 +34,8 @@ interface Seat {
   apart: number;
   /** The round in which they last heard each other. */
   metIn: number;
+  /** From a switch or a loss of the link until a later round trip: the round, and whether frames may be lost. */
+  unconfirmed: { readonly round: number; isLossy: boolean } | null;
 }
 
 /** Groups the primaries by their standby. */
@@ -63,6 +65,7 @@ export class Team {
       switched: isSwitched(primary),
       apart: 0,
       metIn: Number.NEGATIVE_INFINITY,
+      unconfirmed: null,
     }));
     const [first] = primaries;
     this.#standby = first?.standby === undefined ? null : enrol(first.standby.name, first);
@@ -111,7 +114,25 @@ export class Team {
       if (why === null) return [];
       const from = this.#carrier(seat).poller.station.name;
       seat.switched = !seat.switched;
+      seat.unconfirmed = { round: seat.health.poller.round, isLossy: false };
       return [{ primary: seat.primary, from, to: this.#carrier(seat).poller.station.name, why }];
+    });
+  }
+
+  /**
+   * The primaries whose announcements may have been lost, and would arrive now. A switch port may block for
+   * seconds after its link comes up. Call it after `decide`.
+   */
+  takeUnannounced(): NetworkInterface[] {
+    return this.#seats.flatMap((seat) => {
+      const { hasLink, isProven, poller } = this.#carrier(seat);
+      if (!hasLink) seat.unconfirmed = { round: poller.round, isLossy: true };
+      const { unconfirmed } = seat;
+      if (unconfirmed === null) return [];
+      unconfirmed.isLossy ||= !isProven;
+      if (!isProven || poller.provenIn <= unconfirmed.round) return [];
+      seat.unconfirmed = null;
+      return unconfirmed.isLossy ? [seat.primary] : [];
     });
   }
 

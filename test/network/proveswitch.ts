@@ -231,6 +231,17 @@ story(
   },
 );
 
+story("addresses that went to a port that still blocked are announced again", "veth", async (bench) => {
+  await ip("address add 10.0.0.100/24 dev eth0");
+  await bench.far("link set far2 down nomaster");
+  await remember(bench, ["10.0.0.100"]);
+  bench.start([primary("eth0", FOUR)]);
+  await bench.far("link set far0 down\nlink set far2 up");
+  await bench.logged(/from eth0/);
+  await bench.far("link set far2 master lan");
+  await bench.until("the router to learn", () => believes(bench, "10.0.0.100", "eth2"));
+});
+
 const MANY = Array.from({ length: 100 }, (_, i) => `10.0.0.${100 + i}`);
 
 /** Runs the first batch of a switch of many addresses, and returns the rest of it. */

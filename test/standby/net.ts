@@ -25,6 +25,8 @@ export class Net {
   readonly random: Random;
   readonly teams = new Map<string, Team>();
   readonly switches: (LocalSwitch & { readonly node: string; readonly at: number })[] = [];
+  /** The interfaces that have repeated their announcements. */
+  readonly repeats: string[] = [];
   /** Daemons that do not run. Their kernels still answer ARP. */
   readonly paused = new Set<string>();
   readonly #options: NetOptions;
@@ -115,6 +117,7 @@ export class Net {
   #decide(node: string): void {
     for (const each of this.teams.get(node)!.decide(this.now))
       this.switches.push({ ...each, node, at: this.now });
+    for (const _ of this.teams.get(node)!.takeUnannounced()) this.repeats.push(this.carrier(node));
   }
 
   #round(node: string): void {

@@ -43,6 +43,19 @@ story("L5: a loss of carrier switches at once, and the holder's link stays up", 
   assert.deepEqual([moves(net), downs(net)], [[`${node} eth2`], []]);
 });
 
+story("announcements are repeated once if the standby's port blocked, and only then", {}, (net, node) => {
+  net.set(`${node} eth2`, "no-carrier");
+  net.set(`${node} eth2`, "still");
+  net.set(`${node} eth0`, "no-carrier");
+  net.run(net.whole(3 * DOWN_AFTER));
+  assert.deepEqual(net.repeats, []);
+  for (const name of ["eth2", "eth0"]) {
+    net.set(`${node} ${name}`, null);
+    net.run(2 * BACK_AFTER);
+  }
+  assert.deepEqual([net.repeats, moves(net)], [[`${node} eth2`], [`${node} eth0`, `${node} eth2`]]);
+});
+
 const NAMED = {
   deaf: /sends but receives/,
   mute: /receives but/,

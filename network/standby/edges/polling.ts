@@ -147,6 +147,7 @@ export class Polling {
         for (const [name, health] of team.members)
           health.linkChanged(conditionOf(this.#tables.link(name)), now);
         for (const decided of team.decide(now)) this.#switching.perform(decided);
+        for (const primary of team.takeUnannounced()) this.#switching.announceAgain(primary);
       }
       this.#switching.tidy();
       this.#report(now);

@@ -4,6 +4,8 @@ import { messageOf } from "../../../errors.ts";
 import { enableLink } from "../../kernel/linkfacts.ts";
 import { listNeighbours, type NeighbourEntry } from "../../kernel/neighbourtable.ts";
 import type { NetlinkSocket } from "../../kernel/netlink.ts";
+import { KernelError } from "../../kernel/syscalls.ts";
+import { isMacvlanName } from "../../mac/marks.ts";
 import type { NetworkInterface } from "../../port.ts";
 import type { LocalSwitch } from "../team.ts";
 import { Belongings } from "./belongings.ts";
@@ -55,6 +57,10 @@ export class Switching {
   perform({ primary, from, to, why }: LocalSwitch): void {
     this.#queued += 1;
     this.#deps.inOrder(this.#steps(this.of(primary), from, to, why));
+  }
+
+  announceAgain(primary: NetworkInterface): void {
+    this.#deps.inOrder(this.#announcements(this.of(primary)));
   }
 
   /** Prepares new interfaces, and gathers addresses that a crash or a network manager has left on both (L3). */
@@ -112,6 +118,24 @@ export class Switching {
     else this.#troubled.delete(name);
     if (problems.length > 0)
       log("warn", `the switch from ${from} to ${to} is incomplete: ${problems.slice(0, 3).join("; ")}`);
+  }
+
+  /** Announces only addresses that are there (L2). */
+  *#announcements(belongings: Belongings): Generator<void> {
+    for (const { name, index } of this.#tables.links) {
+      if (name !== belongings.carrier && !isMacvlanName(name)) continue;
+      for (const address of this.#tables.addressesOn(index)) {
+        if (name !== belongings.carrier && !belongings.owns(address.ip)) continue;
+        try {
+          this.#tables.catchUp();
+          if (this.#tables.has(index, address)) this.#deps.announce(name, address.ip);
+        } catch (error) {
+          // The gate is closed (L1), or the link has failed again.
+          if (!(error instanceof KernelError)) throw error;
+        }
+        yield;
+      }
+    }
   }
 
   #followGroups(): void {

@@ -55,6 +55,10 @@ export class KernelTables {
     this.version += 1;
   }
 
+  get links(): LinkRecord[] {
+    return [...this.#links.values()];
+  }
+
   link(name: string): LinkRecord | null {
     for (const link of this.#links.values()) if (link.name === name) return link;
     return null;
