@@ -23,7 +23,7 @@ import { type LinkRecord, parseLink, RTM_DELLINK, RTM_NEWADDR, RTM_NEWLINK } fro
 import { KernelError } from "./syscalls.ts";
 
 const RTM_GETLINK = 18;
-const IFLA = { address: 1, name: 3, parent: 5, info: 18, alias: 20 } as const;
+const IFLA = { address: 1, name: 3, mtu: 4, parent: 5, info: 18, alias: 20 } as const;
 const HEADER = 16;
 
 export interface LinkDetails extends LinkRecord {
@@ -31,6 +31,7 @@ export interface LinkDetails extends LinkRecord {
   /** The index of the interface below a macvlan; null for every other kind. */
   readonly macvlanOf: number | null;
   readonly alias: string;
+  readonly mtu: number;
 }
 
 export function parseLinkDetails(message: NetlinkMessage): LinkDetails | null {
@@ -42,6 +43,7 @@ export function parseLinkDetails(message: NetlinkMessage): LinkDetails | null {
     ...link,
     ethernet: message.body.readUInt16LE(2) === 1,
     macvlanOf: kind === "macvlan" ? wordIn(attributes.get(IFLA.parent)) : null,
+    mtu: wordIn(attributes.get(IFLA.mtu)) ?? 0,
     alias: attributeText(attributes.get(IFLA.alias)),
   };
 }
@@ -94,12 +96,13 @@ export function addMacvlan(socket: NetlinkSocket, name: string, parent: LinkReco
 export function changeLink(
   socket: NetlinkSocket,
   link: LinkRecord,
-  { up, mac, name, alias }: Partial<Pick<LinkDetails, "up" | "mac" | "name" | "alias">>,
+  { up, mac, name, alias, mtu }: Partial<Pick<LinkDetails, "up" | "mac" | "name" | "alias" | "mtu">>,
 ): void {
   const body = Buffer.concat([
     header(link.index, up),
     ...(mac === undefined ? [] : [attribute(IFLA.address, macBytes(mac))]),
     ...(name === undefined ? [] : [text(IFLA.name, name)]),
+    ...(mtu === undefined ? [] : [word(IFLA.mtu, mtu)]),
     ...(alias === undefined ? [] : [attribute(IFLA.alias, Buffer.from(alias))]),
   ]);
   request(

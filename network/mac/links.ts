@@ -187,6 +187,9 @@ export class MacLinks {
         "kernel",
         `${parent.name} is no Ethernet interface; remove mac from the address`,
       );
+    // The kernel would attach the new macvlan to the interface further below, where the gate has no hook (E1).
+    if (parent.macvlanOf !== null)
+      throw new LeaseholdError("kernel", `${parent.name} is itself a macvlan; remove mac from the address`);
     addMacvlan(this.#socket, name, parent, mac);
     return this.#required(name);
   }

@@ -19,6 +19,7 @@ import {
   listRoutes,
   PROTOCOL_KERNEL,
   ROUTE_EVENTS,
+  type Route,
   RTM_DELROUTE,
   RTM_NEWROUTE,
 } from "../kernel/routes.ts";
@@ -53,12 +54,20 @@ function sourceFor(socket: NetlinkSocket, { ip, prefix }: Cidr): string | null {
   return addressIn(parseAttributes(answer.body.subarray(header.length)).get(7), familyOf(ip));
 }
 
-/** Removes what `plan` has and `kept` has not. Absent already: fine. Throws KernelError. */
-export function uninstall(socket: NetlinkSocket, plan: RoutePlan, kept = NO_ROUTES): void {
+/** Removes what `plan` has and `kept` has not, except routes that are shared. Absent already: fine. Throws KernelError. */
+export function uninstall(
+  socket: NetlinkSocket,
+  plan: RoutePlan,
+  kept = NO_ROUTES,
+  isShared: (route: Route) => boolean = () => false,
+): void {
   const without = <T>(all: readonly T[], others: readonly T[]): T[] =>
     all.filter((each) => !others.some((other) => isDeepStrictEqual(each, other)));
-  for (const route of [...without(plan.routes, kept.routes), ...without(plan.exceptions, kept.exceptions)])
-    tolerating(["ESRCH", "ENODEV"], () => deleteRoute(socket, route));
+  for (const route of [...without(plan.routes, kept.routes), ...without(plan.exceptions, kept.exceptions)]) {
+    if (isShared(route)) continue;
+    // A request without a source may first hit another address's route that has one. The watch restores that.
+    while (tolerating(["ESRCH", "ENODEV"], () => deleteRoute(socket, route)) && !route.source);
+  }
   for (const rule of without(plan.rules, kept.rules)) tolerating(["ENOENT"], () => deleteRule(socket, rule));
 }
 

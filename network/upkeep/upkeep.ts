@@ -5,6 +5,7 @@
  * Every action of the holder carries the address's setup. After a restart in place, the first announcement
  * therefore puts the address under upkeep again.
  */
+import { isDeepStrictEqual } from "node:util";
 import { LeaseholdError } from "../../errors.ts";
 import { familyOf } from "../kernel/ipv6.ts";
 import { changeLink, findLink, type LinkDetails } from "../kernel/linkcontrol.ts";
@@ -108,7 +109,7 @@ export class Upkeep {
   removed(ip: string, setup?: AddressSetup): void {
     const plan = setup === undefined || this.#kept.has(ip) ? null : this.#plan(ip, setup);
     this.#links.removed(ip, this.#deps.floats);
-    if (plan !== null) uninstall(this.#socket, plan);
+    if (plan !== null) this.#uninstall(ip, plan);
     this.#dropRoutes(ip);
     this.#claims.forget(ip);
     this.#lost.lost(ip);
@@ -159,8 +160,20 @@ export class Upkeep {
   #dropRoutes(ip: string): void {
     const kept = this.#kept.get(ip);
     if (kept === undefined) return;
-    uninstall(this.#socket, kept.plan);
+    this.#uninstall(ip, kept.plan);
     this.#kept.delete(ip);
+  }
+
+  /** Several addresses may need one route of the main table. It goes with the last of them. */
+  #uninstall(ip: string, plan: RoutePlan, next = NO_ROUTES): void {
+    uninstall(this.#socket, plan, next, (route) => {
+      if (route.table !== undefined || route.source) return false;
+      for (const [other, kept] of this.#kept) {
+        const needed = [...kept.plan.routes, ...kept.plan.exceptions];
+        if (other !== ip && needed.some((each) => isDeepStrictEqual(each, route))) return true;
+      }
+      return false;
+    });
   }
 
   #linkOf(ip: string, { mac }: AddressSetup): LinkDetails | null {
@@ -184,14 +197,19 @@ export class Upkeep {
   /** Returns how many routes and rules were missing. */
   #route(ip: string, kept: Kept): number {
     const plan = this.#plan(ip, kept.setup) ?? NO_ROUTES;
-    uninstall(this.#socket, kept.plan, plan);
+    this.#uninstall(ip, kept.plan, plan);
     kept.plan = plan;
     return install(this.#socket, plan, ip);
   }
 
   #restoreSettings(ip: string, { setup }: Kept): void {
     const [link, parent] = [setup.mac && this.#links.find(setup.mac), this.#deps.interfaceFor(ip)];
-    if (link && parent !== null) restoreSettings(link.name, parent.name, familyOf(ip));
+    if (!link || parent === null) return;
+    restoreSettings(link.name, parent.name, familyOf(ip));
+    // The kernel lowers a macvlan's MTU with that of the interface below, but never raises it.
+    const below = findLink(this.#socket, parent.name);
+    if (below?.index === link.macvlanOf && below.mtu > link.mtu)
+      changeLink(this.#socket, link, { mtu: below.mtu });
   }
 
   /** Only the holder adds an address, so one that the sweeper has removed gets nothing back (G11). */

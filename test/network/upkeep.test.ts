@@ -377,3 +377,32 @@ test("a macvlan's rp_filter is loose again after udev has applied Red Hat's sett
     await soon("the repair", () => readFileSync(path, "utf8") === "2\n");
   }
 });
+
+test("a route that two addresses name stays until the second has left", (t) => {
+  const { upkeep, remove } = holder(t);
+  const setup = { ...PLAIN, routes: [{ to: { ip: "10.99.0.0", prefix: 24 }, via: PEER }] };
+  const second = "10.77.0.123";
+  for (const ip of [FLOATING, second]) upkeep.add("lan0", ip, 24, setup);
+  remove(second, setup);
+  assert.match(show("route show 10.99.0.0/24"), /proto 76/);
+  upkeep.add("lan0", second, 24, { ...setup, source: true });
+  for (const ip of [FLOATING, second]) remove(ip);
+  assert.equal(show("route show 10.99.0.0/24"), "");
+});
+
+test("a macvlan follows when the MTU of the interface below it grows", async (t) => {
+  holder(t).upkeep.add("lan0", FLOATING, 24, OWN);
+  for (const mtu of [1400, 1500]) show(`link set lan0 mtu ${mtu}`);
+  await soon("the MTU", () => show(`link show ${MACVLAN}`).includes("mtu 1500"));
+});
+
+test("E1: no floating MAC address goes on an interface that is itself a macvlan", (t) => {
+  const { upkeep, state } = holder(t);
+  show("link add guest0 link lan1 up type macvlan");
+  t.after(() => show("link del guest0"));
+  upkeep.add("lan0", FLOATING, 24, OWN);
+  state.carrier = "guest0";
+  upkeep.follow();
+  assert.ok(!readLinks().some(({ mac, up }) => mac === MAC && up), "after a local switch");
+  assert.throws(() => upkeep.add("guest0", FLOATING, 24, OWN), /guest0 is itself a macvlan/);
+});
