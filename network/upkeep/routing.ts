@@ -54,7 +54,7 @@ function sourceFor(socket: NetlinkSocket, { ip, prefix }: Cidr): string | null {
   return addressIn(parseAttributes(answer.body.subarray(header.length)).get(7), familyOf(ip));
 }
 
-/** Removes what `plan` has and `kept` has not, except routes that are shared. Absent already: fine. Throws KernelError. */
+/** Removes what `plan` has and `kept` has not, except shared routes. Absent already: fine. Throws KernelError. */
 export function uninstall(
   socket: NetlinkSocket,
   plan: RoutePlan,
