@@ -190,7 +190,7 @@ function unfenced(facts: ReadinessFacts, dead: NodeId, now: Millis): Obstacle[] 
 const isSameOutlet = (a: DeviceFacts, b: PeerOutletFailure): boolean =>
   a.name === b.name && a.node === b.node && a.level === b.level;
 
-/** The possible successors that can use no level of `dead`. Only the successor fires (F1). */
+/** The possible successors, if none can use a level of `dead`. One that cannot passes its Claim on (F2). */
 function unarmed(
   { nodes, devices, peerOutlets = [] }: ReadinessFacts,
   dead: NodeId,
@@ -198,17 +198,19 @@ function unarmed(
 ): Obstacle[] {
   if (nodes.some(({ name, watchdog }) => name === dead && watchdog === true)) return [];
   const outlets = devices.filter(({ node }) => node === dead);
-  return group.others.flatMap(({ node, fit }) => {
+  const successors = group.others.filter(({ fit }) => fit);
+  const obstacles = successors.flatMap(({ node }) => {
     const failing = outlets.filter((outlet) =>
       peerOutlets.some((each) => each.from === node && isSameOutlet(outlet, each)),
     );
-    if (!fit || !outlets.every(({ level }) => failing.some((each) => each.level === level))) return [];
+    if (!outlets.every(({ level }) => failing.some((each) => each.level === level))) return [];
     return {
       dead,
       of: `${group.name} may stay down`,
       why: `${node} may be its successor, and cannot switch ${dead} off`,
     };
   });
+  return obstacles.length === successors.length ? obstacles : [];
 }
 
 /** Why nothing could be decided without `dead`; null when it could. */

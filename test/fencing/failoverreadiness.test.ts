@@ -393,14 +393,14 @@ test("a group that runs and does not work is the first thing that is said, with 
   assert.equal(sentence, `Group web runs on alpha and does not work: ${failing}`);
 });
 
-test("a device that works here is not enough if a possible successor cannot use it", () => {
-  const judge = (gammaIs: string, devices = [switches(beta)]) => {
+test("a device that works here is not enough if no possible successor can use it", () => {
+  const judge = (alphaIs: string, devices = [switches(beta)]) => {
     const groups = [
       group(
         beta,
         [
-          [alpha, ""],
-          [gamma, gammaIs],
+          [alpha, alphaIs],
+          [gamma, ""],
         ],
         { hard: true },
       ),
@@ -408,11 +408,11 @@ test("a device that works here is not enough if a possible successor cannot use 
     const peerOutlets = [{ from: gamma, name: "pdu", node: beta, level: 1, trouble: "no password" }];
     return failoverReadinessOf({ ...THREE, groups, devices, peerOutlets }, NOW);
   };
-  assert.equal(judge("").survives, false);
-  assert.match(judge("").sentence, /web may stay down: gamma .* cannot switch beta off/);
+  assert.equal(judge("is on standby").survives, false);
+  assert.match(judge("is on standby").sentence, /web may stay down: gamma .* cannot switch beta off/);
   for (const { survives, findings } of [
-    judge("is on standby"),
-    judge("", [switches(beta), { ...switches(beta), name: "bmc", level: 2 }]),
+    judge(""),
+    judge("is on standby", [switches(beta), { ...switches(beta), name: "bmc", level: 2 }]),
   ]) {
     assert.equal(survives, true);
     assert.deepEqual(
