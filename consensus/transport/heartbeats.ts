@@ -316,7 +316,8 @@ class Heartbeats implements OpenHeartbeats {
       keys,
       onPacket: (packet) => this.#receive(packet, addresses.length, where),
       onMessage: (from, bytes) => this.#closed || serial.onMessage(from, bytes),
-      onDropped: (reason) => this.#drop(reason, addresses.length, where),
+      onDropped: (reason) =>
+        reason === "stale" ? this.#drops.count(reason) : this.#drop(reason, addresses.length, where),
     });
   }
 

@@ -41,7 +41,7 @@ const HEADER_BYTES = 24;
 /** Largest message, bytes. */
 export const MESSAGE_BYTES_MAX = BODY_BYTES_MAX - IV_BYTES - HEADER_BYTES - 1 - 255;
 
-type Refused = Extract<OpenedPacket, { ok: false }>["reason"] | "unknown-node" | "replayed";
+type Refused = Extract<OpenedPacket, { ok: false }>["reason"] | "unknown-node" | "replayed" | "stale";
 
 export class SerialPath {
   readonly peer: NodeId;
@@ -116,10 +116,12 @@ export class SerialPath {
     if (from !== this.peer) return "unknown-node"; // This includes our own frames on a looped line.
     const [sender, receiver, seq] = [0, 8, 16].map((at) => Number(body.readBigUInt64BE(at)));
     if (sender === undefined || receiver === undefined || seq === undefined) return "malformed";
-    // An incarnation that no heartbeat has shown is refused too, because it may be an older one (R1).
-    if (this.#ownIncarnation === 0 || receiver !== this.#ownIncarnation || sender !== this.#peerIncarnation)
+    if (sender < this.#peerIncarnation || (sender === this.#peerIncarnation && seq <= this.#received))
       return "replayed";
-    if (seq <= this.#received) return "replayed";
+    // An incarnation that no heartbeat has shown is refused too, because it may be an older one (R1).
+    // That is no sign of an attack: after a restart, the peer writes to the incarnation that it last heard.
+    if (this.#ownIncarnation === 0 || receiver !== this.#ownIncarnation || sender !== this.#peerIncarnation)
+      return "stale";
     this.#received = seq;
     return body.subarray(HEADER_BYTES + 1 + length);
   }

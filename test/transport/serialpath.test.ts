@@ -171,6 +171,23 @@ test("a replayed message is dropped, also after a restart of its sender or recei
   await close();
 });
 
+test("after a reboot, messages for the previous incarnation are dropped without an alarm", async (t) => {
+  const both = await pair();
+  const { one, line } = both;
+  t.after(both.close);
+  acquaint(both);
+  const notes: string[] = [];
+  const { socket, messages } = await open(n2, n1, line.ends[1], { note: (_, text) => void notes.push(text) });
+  t.after(() => socket.close());
+  one.socket.sendMessage(n2, Buffer.from("before either is heard"));
+  one.socket.send([n2], beat(n1, 2));
+  one.socket.sendMessage(n2, Buffer.from("before the receiver is heard"));
+  socket.send([n1], beat(n2, 1, 2));
+  one.socket.sendMessage(n2, Buffer.from("anew"));
+  assert.deepEqual(messages.all, ["anew"]);
+  assert.deepEqual([socket.dropped.stale, socket.dropped.replayed, notes], [2, 0, []]);
+});
+
 test("a message is never taken for a heartbeat, nor a heartbeat for a message", async () => {
   const both = await pair();
   const { one, two, line, close } = both;
