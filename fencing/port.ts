@@ -18,7 +18,7 @@ export interface OutletState {
   /** The outlet's name on the device, in lower case, if it shows one. */
   readonly label?: string;
 }
-/** `gaveWay`: a shot took the device, so the failure says nothing about it. */
+/** `gaveWay`: a shot took the device, or it was not asked, so the failure says nothing about it. */
 export type Inspection =
   | OutletState
   | { readonly status: null; readonly trouble: string; readonly gaveWay: boolean };

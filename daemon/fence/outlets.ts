@@ -38,7 +38,9 @@ const specOf = ({ replica }: NodeParts, { device }: Outlet) =>
 
 export async function inspectHere(parts: NodeParts, outlet: Outlet): Promise<Inspection> {
   const spec = specOf(parts, outlet);
-  if (spec === undefined) return failed("the document names no such device");
+  // An outlet comes from a valid document, so this node has not applied that one yet, as at the founding.
+  if (spec === undefined)
+    return { status: null, trouble: "this node's document does not name the device yet", gaveWay: true };
   return openDevice(spec).inspect(outlet.outlet, spec.timeout);
 }
 

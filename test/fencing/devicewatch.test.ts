@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
+import { inspectHere } from "../../daemon/fence/outlets.ts";
+import type { NodeParts } from "../../daemon/parts.ts";
 import { watchDevices } from "../../fencing/edges/devicewatch.ts";
 
 const device = (name: string) => ({ name, type: "lab" as const, socket: "/s", bound: 100, timeout: 100 });
@@ -105,4 +107,19 @@ test("another document is another set of outlets; what is not in it is forgotten
   state.document = null;
   assert.deepEqual(watch.facts(), []);
   await watch.round();
+});
+
+test("before the founding document is applied, a device counts as neither failing nor working", async () => {
+  const founding = { replica: { ledger: { document: null } } } as unknown as NodeParts;
+  const notes: string[] = [];
+  const watch = watchDevices({
+    document: () => documentOf({ alpha: [[["pdu", "1"]]] }),
+    now: () => 0,
+    inspect: (_node, outlet) => inspectHere(founding, outlet),
+    note: (_level, text) => void notes.push(text),
+  });
+  watch.close();
+  await watch.round();
+  assert.deepEqual(notes, []);
+  assert.deepEqual(watch.facts(), [{ name: "pdu", node: "alpha", level: 1, answeredAt: null }]);
 });
