@@ -39,6 +39,15 @@ const BOOT_MS = 120_000;
 const COMMAND_LINE =
   "console=ttyS0 quiet panic=-1 mitigations=off audit=0 nokaslr tsc=reliable random.trust_cpu=on rdinit=/init";
 
+/**
+ * A guest reads this machine's cycle counter. If it measures the rate itself while qemu waits for a processor,
+ * its clock can run twelve times too fast. On x86, BogoMIPS are twice that rate in MHz.
+ */
+function clockRate(): string {
+  const bogomips = /^bogomips\s*: ([\d.]+)/m.exec(readFileSync("/proc/cpuinfo", "utf8"))?.[1];
+  return bogomips === undefined ? "" : `tsc_early_khz=${Math.round(Number(bogomips) * 500)}`;
+}
+
 function qemu({ images, folder, name, disk, wires, devices = [] }: VirtualMachineOptions): string[] {
   const drive = (file: string, how: string): string[] => [
     "-drive",
@@ -57,7 +66,7 @@ function qemu({ images, folder, name, disk, wires, devices = [] }: VirtualMachin
     ],
     // The watchdog is idle until its driver is loaded. A reset ends qemu, so that a test sees it.
     ...["-device", "i6300esb", "-no-reboot"],
-    ...["-kernel", images.kernel, "-initrd", images.initramfs, "-append", COMMAND_LINE],
+    ...["-kernel", images.kernel, "-initrd", images.initramfs, "-append", `${COMMAND_LINE} ${clockRate()}`],
     ...drive(images.system, "readonly=on"),
     ...drive(images.project, "readonly=on"),
     ...drive(disk, "cache=writeback"),
