@@ -30,13 +30,14 @@ const SIMULATED = [
   "replica",
   "sessions",
   "sim",
+  "standby",
 ];
 
 /** The limit for one test and for one file. It is long enough for a heavily loaded machine. */
 const HANGS_MS = 1_200_000;
 
-/** Files that run at once. These assert no timing, and three at a time keep the run under 25 minutes. */
-const BESIDE: Readonly<Record<string, number>> = { e2e: 3 };
+/** Files that run at once. These assert no timing, and several at a time keep the run under 25 minutes. */
+const BESIDE: Readonly<Record<string, number>> = { e2e: 3, services: 2 };
 
 /** They run the last release, which is built from this repository's history: a shallow clone does not have it. */
 const BESIDE_RELEASED = ["upgrade/upgrade.test.js", "sim/mixed.test.js"];

@@ -16,15 +16,10 @@ after(() => cluster?.close());
 const said = (node: string, expected: RegExp, since: number): string | null =>
   cluster.log(node, since).find(({ msg }) => expected.test(msg))?.msg ?? null;
 
-/** Takes and gives back leases of applications, two entries each. */
+/** Takes and gives back leases of applications, two entries each. Calls at the same time would share entries. */
 async function busy(node: string, entries: number): Promise<void> {
   const leases = connectLeases({ endpoints: [`unix:${join(cluster.lab.disk(node), "run", "api.sock")}`] });
-  for (let i = 0; i < entries / 40; i++) {
-    const taken = await Promise.all(
-      Array.from({ length: 20 }, (_, j) => leases.acquire(`${i}-${j}`, { ttl: 60_000 })),
-    );
-    await Promise.all(taken.map((lease) => lease.release()));
-  }
+  for (let i = 0; i < entries / 2; i++) await (await leases.acquire(`job-${i}`, { ttl: 60_000 })).release();
 }
 
 test("a node that was away takes a snapshot, and a restart reads little again", async () => {

@@ -18,7 +18,10 @@ function everything(profile: Profile): Report {
 
 test("in every profile a run that met everything passes, and one that missed any one thing fails and names it", () => {
   for (const profile of PROFILE_NAMES) {
-    assert.ok(asked(profile).length > 50, `${profile}: ${asked(profile).length} things asked for`);
+    assert.ok(
+      asked(profile).length > (profile === "fenced" ? 1 : 50),
+      `${profile}: ${asked(profile).length} things asked for`,
+    );
     assert.deepEqual(notSeen(everything(profile), profile), [], profile);
     assert.equal(verdict(everything(profile), profile), 0, profile);
     for (const name of asked(profile)) {
@@ -45,7 +48,8 @@ test("beyond rho a run without the stated loss fails; a violation fails whatever
 
 test("the command itself: too short a run breaks nothing, ends with 1, and its JSON lists what it has not seen", () => {
   const main = fileURLToPath(new URL("./main.js", import.meta.url));
-  for (const profile of PROFILE_NAMES) {
+  // One seed of `fenced` meets all that this profile asks for.
+  for (const profile of PROFILE_NAMES.filter((name) => name !== "fenced")) {
     const options = ["--profile", profile, "--seeds", "1", "--events", "20", "--jobs", "1", "--json"];
     const { status, stdout, stderr } = spawnSync(process.execPath, [main, ...options], { encoding: "utf8" });
     assert.equal(status, 1, `${profile}: ${stderr}`);
