@@ -15,7 +15,7 @@ import { withDeviceChecks } from "../../fencing/devices/check.ts";
 import { deviceFromWire, deviceToWire } from "../../proto/devices.ts";
 import { leasehold } from "../../proto/generated/leasehold.js";
 import { read } from "../configuration/complaints.ts";
-import { vectorsFolder } from "../vectors/outside.ts";
+import { absence, vectorsFolder } from "../vectors/outside.ts";
 import { documentWith, passwordFile } from "./fixture.ts";
 
 const LOGIN = `address: bmc.example, user: admin, password-file: ${passwordFile}`;
@@ -106,7 +106,8 @@ test("every field survives rendering and the wire, and needs level 3", () => {
 });
 
 const vectors = join(vectorsFolder(), "fence-agents");
-test("the metadata of 61 agents reads as their table says", { skip: !existsSync(vectors) }, async () => {
+test("the metadata of 61 agents reads as their table says", async (t) => {
+  if (!existsSync(vectors)) return t.diagnostic(absence("fence-agents"));
   const rows = [
     ...readFileSync(join(vectors, "README.md"), "utf8").matchAll(
       /^\| (fence_\w+) \| (\d+) \| (.*) \| (.*)\|$/gm,

@@ -8,11 +8,11 @@ import { absence, partOf } from "../vectors/outside.ts";
 import { imported, lostOf, membersOf } from "./setup.ts";
 
 const folder = partOf("heartbeat");
-const skip = folder === null && absence("heartbeat");
 const read = (path: string): string =>
   existsSync(join(folder!, path)) ? readFileSync(join(folder!, path), "utf8") : "";
 
-test("every ha.cf and haresources is split as heartbeat splits it", { skip }, (t) => {
+test("every ha.cf and haresources is split as heartbeat splits it", (t) => {
+  if (folder === null) return t.diagnostic(absence("heartbeat"));
   const parts = read("heartbeat-reads.txt").split(/^== /m).slice(1);
   assert.ok(parts.length > 0);
   for (const part of parts) {
@@ -90,7 +90,8 @@ const filesOf = (path: string) => ({
   haresources: read(path),
 });
 
-test("every setup becomes a valid document with its resources in order", { skip }, (t) => {
+test("every setup becomes a valid document with its resources in order", (t) => {
+  if (folder === null) return t.diagnostic(absence("heartbeat"));
   const verdicts = new Map<string, string>();
   for (const [path, members, lost = ""] of CASES) {
     const [first, second, interfaces = ""] = MACHINES[dirname(path)]!.split(" ");
@@ -114,6 +115,7 @@ test("every setup becomes a valid document with its resources in order", { skip 
     t.diagnostic(`${verdict}: ${all.filter((each) => each === verdict).length} of ${all.length} directives`);
 });
 
-test("Debian's samples have nothing to import", { skip }, () => {
+test("Debian's samples have nothing to import", (t) => {
+  if (folder === null) return t.diagnostic(absence("heartbeat"));
   assert.match(imported(filesOf("debian-samples/haresources"), {}).problems.join(), /nothing to import/);
 });
