@@ -10,6 +10,8 @@ import { GROUP, install } from "./storage/files.ts";
 import { DEVICES, HOSTS, PATIENCE_MS, Pair, peerOf, SERVERS, type Server } from "./storage/pair.ts";
 import { TYPES, Writers } from "./storage/writers.ts";
 
+const MACHINES = [...SERVERS, "client"] as const;
+
 let rack: Rack;
 let pair: Pair;
 let writers: Writers;
@@ -20,7 +22,7 @@ before(async () => {
   rack = await Rack.build();
   pair = new Pair(rack, await install(rack));
   await pair.wire();
-  await Promise.all([...SERVERS, "client" as const].map((name) => pair.boot(name)));
+  await Promise.all(MACHINES.map((name) => pair.boot(name)));
   writers = new Writers(pair.machine("client"));
 });
 after(() => rack?.close());
@@ -33,8 +35,8 @@ function step(name: string, body: (t: TestContext) => Promise<void>): void {
       for (const type of TYPES) assert.deepEqual([...pair.disks[type].doubleMounts], [], type);
     } catch (error) {
       hasFailed = true;
-      for (const machine of SERVERS.map((each) => pair.machine(each)).filter(({ hasEnded }) => !hasEnded))
-        t.diagnostic(await machine.run("tail -n 40 /disk/log").catch(String));
+      for (const machine of MACHINES.map((each) => pair.machine(each)).filter(({ hasEnded }) => !hasEnded))
+        t.diagnostic(await machine.run("tail -n 40 /disk/log; dmesg -T | tail -n 15").catch(String));
       throw error;
     }
   });
