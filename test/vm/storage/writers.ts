@@ -4,7 +4,10 @@ import { until } from "../../lab/shell.ts";
 import type { VirtualMachine } from "../machine.ts";
 import { PATIENCE_MS } from "../trio.ts";
 
-/** Prints the time of each acknowledged line, and ends at the first error. perl-base has no Time::HiRes. */
+/**
+ * Prints the time of each acknowledged line, and ends at the first error. perl-base has no Time::HiRes.
+ * At ten lines a second, nfsd takes the server's one emulated processor from its daemon.
+ */
 const WRITER = String.raw`
 use IO::Handle; use Fcntl qw(:DEFAULT :flock);
 sub now { my $t = "\0" x 16; syscall 228, 0, $t; my ($s, $ns) = unpack "qq", $t; $s * 1000 + int($ns / 1e6) }
@@ -20,7 +23,7 @@ for (my $n = 1; !-e "/run/enough"; $n++) {
   sysread $in, my $got, 9;
   $got eq $line or die "read $got for $line: $!";
   print now(), "\n";
-  select undef, undef, undef, -e "/run/resting" ? 1 : 0.1;
+  select undef, undef, undef, -e "/run/resting" ? 1 : 0.5;
 }
 close $out or die "close: $!"`;
 
