@@ -87,7 +87,7 @@ async function start(resource: Resource, operation: StartOperation): Promise<voi
   const refusal = objection();
   if (refusal !== null) throw new Error(refusal);
   const {
-    grace = "10000",
+    grace = "30000",
     threads = "8",
     serverName = `leasehold-${groupOf(operation.name)}`,
   } = resource.parameters;

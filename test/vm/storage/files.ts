@@ -40,8 +40,6 @@ export async function install(rack: Rack): Promise<string> {
     appendFileSync(document, `${TIMING}\n`);
     replaceIn(document, "arbitration:", "arbitration:\n  timeout: 8s\n  period: 1m");
     replaceIn(document, "type: wti,", "type: wti, timeout: 10s, bound: 10s,");
-    // A client that is stalled for the whole grace period loses its locks.
-    replaceIn(document, "- nfs: /srv/data", "- nfs: /srv/data\n        grace: 45s");
     replaceIn(join(files, "node.yaml"), "/var/lib/leasehold", "/disk/data");
     // On one emulated processor, an urgent daemon would starve its own pings and mounts.
     appendFileSync(join(files, "node.yaml"), "urgent: false\n");
