@@ -46,7 +46,9 @@ export function runningDaemon(runtime: string): number | null {
     const pid = Number(readFileSync(pidFile(runtime), "utf8"));
     const argv = readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0");
     const isDaemon = argv.some((arg) => /(^|\/)(leaseholdd|daemon\/main\.js)$/.test(arg));
-    return isDaemon && pid !== process.pid ? pid : null;
+    // /proc also answers for the id of a thread, which an old file may name by chance.
+    const isProcess = readFileSync(`/proc/${pid}/status`, "utf8").includes(`\nTgid:\t${pid}\n`);
+    return isDaemon && isProcess && pid !== process.pid ? pid : null;
   } catch {
     return null;
   }

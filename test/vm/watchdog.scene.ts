@@ -64,13 +64,12 @@ for (const act of [it.sysrq, () => it.arm({ device: "/dev/watchdog", timeout: 10
   }
 });
 
-test("F6: a restart in place passes the watchdog on", async (t) => {
+test("F6: a restart in place passes the watchdog on", async () => {
   await logged(RECORDED, 0);
   const from = clusterLog().length;
   await trio.machine.run(`kill -USR2 ${DAEMON}`);
   await inGuest("[ $(grep -c 'is armed\"\\|the restart failed' /disk/log) -gt 1 ]");
   const failure = (await trio.machine.try("grep 'the restart failed' /disk/log")).stdout;
-  if (failure.includes("not ready within")) return t.skip("this machine is too slow for a restart in place");
   assert.equal(failure, "");
   await logged(RECORDED, from);
   assert.doesNotMatch(clusterLog(), /disarms/);
