@@ -116,6 +116,7 @@ function warningsOf(document: ClusterDocument, context: ApplyContext, reach: Rea
   return [
     ...(current === null ? [] : timingWarnings(current.timing, document.timing)),
     ...(current === null ? [] : groupWarnings(current, document)),
+    ...sizeWarnings(document),
     ...fencingWarnings(document),
     ...fencePolicyWarnings(document),
     ...awayWarnings(document, cards),
@@ -177,6 +178,19 @@ function awayWarnings(document: ClusterDocument, interfaces: ApplyContext["cards
 
 /** W: how long the cluster waits before a silent holder's session may expire (N1). */
 const waitOf = ({ ttl, rho }: Timing): number => Math.ceil((ttl * (1 + rho)) / (1 - rho));
+
+/** A node that takes more than this stalls for longer than its lease (docs/performance.md). */
+const ADDRESSES_PER_TTL_MS = 10;
+
+function sizeWarnings({ groups, timing: { ttl } }: ClusterDocument): string[] {
+  const count = groups.reduce((sum, group) => sum + addressesOf(group).length, 0);
+  const needed = Math.ceil(count / ADDRESSES_PER_TTL_MS);
+  if (ttl >= needed) return [];
+  return [
+    `timing: a node that takes ${count} addresses may lose its lease of ${ttl} ms again and again; ` +
+      `use a profile with a ttl of at least ${needed} ms`,
+  ];
+}
 
 function timingWarnings(before: Timing, after: Timing): string[] {
   const warnings: string[] = [];

@@ -310,3 +310,13 @@ test("a mangled document is answered, never thrown, and what is accepted can be 
     { numRuns: 300 },
   );
 });
+
+test("more addresses than the lease has time for are a warning", () => {
+  const warningsFor = (count: number): string => {
+    const groups = Array.from({ length: count }, (_, i) => `  - {name: g${i}, address: "fd00::1:${i}/64"}`);
+    const head = CLUSTER.slice(0, CLUSTER.indexOf("groups:")).replace(/^profile:.*$/m, "");
+    return accepted(`${head}profile: swift\ngroups:\n${groups.join("\n")}\n`).warnings.join("\n");
+  };
+  assert.doesNotMatch(warningsFor(750), /again and again/);
+  assert.match(warningsFor(800), /800 addresses .* at least 80 ms/);
+});
