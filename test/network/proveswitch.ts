@@ -270,7 +270,8 @@ story("L1: behind a closed gate, a switch announces no floating address", "veth"
     learned.map((line) => line.split(" ")[0]),
     ["10.0.0.1"],
   );
-  await ip("address flush dev eth2");
+  // Synchronous, or the standby would put its addresses back while the flush still removes them.
+  execFileSync("ip", ["address", "flush", "dev", "eth2"]);
   await gate.remove();
   gate.close();
 });
