@@ -14,7 +14,9 @@ export class Cached<Value> {
   readonly #fetch: () => Promise<Value>;
   readonly #freshMs: number;
   #value: Promise<Value> | null = null;
-  #fetching = false;
+  /** The answer that follows the one under way. */
+  #next: Promise<Value> | null = null;
+  #state: "idle" | "resting" | "fetching" = "idle";
   #freshUntil = 0;
   #restsUntil = 0;
   #stop: (() => void) | null = null;
@@ -26,10 +28,19 @@ export class Cached<Value> {
     this.#freshMs = freshMs;
   }
 
-  /** An answer that is still under way is newer than every change that this thread knows of. */
+  /** The answer is newer than every change that this thread knows of. */
   get(): Promise<Value> {
-    const fresh = this.#stop !== null && performance.now() < this.#freshUntil;
-    if (this.#value === null || !(this.#fetching || fresh)) this.#value = this.#refresh();
+    const changed = this.#stop === null;
+    const stale = changed || performance.now() >= this.#freshUntil;
+    if (this.#value === null || (this.#state === "idle" && stale)) this.#value = this.#refresh();
+    else if (this.#state === "fetching" && changed) {
+      // A large view takes the engine several turns, so it may be older than that change.
+      this.#next ??= Promise.allSettled([this.#value]).then(() => {
+        this.#next = null;
+        return this.get();
+      });
+      return this.#next;
+    }
     return this.#value;
   }
 
@@ -40,11 +51,12 @@ export class Cached<Value> {
   }
 
   async #refresh(): Promise<Value> {
-    this.#fetching = true;
+    this.#state = "resting";
     this.#freshUntil = 0;
     const rest = this.#restsUntil - performance.now();
     if (rest > 0) await sleep(rest);
     this.#stop ??= this.#view.onChange(() => this.forget());
+    this.#state = "fetching";
     const began = performance.now();
     try {
       const value = await this.#fetch();
@@ -53,7 +65,7 @@ export class Cached<Value> {
     } finally {
       const now = performance.now();
       this.#restsUntil = now + Math.min(REST_MAX_MS, REST * (now - began));
-      this.#fetching = false;
+      this.#state = "idle";
     }
   }
 }

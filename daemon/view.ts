@@ -23,6 +23,7 @@ import type { ClusterView, OperatorRequest, Serving } from "../api/port.ts";
 import type { Entry, NodeId } from "../consensus/core/types.ts";
 import { forDisplay } from "../consensus/ledger/display.ts";
 import { currentSession } from "../consensus/ledger/query.ts";
+import { atOnce, type Steps } from "../consensus/ledger/steps.ts";
 import { type Decision, type GroupName, groupName, sameSession } from "../consensus/ledger/types.ts";
 import { heardOf } from "../consensus/sessions/liveness.ts";
 import { heardByMajority } from "../consensus/sessions/suspicion.ts";
@@ -44,8 +45,10 @@ import { move, operate } from "./operations/requests.ts";
 import { rotateKeys } from "./operations/rotatekeys.ts";
 import { finishUpgrade } from "./operations/upgrade.ts";
 import type { NodeParts } from "./parts.ts";
+import { inSlices } from "./slices.ts";
 import { type AskGroups, apiOf, Holders } from "./status/holders.ts";
-import { statusOf } from "./status/status.ts";
+import { type PackedStatus, unpackStatus } from "./status/packed.ts";
+import { statusSteps } from "./status/status.ts";
 
 export interface ViewOptions {
   readonly loop: EventLoop;
@@ -105,19 +108,29 @@ export class NodeView implements ClusterView {
     this.worker.close();
   }
 
-  /** Does not wait for other holders. Their answers appear in a later status. */
   status(): StatusReply {
+    return unpackStatus(atOnce(this.statusSteps()));
+  }
+
+  /** The API thread asks for the status in this form, which never holds the engine up. */
+  packedStatus(): Promise<PackedStatus> {
+    return inSlices(this.statusSteps());
+  }
+
+  /** Does not wait for other holders. Their answers appear in a later status. */
+  private statusSteps(): Steps<PackedStatus> {
     void this.inquire();
     const { parts, warnings } = this.options;
-    return statusOf(parts, warnings, (holder, group) => this.holders?.partsOf(holder, group) ?? null);
+    return statusSteps(parts, warnings, (holder, group) => this.holders?.partsOf(holder, group) ?? null);
   }
 
   async inquire(): Promise<void> {
     const { parts } = this.options;
     const looked = parts.condition?.inquire();
-    const held = [...parts.replica.ledger.leases.values()].filter(({ state }) => state === "held");
-    const others = held.flatMap(({ holder }) => (holder === null ? [] : [holder.node]));
-    await this.holders?.inquire(others.filter((node) => node !== parts.self));
+    const others = new Set<NodeId>();
+    for (const { state, holder } of parts.replica.ledger.leases.values())
+      if (state === "held" && holder !== null && holder.node !== parts.self) others.add(holder.node);
+    await this.holders?.inquire(others);
     await looked;
   }
 

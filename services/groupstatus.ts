@@ -46,21 +46,18 @@ export interface HolderStatus {
   readonly externalChanges: number;
 }
 
-export function holderStatus(holder: Holder, now: Millis): HolderStatus {
-  const { basis, localGroups } = holder;
-  const names = new Set([...basis.view.groups.keys(), ...localGroups.keys()]);
+/** `names` are the groups to describe. */
+export function holderStatus(
+  holder: Holder,
+  now: Millis,
+  names: Iterable<GroupName> = new Set([...holder.basis.view.groups.keys(), ...holder.localGroups.keys()]),
+): HolderStatus {
+  const { basis } = holder;
   return {
     session: basis.session,
     validUntil: basis.validUntil,
     gate: isLive(holder.gating, now) ? "open" : "shut",
-    groups: [...names].map((group) => {
-      const local = localGroups.get(group);
-      if (local === undefined) {
-        return { group, phase: "idle", since: now, why: "", token: NO_TOKEN, members: [] };
-      }
-      const { phase, since, why, token } = local;
-      return { group, phase, since, why, token, members: local.members.map(memberStatus) };
-    }),
+    groups: [...names].flatMap((group) => localStatus(holder, group, now) ?? []),
     cards: basis.cards.map((local) => ({
       name: local.card.name,
       up: local.up,
@@ -69,6 +66,21 @@ export function holderStatus(holder: Holder, now: Millis): HolderStatus {
     foreign: holder.foreign.map(({ text }) => text),
     externalChanges: holder.externalChanges.count,
   };
+}
+
+/** Undefined if the holder does not know the group. */
+export function localStatus(
+  holder: Holder,
+  group: GroupName,
+  now: Millis,
+): HolderStatus["groups"][number] | undefined {
+  const local = holder.localGroups.get(group);
+  if (local === undefined) {
+    if (!holder.basis.view.groups.has(group)) return undefined;
+    return { group, phase: "idle", since: now, why: "", token: NO_TOKEN, members: [] };
+  }
+  const { phase, since, why, token } = local;
+  return { group, phase, since, why, token, members: local.members.map(memberStatus) };
 }
 
 function memberStatus(member: LocalMember): MemberStatus {

@@ -11,6 +11,7 @@ import { Bridge } from "../../api/thread/bridge.ts";
 import { sharedChanges, sharedWatches } from "../../api/thread/fanout.ts";
 import { version } from "../../configuration/version.ts";
 import { assert } from "../../errors.ts";
+import { unpackStatus } from "../status/packed.ts";
 import { askOverApi } from "./otherapis.ts";
 import type { ApiObjects, ApiSettings, EngineObjects } from "./port.ts";
 
@@ -36,7 +37,10 @@ async function open(settings: ApiSettings): Promise<void> {
   otherApis = askOverApi({ ca, cert: certificate, key });
   server = await serveApi({
     ...settings,
-    view: bridge.remote("view", { onChange: sharedChanges(bridge.remote("view").onChange) }),
+    view: bridge.remote("view", {
+      onChange: sharedChanges(bridge.remote("view").onChange),
+      status: async () => unpackStatus(await bridge.remote("view").packedStatus()),
+    }),
     leases: bridge.remote("leases", { watch: sharedWatches(bridge.remote("leases").watch) }),
     note: daemon.note,
     // Anybody can cause refusals, so they must not pile up here.
@@ -53,7 +57,7 @@ bridge.offer({
     ready: () => {},
     open,
     listenAt: (addresses) => server?.listenAt(addresses),
-    askGroups: async (target) => (await otherApis?.ask(target)) ?? [],
+    askGroups: async (target) => (await otherApis?.ask(target)) ?? new Map(),
     close: async () => {
       otherApis?.close();
       await server?.close();

@@ -4,6 +4,7 @@ import { type Credentials, Wire } from "../../client/wire.ts";
 import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import type { AskGroups } from "../status/holders.ts";
+import { packParts } from "../status/packed.ts";
 
 /** Short, because an operator is waiting for the rest of the status. */
 const TIMEOUT_MS: Millis = 500;
@@ -33,7 +34,7 @@ export function askOverApi(credentials: Credentials): { readonly ask: AskGroups;
         const call = wireTo(target).converse(
           CLUSTER.watchStatus,
           ({ groups }) => {
-            resolve(groups);
+            resolve(packParts(groups));
             call.cancel();
           },
           (error) => reject(error ?? new LeaseholdError("unavailable", `${target} said nothing`)),

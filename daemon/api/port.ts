@@ -2,11 +2,12 @@
 import type { ClusterView, LeaseView } from "../../api/port.ts";
 import type { ApiOptions } from "../../api/server.ts";
 import type { AskGroups } from "../status/holders.ts";
+import type { PackedStatus } from "../status/packed.ts";
 
 export type ApiSettings = Pick<ApiOptions, "socket" | "addresses" | "port" | "tls">;
 
 export interface EngineObjects {
-  readonly view: ClusterView;
+  readonly view: ClusterView & { packedStatus(): Promise<PackedStatus> };
   readonly leases: LeaseView;
   readonly daemon: Required<Pick<ApiOptions, "note" | "onRefused" | "processBehind">>;
 }

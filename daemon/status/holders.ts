@@ -2,21 +2,18 @@
  * Fetches the state of a group's members from its holder, because the ledger does not have it. The node that
  * shows a status asks over the holder's API, and only on demand.
  */
-import type { StatusReply } from "../../api/messages.ts";
+import { isDeepStrictEqual } from "node:util";
 import { withZone } from "../../configuration/zones.ts";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import type { NodeParts } from "../parts.ts";
-
-type Groups = StatusReply["groups"];
-/** The facts about a member that only its holder knows. */
-export type Part = Pick<Groups[number]["parts"][number], "state" | "check">;
+import { type PackedParts, type Part, unpackParts } from "./packed.ts";
 
 /** A fresh answer is reused. A stale one is hidden, because members may have failed since. */
 const FRESH_MS: Millis = 1_000;
 const STALE_MS: Millis = 5_000;
 
 /** Asks one node at one target for its groups. Rejects when it does not answer in time. */
-export type AskGroups = (target: string) => Promise<Groups>;
+export type AskGroups = (target: string) => Promise<PackedParts>;
 
 export interface HoldersOptions {
   /** The best `address:port` of a node's API. Null if the node is silent. */
@@ -46,7 +43,7 @@ export function apiOf(
 }
 
 interface HolderReply {
-  readonly groups: Groups;
+  readonly groups: PackedParts;
   readonly at: Millis;
 }
 
@@ -63,8 +60,7 @@ export class Holders {
   partsOf(holder: NodeId, group: string): ReadonlyMap<string, Part> | null {
     const reply = this.#replies.get(holder);
     if (reply === undefined || this.#options.now() - reply.at > STALE_MS) return null;
-    const said = reply.groups.find(({ name, holder: by }) => name === group && by === holder);
-    return said === undefined ? null : new Map(said.parts.map((part) => [part.name, part]));
+    return unpackParts(reply.groups, holder, group);
   }
 
   /** Resolves when each node has answered or timed out. Never rejects. Concurrent calls share a request. */
@@ -94,13 +90,10 @@ export class Holders {
     return asked;
   }
 
-  #learn(node: NodeId, groups: Groups | null): void {
+  #learn(node: NodeId, groups: PackedParts | null): void {
     const before = this.#replies.get(node)?.groups ?? null;
     if (groups === null) this.#replies.delete(node);
     else this.#replies.set(node, { groups, at: this.#options.now() });
-    if (partsIn(groups) !== partsIn(before)) this.#options.onNews();
+    if (!isDeepStrictEqual(groups, before)) this.#options.onNews();
   }
 }
-
-const partsIn = (groups: Groups | null): string =>
-  JSON.stringify(groups?.map(({ name, holder, parts }) => [name, holder, parts]) ?? null);

@@ -4,7 +4,8 @@ import type { Outlook, Pair } from "../../api/messages.ts";
 import { isVoter } from "../../consensus/core/config.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
 import { acceptedFor, groupSpecOf, maintainedBy } from "../../consensus/ledger/query.ts";
-import type { Lease } from "../../consensus/ledger/types.ts";
+import { atOnce, eachGroup, type Steps } from "../../consensus/ledger/steps.ts";
+import type { Lease, Ledger, SessionId } from "../../consensus/ledger/types.ts";
 import { heardOf } from "../../consensus/sessions/liveness.ts";
 import { heardByMajority } from "../../consensus/sessions/suspicion.ts";
 import {
@@ -26,15 +27,22 @@ import { reportedInterfaceFaults } from "./interfacefaults.ts";
 import { heartbeatFindings } from "./paths.ts";
 
 /** `foreign`: what serves on this machine without a lease (R15). */
-export function readinessNow(parts: NodeParts, foreign: readonly string[]): Outlook {
+export const readinessNow = (parts: NodeParts, foreign: readonly string[]): Outlook =>
+  atOnce(readinessSteps(parts, parts.replica.ledger, foreign));
+
+/** `ledger` must not change between the steps. */
+export function* readinessSteps(
+  parts: NodeParts,
+  ledger: Ledger,
+  foreign: readonly string[],
+): Steps<Outlook> {
   const { self, replica, now, devices } = parts;
   const nodes = nodesOf(parts);
-  const facts: ReadinessFacts = {
+  const facts: Omit<ReadinessFacts, "groups"> = {
     self,
     halves: halvesOf(parts),
     led: replica.leader !== null,
     nodes,
-    groups: groupsOf(parts, nodes),
     devices: devices?.() ?? [],
     peerOutlets: parts.peerOutlets?.() ?? [],
     pair: pairFacts(parts, nodes),
@@ -50,7 +58,8 @@ export function readinessNow(parts: NodeParts, foreign: readonly string[]): Outl
       ...tooOldWarnings(replica.levelState(now())),
     ],
   };
-  return failoverReadinessOf(facts, now());
+  const groups = yield* groupsOf(parts, ledger, nodes);
+  return failoverReadinessOf({ ...facts, groups }, now());
 }
 
 /** Awaited proofs, failed shots, watchdogs and hopeless stops. */
@@ -89,14 +98,22 @@ function nodesOf({ self, replica, heartbeats, now }: NodeParts): NodeFacts[] {
   });
 }
 
-function groupsOf({ replica, now }: NodeParts, nodes: readonly NodeFacts[]): GroupFacts[] {
-  const { ledger, liveness, configurations, timing } = replica;
-  const at = now();
-  const alive: Parameters<typeof fitnessOf>[4] = (session) =>
-    heardByMajority(liveness, configurations, session, timing.suspectAfter, at);
-  return [...ledger.leases.values()].flatMap((lease: Lease): GroupFacts[] => {
-    const spec = groupSpecOf(ledger, lease.group);
-    if (spec === null) return [];
+function* groupsOf(
+  { replica, now }: NodeParts,
+  ledger: Ledger,
+  nodes: readonly NodeFacts[],
+): Steps<GroupFacts[]> {
+  const { liveness, configurations, timing } = replica;
+  const heard = new Map<SessionId, boolean>();
+  const alive = (session: SessionId): boolean => {
+    if (!heard.has(session))
+      heard.set(session, heardByMajority(liveness, configurations, session, timing.suspectAfter, now()));
+    return heard.get(session) === true;
+  };
+  const facts: GroupFacts[] = [];
+  const specs = [...ledger.leases.keys()].flatMap((group) => groupSpecOf(ledger, group) ?? []);
+  yield* eachGroup(specs, (spec) => {
+    const lease = ledger.leases.get(spec.name)!;
     const holder = lease.state === "held" ? (lease.holder?.node ?? null) : null;
     const others = nodes
       .filter(({ name }) => name !== holder)
@@ -109,18 +126,17 @@ function groupsOf({ replica, now }: NodeParts, nodes: readonly NodeFacts[]): Gro
     const resting = ledger.stopped.has(lease.group) || maintainedBy(ledger, lease.group) !== null;
     const failing = holder !== null && lease.report?.failing ? lease.report.reason : null;
     const awaited = holder === null ? null : awaitedOf(lease, holder);
-    return [
-      {
-        name: lease.group,
-        holder,
-        resting,
-        failing,
-        awaited,
-        others,
-        hard: ![spec.accepts, acceptedFor(lease, spec)].every((kinds) => kinds.includes("guard")),
-      },
-    ];
+    facts.push({
+      name: lease.group,
+      holder,
+      resting,
+      failing,
+      awaited,
+      others,
+      hard: ![spec.accepts, acceptedFor(lease, spec)].every((kinds) => kinds.includes("guard")),
+    });
   });
+  return facts;
 }
 
 /** A holder reports a start or stop only if it is slow. It reports a failure at once. */

@@ -3,9 +3,11 @@
 import type { StatusReply } from "../../api/messages.ts";
 import { isVoter } from "../../consensus/core/config.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
+import { copyLedger } from "../../consensus/ledger/copy.ts";
 import { describeProof } from "../../consensus/ledger/describe.ts";
 import { currentSession } from "../../consensus/ledger/query.ts";
 import { describeResource } from "../../consensus/ledger/resources.ts";
+import { atOnce, eachGroup, type Steps } from "../../consensus/ledger/steps.ts";
 import {
   addressesOf,
   type GroupName,
@@ -17,7 +19,7 @@ import {
   type Readiness,
 } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
-import { type HolderStatus, holderStatus } from "../../services/holder.ts";
+import { type HolderStatus, holderStatus, localStatus } from "../../services/groupstatus.ts";
 import { ADDRESS_CONFLICT } from "../../services/member.ts";
 import { describeFailure } from "../../services/placement/failures.ts";
 import { failedOn } from "../../services/placement/place.ts";
@@ -27,11 +29,11 @@ import type { NodeParts } from "../parts.ts";
 import { describeRemoval, isRemoved } from "../removal.ts";
 import { diskOf, diskWarnings } from "./disk.ts";
 import { droppedOf, intrusionsAt, nonMembers } from "./droppedtraffic.ts";
-import type { Part } from "./holders.ts";
 import { reportedInterfaceFaults } from "./interfacefaults.ts";
 import { showInterfaces } from "./interfaces.ts";
+import { type PackedStatus, type Part, unpackStatus } from "./packed.ts";
 import { isHeard } from "./paths.ts";
-import { fencingTroubles, pairNow, readinessNow } from "./readiness.ts";
+import { fencingTroubles, pairNow, readinessSteps } from "./readiness.ts";
 
 type Seen = HolderStatus["groups"][number];
 
@@ -39,17 +41,39 @@ type Seen = HolderStatus["groups"][number];
 export type PartsOf = (holder: NodeId, group: GroupName) => ReadonlyMap<string, Part> | null;
 
 /** `warnings` are the permanent warnings of this daemon. The result is not cached. */
-export function statusOf(
+export const statusOf = (parts: NodeParts, warnings: readonly string[]): StatusReply =>
+  unpackStatus(atOnce(statusSteps(parts, warnings, () => null)));
+
+/** Shows the cluster as it is at the first step. Only the local states of groups and members may be newer. */
+export function* statusSteps(
   parts: NodeParts,
   warnings: readonly string[],
-  partsOf: PartsOf = () => null,
-): StatusReply {
-  const { replica, holder, now } = parts;
+  partsOf: PartsOf,
+): Steps<PackedStatus> {
+  const { self, holder, now } = parts;
+  const at = now();
+  const ledger = copyLedger({ ...parts.replica.ledger, appLeases: new Map() }, []);
+  const { gate, foreign } = holderStatus(holder, at, []);
+  const head = headOf(parts, warnings, gate);
+  const outlook = yield* readinessSteps(parts, ledger, foreign);
+  const groups: string[] = [];
+  yield* eachGroup(ledger.document?.groups ?? [], (spec) => {
+    const lease = ledger.leases.get(spec.name);
+    const own = localStatus(holder, spec.name, at);
+    groups.push(JSON.stringify(groupStatus(spec, ledger, lease, own, statesOf(self, lease, own, partsOf))));
+  });
+  return { ...head, groups, outlook };
+}
+
+function headOf(
+  parts: NodeParts,
+  warnings: readonly string[],
+  gate: HolderStatus["gate"],
+): Omit<StatusReply, "groups" | "outlook"> {
+  const { replica, now } = parts;
   const { ledger } = replica;
-  const seen = holderStatus(holder, now());
   const dropped = droppedOf(parts);
   const levels = replica.levelState(now());
-  const local = new Map(seen.groups.map((group) => [group.group, group]));
   return {
     cluster: ledger.document?.cluster ?? "",
     node: parts.self,
@@ -74,19 +98,13 @@ export function statusOf(
       ...nonMembers(dropped, ledger),
     ],
     members: membersOf(parts),
-    groups: (ledger.document?.groups ?? []).map((spec) => {
-      const lease = ledger.leases.get(spec.name);
-      const own = local.get(spec.name);
-      return groupStatus(spec, ledger, lease, own, statesOf(parts.self, lease, own, partsOf));
-    }),
     session: {
       incarnation: replica.session.incarnation,
       number: replica.session.number,
       validForMs: Math.max(0, Math.min(1e9, replica.validUntil - now())),
-      gate: seen.gate,
+      gate,
     },
     dropped,
-    outlook: readinessNow(parts, seen.foreign),
     pair: pairNow(parts),
     upgrade: upgradeNow(levels, now()),
   };

@@ -15,6 +15,10 @@ import { until } from "../lab/shell.ts";
 import { closeAll, FixedView, folder } from "./fixture.ts";
 
 class View extends FixedView {
+  async packedStatus() {
+    const status = await this.status();
+    return { ...status, groups: status.groups.map((group) => JSON.stringify(group)) };
+  }
   async inquire(): Promise<void> {}
   override move(): () => void {
     throw new LeaseholdError("not-found", "no such group");

@@ -6,6 +6,7 @@ import { type ClusterClient, connectCluster } from "../../client/cluster.ts";
 import { nodeId } from "../../consensus/core/types.ts";
 import { askOverApi } from "../../daemon/api/otherapis.ts";
 import { type AskGroups, Holders } from "../../daemon/status/holders.ts";
+import { packParts } from "../../daemon/status/packed.ts";
 import { makeNodeCertificate } from "../../identity/authority.ts";
 import { authority, closeAll, STATUS, serve } from "../api/fixture.ts";
 import { documentOf, eventually, facade, group, type InMemory, openNodes } from "../api/nodes.ts";
@@ -95,7 +96,7 @@ test("concurrent requests share a holder's answer, and a changed answer notifies
   let news = 0;
   const holders = new Holders({
     targetOf: () => "there",
-    ask: () => new Promise((resolve) => answers.push(resolve)),
+    ask: () => new Promise((resolve) => answers.push((groups) => resolve(packParts(groups)))),
     onNews: () => (news += 1),
     now: () => now,
   });
