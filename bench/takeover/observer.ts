@@ -8,7 +8,7 @@ import { arpQuestion, ETH_P_ALL, ETH_P_ARP, openPacketSocket } from "../../netwo
 import { enterNetworkNamespace, makeRoom, setRealtime, waitReadable } from "../../network/kernel/syscalls.ts";
 import type { Observation, ObserverOptions } from "./observe.ts";
 
-const GIVE_UP_MS = 60_000;
+const GIVE_UP_MS = 15_000;
 const ASKED_AT_ONCE = 100;
 const UDP = 17;
 

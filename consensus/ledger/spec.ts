@@ -174,8 +174,9 @@ export interface GroupSpec {
   readonly replicaOf?: GroupName;
 }
 
-export const addressesOf = (spec: GroupSpec): readonly AddressMember[] =>
-  spec.members.filter((member) => member.type === "address");
+const isAddressMember = (member: MemberSpec): member is AddressMember => member.type === "address";
+export const addressesOf = ({ members }: GroupSpec): readonly AddressMember[] =>
+  members.every(isAddressMember) ? members : members.filter(isAddressMember);
 /** An address in each subnet that the group's node must have working. */
 export const subnetsOf = (spec: GroupSpec): readonly Cidr[] =>
   spec.needs === undefined ? addressesOf(spec) : [...addressesOf(spec), ...spec.needs];

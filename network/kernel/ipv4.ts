@@ -1,16 +1,20 @@
 /** Dotted IPv4 and colon-separated MAC addresses to bytes and back. */
-import { isIPv4 } from "node:net";
+import { ipv4Number } from "../../consensus/ledger/subnet.ts";
 import { LeaseholdError } from "../../errors.ts";
 
 /** Four bytes, network order. Throws LeaseholdError "invalid-argument". */
 export function ipBytes(ip: string): Buffer {
-  if (!isIPv4(ip)) throw new LeaseholdError("invalid-argument", `"${ip}" is not an IPv4 address`);
-  const bytes = Buffer.alloc(4);
-  for (let at = 0, part = 0; at < ip.length; at++) {
-    if (ip[at] === ".") part += 1;
-    else bytes[part] = 10 * bytes[part]! + ip.charCodeAt(at) - 48;
-  }
+  // From the pool: a small buffer of its own would be moved off the heap by the first copy.
+  const bytes = Buffer.allocUnsafe(4);
+  writeIp(bytes, 0, ip);
   return bytes;
+}
+
+/** Throws as `ipBytes` does. */
+export function writeIp(into: Buffer, at: number, ip: string): void {
+  const value = ipv4Number(ip);
+  if (value < 0) throw new LeaseholdError("invalid-argument", `"${ip}" is not an IPv4 address`);
+  into.writeUInt32BE(value, at);
 }
 
 export function ipText(bytes: Uint8Array): string {

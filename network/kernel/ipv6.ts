@@ -22,7 +22,7 @@ export function ip6Bytes(ip: string): Buffer {
   const hextets = (part: string): string[] => (part === "" ? [] : part.split(":"));
   const head = hextets(before);
   const tail = hextets(after ?? "");
-  const bytes = Buffer.alloc(16);
+  const bytes = Buffer.allocUnsafe(16).fill(0);
   for (const [i, hextet] of head.entries()) bytes.writeUInt16BE(Number.parseInt(hextet, 16), 2 * i);
   for (const [i, hextet] of tail.entries()) {
     bytes.writeUInt16BE(Number.parseInt(hextet, 16), 16 - 2 * (tail.length - i));

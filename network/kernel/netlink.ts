@@ -49,17 +49,17 @@ export function buildMessage(type: number, flags: number, sequence: number, body
   message.writeUInt16LE(type, 4);
   message.writeUInt16LE(flags, 6);
   message.writeUInt32LE(sequence, 8);
-  body.copy(message, HEADER);
+  message.set(body, HEADER);
   return message;
 }
 
 /** One attribute, padded to four bytes. */
 export function attribute(type: number, payload: Buffer): Buffer {
   assert(payload.length < 0xfff0, "a netlink attribute fits in 16 bits");
-  const bytes = Buffer.alloc(align(4 + payload.length));
+  const bytes = Buffer.allocUnsafe(align(4 + payload.length)).fill(0);
   bytes.writeUInt16LE(4 + payload.length, 0);
   bytes.writeUInt16LE(type, 2);
-  payload.copy(bytes, 4);
+  bytes.set(payload, 4);
   return bytes;
 }
 

@@ -158,11 +158,9 @@ export function changeElements(
  */
 function encodeElements(keys: readonly Buffer[]): Buffer {
   const prototype = nested(1, nested(1, attribute(1, keys[0]!)));
-  const bytes = Buffer.alloc(prototype.length * keys.length);
-  for (const [i, key] of keys.entries()) {
-    prototype.copy(bytes, i * prototype.length);
-    key.copy(bytes, i * prototype.length + 12); // after three attribute headers
-  }
+  const bytes = Buffer.alloc(prototype.length * keys.length, prototype);
+  // Each key follows three attribute headers.
+  for (let i = 0; i < keys.length; i++) bytes.set(keys[i]!, i * prototype.length + 12);
   return bytes;
 }
 

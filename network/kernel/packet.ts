@@ -1,7 +1,7 @@
 /** Frames on one interface through AF_PACKET, and the ARP and ICMP echo that go into them. */
 import type { Millis } from "../../consensus/core/types.ts";
 import { bootNow } from "./clock.ts";
-import { ipBytes, ipText, macBytes, macText, writeMac } from "./ipv4.ts";
+import { ipBytes, ipText, macBytes, macText, writeIp, writeMac } from "./ipv4.ts";
 import {
   AF_INET,
   AF_PACKET,
@@ -160,9 +160,9 @@ export function buildArp(destination: string, source: string, arp: Arp): Buffer 
   frame[19] = 4;
   frame.writeUInt16BE(arp.operation === "request" ? 1 : 2, 20);
   writeMac(frame, 22, arp.senderMac);
-  frame.set(ipBytes(arp.senderIp), 28);
+  writeIp(frame, 28, arp.senderIp);
   writeMac(frame, 32, arp.targetMac);
-  frame.set(ipBytes(arp.targetIp), 38);
+  writeIp(frame, 38, arp.targetIp);
   return frame;
 }
 
