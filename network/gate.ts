@@ -4,9 +4,11 @@
  */
 
 import { LeaseholdError } from "../errors.ts";
+import { ADDRESSES_PER_TURN, changesOf, updateInTurns } from "./gatecontents.ts";
 import {
   blockTableOf,
   type Contents,
+  contentsBesideIps,
   contentsOf,
   type GuardedInterface,
   gateSets,
@@ -18,11 +20,11 @@ import {
   makeTables,
 } from "./gatetable.ts";
 import { checkIpv6, perform, tryGate, type Verdict } from "./guardselftest.ts";
-import { addressBytes } from "./kernel/ipv6.ts";
+import { addressHex } from "./kernel/ipv6.ts";
 import { type LeaseSets, performOnSets } from "./kernel/leasesets.ts";
 import type { NetlinkSocket } from "./kernel/netlink.ts";
 import { type Change, openNfnetlink, setExists, type Table } from "./kernel/nfnetlink.ts";
-import { changeElements, dropTable, readElements, type TableSpec, tableDiffers } from "./kernel/nftables.ts";
+import { dropTable, readElements, type TableSpec, tableDiffers } from "./kernel/nftables.ts";
 import { listAddresses, openRoute } from "./kernel/rtnetlink.ts";
 import { KernelError } from "./kernel/syscalls.ts";
 import { presentInterfaces } from "./links.ts";
@@ -104,6 +106,11 @@ class NftablesGate implements KernelGate {
    */
   #joining: readonly Change[] | null = null;
 
+  /** Grows with each call that supersedes an `arm()` in progress. */
+  #generation = 0;
+  /** How many addresses the last `arm()` had. */
+  #size = 0;
+
   constructor(options: GateOptions) {
     this.#name = gateTable(options.node);
     this.#names = options.cards;
@@ -112,6 +119,25 @@ class NftablesGate implements KernelGate {
   }
 
   async arm(addresses: readonly string[], keep: boolean): Promise<"kept" | "made"> {
+    const generation = ++this.#generation;
+    const many = Math.max(this.#size, addresses.length) > ADDRESSES_PER_TURN;
+    this.#size = addresses.length;
+    const inTurns = many && this.#sets !== null && !this.#joining?.length;
+    const result = this.#armAtOnce(addresses, keep, !inTurns);
+    if (!inTurns || result === "made") return result;
+    try {
+      await updateInTurns(this.#socket, gateSpecs(this.#name, this.#cards), addresses, () => {
+        if (generation !== this.#generation) throw new LeaseholdError("kernel", "a later change came first");
+      });
+      return "kept";
+    } catch (error) {
+      if (!(error instanceof KernelError)) throw error;
+      return this.#armAtOnce(addresses, true, true);
+    }
+  }
+
+  /** Without `withIps`, tables that are kept also keep the IP addresses that they have. */
+  #armAtOnce(addresses: readonly string[], keep: boolean, withIps: boolean): "kept" | "made" {
     const interfaces = guardedInterfaces(this.#names);
     // An interface that was made anew has a new index, and may have lost its chains with the old one.
     const replaced = this.#sets !== null && !sameInterfaces(interfaces, this.#cards);
@@ -120,11 +146,15 @@ class NftablesGate implements KernelGate {
       addresses.filter(isMac),
       keep && !replaced,
     );
-    const contents = contentsOf(addresses, interfaces);
+    const contents = (withIps ? contentsOf : contentsBesideIps)(addresses, interfaces);
     const kept = keep && !replaced && this.#adjust(specs, contents);
     if (!kept) {
       this.#joining = [];
-      perform(this.#socket, makeTables(specs, contents), "setting up the kernel's guard");
+      perform(
+        this.#socket,
+        makeTables(specs, withIps ? contents : contentsOf(addresses, interfaces)),
+        "setting up the kernel's guard",
+      );
     }
     this.#cards = interfaces;
     this.#sets = gateSets(this.#name, interfaces);
@@ -156,10 +186,9 @@ class NftablesGate implements KernelGate {
       const changes: Change[] = [];
       for (const { table, sets } of there) {
         for (const { name, timeouts } of sets) {
-          const found = readElements(this.#socket, table, name);
           // An element that never ends would hold the gate open for ever.
-          if (timeouts && found.lasting) return false;
-          if (!timeouts) changes.push(...changesTo(table, name, found.keys, contents[name] ?? new Map()));
+          if (timeouts && readElements(this.#socket, table, name).lasting) return false;
+          if (name in contents) changes.push(...changesOf(this.#socket, table, name, contents));
         }
       }
       const rest = released ? makeTables(missing, contents) : [];
@@ -207,12 +236,11 @@ class NftablesGate implements KernelGate {
   }
 
   async remove(): Promise<void> {
+    this.#generation += 1;
     const managed = this.#managedNow();
     const route = openRoute();
     try {
-      const present = listAddresses(route, null).find(({ ip }) =>
-        managed.has(addressBytes(ip).toString("hex")),
-      );
+      const present = listAddresses(route, null).find(({ ip }) => managed.has(addressHex(ip)));
       if (present !== undefined) {
         throw new LeaseholdError(
           "kernel",
@@ -267,21 +295,10 @@ class NftablesGate implements KernelGate {
   }
 
   close(): void {
+    this.#generation += 1;
     this.#socket.close();
   }
 }
 
 const sameInterfaces = (a: readonly GuardedInterface[], b: readonly GuardedInterface[]): boolean =>
   a.length === b.length && a.every(({ name, index }, i) => name === b[i]!.name && index === b[i]!.index);
-
-/** The changes that turn `found` (keys in hex) into `wanted`. */
-function changesTo(
-  table: Table,
-  set: string,
-  found: ReadonlySet<string>,
-  wanted: ReadonlyMap<string, Buffer>,
-): Change[] {
-  const spare = [...found].filter((key) => !wanted.has(key)).map((key) => Buffer.from(key, "hex"));
-  const missing = [...wanted].flatMap(([digits, key]) => (found.has(digits) ? [] : [key]));
-  return [...changeElements("delete", table, set, spare), ...changeElements("add", table, set, missing)];
-}

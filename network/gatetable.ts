@@ -13,7 +13,8 @@ import {
   payload,
   verdict,
 } from "./kernel/expressions.ts";
-import { addressBytes, type Family } from "./kernel/ipv6.ts";
+import { macBytes } from "./kernel/ipv4.ts";
+import { addressHex, type Family } from "./kernel/ipv6.ts";
 import { type LeaseSets, leaseSets } from "./kernel/leasesets.ts";
 import type { Change, Table } from "./kernel/nfnetlink.ts";
 import {
@@ -24,7 +25,7 @@ import {
   type TableSpec,
 } from "./kernel/nftables.ts";
 import { presentInterfaces } from "./links.ts";
-import { isMac, MACS, macElements } from "./mac/gate.ts";
+import { isMac, MACS } from "./mac/gate.ts";
 
 /** The name of a node's tables. */
 export const gateTable = (node: string): string => `leasehold-${node.replaceAll(/[^A-Za-z0-9_.-]/g, "_")}`;
@@ -249,8 +250,8 @@ export function gateSpecs(name: string, interfaces: readonly GuardedInterface[])
   ];
 }
 
-/** The permanent elements of each set, by set name and then by key in hex. */
-export type Contents = Readonly<Record<string, ReadonlyMap<string, Buffer>>>;
+/** The permanent elements of each set, by set name. A key is in hex. */
+export type Contents = Readonly<Record<string, ReadonlySet<string>>>;
 
 /** The inet and arp tables exempt loopback traffic: no other machine sees it. */
 const LOOPBACK: GuardedInterface = { name: "lo", index: 1 };
@@ -261,17 +262,26 @@ export function guardedInterfaces(names: readonly string[]): readonly GuardedInt
   return present.length > 0 ? present : [LOOPBACK];
 }
 
-const keyed = (keys: readonly Buffer[]): ReadonlyMap<string, Buffer> =>
-  new Map(keys.map((key) => [key.toString("hex"), key]));
+const keyed = (keys: readonly Buffer[]): ReadonlySet<string> =>
+  new Set(keys.map((key) => key.toString("hex")));
 
 /** Throws LeaseholdError "invalid-argument" for what is no address. */
 export function contentsOf(managed: readonly string[], interfaces: readonly GuardedInterface[]): Contents {
-  const keys = managed.filter((each) => !isMac(each)).map(addressBytes);
+  const keys = managed.filter((each) => !isMac(each)).map(addressHex);
+  return {
+    [MANAGED[4]]: new Set(keys.filter((key) => key.length === 8)),
+    [MANAGED[6]]: new Set(keys.filter((key) => key.length === 32)),
+    ...contentsBesideIps(managed, interfaces),
+  };
+}
+
+export function contentsBesideIps(
+  managed: readonly string[],
+  interfaces: readonly GuardedInterface[],
+): Contents {
   const judged = [LOOPBACK, ...interfaces];
   return {
-    [MANAGED[4]]: keyed(keys.filter((key) => key.length === 4)),
-    [MANAGED[6]]: keyed(keys.filter((key) => key.length === 16)),
-    [MACS]: macElements(managed.filter(isMac)),
+    [MACS]: keyed(managed.filter(isMac).map(macBytes)),
     cards: keyed(judged.map(({ index }) => indexKey(index))),
     names: keyed(judged.map(({ name }) => Buffer.concat([Buffer.from(name), Buffer.alloc(16)], 16))),
   };
@@ -289,7 +299,7 @@ export const makeTables = (specs: readonly TableSpec[], contents: Contents): Cha
     ...makeTable(spec),
     ...spec.sets
       .filter(({ timeouts }) => !timeouts)
-      .flatMap(({ name }) => changeElements("add", spec.table, name, [...(contents[name]?.values() ?? [])])),
+      .flatMap(({ name }) => changeElements("add", spec.table, name, [...(contents[name] ?? [])])),
   ]);
 
 /** The sets whose elements open and shut a gate on `interfaces`. */

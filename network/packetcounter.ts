@@ -59,7 +59,12 @@ function tableOf(table: Table, interfaces: readonly string[], near: readonly str
       sets: [{ name: NEAR, key: "ipv4", timeouts: false }],
       chains: [{ name: "input", hook: "input", priority: LAST, rules: rulesOf(interfaces) }],
     }),
-    ...changeElements("add", table, NEAR, keys),
+    ...changeElements(
+      "add",
+      table,
+      NEAR,
+      keys.map((key) => key.toString("hex")),
+    ),
   ];
 }
 

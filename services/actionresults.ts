@@ -59,6 +59,10 @@ function made(local: LocalGroup, member: LocalMember, context: GroupContext): Ho
     member.wasUp = true;
     return [];
   }
+  if (member.provisional) {
+    member.resource.presence = "unknown";
+    return [];
+  }
   member.announced = NOT_ANNOUNCED;
   const ms = Math.round(context.now - local.grantedAt);
   const first = !member.wasUp;

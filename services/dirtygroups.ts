@@ -9,11 +9,11 @@ import type { GroupName } from "../consensus/ledger/types.ts";
 import { failingIn } from "./checks.ts";
 import { isGuarded, isLive } from "./gating.ts";
 import { announceAt } from "./group.ts";
-import { inJeopardy, type LocalGroup, PASSING_TTLS } from "./localgroup.ts";
+import { inJeopardy, isStopped, type LocalGroup, PASSING_TTLS } from "./localgroup.ts";
 import { isAddress } from "./member.ts";
 import type { PendingProposals } from "./pendingproposals.ts";
 import { resourcesIn } from "./resources.ts";
-import { concernedBy } from "./servedaddresses.ts";
+import { concernedBy, specOf } from "./servedaddresses.ts";
 import type { Holder, SharedInputs } from "./state.ts";
 import { openRecord } from "./view.ts";
 
@@ -97,6 +97,34 @@ export function groupsToEvaluate(holder: Holder, now: Millis): readonly GroupNam
 }
 
 const NONE: readonly GroupName[] = [];
+
+/** The groups that take their steps in this event: some of `due`, and some of the backlog (M7). */
+export function ration({ dirty: { backlog }, bulk }: Holder, due: Iterable<LocalGroup>): Set<LocalGroup> {
+  const chosen = new Set<LocalGroup>();
+  let room = bulk.membersPerEvent;
+  const choose = (local: LocalGroup): void => {
+    room -= Math.max(
+      GROUP_COSTS_MEMBERS,
+      specOf(local.contribution!.goal)?.members.length ?? local.members.length,
+    );
+    backlog.delete(local);
+    chosen.add(local);
+  };
+  for (const local of backlog) {
+    if (room <= bulk.membersPerEvent / 2) break;
+    choose(local);
+  }
+  for (const local of due) {
+    const { serves, goal } = local.contribution!;
+    if (chosen.has(local)) continue;
+    if (room > 0 || (serves && goal.type === "stop" && goal.urgent && !isStopped(local))) choose(local);
+    else backlog.add(local);
+  }
+  return chosen;
+}
+
+/** A small group takes about as long as this many members. */
+const GROUP_COSTS_MEMBERS = 4;
 
 /** Records the latest time at which the group must be evaluated again, even without an event. */
 export function noteDue({ dirty, proposals, basis }: Holder, local: LocalGroup, now: Millis): void {

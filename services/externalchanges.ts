@@ -17,6 +17,7 @@ const EXTERNAL_CHANGES_MAX = 5;
 const MINUTE_MS: Millis = 60_000;
 /** The sweeper removes addresses at the end of the lease (G11), by its own clock up to this much earlier. */
 const SWEPT_EARLY_MS: Millis = 30;
+const SWEEPER_TICK_MS: Millis = 10;
 /** A kernel notification that has not come within this time is no longer expected. */
 const NOTIFICATION_TIMEOUT_MS: Millis = 1000;
 
@@ -88,10 +89,18 @@ export function addressesSeen(holder: Holder, found: readonly FoundAddress[], no
 /** A new document may manage an address that is already on an interface. */
 export function documentChanged(holder: Holder): HolderAction[] {
   if (!holder.started) return [];
-  const owners = ownersIn(holder);
-  return [...holder.externalChanges.there.values()].flatMap((address) =>
-    onExternalAdd(holder, address, owners),
-  );
+  const actions: HolderAction[] = [];
+  for (const address of holder.externalChanges.there.values()) {
+    if (holder.servedAddresses.here.has(address.ip)) continue;
+    actions.push(...onExternalAdd(holder, address, ownersIn(holder, address.ip)));
+  }
+  return actions;
+}
+
+/** Call before a new deadline is applied. The sweeper's removals may be notified after it. */
+export function noteDeadline({ basis, externalChanges, servedAddresses }: Holder, now: Millis): void {
+  if (servedAddresses.sums.ours.here > 0 && now >= basis.validUntil - SWEEPER_TICK_MS)
+    externalChanges.sweptAt = now;
 }
 
 /** A served address was removed. It is restored in the same turn if the node may still serve it. */
@@ -105,7 +114,8 @@ function taken(holder: Holder, { card, ip }: FoundAddress, now: Millis): HolderA
   member.resource.presence = "unknown";
   member.resource.retryAt = Number.NEGATIVE_INFINITY;
   if (local.phase === "stopping" || local.phase === "stop-failed" || local.phase === "idle") return [];
-  if (now + SWEPT_EARLY_MS >= rightUntil(holder.basis, local)) {
+  const wasSwept = now - holder.externalChanges.sweptAt < NOTIFICATION_TIMEOUT_MS;
+  if (wasSwept || now + SWEPT_EARLY_MS >= rightUntil(holder.basis, local)) {
     const what = `${ip} was taken off ${card}, since the lease has run out`;
     enter(local, "restarting", what, now);
     return [note(local, "warn", what)];
@@ -172,7 +182,8 @@ export function noteEnd(
   if (stray !== undefined) acted(externalChanges, stray.ip, "gone", now);
   for (const member of local?.members ?? []) {
     if (!isAddress(member)) continue;
-    if (member.resource.making.has(end.id)) acted(externalChanges, member.spec.ip, "added", now);
+    if (member.resource.making.has(end.id) && !member.provisional)
+      acted(externalChanges, member.spec.ip, "added", now);
     if (member.resource.undoing?.id === end.id) acted(externalChanges, member.spec.ip, "gone", now);
   }
 }

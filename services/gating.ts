@@ -109,6 +109,12 @@ export function armTables(
   const id = nextId();
   const keep = gating.known;
   gating.arming = { id, addresses, keep };
+  // An address that is dropped may lose its guard at any moment before the result (M7).
+  if (gating.armed !== null) {
+    const { armed } = gating;
+    const staying = addresses.filter((ip) => armed.has(ip));
+    if (staying.length < armed.size) gating.armed = new Set(staying);
+  }
   return [{ type: "arm-gate", id, addresses, keep }];
 }
 

@@ -253,8 +253,9 @@ function addAddress(local: LocalGroup, member: LocalAddress, context: GroupConte
   if (asking) return [];
   // An addition takes the place of its probe, whose answer must not grow old.
   const admitted = member.admitted && member.probe.clear;
-  if (!admitted && !context.mayBegin(member === local.members.find(isAddress) ? "address" : "further"))
-    return [];
+  const completes = member.provisional && resource.presence !== "absent";
+  const kind = completes ? "completion" : member === local.members.find(isAddress) ? "address" : "further";
+  if (!admitted && !context.mayBegin(kind)) return [];
   member.admitted = !member.probe.clear;
   const { ip, prefix } = member.spec;
   const deadline = context.validUntil;
@@ -265,10 +266,19 @@ function addAddress(local: LocalGroup, member: LocalAddress, context: GroupConte
   const id = context.nextId();
   beginMaking(resource, id);
   if (local.phase !== "restarting") enter(local, "starting", `adding ${ip}`, now);
-  return [
-    withSetup({ type: "add-address", id, group: local.name, ip, prefix, deadline }, member.spec, context),
-  ];
+  const group = local.name;
+  member.provisional = context.crowded && mayBeProvisional(local, member) && !context.found(ip);
+  if (member.provisional)
+    return [{ type: "add-address", id, group, ip, prefix, deadline, provisional: true }];
+  return [withSetup({ type: "add-address", id, group, ip, prefix, deadline }, member.spec, context)];
 }
+
+/** A service or a route needs the address on its interface, and must not wait for all the others (M6). */
+const mayBeProvisional = (local: LocalGroup, { spec, resource }: LocalAddress): boolean =>
+  resource.presence === "absent" &&
+  spec.options === undefined &&
+  !spec.ip.includes(":") &&
+  local.members.every(isAddress);
 
 /** Whether an address waits for this action before it is up. */
 export const bringsAddress = (

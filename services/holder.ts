@@ -11,8 +11,8 @@ import { type GroupName, sameSession } from "../consensus/ledger/types.ts";
 import { assert } from "../errors.ts";
 import { groupEnded, serviceExited, serviceReturned, threadReplaced } from "./actionresults.ts";
 import { addressClaimed } from "./conflicts.ts";
-import { groupsToEvaluate, noteDue, touchAddress } from "./dirtygroups.ts";
-import { addressChanged, addressesSeen, documentChanged, noteEnd } from "./externalchanges.ts";
+import { groupsToEvaluate, noteDue, ration, touchAddress } from "./dirtygroups.ts";
+import { addressChanged, addressesSeen, documentChanged, noteDeadline, noteEnd } from "./externalchanges.ts";
 import { cleanStrays, extendServices, keepGate, keepTables } from "./gateupkeep.ts";
 import {
   gateDisturbed,
@@ -49,6 +49,7 @@ import { basisOn, basisWith, goalFor, isInherited, isOurs, rightUntil } from "./
 import {
   actionEnded,
   hasRoom,
+  isNextKind,
   isWaiting,
   nextBudgetAt,
   renew,
@@ -110,6 +111,7 @@ function contextFor(
     running: lease?.reported === "running",
     failing: lease?.failing === true ? failureIn(lease.of.report?.reason) : null,
     failedElsewhere: lease?.failedOn.size ?? 0,
+    crowded: holder.servedAddresses.wanting.size >= holder.bulk.provisionalFrom,
     nextId: nextIdOf(holder),
   };
 }
@@ -133,6 +135,7 @@ function applyEvent(holder: Holder, event: HolderEvent, now: Millis): HolderActi
       return view.addresses === before ? [] : documentChanged(holder);
     }
     case "session":
+      noteDeadline(holder, now);
       return takeSession(holder, event);
     case "tick":
       return [];
@@ -349,13 +352,14 @@ function evaluate(
 ): void {
   const { dirty } = holder;
   const nextId = nextIdOf(holder);
-  const evaluated = new Set(updateGoals(holder, names, now));
+  const due = updateGoals(holder, names, now);
   actions.push(...keepGate(holder, now), ...cleanStrays(holder, now, nextId));
   // A stray address that one group took over may affect other groups.
   if (dirty.touched.size > 0) {
-    for (const local of updateGoals(holder, [...dirty.touched], now)) evaluated.add(local);
+    due.push(...updateGoals(holder, [...dirty.touched], now));
     dirty.touched.clear();
   }
+  const evaluated = ration(holder, due);
   actions.push(...pursueAll(holder, evaluated, now));
   actions.push(...extendServices(holder, now), ...keepTables(holder, now, nextId));
   const reporting = { holder, now, nextId };
@@ -406,37 +410,40 @@ function updateGoals(holder: Holder, names: readonly GroupName[] | null, now: Mi
 const inOrder = (localGroups: ReadonlySet<LocalGroup>): LocalGroup[] =>
   localGroups.size < 2 ? [...localGroups] : [...localGroups].sort((a, b) => a.order - b.order);
 
+/** A group that has waited may no longer need the budget, so the budget alone bounds nothing (M7). */
+const WAITING_PER_EVENT = 64;
+
 /** The next steps of these groups. Groups that have waited for the start budget go first. */
 function pursueAll(holder: Holder, localGroups: Set<LocalGroup>, now: Millis): HolderAction[] {
   const { dirty, startBudget } = holder;
   const actions: HolderAction[] = [];
   if (localGroups.size === 0 && !isWaiting(dirty.waiting)) return actions;
   const done = new Set<LocalGroup>();
-  const step = (local: LocalGroup, furtherIsNext: boolean): void => {
+  const step = (local: LocalGroup, next: StartKind | null): void => {
     done.add(local);
-    actions.push(...pursueOne(holder, local, now, furtherIsNext));
+    actions.push(...pursueOne(holder, local, now, next));
   };
   for (const what of START_KINDS) {
-    const isNext = what === "further" && dirty.waiting.address.size === 0;
+    const isNext = isNextKind(dirty.waiting, what);
     for (const local of dirty.waiting[what]) {
-      if (!hasRoom(startBudget, what, isNext)) break;
-      if (!done.has(local)) step(local, isNext);
+      if (!hasRoom(startBudget, what, isNext) || done.size >= WAITING_PER_EVENT) break;
+      if (!done.has(local)) step(local, isNext ? what : null);
     }
   }
-  for (const local of inOrder(localGroups)) if (!done.has(local)) step(local, false);
+  for (const local of inOrder(localGroups)) if (!done.has(local)) step(local, null);
   for (const local of done) localGroups.add(local);
   return actions;
 }
 
-function pursueOne(holder: Holder, local: LocalGroup, now: Millis, furtherIsNext: boolean): HolderAction[] {
+function pursueOne(holder: Holder, local: LocalGroup, now: Millis, next: StartKind | null): HolderAction[] {
   const { dirty, startBudget, servedAddresses, basis } = holder;
   const goal = local.contribution!.goal;
   const { phase, token, spec, carried, members } = local;
   const denied = new Set<StartKind>();
   let begun = 0;
   const mayBegin = (what: StartKind): boolean => {
-    const room = hasRoom(startBudget, what, furtherIsNext, begun);
-    if (room && (what === "address" || what === "further")) begun += 1;
+    const room = hasRoom(startBudget, what, what === next, begun);
+    if (room && (what === "address" || what === "further" || what === "completion")) begun += 1;
     if (room) spend(startBudget, what);
     else denied.add(what);
     return room;
@@ -465,11 +472,11 @@ function pursueOne(holder: Holder, local: LocalGroup, now: Millis, furtherIsNext
   return actions;
 }
 
-/** When groups that wait for the start budget need a tick; Infinity if none waits. */
-export function wakesAt({ dirty, startBudget, started, drained }: Holder): Millis {
-  return isWaiting(dirty.waiting) && started && !drained
-    ? nextBudgetAt(startBudget)
-    : Number.POSITIVE_INFINITY;
+/** When groups that wait for their steps need a tick; Infinity if none waits. */
+export function wakesAt({ dirty, startBudget, started, drained, handOver }: Holder): Millis {
+  if (!started || drained || handOver === "over") return Number.POSITIVE_INFINITY;
+  if (dirty.backlog.size > 0) return 0;
+  return isWaiting(dirty.waiting) ? nextBudgetAt(startBudget) : Number.POSITIVE_INFINITY;
 }
 
 /** The check failure in a report's reason; null if the report is only about an address conflict. */

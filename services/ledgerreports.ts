@@ -226,7 +226,8 @@ const REPORT_KINDS: readonly ReportKind[] = ["release/", "report/"];
 
 /** States are reported once no address waits. Each entry costs every node time that a takeover needs. */
 function mayPropose({ proposals, dirty }: Holder, kind: ReportKind, now: Millis): boolean {
-  if (kind === "report/" && dirty.waiting.address.size + dirty.waiting.further.size > 0) return false;
+  const { address, further, completion } = dirty.waiting;
+  if (kind === "report/" && address.size + further.size + completion.size > 0) return false;
   return underWay(proposals, kind, now) < IN_FLIGHT_MAX;
 }
 
@@ -236,7 +237,7 @@ export function deferredNow({ holder, now }: ReportContext): readonly LocalGroup
   if (deferred["release/"].size === 0 && deferred["report/"].size === 0) return [];
   return REPORT_KINDS.flatMap((kind) => {
     const waits = deferred[kind].size > 0 && mayPropose(holder, kind, now);
-    return waits ? [...deferred[kind]] : [];
+    return waits ? [...deferred[kind]].slice(0, BATCH_MAX) : [];
   });
 }
 
@@ -384,9 +385,10 @@ const isKnownUp = (basis: ServingBasis, iface: string): boolean =>
 
 /** Verified: nothing of the group is on this machine. */
 function isClear(holder: Holder, local: LocalGroup): boolean {
+  if (!isStopped(local) || holder.strays.length === 0) return isStopped(local);
   const spec = holder.basis.view.groups.get(local.name);
   const ips = new Set((spec === undefined ? [] : addressesOf(spec)).map(({ ip }) => ip));
-  return isStopped(local) && !holder.strays.some((stray) => ips.has(stray.ip));
+  return !holder.strays.some((stray) => ips.has(stray.ip));
 }
 
 export function reportState(context: ReportContext, localGroups: readonly LocalGroup[]): HolderAction[] {

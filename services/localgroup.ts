@@ -89,6 +89,8 @@ export interface GroupContext {
   readonly found: (ip: string) => boolean;
   /** Whether the address's interface is missing, so that adding it would fail. */
   readonly lacksInterface: (ip: string) => boolean;
+  /** The node serves so many addresses that adding one to an interface is slow (M6). */
+  readonly crowded: boolean;
   readonly nextId: () => number;
   /** The ledger shows the group as running, possibly `failing`. */
   readonly running: boolean;

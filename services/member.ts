@@ -29,6 +29,8 @@ export interface LocalMember {
   probe: Probe;
   /** Its probe has drawn on the start budget, so its addition need not. */
   admitted: boolean;
+  /** Its last addition was provisional (M6). */
+  provisional: boolean;
   /** The gate opening that the announcements belong to, when they began, and how many were sent. */
   announced: { readonly opening: number; readonly base: Millis; readonly count: number };
   /** When the service exited, within its restart window. */
@@ -50,14 +52,17 @@ export const NOT_ANNOUNCED: LocalMember["announced"] = { opening: -1, base: 0, c
 /** The prefix of a report about an address conflict. It is parsed from the ledger, across releases. */
 export const ADDRESS_CONFLICT = "two machines have one address";
 
-export const freshProbe = (clear: boolean): Probe => ({
+const UNPROBED: Probe = {
   id: null,
-  clear,
+  clear: false,
   conflicts: 0,
   notBefore: Number.NEGATIVE_INFINITY,
   rival: null,
   claimed: false,
-});
+};
+const CLEAR: Probe = { ...UNPROBED, clear: true };
+
+export const freshProbe = (clear: boolean): Probe => (clear ? CLEAR : UNPROBED);
 
 export const newMember = (name: string, spec: MemberSpec | null): LocalMember => ({
   name,
@@ -65,6 +70,7 @@ export const newMember = (name: string, spec: MemberSpec | null): LocalMember =>
   resource: absentResource(),
   probe: freshProbe(false),
   admitted: false,
+  provisional: false,
   announced: NOT_ANNOUNCED,
   exits: [],
   exitedWhileStarting: null,
@@ -116,6 +122,7 @@ export const stateOf = (member: LocalMember): MemberState => {
     case "absent":
       return "stopped";
     case "unknown":
+      if (member.provisional) return "starting";
       return resource.failures > 0 || !member.wasUp ? "failed" : "restarting";
   }
 };

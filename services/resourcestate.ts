@@ -10,7 +10,7 @@ export type Presence = "absent" | "present" | "left" | "unknown";
 export interface ResourceState {
   presence: Presence;
   /** Pending adds or starts, by action id. True if a removal began later, which voids the result. */
-  readonly making: Map<number, boolean>;
+  making: ReadonlyMap<number, boolean>;
   undoing: { readonly id: number; readonly how: "orderly" | "kill" } | null;
   /** Its guard is kept: a failed resource, or a unit that an operator may start under maintenance. */
   awaited: boolean;
@@ -22,9 +22,12 @@ export interface ResourceState {
   detail: string;
 }
 
+/** Shared, because ten thousand empty maps would double the memory of their addresses. */
+const NOTHING_PENDING: ResourceState["making"] = new Map();
+
 export const absentResource = (): ResourceState => ({
   presence: "absent",
-  making: new Map(),
+  making: NOTHING_PENDING,
   undoing: null,
   awaited: false,
   failures: 0,
@@ -45,13 +48,13 @@ export const needsUndoing = (resource: ResourceState): boolean =>
   resource.making.size === 0 ? resource.presence !== "absent" : [...resource.making.values()].includes(false);
 
 export function beginMaking(resource: ResourceState, id: number): void {
-  resource.making.set(id, false);
+  resource.making = new Map(resource.making.size === 0 ? null : resource.making).set(id, false);
   resource.awaited = false;
 }
 
 /** A removal may overtake a start, and a kill an orderly stop. Only the latest removal's result counts. */
 export function beginUndoing(resource: ResourceState, id: number, how: "orderly" | "kill"): void {
-  for (const key of resource.making.keys()) resource.making.set(key, true);
+  if (resource.making.size > 0) resource.making = new Map([...resource.making].map(([key]) => [key, true]));
   resource.undoing = { id, how };
   resource.awaited = false;
 }
@@ -67,7 +70,10 @@ export function resourceActionEnded(
 ): ResourceResult | null {
   const overtaken = resource.making.get(id);
   if (overtaken !== undefined) {
-    resource.making.delete(id);
+    resource.making =
+      resource.making.size === 1
+        ? NOTHING_PENDING
+        : new Map([...resource.making].filter(([key]) => key !== id));
     resource.presence = ok && !overtaken ? "present" : "unknown";
     if (overtaken) return "overtaken";
     return count(resource, ok, detail) ? "made" : "not-made";

@@ -24,6 +24,7 @@ export function isAtRest(holder: Holder): boolean {
     holder.handoffs.size === 0 &&
     holder.strays.length === 0 &&
     touched.size === 0 &&
+    dirty.backlog.size === 0 &&
     !isWaiting(waiting) &&
     deferred["release/"].size === 0 &&
     deferred["report/"].size === 0 &&

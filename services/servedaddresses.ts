@@ -10,7 +10,7 @@ import {
   type LocalGroup,
   type Right,
 } from "./localgroup.ts";
-import { isService } from "./member.ts";
+import { isService, sameShape } from "./member.ts";
 import { rightOf, type ServingBasis } from "./servingright.ts";
 
 interface Sum {
@@ -25,7 +25,7 @@ export interface ServedAddresses {
   /** How many groups have, or may have, this address on an interface. */
   readonly here: Map<string, number>;
   /** The groups whose goal names this address. */
-  readonly wanting: Map<string, Set<LocalGroup>>;
+  readonly wanting: Map<string, readonly LocalGroup[]>;
   /** The groups that have a service, in order of insertion. */
   readonly serving: Set<LocalGroup>;
 }
@@ -94,14 +94,15 @@ function want(
   before: GroupSpec | null,
   spec: GroupSpec | null,
 ): void {
-  if (spec === before) return;
-  for (const { ip } of before === null ? [] : addressesOf(before))
-    servedAddresses.wanting.get(ip)?.delete(local);
-  for (const { ip } of spec === null ? [] : addressesOf(spec)) {
-    const known = servedAddresses.wanting.get(ip);
-    if (known === undefined) servedAddresses.wanting.set(ip, new Set([local]));
-    else known.add(local);
+  if (spec === before || (spec !== null && before !== null && sameShape(before, spec))) return;
+  const { wanting } = servedAddresses;
+  for (const { ip } of before === null ? [] : addressesOf(before)) {
+    const others = wanting.get(ip)?.filter((other) => other !== local) ?? [];
+    if (others.length === 0) wanting.delete(ip);
+    else wanting.set(ip, others);
   }
+  for (const { ip } of spec === null ? [] : addressesOf(spec))
+    wanting.set(ip, wanting.get(ip)?.concat(local) ?? [local]);
 }
 
 function add(servedAddresses: ServedAddresses, contribution: Contribution, by: 1 | -1): void {

@@ -4,8 +4,11 @@
  */
 import type { Millis } from "../consensus/core/types.ts";
 
-/** In order of precedence. "address" is the first address of a group, and "further" any other. */
-export const START_KINDS = ["address", "service", "further", "announcement", "check"] as const;
+/**
+ * In order of precedence. "address" is the first address of a group, and "further" any other. A "completion"
+ * puts a provisional address on its interface (M6).
+ */
+export const START_KINDS = ["address", "service", "further", "completion", "announcement", "check"] as const;
 export type StartKind = (typeof START_KINDS)[number];
 
 export interface StartBudget {
@@ -69,6 +72,8 @@ export function hasRoom(startBudget: StartBudget, what: StartKind, isNext: boole
       return addresses < startBudget.addressesMax;
     case "further":
       return addresses < (isNext ? startBudget.addressesMax : FEW_ADDRESSES);
+    case "completion":
+      return isNext && addresses < 2 * FEW_ADDRESSES;
     case "announcement":
       return addresses < FEW_ADDRESSES && startBudget.announcements < ANNOUNCEMENTS;
     case "service":
@@ -77,6 +82,13 @@ export function hasRoom(startBudget: StartBudget, what: StartKind, isNext: boole
       return startBudget.checks < CHECKS;
   }
 }
+
+/** Whether no address with precedence over this kind waits. */
+export const isNextKind = (
+  waiting: Readonly<Record<StartKind, ReadonlySet<unknown>>>,
+  what: StartKind,
+): boolean =>
+  waiting.address.size === 0 && (what === "further" || (what === "completion" && waiting.further.size === 0));
 
 /** Frees the room that an action has taken. */
 export function actionEnded(startBudget: StartBudget, id: number): void {
@@ -95,6 +107,7 @@ export const isWaiting = (waiting: Readonly<Record<StartKind, ReadonlySet<unknow
   waiting.address.size +
     waiting.service.size +
     waiting.further.size +
+    waiting.completion.size +
     waiting.announcement.size +
     waiting.check.size >
   0;

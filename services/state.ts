@@ -22,6 +22,16 @@ export interface HolderOptions {
   readonly cards: readonly NetworkInterface[];
   /** The last incarnation that was certified on this store before this start (R13.4). */
   readonly predecessor?: number;
+  /** Tests lower these, so that a few groups behave as thousands do. */
+  readonly bulk?: Bulk;
+}
+
+/** Where the measures for large documents begin. */
+export interface Bulk {
+  /** A node that is to serve this many addresses adds them provisionally first (M6). */
+  readonly provisionalFrom: number;
+  /** One event takes the steps of about this many members (M7). */
+  readonly membersPerEvent: number;
 }
 
 /** The inputs of the node's own reports and of its tables, beyond `SharedInputs`. */
@@ -46,6 +56,8 @@ export interface DirtyGroups {
   rest: Rest | null;
   /** Groups that have changed since their last evaluation. */
   readonly touched: Set<GroupName>;
+  /** Groups whose goals are up to date, and whose steps did not fit into their event (M7). */
+  readonly backlog: Set<LocalGroup>;
   /** Groups that wait for the start budget, longest waiting first. */
   readonly waiting: Readonly<Record<StartKind, Set<LocalGroup>>>;
   /** Groups whose reports wait for proposals in flight. */
@@ -68,10 +80,12 @@ const newDirtyGroups = (): DirtyGroups => ({
   inputs: null,
   rest: null,
   touched: new Set(),
+  backlog: new Set(),
   waiting: {
     address: new Set(),
     service: new Set(),
     further: new Set(),
+    completion: new Set(),
     announcement: new Set(),
     check: new Set(),
   },
@@ -90,9 +104,16 @@ export interface ExternalChanges {
   readonly expected: Map<string, { readonly what: AddressChange; readonly at: Millis }[]>;
   /** How often another program changed the managed addresses or the gate. */
   count: number;
+  /** When the lease was last renewed so late that the sweeper may have begun (G11). */
+  sweptAt: Millis;
 }
 
-const newExternalChanges = (): ExternalChanges => ({ there: new Map(), expected: new Map(), count: 0 });
+const newExternalChanges = (): ExternalChanges => ({
+  there: new Map(),
+  expected: new Map(),
+  count: 0,
+  sweptAt: Number.NEGATIVE_INFINITY,
+});
 
 /** A cache of the leases that earlier sessions of this node hold. */
 export interface Inherited {
@@ -104,6 +125,7 @@ export interface Inherited {
 export interface Holder {
   basis: ServingBasis;
   readonly fallbackTtl: Millis;
+  readonly bulk: Bulk;
   readonly localGroups: Map<GroupName, LocalGroup>;
   readonly servedAddresses: ServedAddresses;
   readonly dirty: DirtyGroups;
@@ -154,6 +176,7 @@ export function createHolder(options: HolderOptions): Holder {
       handed: null,
     },
     fallbackTtl: options.ttl,
+    bulk: options.bulk ?? { provisionalFrom: 500, membersPerEvent: 400 },
     localGroups: new Map(),
     servedAddresses: newServedAddresses(),
     dirty: newDirtyGroups(),

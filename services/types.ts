@@ -172,6 +172,8 @@ export type HolderAction =
       readonly ip: string;
       readonly setup?: AddressSetup;
       readonly prefix: number;
+      /** The machine only answers for it. A later addition puts it on its interface (M6). */
+      readonly provisional?: true;
       readonly deadline: Millis;
     }
   /** Has no deadline, because removal is always safe. Verified by reading back. */

@@ -8,6 +8,7 @@ import { inSubnet } from "../../consensus/ledger/subnet.ts";
 import { messageOf } from "../../errors.ts";
 import { addressesOn, type LinkState } from "../../network/links.ts";
 import type { Addresses, Announcer, Neighbour, NetworkInterface } from "../../network/port.ts";
+import type { ProvisionalAddresses } from "../../network/provisional.ts";
 import type { Upkeep } from "../../network/upkeep/upkeep.ts";
 import type { CheckRunner, ServiceRunner } from "../../services/port.ts";
 import type { HolderAction, HolderEvent } from "../../services/types.ts";
@@ -19,6 +20,7 @@ import { type Work, WorkQueue } from "./workqueue.ts";
 
 export interface MachineOptions {
   readonly addresses: Pick<Addresses, "add" | "find" | "removePlaced">;
+  readonly provisionals?: Pick<ProvisionalAddresses, "add" | "remove">;
   readonly announcer: Announcer;
   /** Absent: an address gets no MAC address and no routes. */
   readonly upkeep?: Upkeep;

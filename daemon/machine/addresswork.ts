@@ -7,12 +7,14 @@ import { whyStationary } from "./stationary.ts";
 type Action<Type> = Extract<ThreadAction, { type: Type }>;
 export type Removal = Action<"remove-address">;
 
+const RESULTS_AT_ONCE = 32;
+
 /** Adds the address, and announces it with one frame. The holder asks for the full announcements. */
 export function add(
-  { id, ip, prefix, setup, deadline }: Action<"add-address">,
+  { id, ip, prefix, setup, provisional, deadline }: Action<"add-address">,
   options: MachineOptions,
 ): void {
-  const { interfaceFor, cards, addresses, announcer, upkeep, now, feed } = options;
+  const { interfaceFor, cards, addresses, provisionals, announcer, upkeep, now, feed } = options;
   const iface = interfaceFor(ip);
   let problem: string | null;
   if (iface === null) problem = `no interface of this node is in the subnet of ${ip}`;
@@ -22,8 +24,14 @@ export function add(
     problem =
       whyStationary(cards, ip) ??
       attempt(() => {
+        if (provisional) {
+          upkeep?.returned(ip);
+          provisionals?.add(ip);
+          return;
+        }
         if (upkeep === undefined) addresses.add(link, ip, prefix);
         else link = upkeep.add(link, ip, prefix, setup);
+        provisionals?.remove(ip);
       });
     if (problem === null && now() < deadline) attempt(() => announcer.announceOnce?.(link, ip));
   }
@@ -58,10 +66,15 @@ export function* remove(actions: readonly Removal[], options: MachineOptions): G
   } catch (error) {
     for (const ip of ips) problems.set(ip, messageOf(error));
   }
-  for (const { id, ip, setup } of actions) {
-    if (setup !== undefined) yield;
+  for (const [at, { id, ip, setup }] of actions.entries()) {
+    if (setup !== undefined || at >= RESULTS_AT_ONCE) yield;
     const problem =
-      problems.get(ip) ?? whyStationary(cards, ip) ?? attempt(() => options.upkeep?.removed(ip, setup));
+      problems.get(ip) ??
+      whyStationary(cards, ip) ??
+      attempt(() => {
+        options.provisionals?.remove(ip);
+        options.upkeep?.removed(ip, setup);
+      });
     feed({ type: "done", action: id, ok: problem === null, detail: problem ?? "" });
   }
 }

@@ -5,7 +5,8 @@
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import type { Millis } from "../../consensus/core/types.ts";
-import { addressBytes } from "../../network/kernel/ipv6.ts";
+import { addressHex } from "../../network/kernel/ipv6.ts";
+import { PROVISIONAL_FILTER } from "../../network/provisional.ts";
 import { CLOCK_CALL, guardDeadline, NO_PERL, PERL_CLOCK } from "../../services/agents/guard.ts";
 import type { OwnAddresses } from "./ownedaddresses.ts";
 
@@ -25,10 +26,12 @@ ${PERL_CLOCK}
 put('/proc/self/oom_score_adj', "-1000\\n");
 eval { setpriority(0, 0, -20) };
 socket(my $kernel, 16, 3, 0) or exit 4;
-# Notifies of every address change.
+setsockopt($kernel, 270, 12, 1) or exit 4;
+# Notifies of every address change. It is read only after the deadline.
 socket(my $news, 16, 3, 0) or exit 4;
 bind($news, pack('S S L L', 16, 0, 0, 0x110)) or exit 4;
 my (%ours, $sequence);
+my ($input, $ended) = ('', 0);
 sub ask {
   my ($type, $flags, $body, $take) = @_;
   send($kernel, pack('L S S L L', 16 + length $body, $type, $flags, ++$sequence, 0) . $body, 0) or return;
@@ -67,15 +70,23 @@ sub silence {
   });
   ask(16, 5, pack('x4 L L L', $_, 0, 1)) for @marked;
 }
-sub sweep { remove(); silence() }
+# The local routes of provisional addresses (M6). The destination follows the header and the table.
+sub provisional {
+  my @found;
+  ask(26, 0x301, pack('H*', '${PROVISIONAL_FILTER.toString("hex")}'), sub {
+    push @found, $_[0] if $_[0] =~ /^.{20}\\x08\\0\\x01\\0(.{4})/s && $ours{unpack('H*', $1)};
+  });
+  return @found;
+}
+sub sweep { due() && ask(25, 5, $_) for provisional(); remove(); silence() if due() }
 sub remove {
   my @found = found() or return;
   my $promote = '/proc/sys/net/ipv4/conf/all/promote_secondaries';
   my $before = get($promote);
   put($promote, "1\\n");
   for (1 .. 3) {
-    ask(21, 5, $_->[1]) for @found;
-    @found = found() or last;
+    due() && ask(21, 5, $_->[1]) for @found;
+    due() and @found = found() or last;
   }
   put($promote, $before) if $before ne '';
 }
@@ -84,31 +95,35 @@ sub succeed {
   my ($before) = @_;
   kill('KILL', $before) if get("/proc/$before/cmdline") =~ /^leasehold-sweeper/;
 }
-my ($input, $swept) = ('', 0);
-while (1) {
-  my $left = $deadline - clock();
-  $swept = 0 if $left > 0;
-  # Ten times a second at least: this timer stands still while the machine is suspended, the deadline does not.
-  my $wait = !%ours ? undef : $left > 10 || $swept ? 0.1 : $left > 0 ? $left / 100 : 0;
-  my $ready = '';
-  vec($ready, $_, 1) = 1 for 0, fileno($news);
-  my $some = select($ready, undef, undef, $wait);
-  recv($news, my $said, 1 << 17, 0) if $some > 0 && vec($ready, fileno($news), 1);
-  # Lines in the pipe were valid when written, so read them before treating the deadline as passed.
-  if ($some > 0 && vec($ready, 0, 1)) {
-    if (!sysread(STDIN, $input, 65536, length $input)) { sweep(); exit }
-    while ($input =~ s/^([^\\n]*)\\n//) {
-      my $line = $1;
+# Lines in the pipe were valid when written, so they are read first. Thousands of removals take seconds, and a
+# later deadline ends them.
+sub due {
+  while (!$ended && select(my $ready = "\\1", undef, undef, 0) > 0) {
+    $ended = !sysread(STDIN, $input, 65536, length $input);
+    for my $line (split /\\n/, substr($input, 0, rindex($input, "\\n") + 1, '')) {
       if ($line =~ /^\\+(.+)/) { $ours{$1} = 1 }
       elsif ($line =~ /^-(.+)/) { delete $ours{$1} }
       elsif ($line =~ /^!(.+)/) { succeed($1) }
       elsif ($line > $deadline) { $deadline = $line }
     }
-  } elsif ($left <= 0 && %ours) {
-    # Keep sweeping: another program may restore an interface's addresses.
-    sweep();
-    $swept = 1;
   }
+  return $ended || clock() >= $deadline;
+}
+while (1) {
+  my $swept = due() && %ours;
+  my ($last, $until) = ($ended, $deadline);
+  # Keep sweeping: another program may restore an interface's addresses.
+  if ($swept) {
+    defined recv($news, my $said, 1 << 17, 64) or last for 1 .. 1000;
+    sweep();
+  }
+  exit if $last;
+  my $left = $deadline - clock();
+  # Ten times a second at least: this timer stands still while the machine is suspended, the deadline does not.
+  my $wait = !%ours ? undef : $left > 10 ? 0.1 : $left > 0 ? $left / 100 : $swept && $deadline == $until ? 0.1 : 0;
+  my $ready = "\\1";
+  vec($ready, fileno($news), 1) = 1 if $swept;
+  select($ready, undef, undef, $wait);
 }
 `;
 
@@ -141,7 +156,6 @@ export function startSweeper(
   trouble: (text: string) => void,
   before: number | null = null,
 ): Sweeper {
-  const key = (ip: string): string => addressBytes(ip).toString("hex");
   let sentDeadline = guardDeadline(deadline);
   const args = ["-e", SCRIPT, "leasehold-sweeper", CLOCK_CALL, String(sentDeadline)];
   const child: ChildProcess = spawn("perl", args, {
@@ -169,7 +183,7 @@ export function startSweeper(
     if (!closed && child.stdin?.writable) child.stdin.write(`${line}\n`);
   };
   const sendAll = (sign: "+" | "-", ips: readonly string[]): void => {
-    if (ips.length > 0) send(ips.map((ip) => `${sign}${key(ip)}`).join("\n"));
+    if (ips.length > 0) send(ips.map((ip) => `${sign}${addressHex(ip)}`).join("\n"));
   };
   sendAll("+", [...present]);
   // The new sweeper kills the previous one once it knows every address, since this daemon may freeze.

@@ -11,6 +11,7 @@ import { messageOf } from "../../errors.ts";
 import { createAddresses } from "../../network/addresses.ts";
 import { createGate } from "../../network/gate.ts";
 import { addressesOn, readLinks } from "../../network/links.ts";
+import { ProvisionalAddresses } from "../../network/provisional.ts";
 import { withdrawUpkeep } from "../../network/upkeep/withdraw.ts";
 import { readRecord, recordIn } from "./ownedaddresses.ts";
 
@@ -78,6 +79,11 @@ export function withdraw({ runtime, node }: RuntimeFiles): readonly string[] {
       attempt(() => addresses.removeAll(name, here));
     }
     addresses.close();
+  });
+  attempt(() => {
+    const provisionals = new ProvisionalAddresses();
+    attempt(() => provisionals.removeAll(() => ours));
+    provisionals.close();
   });
   attempt(() => withdrawUpkeep(ours));
   if (node !== null && problems.length === 0) {

@@ -30,6 +30,13 @@ export function macBytes(mac: string): Buffer {
 }
 
 const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
+
+/** The eight digits of a valid address. */
+export function ipHex(ip: string): string {
+  const value = ipv4Number(ip);
+  return `${HEX[value >>> 24]}${HEX[(value >>> 16) & 255]}${HEX[(value >>> 8) & 255]}${HEX[value & 255]}`;
+}
+
 /** Thousands of frames name the same few MAC addresses. */
 const parsedMacs = new Map<string, Buffer>();
 

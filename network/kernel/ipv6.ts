@@ -2,8 +2,9 @@
  * IPv6 addresses as text and bytes, and either family's where both may come. Text is canonical (RFC 5952).
  */
 import { isIPv4, isIPv6 } from "node:net";
+import { ipv4Number } from "../../consensus/ledger/subnet.ts";
 import { LeaseholdError } from "../../errors.ts";
-import { ipBytes, ipText } from "./ipv4.ts";
+import { ipBytes, ipHex, ipText } from "./ipv4.ts";
 
 export type Family = 4 | 6;
 
@@ -58,6 +59,10 @@ export function familyOf(ip: string): Family {
 
 /** Four or sixteen bytes, network order. Throws LeaseholdError "invalid-argument". */
 export const addressBytes = (ip: string): Buffer => (familyOf(ip) === 4 ? ipBytes(ip) : ip6Bytes(ip));
+
+/** Eight or 32 digits. Throws as `addressBytes` does. */
+export const addressHex = (ip: string): string =>
+  ipv4Number(ip) < 0 ? addressBytes(ip).toString("hex") : ipHex(ip);
 
 /** Of four or sixteen bytes. */
 export const addressText = (bytes: Uint8Array): string =>

@@ -133,13 +133,13 @@ const CHUNK = 1000;
 
 /**
  * Elements without timeouts put into a set, or taken out; taking out one that is absent refuses the
- * transaction.
+ * transaction. The keys are in hex.
  */
 export function changeElements(
   what: "add" | "delete",
   table: Table,
   set: string,
-  keys: readonly Buffer[],
+  keys: readonly string[],
 ): Change[] {
   const changes: Change[] = [];
   for (let i = 0; i < keys.length; i += CHUNK) {
@@ -156,12 +156,12 @@ export function changeElements(
 /**
  * One buffer for all of them: there may be ten thousand, and the event loop waits. Keys are of one length.
  */
-function encodeElements(keys: readonly Buffer[]): Buffer {
-  const prototype = nested(1, nested(1, attribute(1, keys[0]!)));
-  const bytes = Buffer.alloc(prototype.length * keys.length, prototype);
-  // Each key follows three attribute headers.
-  for (let i = 0; i < keys.length; i++) bytes.set(keys[i]!, i * prototype.length + 12);
-  return bytes;
+function encodeElements(keys: readonly string[]): Buffer {
+  const first = keys[0]!;
+  const prototype = nested(1, nested(1, attribute(1, Buffer.from(first, "hex")))).toString("hex");
+  // Three attribute headers, the key, and padding.
+  const [headers, padding] = [prototype.slice(0, 24), prototype.slice(24 + first.length)];
+  return Buffer.from(`${headers}${keys.join(padding + headers)}${padding}`, "hex");
 }
 
 /** Keys of a set, hex; `lasting`: some element has no timeout. Throws KernelError ENOENT without the set. */

@@ -17,7 +17,7 @@ import { addressIn, familyByte, familyIn, word, wordIn } from "./routefields.ts"
 
 export const RTM_NEWROUTE = 24;
 export const RTM_DELROUTE = 25;
-const RTM_GETROUTE = 26;
+export const RTM_GETROUTE = 26;
 /** The multicast groups that report changes of IPv4 and IPv6 routes. */
 export const ROUTE_EVENTS = 0x40 | 0x400;
 export const MAIN_TABLE = 254;

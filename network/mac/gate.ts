@@ -1,7 +1,6 @@
 /** The part of the gate that filters floating MAC addresses (E1). */
 import { LeaseholdError } from "../../errors.ts";
 import { isIn, meta, payload, verdict } from "../kernel/expressions.ts";
-import { macBytes } from "../kernel/ipv4.ts";
 import { listLinkDetails } from "../kernel/linkcontrol.ts";
 import type { Change } from "../kernel/nfnetlink.ts";
 import { type ChainSpec, extendTable, type SetSpec, type TableSpec } from "../kernel/nftables.ts";
@@ -24,9 +23,6 @@ const CHAINS = [chain("ingress"), chain("egress")];
 
 /** Tells the MAC addresses in the gate's list from the IP addresses. */
 export const isMac = (text: string): boolean => text.length === 17 && /^(\w\w:){5}\w\w$/.test(text);
-
-export const macElements = (macs: readonly string[]): ReadonlyMap<string, Buffer> =>
-  new Map(macs.map(macBytes).map((key) => [key.toString("hex"), key]));
 
 export const withMacFilter = (spec: TableSpec): TableSpec =>
   spec.table.family === "netdev"

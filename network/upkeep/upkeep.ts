@@ -74,6 +74,11 @@ export class Upkeep {
     this.#lost = new LostAddresses(deps.note);
   }
 
+  /** The address is about to answer here again, so its connections are not closed. */
+  returned(ip: string): void {
+    this.#lost.returned(ip);
+  }
+
   /** Adds an address in the subnet of `card`. Returns the interface that has it. */
   add(card: string, ip: string, prefix: number, setup?: AddressSetup): string {
     this.#lost.returned(ip);

@@ -10,6 +10,7 @@ import { bootNow } from "../../../network/kernel/clock.ts";
 import { rankBelowEngine } from "../../../network/kernel/priority.ts";
 import { readLinks } from "../../../network/links.ts";
 import { subnetsOn } from "../../../network/port.ts";
+import { ProvisionalAddresses } from "../../../network/provisional.ts";
 import { Upkeep } from "../../../network/upkeep/upkeep.ts";
 import { activatorsOf } from "../../../services/agents/activators.ts";
 import { createCheckRunner } from "../../../services/agents/checkrunner.ts";
@@ -46,7 +47,9 @@ function open({ node, runtime, bootId, cards, macTakeover = [], urgent }: Machin
   if (urgent) rankBelowEngine();
   const addresses = createAddresses();
   // The engine records an address before it asks for the addition (M5).
-  const floats = (ip: string): boolean => readRecord(recordIn(runtime), bootId).includes(ip);
+  const recorded = (): string[] => readRecord(recordIn(runtime), bootId);
+  const floats = (ip: string): boolean => recorded().includes(ip);
+  const provisionals = new ProvisionalAddresses();
   const order = keepAddressOrder(cards, floats);
   const announcer = createAnnouncer();
   const checkRunner = createCheckRunner({ node, onTrouble: (text) => log("warn", text) });
@@ -87,6 +90,7 @@ function open({ node, runtime, bootId, cards, macTakeover = [], urgent }: Machin
   const machine: Machine = new Machine({
     upkeep,
     addresses,
+    provisionals,
     announcer,
     runner,
     checkRunner,
@@ -122,9 +126,16 @@ function open({ node, runtime, bootId, cards, macTakeover = [], urgent }: Machin
     upkeep.close();
     announcer.close();
     order.close();
+    provisionals.close();
     addresses.close();
   });
-  return { machine, calls, signals, runner, checkRunner };
+  const close = (): void => {
+    runner.close();
+    checkRunner.close();
+    // The next process may be of a release that does not know them (M6).
+    provisionals.removeAll(recorded);
+  };
+  return { machine, calls, signals, close };
 }
 
 async function answer(calls: MachineCalls, { id, name, args }: Extract<ToMachine, { type: "call" }>) {
@@ -153,8 +164,7 @@ port.on("message", (message: ToMachine) => {
       machine.inOrder(() => void answer(calls, message));
       return;
     case "close":
-      parts.runner.close();
-      parts.checkRunner.close();
+      parts.close();
       post({ type: "closed" });
       process.exit(0);
   }
