@@ -13,6 +13,8 @@ export function zoneOf(ip: string, cards: readonly NetworkInterface[] = []): str
   const hex = parseAddress(ip)?.value.toString(16).padStart(32, "0") ?? ip;
   const lines = existsSync(IPV6_ADDRESSES) ? readFileSync(IPV6_ADDRESSES, "utf8").split("\n") : [];
   const names = lines.filter((line) => line.startsWith(hex)).map((line) => line.split(" ").at(-1));
+  const standby = cards.find(({ addresses }) => addresses.some((address) => address.ip === ip))?.standby;
+  if (standby !== undefined && names.includes(standby.name)) return standby.name;
   const known = cards.filter(({ name }) => names.includes(name));
   const card = known.find(({ addresses }) => addresses.some((address) => address.ip === ip)) ?? known[0];
   return card?.name ?? names[0] ?? "lo";

@@ -30,6 +30,7 @@ import { KernelError } from "./kernel/syscalls.ts";
 import { presentInterfaces } from "./links.ts";
 import { addMacFilter, isMac, MACS, refuseOwnMacs, withMacFilter } from "./mac/gate.ts";
 import type { Gate, GateAnswer, GateOperation } from "./port.ts";
+import { rehook } from "./rehook.ts";
 
 export interface GateOptions {
   /** Part of the table's name, so that two nodes in one namespace keep apart. */
@@ -139,8 +140,9 @@ class NftablesGate implements KernelGate {
   /** Without `withIps`, tables that are kept also keep the IP addresses that they have. */
   #armAtOnce(addresses: readonly string[], keep: boolean, withIps: boolean): "kept" | "made" {
     const interfaces = guardedInterfaces(this.#names);
+    const added = keep ? rehook(this.#socket, this.#name, interfaces) : null;
     // An interface that was made anew has a new index, and may have lost its chains with the old one.
-    const replaced = this.#sets !== null && !sameInterfaces(interfaces, this.#cards);
+    const replaced = added === null && this.#sets !== null && !sameInterfaces(interfaces, this.#cards);
     const specs = this.#withMacs(
       gateSpecs(this.#name, interfaces),
       addresses.filter(isMac),
@@ -157,7 +159,7 @@ class NftablesGate implements KernelGate {
       );
     }
     this.#cards = interfaces;
-    this.#sets = gateSets(this.#name, interfaces);
+    this.#sets = gateSets(this.#name, interfaces, added ?? []);
     return kept ? "kept" : "made";
   }
 

@@ -287,7 +287,7 @@ export function contentsBesideIps(
   };
 }
 
-function indexKey(index: number): Buffer {
+export function indexKey(index: number): Buffer {
   const key = Buffer.alloc(4);
   key.writeUInt32LE(index);
   return key;
@@ -302,11 +302,19 @@ export const makeTables = (specs: readonly TableSpec[], contents: Contents): Cha
       .flatMap(({ name }) => changeElements("add", spec.table, name, [...(contents[name] ?? [])])),
   ]);
 
-/** The sets whose elements open and shut a gate on `interfaces`. */
-export function gateSets(name: string, interfaces: readonly GuardedInterface[]): LeaseSets {
+/** The sets whose elements open and shut a gate on `interfaces`, of which `added` are not open yet. */
+export function gateSets(
+  name: string,
+  interfaces: readonly GuardedInterface[],
+  added: readonly GuardedInterface[] = [],
+): LeaseSets {
   const { cards: first, elsewhere, arp } = gateTables(name);
-  return leaseSets({ table: first, keys: interfaces.map(({ index }) => indexKey(index)) }, [
-    { table: elsewhere, keys: [PROTOCOL[4], PROTOCOL[6]] },
-    { table: arp, keys: [PROTOCOL.arp] },
-  ]);
+  return leaseSets(
+    { table: first, keys: interfaces.map(({ index }) => indexKey(index)) },
+    [
+      { table: elsewhere, keys: [PROTOCOL[4], PROTOCOL[6]] },
+      { table: arp, keys: [PROTOCOL.arp] },
+    ],
+    added.map(({ index }) => indexKey(index)),
+  );
 }

@@ -89,7 +89,7 @@ export interface OpenHeartbeats extends HeartbeatSocket {
   readonly addresses: readonly string[];
   /** The address from which the heartbeats of a path leave, if one is bound. */
   sourceOf(path: number): string | undefined;
-  /** Joins the multicast groups again. Call it when an address may have moved to another interface. */
+  /** Renews link-local sockets and multicast memberships. Call it when an address may have changed interface. */
   rejoin(): void;
   /** Follows the document: this node's addresses, `warnAfter`, encryption and multicast. */
   configure(document: Settings): void;
@@ -228,6 +228,7 @@ class Heartbeats implements OpenHeartbeats {
   }
 
   rejoin(): void {
+    this.#sockets.followMoves();
     for (const [path, { group }] of this.#multicast) this.#sockets.join(path, group);
   }
 

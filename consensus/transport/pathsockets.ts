@@ -80,6 +80,14 @@ export class PathSockets {
     for (const path of addresses.keys()) this.#open(path);
   }
 
+  /** Binds link-local addresses again that have gone to another interface. */
+  followMoves(): void {
+    for (const bound of this.#bound.filter(({ socket }) => socket.hasMoved?.())) {
+      this.#remove(bound);
+      this.#open(bound.path);
+    }
+  }
+
   sourceOf(path: number): string | undefined {
     return this.#senders[path]?.ip ?? undefined;
   }

@@ -31,6 +31,8 @@ export interface DatagramSocket {
   shed(): number;
   /** Prepares this socket to send to a multicast group, and returns one that receives the group on its link. */
   join(group: string): DatagramSocket;
+  /** Whether its link-local address is now on another interface than the one that the socket is tied to. */
+  hasMoved?(): boolean;
   close(): void;
 }
 /** The properties of a packet that can be checked without a key. */

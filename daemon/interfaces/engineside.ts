@@ -18,7 +18,7 @@ export interface PollingLinkDeps extends Omit<OrdersDeps, "isFaulty"> {
   readonly warn: (text: string) => void;
 }
 
-const NOTHING: PollingOrders = { downAfter: 0, hosts: [], suspects: [] };
+const NOTHING: PollingOrders = { downAfter: 0, hosts: [], suspects: [], unheard: [] };
 
 /** Returns a function that stops it. */
 export function directPolling(deps: PollingLinkDeps): () => void {

@@ -1,5 +1,6 @@
 /** The engine's part of the polling: it tells the machine thread which hosts should answer, and where. */
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
+import { inSubnet } from "../../consensus/ledger/subnet.ts";
 import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
 import type { NetworkInterface } from "../../network/port.ts";
 import {
@@ -26,11 +27,16 @@ export interface OrdersDeps {
 /** A suspect is polled this many times `downAfter` longer, so that its flapping is noticed. */
 const SUSPECT_FOR = 100;
 
+/** On the net of its ping targets, a pair finds the worse-connected node by pings, and that node surrenders. */
+const isPinged = ({ addresses }: NetworkInterface, { arbitration, nodes }: ClusterDocument): boolean =>
+  nodes.length === 2 &&
+  arbitration?.targets.some((ip) => addresses.some((own) => inSubnet(ip, own))) === true;
+
 export class Orders {
   readonly #deps: OrdersDeps;
   readonly #suspectedAt = new Map<string, Millis>();
-  /** Heartbeats need a moment after the start, and after a link has come back. */
-  readonly #excusedAt = new Map<string, Millis>();
+  /** When the link of a path was last down, until a heartbeat comes on that path. */
+  readonly #downAt = new Map<number, Millis>();
   #startedAt: Millis | null = null;
 
   constructor(deps: OrdersDeps) {
@@ -49,22 +55,34 @@ export class Orders {
       .filter((name) => name !== self && own.some((_, path) => silenceOf(name, path) < timing.suspectAfter));
     const patience = (downAfter * DOUBT_ROUNDS) / ROUNDS;
     this.#startedAt ??= now;
-    // One silent peer may itself be at fault (L4).
-    if (running.length > 1) {
-      own.forEach((ip, path) => {
-        if (running.some((peer) => silenceOf(peer, path) < patience)) return;
-        const card = cards.find(({ addresses }) => addresses.some((address) => address.ip === ip));
-        if (card === undefined || isPolled(card)) return;
-        if (!this.#deps.looksWell(card.name)) this.#excusedAt.set(card.name, now);
-        const since = this.#excusedAt.get(card.name) ?? this.#startedAt ?? now;
-        if (now - since >= downAfter) this.#suspectedAt.set(card.name, now);
-      });
+    const unheard: string[] = [];
+    for (const [path, ip] of running.length === 0 ? [] : own.entries()) {
+      const isHeard = running.some((peer) => silenceOf(peer, path) < patience);
+      if (isHeard && this.#downAt.size === 0) continue;
+      const card = cards.find(({ addresses }) => addresses.some((address) => address.ip === ip));
+      if (card === undefined || isPolled(card)) continue;
+      const downAt = this.#downAt.get(path);
+      if (isHeard) this.#downAt.delete(path);
+      else if (!this.#deps.looksWell(card.name)) this.#downAt.set(path, now);
+      else if (downAt === undefined) {
+        // Heartbeats need a moment after the start.
+        if (now - this.#startedAt >= downAfter && !isPinged(card, document))
+          this.#suspectedAt.set(card.name, now);
+      } else if (now - downAt >= patience) {
+        this.#suspectedAt.set(card.name, now);
+        unheard.push(card.name);
+      }
     }
     for (const [name, at] of this.#suspectedAt) {
       if (now - at > SUSPECT_FOR * downAfter && !isFaulty(name)) this.#suspectedAt.delete(name);
     }
     if (this.#suspectedAt.size === 0 && !cards.some(isPolled)) return null;
-    return { downAfter, suspects: [...this.#suspectedAt.keys()], hosts: this.#hosts(document, running) };
+    return {
+      downAfter,
+      suspects: [...this.#suspectedAt.keys()],
+      unheard,
+      hosts: this.#hosts(document, running),
+    };
   }
 
   #hosts({ nodes, arbitration }: ClusterDocument, running: readonly NodeId[]): Host[] {

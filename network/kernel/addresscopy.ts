@@ -28,9 +28,9 @@ export interface WholeAddress extends AddressRecord {
   readonly body: Buffer;
 }
 
-/** Null also for IPv6 link-local addresses. Never throws. */
-export function parseWholeAddress(message: NetlinkMessage): WholeAddress | null {
-  const address = parseAddress(message);
+/** Null also for IPv6 link-local addresses, except those in `named`. Never throws. */
+export function parseWholeAddress(message: NetlinkMessage, named?: readonly string[]): WholeAddress | null {
+  const address = parseAddress(message, named);
   if (address === null) return null;
   const { index, family, ip, prefix, secondary } = address;
   const body = Buffer.from(message.body);
@@ -38,9 +38,9 @@ export function parseWholeAddress(message: NetlinkMessage): WholeAddress | null 
 }
 
 /** Throws KernelError. */
-export const listWholeAddresses = (socket: NetlinkSocket): WholeAddress[] =>
+export const listWholeAddresses = (socket: NetlinkSocket, named?: readonly string[]): WholeAddress[] =>
   dump(socket, RTM_GETADDR, Buffer.alloc(HEADER), "listing the addresses").flatMap(
-    (message) => parseWholeAddress(message) ?? [],
+    (message) => parseWholeAddress(message, named) ?? [],
   );
 
 /** An address as `ip address add` would make it. */

@@ -54,6 +54,8 @@ export interface DatagramSocket {
   shed(): number;
   /** Prepares this socket to send to a multicast group, and returns one that receives the group on its link. */
   join(group: string): DatagramSocket;
+  /** Whether its link-local address is now on another interface than the one that the socket is tied to. */
+  hasMoved(): boolean;
   close(): void;
 }
 
@@ -151,7 +153,8 @@ function openDatagrams(
   const what = `the UDP socket of ${ip}:${port}`;
   const address = socketAddress(ip, port);
   // The scope ties the socket to its interface, so its destinations need none.
-  if (isIPv6(ip) && isLinkLocal(ip6Bytes(ip))) address.writeUInt32LE(interfaceIndex(zoneOf(ip)), 24);
+  const zone = isIPv6(ip) && isLinkLocal(ip6Bytes(ip)) ? zoneOf(ip) : null;
+  if (zone !== null) address.writeUInt32LE(interfaceIndex(zone), 24);
   const fd = openSocket(address.readUInt16LE(0), SOCK_DGRAM | SOCK_NONBLOCK, 0, what);
   let watch: Watch | null = null;
   try {
@@ -185,6 +188,7 @@ function openDatagrams(
     },
     join: (group) =>
       openDatagrams(group, port, watched, zoneOf, (receiver) => joinGroup(fd, receiver, group, ip, zoneOf)),
+    hasMoved: () => zone !== null && ![zone, "lo"].includes(zoneOf(ip)),
     shed: () => (watch === null ? 0 : droppedAt(fd, what)),
     close() {
       if (watch === null) return;

@@ -35,8 +35,15 @@ export interface LeaseSets {
   readonly batches: Readonly<Record<Step, Batch>>;
 }
 
-/** The elements of `first` decide. Those of `others` follow in the same transaction. */
-export function leaseSets(first: Members, others: readonly Members[]): LeaseSets {
+/**
+ * The elements of `first` decide. Those of `others` follow in the same transaction. In a `join`, so do the keys
+ * of `first` that are `added`; at least one must not be.
+ */
+export function leaseSets(
+  first: Members,
+  others: readonly Members[],
+  added: readonly Buffer[] = [],
+): LeaseSets {
   const change = (type: ElementChange["type"], set: string, { table, keys }: Members): ElementChange => ({
     type,
     table,
@@ -52,6 +59,7 @@ export function leaseSets(first: Members, others: readonly Members[]): LeaseSets
   const alive = (members: Members): ElementChange => change("add", "live", members);
   const follow = others.flatMap((members) => [...without("live", members), alive(members)]);
   const renewal = (members: Members): ElementChange[] => [change("delete", "live", members), alive(members)];
+  const older = { ...first, keys: first.keys.filter((key) => !added.some((each) => each.equals(key))) };
   const changes = {
     arm: elementChanges([...without("armed", first), change("add", "armed", first)]),
     // Replace the previous incarnation's element atomically, so clients see no gap.
@@ -62,7 +70,12 @@ export function leaseSets(first: Members, others: readonly Members[]): LeaseSets
       ...follow,
     ]),
     renew: elementChanges([first, ...others].flatMap(renewal)),
-    join: elementChanges([...renewal(first), ...follow]),
+    join: elementChanges([
+      change("delete", "live", older),
+      ...(added.length === 0 ? [] : without("live", { ...first, keys: added })),
+      alive(first),
+      ...follow,
+    ]),
     close: elementChanges([
       ...[first, ...others].flatMap((members) => without("live", members)),
       ...without("armed", first),

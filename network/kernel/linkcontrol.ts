@@ -1,6 +1,7 @@
 /** Creates, changes and deletes interfaces over rtnetlink. Parsers never throw; requests throw KernelError. */
 import { macBytes } from "./ipv4.ts";
 import { addressBytes, familyOf } from "./ipv6.ts";
+import { isInVrf } from "./linkfacts.ts";
 import {
   attribute,
   attributeText,
@@ -30,6 +31,7 @@ export interface LinkDetails extends LinkRecord {
   readonly ethernet: boolean;
   /** The index of the interface below a macvlan; null for every other kind. */
   readonly macvlanOf: number | null;
+  readonly inVrf: boolean;
   readonly alias: string;
   readonly mtu: number;
 }
@@ -43,6 +45,7 @@ export function parseLinkDetails(message: NetlinkMessage): LinkDetails | null {
     ...link,
     ethernet: message.body.readUInt16LE(2) === 1,
     macvlanOf: kind === "macvlan" ? wordIn(attributes.get(IFLA.parent)) : null,
+    inVrf: isInVrf(attributes),
     mtu: wordIn(attributes.get(IFLA.mtu)) ?? 0,
     alias: attributeText(attributes.get(IFLA.alias)),
   };

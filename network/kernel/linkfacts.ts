@@ -1,11 +1,18 @@
 /** The type, MTU and master of an interface. Parsers never throw; requests throw KernelError. */
-import { dump, type NetlinkMessage, type NetlinkSocket, parseAttributes, request } from "./netlink.ts";
+import {
+  attributeText,
+  dump,
+  type NetlinkMessage,
+  type NetlinkSocket,
+  parseAttributes,
+  request,
+} from "./netlink.ts";
 import { wordIn } from "./routefields.ts";
 import { type LinkRecord, parseLink, RTM_NEWLINK } from "./rtnetlink.ts";
 
 const RTM_GETLINK = 18;
 const HEADER = 16;
-const IFLA = { mtu: 4, master: 10 } as const;
+const IFLA = { mtu: 4, master: 10, info: 18 } as const;
 const LINK_TYPES: Readonly<Record<number, string>> = {
   1: "Ethernet",
   32: "InfiniBand",
@@ -20,6 +27,14 @@ export interface LinkFacts extends LinkRecord {
   readonly mtu: number;
   /** The index of the bond or bridge whose port this is, or null. */
   readonly master: number | null;
+  readonly inVrf: boolean;
+}
+
+/** Reads the kind of the master from a link's attributes. */
+export function isInVrf(attributes: ReadonlyMap<number, Buffer>): boolean {
+  const IFLA_INFO_SLAVE_KIND = 4;
+  const info = parseAttributes(attributes.get(IFLA.info) ?? Buffer.alloc(0));
+  return attributeText(info.get(IFLA_INFO_SLAVE_KIND)) === "vrf";
 }
 
 export function parseLinkFacts(message: NetlinkMessage): LinkFacts | null {
@@ -32,6 +47,7 @@ export function parseLinkFacts(message: NetlinkMessage): LinkFacts | null {
     linkType: LINK_TYPES[type] ?? `number ${type}`,
     mtu: wordIn(attributes.get(IFLA.mtu)) ?? 0,
     master: wordIn(attributes.get(IFLA.master)),
+    inVrf: isInVrf(attributes),
   };
 }
 

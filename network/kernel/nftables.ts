@@ -25,6 +25,7 @@ const GETTABLE = message(1);
 const DELTABLE = message(2);
 const NEWCHAIN = message(3);
 const GETCHAIN = message(4);
+const DELCHAIN = message(5);
 const NEWRULE = message(6);
 const GETRULE = message(7);
 const NEWSET = message(9);
@@ -127,6 +128,16 @@ export function extendTable(spec: TableSpec): Change[] {
   });
   return [...sets, ...chains];
 }
+
+/** Makes the chains anew and keeps the sets. Linux before 6.4 cannot change the interfaces of a chain. */
+export const replaceChains = (spec: TableSpec): Change[] => [
+  ...spec.chains.map(({ name }) => ({
+    type: DELCHAIN,
+    flags: 0,
+    body: aboutTable(spec.table, text(3, name)),
+  })),
+  ...extendTable({ ...spec, sets: [] }),
+];
 
 /** Elements of one message: an attribute's length is 16 bits. */
 const CHUNK = 1000;

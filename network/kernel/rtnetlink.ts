@@ -103,18 +103,19 @@ export function listAddresses(socket: NetlinkSocket, iface: string | null): Addr
   const index = iface === null ? null : interfaceIndex(iface);
   // Family 0: of every family the kernel has.
   return dump(socket, RTM_GETADDR, Buffer.alloc(8), `listing the addresses of ${iface ?? "all interfaces"}`)
-    .map(parseAddress)
+    .map((message) => parseAddress(message))
     .filter((found): found is AddressRecord => found !== null && (index === null || found.index === index));
 }
 
-/** Null also for IPv6 link-local addresses. */
-export function parseAddress(message: NetlinkMessage): AddressRecord | null {
+/** Null also for IPv6 link-local addresses, except those in `named`. */
+export function parseAddress(message: NetlinkMessage, named?: readonly string[]): AddressRecord | null {
   const { type, body } = message;
   if ((type !== RTM_NEWADDR && type !== RTM_DELADDR) || body.length < 8) return null;
   const family = body[0] === AF_INET ? 4 : body[0] === AF_INET6 ? 6 : null;
   // IFA_LOCAL is this machine's address; on a point-to-point link IFA_ADDRESS is the other end's.
   const ip = findAttribute(body, 8, 2) ?? findAttribute(body, 8, 1);
-  if (family === null || ip?.length !== (family === 4 ? 4 : 16) || isLinkLocal(ip)) return null;
+  if (family === null || ip?.length !== (family === 4 ? 4 : 16)) return null;
+  if (isLinkLocal(ip) && named?.includes(addressText(ip)) !== true) return null;
   return {
     index: body.readUInt32LE(4),
     family,

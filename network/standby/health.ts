@@ -7,6 +7,7 @@ const DESCRIPTIONS: Readonly<Record<Fault, string>> = {
   gone: "is gone",
   disabled: "is switched off",
   "no-carrier": "has no carrier",
+  unheard: "has carrier but has not been heard yet",
   deaf: "sends but receives nothing",
   mute: "receives but nothing that it sends is answered",
   "no-unicast": "passes broadcasts but no unicast",
@@ -66,6 +67,11 @@ export class Health {
     return this.poller.round - this.poller.sentIn <= RECENT_ROUNDS;
   }
 
+  /** The network may filter the questions while it passes all other traffic. */
+  get #mayBeFiltered(): boolean {
+    return this.poller.provenIn < 0 && this.receives && !this.#isSuspect;
+  }
+
   usable(now: Millis): boolean {
     return this.fault === null && now >= this.#dampedUntil;
   }
@@ -83,7 +89,8 @@ export class Health {
     if (link === this.#link) return;
     const before = this.fault;
     this.#link = link;
-    this.#silence = null;
+    // A switch port may block for half a minute after its link comes up (L7).
+    this.#silence = "unheard";
     this.#upIn = this.poller.round;
     this.#count(before, now);
   }
@@ -96,7 +103,9 @@ export class Health {
     const linked = siblings.filter(({ hasLink }) => hasLink);
     const isOverdue = round - Math.max(provenIn, this.#upIn) >= ROUNDS;
     this.#blamed = inDoubt && this.#isToBlame(linked, hosts) ? this.#blamed + 1 : 0;
-    if (!inDoubt) {
+    if (this.#silence === "unheard" && !this.isProven) {
+      if (isOverdue && !this.#shouldBeHeard(linked, hosts)) this.#silence = null;
+    } else if (!inDoubt) {
       this.#silence = null;
       this.steadySince ??= now;
     } else if (isOverdue) {
@@ -109,16 +118,24 @@ export class Health {
     this.#count(before, now);
   }
 
+  /** One witness is enough here: an interface that stays down takes no group from its node (L7). */
+  #shouldBeHeard(siblings: readonly Health[], hosts: readonly Host[]): boolean {
+    return (
+      (hosts.some(({ expected }) => expected) && !this.#mayBeFiltered) || this.#isToBlame(siblings, hosts)
+    );
+  }
+
   /** Silence alone is no failure, because every other host may be off (L4). */
   #isToBlame(siblings: readonly Health[], hosts: readonly Host[]): boolean {
     const { poller } = this;
     if (siblings.some((sibling) => !sibling.poller.inDoubt)) return true;
     // A sibling counts packets that are not this interface's, and this one counts none.
     if (!this.receives && !this.#sends && siblings.some(({ receives }) => receives)) return true;
-    // The network may filter the questions while it passes all other traffic.
-    if (poller.provenIn < 0 && this.receives && !this.#isSuspect) return false;
+    if (this.#mayBeFiltered) return false;
     const nodes = hosts.filter(({ expected }) => expected).length;
-    const routers = hosts.filter(({ type, ip }) => type === "router" && poller.everAnswered(ip)).length;
+    const hasAnswered = ({ ip, isResolved }: Host): boolean =>
+      poller.everAnswered(ip) || (this.#isSuspect && isResolved === true);
+    const routers = hosts.filter((host) => host.type === "router" && hasAnswered(host)).length;
     return nodes > 0 && nodes + routers > 1;
   }
 

@@ -41,6 +41,8 @@ export interface Host {
   readonly type: "node" | "router" | "neighbour";
   /** Of a node: its heartbeats arrive, and it has not reported this interface as down. */
   readonly expected: boolean;
+  /** Of a router: the kernel knows its MAC address, so it has answered before the polling began. */
+  readonly isResolved?: boolean;
 }
 
 /** `to` is a MAC address, or null for a broadcast. */
@@ -57,7 +59,7 @@ export type Sending =
 
 /** The kernel's view of an interface. */
 export type LinkCondition = "up" | "no-carrier" | "disabled" | "gone";
-export type Fault = Exclude<LinkCondition, "up"> | "deaf" | "mute" | "no-unicast" | "still";
+export type Fault = Exclude<LinkCondition, "up"> | "unheard" | "deaf" | "mute" | "no-unicast" | "still";
 
 /** Whether the node file asks for polling. Other interfaces are polled only while heartbeats miss them. */
 export const isPolled = ({ standby, downAfter }: NetworkInterface): boolean =>
@@ -71,6 +73,8 @@ export interface PollingOrders {
   readonly hosts: readonly Host[];
   /** Interfaces on which heartbeats have been missing for `DOUBT_ROUNDS`. */
   readonly suspects: readonly string[];
+  /** The suspects on which no heartbeat has come since their link came up (L7). */
+  readonly unheard: readonly string[];
 }
 
 export interface PollingReport {

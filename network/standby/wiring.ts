@@ -12,6 +12,7 @@ export interface Surveyed {
   readonly carrier: boolean;
   /** The bond or bridge whose port it is, or null. */
   readonly portOf: string | null;
+  readonly inVrf: boolean;
   /** Without those that IPv6 has configured by itself. */
   readonly addresses: readonly Cidr[];
   /** This machine's interfaces whose broadcasts arrived here. */
@@ -59,6 +60,9 @@ function mismatch(primary: Surveyed, standby: Surveyed): string | null {
       `its link type is ${standby.linkType} and that of ${primary.name} is ${primary.linkType}; ` +
       "expected Ethernet for both"
     );
+  const enslaved = [primary, standby].find(({ inVrf }) => inVrf);
+  if (enslaved !== undefined)
+    return `${enslaved.name} is in a VRF, where a local switch is not supported; put a bond into the VRF instead`;
   if (standby.portOf !== null)
     return `it is a port of ${standby.portOf}; name ${standby.portOf} or another interface`;
   if (standby.mac === primary.mac) return `both have the MAC address ${primary.mac}; give it one of its own`;

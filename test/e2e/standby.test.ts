@@ -1,12 +1,13 @@
 /** Standby interfaces under real daemons. The benchmark measures how long a switch takes. */
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { connectCluster } from "../../client/cluster.ts";
 import { Cluster } from "../lab/cluster.ts";
 import { program } from "../lab/documents.ts";
 import { startProber } from "../lab/probing.ts";
-import { inside, ip, run, tryRun, until } from "../lab/shell.ts";
+import { inside, ip, run, sleep, tryRun, until } from "../lab/shell.ts";
 import { openConnections } from "../lab/standby/connections.ts";
 import { allWell, carriedBy, grantOf, warningOf } from "../lab/standby/scenarios.ts";
 import {
@@ -15,6 +16,7 @@ import {
   placesOf,
   primaryPort,
   STANDBY,
+  STANDBY_FIELDS,
   setPorts,
   standbyPort,
 } from "../lab/standby/wiring.ts";
@@ -67,6 +69,18 @@ story("L1: a standby that is created anew while the gate is open gets the gate's
   });
   await allWell(cluster);
   assert.equal(await grantOf(cluster, "alpha"), grant);
+});
+
+story("L1: reloads that remove and add the holder's standby lose no request", async () => {
+  const file = cluster.configOf("alpha");
+  const [written, grant] = [readFileSync(file, "utf8"), await grantOf(cluster, "alpha")];
+  const prober = await startProber(cluster.lab);
+  for (const text of [written.replace(`${STANDBY_FIELDS}, `, ""), written]) {
+    writeFileSync(file, text);
+    await cluster.reload("alpha");
+    await cluster.settled(60_000);
+  }
+  assert.deepEqual([(await prober.stop()).lost, await grantOf(cluster, "alpha")], [0, grant]);
 });
 
 story("M1: a stationary address that returns is put first again, unseen by the holder", async (since) => {
@@ -163,3 +177,66 @@ story(
     await warningOf(cluster, "alpha", /^gamma: hb0 has carrier but no traffic passes/);
   },
 );
+
+/** Founds the cluster anew with two multicast paths on the LAN: a link-local one, and one in fd77::/64. */
+async function foundOnIpv6(): Promise<void> {
+  const { lab, names } = cluster;
+  const rewrite = (file: string, edit: (text: string) => string): void =>
+    writeFileSync(file, edit(readFileSync(file, "utf8")));
+  await Promise.all(names.map((node) => cluster.powerCut(node)));
+  await failSilently(lab, []);
+  rewrite(
+    join(lab.folder, "cluster.yaml"),
+    (text) =>
+      text.replace(/\[10\.77\.0\.(\d), .*?\]/g, '["fe80::$1", "fd77::$1"]') +
+      'heartbeats: {multicast: {"fe80::/64": "ff12::7410", "fd77::/64": "ff15::7410"}}\n',
+  );
+  for (const [i, node] of names.entries()) {
+    const { namespace } = lab.node(node);
+    const more = [`fe80::${i + 1}/64`, `fd77::${i + 1}/64`];
+    rmSync(join(lab.disk(node), "data"), { recursive: true });
+    rewrite(cluster.configOf(node), (text) =>
+      text.replace(/address: (10\.77\S+),/, `addresses: [$1, ${more.join(", ")}],`),
+    );
+    await lab.powerOn(node);
+    await run(inside(namespace, ["sh", "-c", "echo 0 > /proc/sys/net/ipv6/conf/all/disable_ipv6"]));
+    await ip(
+      more.map((each) => `address add ${each} dev lan0 nodad`),
+      namespace,
+    );
+  }
+  await Promise.all(names.map((node) => cluster.start(node)));
+  await cluster.settled(60_000);
+}
+
+/** Waits until the node gets the multicast of both peers on both paths. */
+async function hearsMulticast(node: string): Promise<void> {
+  const client = connectCluster(`unix:${join(cluster.lab.disk(node), "run/api.sock")}`);
+  await until(`${node} to hear all multicast`, 15_000, 100, async () => {
+    const paths = (await client.status()).members.flatMap((member) => member.paths ?? []);
+    return paths.filter(({ state, mode }) => state === "up" && mode === "multicast").length === 4 || null;
+  }).finally(() => client.close());
+}
+
+story("link-local and IPv6 multicast paths follow a local switch, and the switch back", async () => {
+  const { lab, names, timing } = cluster;
+  await foundOnIpv6();
+  await allWell(cluster);
+  const since = Date.now();
+  for (const [state, iface, holder] of [
+    ["down", STANDBY, "beta"],
+    ["up", "lan0", "alpha"],
+  ] as const) {
+    await setPorts(lab, names.map(primaryPort), state);
+    await carriedBy(cluster, names, iface);
+    // Heartbeats from before the switch must not count.
+    await sleep(timing.suspectAfter);
+    for (const node of names) await hearsMulticast(node);
+    await cluster.bring(holder, "gamma");
+  }
+  const lines = names.flatMap((node) => cluster.log(node, since)).map(({ msg }) => msg);
+  assert.deepEqual(
+    lines.filter((text) => /are lost/.test(text)),
+    [],
+  );
+});

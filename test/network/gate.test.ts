@@ -207,6 +207,38 @@ test("a new process takes over an open gate without a gap, or starts with it shu
   fresh.close();
 });
 
+test("L1: an open gate gains and loses an interface without a gap, and still lapses", async () => {
+  const managed = [FLOATING, "02:00:00:00:07:07"];
+  const add = () => inHere("link", "add", "spare0", "type", "veth", "peer", "name", "spare1");
+  const [narrow, wide] = [[INTERFACE], [INTERFACE, "spare0"]].map((cards) =>
+    createGate({ node: NODE, cards, guard: "on" }),
+  ) as [KernelGate, KernelGate];
+  const covers = async (gate: KernelGate, hooks: number): Promise<void> => {
+    for (let i = 0; i < 2; i++) assert.equal(await gate.arm(managed, true), "kept");
+    assert.ok(client.ownerAnswers(PATIENT));
+    assert.equal(ruleset().match(/hook .*spare0/g)?.length ?? 0, hooks);
+    assert.doesNotMatch(ruleset(), /"spare0" timeout/);
+    for (let i = 0; i < 2; i++) assert.equal(reason(gate.perform({ type: "renew", timeout: OPEN })), "ok");
+    assert.equal(/"spare0" timeout/.test(ruleset()), hooks > 0);
+  };
+  add();
+  await narrow.arm(managed, false);
+  open(narrow);
+  await covers(wide, 4);
+  inHere("link", "del", "spare0");
+  add();
+  await covers(wide, 4);
+  await covers(narrow, 0);
+
+  narrow.perform({ type: "renew", timeout: 300 });
+  await wide.arm(managed, true);
+  await wait(350);
+  assert.equal(reason(wide.perform({ type: "renew", timeout: OPEN })), "expired");
+  assert.ok(!wide.isOpen() && !client.ownerAnswers(SILENCE));
+  inHere("link", "del", "spare0");
+  for (const gate of [narrow, wide]) gate.close();
+});
+
 test("a late opening over a predecessor's element is refused, and leaves that to its own end (G2)", async () => {
   const before = createGate({ node: NODE, cards: [INTERFACE], guard: "on" });
   await before.arm([FLOATING], false);

@@ -188,10 +188,11 @@ story("L6: a node that starts hears no probe for its address, and is found again
   );
   bench.start([primary("eth0", FOUR)], [{ ip: "10.0.0.2", type: "node", expected: false }]);
   await bench.until("some questions", () => askers.length > 3);
-  assert.ok(!askers.includes("0.0.0.0"));
+  const early = [...askers];
   await bench.far("address add 10.0.0.2/24 dev lan");
   await bench.until("an answer", () => answerers.includes("10.0.0.2"));
   for (const socket of [bystander, poller]) socket.close();
+  assert.ok(!early.includes("0.0.0.0"));
 });
 
 story(
@@ -240,6 +241,38 @@ story("addresses that went to a port that still blocked are announced again", "v
   await bench.logged(/from eth0/);
   await bench.far("link set far2 master lan");
   await bench.until("the router to learn", () => believes(bench, "10.0.0.100", "eth2"));
+});
+
+story(
+  "a link-local address of the node file moves, and the interfaces keep their own",
+  "veth",
+  async (bench) => {
+    await ip("address add fe80::1/64 dev eth0\nroute add fd09::/64 via fe80::fe dev eth2");
+    const state = async () =>
+      [await ip("address show scope link"), await ip("route show table all dev eth2")]
+        .join()
+        .match(/^\d+: eth\d|inet6 \S+|fd09/gm);
+    await bench.until("automatic addresses", async () => (await state())?.length === 8);
+    const before = await state();
+    bench.start([primary("eth0", FOUR, { ip: "fe80::1", prefix: 64 })]);
+    await bench.far("link set far0 down");
+    await bench.logged(/eth2 has taken 3 addresses/);
+    // The kernel does this with an automatic address when the carrier returns.
+    await ip("address add fe80::1/64 dev eth0");
+    await bench.logged(/eth0 has a stationary address again/);
+    assert.deepEqual((await ip("address show to fe80::1")).match(/eth\d/g), ["eth2"]);
+    await bench.far("link set far0 up");
+    await bench.logged(/eth0 works again/);
+    assert.deepEqual(await state(), before);
+  },
+);
+
+story("a router that the kernel has resolved is the second witness of a suspect", "veth", async (bench) => {
+  await ip("neighbour replace 10.0.0.254 lladdr 02:00:00:00:00:fe nud stale dev eth0");
+  await bench.far("link set far0 nomaster");
+  const plain = { name: "eth0", role: "primary", stationary: FOUR, addresses: [FOUR] } as const;
+  bench.start([plain], [{ ip: "10.0.0.2", type: "node", expected: true }], ["eth0"]);
+  await bench.until("eth0 to be down", () => bench.links[0]?.up === false);
 });
 
 const MANY = Array.from({ length: 100 }, (_, i) => `10.0.0.${100 + i}`);

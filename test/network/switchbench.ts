@@ -25,6 +25,9 @@ const KINDS: Readonly<Record<string, { readonly near: string; readonly far?: str
   },
 };
 
+/** A run with a rule switched off expects to wait in vain, and sets a shorter time. */
+const PATIENCE_MS = Number(process.env.PATIENCE_MS ?? 60_000);
+
 export const ip = (lines: string): Promise<string> => run(["ip", "-batch", "-"], { input: `${lines}\n` });
 const forAll = (lines: string): string => ["0", "1", "2"].map((i) => lines.replaceAll("$i", i)).join("\n");
 
@@ -69,7 +72,7 @@ export class SwitchBench {
   }
 
   /** Starts the polling, in place of an earlier one. */
-  start(cards: readonly NetworkInterface[], hosts: readonly Host[] = []): void {
+  start(cards: readonly NetworkInterface[], hosts: readonly Host[] = [], suspects: string[] = []): void {
     this.#polled?.close();
     const polled = openPolledInterfaces({
       node: "alpha",
@@ -84,11 +87,13 @@ export class SwitchBench {
       log: (_, text) => void this.log.push(text),
     });
     this.#polled = polled;
-    polled.poll({ downAfter: 200, hosts, suspects: [] }, "bench", [{ id: 1, secret: randomBytes(32) }]);
+    polled.poll({ downAfter: 200, hosts, suspects, unheard: [] }, "bench", [
+      { id: 1, secret: randomBytes(32) },
+    ]);
   }
 
   async until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-    await until(what, 60_000, 20, async () => ((await holds()) ? true : null)).catch((error: Error) => {
+    await until(what, PATIENCE_MS, 20, async () => ((await holds()) ? true : null)).catch((error: Error) => {
       throw new Error([error.message, JSON.stringify(this.links), ...this.log].join("\n"));
     });
   }

@@ -43,17 +43,49 @@ story("L5: a loss of carrier switches at once, and the holder's link stays up", 
   assert.deepEqual([moves(net), downs(net)], [[`${node} eth2`], []]);
 });
 
-story("announcements are repeated once if the standby's port blocked, and only then", {}, (net, node) => {
-  net.set(`${node} eth2`, "no-carrier");
-  net.set(`${node} eth2`, "still");
-  net.set(`${node} eth0`, "no-carrier");
-  net.run(net.whole(3 * DOWN_AFTER));
+story(
+  "L7: a standby whose port blocks after link-up counts only once it is heard",
+  { nodes: 2 },
+  (net, node) => {
+    net.set(`${node} eth2`, "no-carrier");
+    net.set(`${node} eth2`, "still");
+    assert.match(net.link(node).polled?.standbyFault ?? "", /eth2 has carrier but has not been heard yet/);
+    net.set(`${node} eth0`, "no-carrier");
+    net.run(15 * DOWN_AFTER);
+    assert.deepEqual([moves(net), downs(net)], [[], [node]]);
+    net.set(`${node} eth2`, null);
+    net.run(DOWN_AFTER);
+    assert.deepEqual([moves(net), downs(net)], [[`${node} eth2`], []]);
+  },
+);
+
+story(
+  "L7: a blocked interface stays down while a peer should answer, and no longer",
+  { standbys: false, nodes: 2, router: false },
+  (net) => {
+    net.set("1 eth0", "no-carrier");
+    net.set("1 eth0", "still");
+    for (let i = 0; i < 30; i++) {
+      assert.deepEqual(downs(net), ["1"]);
+      net.run(DOWN_AFTER / 2);
+    }
+    net.paused.add("2");
+    net.run(DOWN_AFTER);
+    assert.deepEqual(downs(net), []);
+  },
+);
+
+story("a lone machine repeats its announcements once if the standby's port blocked", { nodes: 1 }, (net) => {
+  net.set("1 eth2", "no-carrier");
+  net.set("1 eth2", "still");
+  net.set("1 eth0", "no-carrier");
+  net.run(DOWN_AFTER + net.whole(3 * DOWN_AFTER));
   assert.deepEqual(net.repeats, []);
   for (const name of ["eth2", "eth0"]) {
-    net.set(`${node} ${name}`, null);
+    net.set(`1 ${name}`, null);
     net.run(2 * BACK_AFTER);
   }
-  assert.deepEqual([net.repeats, moves(net)], [[`${node} eth2`], [`${node} eth0`, `${node} eth2`]]);
+  assert.deepEqual([net.repeats, moves(net)], [["1 eth2"], ["1 eth0", "1 eth2"]]);
 });
 
 const NAMED = {

@@ -5,6 +5,7 @@ import { FieldReader } from "../../configuration/fieldreader.ts";
 import { readInterfaces } from "../../configuration/interfaces.ts";
 import { parseYaml } from "../../configuration/yaml.ts";
 import { judgeStandbys, miswiring, propose, type Surveyed } from "../../network/standby/wiring.ts";
+import { judgeVrfs } from "../../network/vrf.ts";
 import { factsOf, newInterfaces, takeLink } from "../../services/interfaces.ts";
 import { place } from "../../services/placement/place.ts";
 import { alpha, document, groupSpec, readyWorld, web } from "../ledger/world.ts";
@@ -27,6 +28,7 @@ const link = (name: string, hears: string[], more: Partial<Surveyed> = {}): Surv
   up: true,
   carrier: true,
   portOf: null,
+  inVrf: false,
   addresses: [],
   hears,
   stations: [],
@@ -65,6 +67,14 @@ test("the check refuses a standby that cannot work, but not one without a cable"
   assert.match(problems({ hears: [] }), /on another net/);
   assert.match(problems({ mtu: 1400 }), /MTU/);
   assert.match(problems({ portOf: "bond0" }), /a port of bond0/);
+  assert.match(problems({ portOf: "blue", inVrf: true }), /eth2 is in a VRF/);
+});
+
+test("the check refuses a heartbeat path in a VRF, and warns of any other interface there", () => {
+  const judge = (enslaved: string) => judgeVrfs(read(PLAIN, ETH1).cards, [enslaved], ["10.0.0.1"]);
+  assert.match(judge("eth0").problems.join(), /eth0 is in a VRF, so the daemon cannot listen at 10.0.0.1/);
+  assert.deepEqual([judge("eth1").problems, judge("eth1").warnings.length], [[], 1]);
+  assert.deepEqual(judge("mgmt0"), { problems: [], warnings: [] });
 });
 
 test("discovery names two networks that are one and crossed cables, and proposes a spare of the same net", () => {

@@ -45,7 +45,10 @@ export class Belongings {
   constructor(primary: NetworkInterface, tables: KernelTables, runtime: string) {
     this.primary = primary;
     this.#tables = tables;
-    this.#subnets = subnetsOn(primary);
+    // Every net has the link-local subnet, so it does not tell what belongs to this primary.
+    this.#subnets = subnetsOn(primary).filter(
+      ({ ip }) => ip === primary.stationary.ip || !ip.startsWith("fe80:"),
+    );
     this.#file = join(runtime, `switched-${primary.name}`);
     const standby = primary.standby?.name;
     this.carrier = standby !== undefined && this.isOn(standby) ? standby : primary.name;

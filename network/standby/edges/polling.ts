@@ -48,7 +48,7 @@ const conditionOf = (link: LinkRecord | null): LinkCondition =>
 export class Polling {
   readonly #deps: PollingDeps;
   readonly #socket = openRoute();
-  readonly #tables = new KernelTables(this.#socket, () => this.#turn(() => {}));
+  readonly #tables: KernelTables;
   readonly #switching: Switching;
   /** By the name of the first primary. */
   readonly #running = new Map<string, Running>();
@@ -60,6 +60,12 @@ export class Polling {
   /** Throws KernelError. */
   constructor(deps: PollingDeps) {
     this.#deps = deps;
+    const movable = deps.cards.flatMap(({ standby, addresses }) => (standby === undefined ? [] : addresses));
+    this.#tables = new KernelTables(
+      this.#socket,
+      movable.map(({ ip }) => ip),
+      () => this.#turn(() => {}),
+    );
     this.#switching = new Switching(deps, this.#socket, this.#tables, (entry) => this.#isNode(entry));
   }
 
@@ -68,7 +74,7 @@ export class Polling {
     return this.#switching.of(primary).carrier;
   }
 
-  follow({ hosts, suspects, downAfter: usual }: PollingOrders): void {
+  follow({ hosts, suspects, unheard, downAfter: usual }: PollingOrders): void {
     this.#hosts = hosts;
     this.#turn(() => {
       for (const primaries of teamsOf(this.#deps.cards)) {
@@ -76,7 +82,8 @@ export class Polling {
         const isWanted = primaries.some(isPolled) || suspects.includes(name);
         const downAfter = Math.min(...primaries.map((primary) => primary.downAfter ?? usual));
         if (!isWanted || this.#running.get(name)?.downAfter !== downAfter) this.#stop(name);
-        if (isWanted && !this.#running.has(name)) this.#start(name, primaries, downAfter);
+        if (isWanted && !this.#running.has(name))
+          this.#start(name, primaries, downAfter, unheard.includes(name));
       }
       this.#refresh();
     });
@@ -89,12 +96,13 @@ export class Polling {
     this.#socket.close();
   }
 
-  #start(name: string, primaries: readonly NetworkInterface[], downAfter: number): void {
+  #start(name: string, primaries: readonly NetworkInterface[], downAfter: number, isUnheard: boolean): void {
     const team = new Team({
       node: this.#deps.node,
       primaries,
       downAfter,
-      linkOf: (each) => conditionOf(this.#tables.link(each)),
+      // The team then sees the link come up, in this same turn.
+      linkOf: (each) => (isUnheard ? "no-carrier" : conditionOf(this.#tables.link(each))),
       isSwitched: (primary) => this.#switching.of(primary).isSwitched,
       firstStamp: () => randomInt(2 ** 20, 2 ** 47),
     });
@@ -197,7 +205,10 @@ export class Polling {
       "neighbour",
       belongings.neighbours.map(({ ip }) => ip),
     );
-    return hosts;
+    return hosts.map((host) => ({
+      ...host,
+      isResolved: belongings.neighbours.some(({ ip }) => ip === host.ip),
+    }));
   }
 
   #isNode({ mac }: NeighbourEntry): boolean {

@@ -17,6 +17,7 @@ const keyOf = ({ ip, prefix }: Pick<WholeAddress, "ip" | "prefix">): string => `
 export class KernelTables {
   readonly #socket: NetlinkSocket;
   readonly #events = openNetlink(0, LINK_AND_ADDRESS_EVENTS | ROUTE_EVENTS | RULE_EVENTS, WHAT);
+  readonly #named: readonly string[];
   readonly #watch: Watch;
   #links = new Map<number, LinkRecord>();
   readonly #addresses = new Map<number, Map<string, WholeAddress>>();
@@ -26,8 +27,9 @@ export class KernelTables {
   /** Counts the changes. */
   version = 0;
 
-  /** `onEvents` must call `catchUp`. Throws KernelError. */
-  constructor(socket: NetlinkSocket, onEvents: () => void) {
+  /** Of the link-local addresses it has only those in `named`. `onEvents` must call `catchUp`. Throws KernelError. */
+  constructor(socket: NetlinkSocket, named: readonly string[], onEvents: () => void) {
+    this.#named = named;
     this.#socket = socket;
     makeRoom(this.#events.fd, "receive", 4 << 20, WHAT);
     this.catchUp();
@@ -48,7 +50,7 @@ export class KernelTables {
     }
     if (!this.#isLost) return;
     this.#links = new Map(listLinks(this.#socket).map((link) => [link.index, link]));
-    const addresses = listWholeAddresses(this.#socket);
+    const addresses = listWholeAddresses(this.#socket, this.#named);
     this.#addresses.clear();
     for (const address of addresses) this.#on(address.index).set(keyOf(address), address);
     [this.#routes, this.#rules, this.#isLost] = [null, null, false];
@@ -101,7 +103,7 @@ export class KernelTables {
       this.#links.delete(link.index);
       this.#addresses.delete(link.index);
     } else if (link !== null) this.#links.set(link.index, link);
-    const address = parseWholeAddress(message);
+    const address = parseWholeAddress(message, this.#named);
     if (address !== null && message.type === RTM_DELADDR) this.#on(address.index).delete(keyOf(address));
     else if (address !== null) this.#on(address.index).set(keyOf(address), address);
     if (parseRoute(message) !== null) this.#routes = null;

@@ -17,7 +17,6 @@ import {
 } from "./wiring.ts";
 
 const WITHIN_MS = 120_000;
-const COMMON = { leaderIs: "holder", guard: "on", standbys: true } as const;
 
 /** Waits until the nodes have their stationary LAN address on this interface alone. */
 export async function carriedBy({ lab }: Cluster, nodes: readonly NodeName[], iface: string): Promise<void> {
@@ -49,6 +48,30 @@ export async function grantOf(cluster: Cluster, via: NodeName): Promise<string> 
   return `${group?.holder} with token ${group?.token}`;
 }
 
+/** How often each node's lan0 has failed since its daemon started. */
+const failures = new WeakMap<Cluster, Map<NodeName, number>>();
+/** One more failure would count as flapping, and the lab would wait for up to 32 times `downAfter`. */
+const UNDAMPED = 2;
+
+function countFailure(cluster: Cluster, nodes: readonly NodeName[]): void {
+  const counts = failures.get(cluster) ?? new Map<NodeName, number>();
+  for (const node of nodes) counts.set(node, (counts.get(node) ?? 0) + 1);
+  failures.set(cluster, counts);
+}
+
+/** Prepares a run with so many failures. A reload makes a daemon forget the earlier ones. */
+const roomFor = (coming: number) => async (cluster: Cluster) => {
+  for (const [node, count] of failures.get(cluster) ?? []) {
+    if (count + coming <= UNDAMPED) continue;
+    await cluster.reload(node);
+    await cluster.settled(WITHIN_MS);
+    failures.get(cluster)?.delete(node);
+  }
+  return async () => {};
+};
+
+const COMMON = { leaderIs: "holder", guard: "on", standbys: true, prepare: roomFor(1) } as const;
+
 /** A note of `saw`, which the benchmark reads. */
 export const CONNECTIONS_LOST = /^(\d+) of \d+ TCP connections lost/;
 
@@ -70,6 +93,7 @@ async function unnoticed({ cluster, holder, saw }: Stage, faults: () => Promise<
 const pullCables = (stage: Stage, nodes: readonly NodeName[], fault: string, repair: string): Promise<void> =>
   unnoticed(stage, async () => {
     const { cluster, did } = stage;
+    countFailure(cluster, nodes);
     did(fault);
     await setPorts(cluster.lab, nodes.map(primaryPort), "down");
     // The lab's own programs must not compete with the switch that it measures.
@@ -91,6 +115,9 @@ const SILENT: readonly (readonly [SilentFault, string])[] = [
   ["no-unicast", "its unicast frames"],
   ["still", "all its frames"],
 ];
+
+/** Each run continues with the next kinds of fault. */
+let silentPlayed = 0;
 
 export const STANDBYS: readonly Scenario[] = [
   {
@@ -117,10 +144,13 @@ export const STANDBYS: readonly Scenario[] = [
     name: "one-way-card",
     story: "The holder's interface keeps its carrier, but passes frames only one way, or only some, or none.",
     bound: silentBound,
+    prepare: roomFor(UNDAMPED),
     play: (stage) =>
       unnoticed(stage, async () => {
         const { cluster, holder, times, did, saw } = stage;
-        for (const [fault, frames] of SILENT.slice(0, times)) {
+        for (let i = 0; i < Math.min(times, UNDAMPED); i++) {
+          const [fault, frames] = SILENT[silentPlayed++ % SILENT.length]!;
+          countFailure(cluster, [holder]);
           did(`makes the switch port of ${holder}'s lan0 drop ${frames}`);
           await failSilently(cluster.lab, [primaryPort(holder)], fault);
           await carriedBy(cluster, [holder], STANDBY);
@@ -143,6 +173,7 @@ export const STANDBYS: readonly Scenario[] = [
       saw(
         `status on ${other}: ${await warningOf(cluster, other, new RegExp(`^${holder}: .*has no standby`))}`,
       );
+      countFailure(cluster, [holder]);
       did(`pulls the cable of ${holder}'s lan0`);
       await setPorts(cluster.lab, [primaryPort(holder)], "down");
       await until(`${GROUP} to leave ${holder}`, WITHIN_MS, 200, async () =>
