@@ -10,6 +10,7 @@ import {
   renameSync,
   rmdirSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
@@ -47,6 +48,8 @@ function optionsGiven() {
 const program = join(root, "usr/lib/leasehold");
 const unit = join(root, "etc/systemd/system/leaseholdd.service");
 const bootUnit = join(dirname(unit), "leasehold-mac.service");
+// Another node may use this machine's MAC address while its daemon is disabled (E5).
+const bootLink = join(dirname(unit), "multi-user.target.wants/leasehold-mac.service");
 const manual = join(root, "usr/share/doc/leasehold");
 const commands = { leasehold: "cli/main.js", leaseholdd: "daemon/main.js" };
 
@@ -55,6 +58,7 @@ function remove() {
   rmSync(manual, { recursive: true, force: true });
   for (const name of Object.keys(commands)) rmSync(join(root, "usr/bin", name), { force: true });
   rmSync(unit, { force: true });
+  rmSync(bootLink, { force: true });
   rmSync(bootUnit, { force: true });
   // Remove the drop-ins that keep a group's units from starting without a lease (docs/services.md).
   for (const units of [dirname(unit), join(root, "run/systemd/system")])
@@ -120,6 +124,9 @@ function install() {
   mkdirSync(dirname(unit), { recursive: true });
   cpSync(join(source, "packaging/systemd/leaseholdd.service"), unit);
   cpSync(join(source, "packaging/systemd/leasehold-mac.service"), bootUnit);
+  mkdirSync(dirname(bootLink), { recursive: true });
+  rmSync(bootLink, { force: true });
+  symlinkSync("../leasehold-mac.service", bootLink);
   rmSync(manual, { recursive: true, force: true });
   for (const part of ["README.md", "docs", "examples"])
     cpSync(join(source, part), join(manual, part), { recursive: true });

@@ -28,8 +28,13 @@ groups() {
 }
 (
   for group in $(groups "$3"); do mkdir "$group" && echo 0 > "$group/cgroup.procs"; done
-  exec systemd-nspawn -D "$1/tree" --register=no --keep-unit --private-network --boot --console=pipe \\
-    --link-journal=no --bind-ro="$2" --machine="$3" < /dev/null > /dev/null 2>&1 3<&-
+  first=--boot
+  if [ -n "$5" ]; then
+    printf '%s\\n' "$5" "exec /lib/systemd/systemd" > "$1/tree/before-boot"
+    first="sh -e /before-boot"
+  fi
+  exec systemd-nspawn -D "$1/tree" --register=no --keep-unit --private-network --console=pipe \\
+    --link-journal=no --bind-ro="$2" --machine="$3" $first < /dev/null > /dev/null 2>&1 3<&-
 ) &
 machine=$!
 ( cat <&3 > /dev/null; pkill -KILL -P $machine; kill -KILL $machine ) 2> /dev/null &
@@ -61,13 +66,13 @@ let booted = 0;
 
 /**
  * Boots one from the files in `system`. `readable`: a folder of this machine that it sees at the same place. Throws
- * when it does not come up.
+ * when it does not come up. The script `beforeBoot` runs inside, before systemd.
  */
-export async function bootSystemd(readable: string, system = "/"): Promise<SystemdMachine> {
+export async function bootSystemd(readable: string, system = "/", beforeBoot = ""): Promise<SystemdMachine> {
   const folder = mkdtempSync(join(tmpdir(), "leasehold-systemd-"));
   const name = `lh${process.pid}n${++booted}`;
   const argv = ["-m", "--propagation", "private", "sh", "-c", BOOT, "boot", folder, readable, name, system];
-  const host = spawn("unshare", argv, { stdio: ["pipe", "ignore", "pipe"] });
+  const host = spawn("unshare", [...argv, beforeBoot], { stdio: ["pipe", "ignore", "pipe"] });
   const ended = new Promise<void>((resolve) => {
     host.once("exit", () => resolve());
   });
