@@ -2,7 +2,8 @@
 import type { ChangeKeyRequest, KeyList } from "../../api/keymessages.ts";
 import type { Entry, Position } from "../../consensus/core/types.ts";
 import { changeKeys, KEYS_FROM_LEVEL, type KeyCommand } from "../../consensus/ledger/keys.ts";
-import type { Batch } from "../../consensus/ledger/types.ts";
+import type { Batch, ClusterDocument } from "../../consensus/ledger/types.ts";
+import { newestDocument } from "../../consensus/logdocuments.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { type Proposer, proposeAndWait, refusalIn } from "../operations/proposal.ts";
 import { isAhead } from "../storage/replay.ts";
@@ -11,6 +12,8 @@ export class KeyRegister {
   readonly #proposer: Proposer;
   /** After a start the log is applied only when a leader is heard. A revoked key must not work until then. */
   readonly #stored: readonly (Position & { readonly at: number; readonly command: KeyCommand })[];
+  /** Nor must the key of a removed node. */
+  readonly #storedNodes: readonly (Position & Pick<ClusterDocument, "nodes">)[];
 
   /** `stored` is the log as this daemon found it on its disk. */
   constructor(proposer: Proposer, stored: readonly Entry[]) {
@@ -20,6 +23,21 @@ export class KeyRegister {
       const { at, commands } = payload.command as Batch;
       return commands.flatMap((command) => (command.type === "key" ? [{ index, term, at, command }] : []));
     });
+    this.#storedNodes = stored.flatMap((entry) => {
+      const nodes = newestDocument([entry])?.nodes;
+      return nodes === undefined ? [] : [{ index: entry.index, term: entry.term, nodes }];
+    });
+  }
+
+  #retired(): string[] {
+    const ledger = this.#proposer.ledger();
+    const ahead = this.#storedNodes.filter((entry) => isAhead(entry, ledger));
+    const retired = new Set(ledger.retired);
+    const newest = ahead.at(-1);
+    if (newest === undefined) return [...retired];
+    for (const { name } of [ledger.document, ...ahead].flatMap((each) => each?.nodes ?? []))
+      if (newest.nodes.every((node) => node.name !== name)) retired.add(name);
+    return [...retired];
   }
 
   #unapplied() {
@@ -34,15 +52,15 @@ export class KeyRegister {
       const outcome = changeKeys(keys, command, at);
       if ("keys" in outcome) keys = outcome.keys;
     }
-    return { keys, retired: [...ledger.retired] };
+    return { keys, retired: this.#retired() };
   }
 
   /** Reports the list at once, and then whenever it may have changed. */
   watch(listener: (list: KeyList) => void): () => void {
     let seen: readonly unknown[] | null = null;
     const look = (): void => {
-      const { keys, retired } = this.#proposer.ledger();
-      const state = [keys, retired.size, this.#unapplied().length];
+      const { keys } = this.#proposer.ledger();
+      const state = [keys, this.#retired().join(), this.#unapplied().length];
       if (seen?.every((part, at) => part === state[at])) return;
       seen = state;
       listener(this.list());

@@ -64,6 +64,25 @@ test("a daemon that has not applied its log yet knows the revocations in it", ()
   assert.equal(register.list().keys[0]?.onlyThese, true);
 });
 
+test("a daemon that has not applied its log yet knows the removals of nodes in it", () => {
+  const entries = [["a", "b"], ["a", "b", "c"], ["a"]].map((names, at) => {
+    const configure = { type: "configure", document: { nodes: names.map((name) => ({ name })) } };
+    return {
+      index: at + 1,
+      term: 1,
+      payload: { type: "command", command: { at, commands: [configure] } },
+    } as Entry;
+  });
+  const ledger = createLedger();
+  const register = new KeyRegister(
+    { ledger: () => ledger, propose: () => {}, onChange: () => () => {} },
+    entries,
+  );
+  assert.deepEqual(register.list().retired, ["b", "c"]);
+  apply(ledger, logIndex(1), term(2), { at: 0, commands: [] });
+  assert.deepEqual(register.list().retired, [], "a later leader has dropped the entries");
+});
+
 test("a stored change of a key stops counting when a later leader has dropped it", () => {
   const payload = { type: "command", command: { at: 0, commands: [change("revoke")] } };
   const ledger = createLedger();
