@@ -46,3 +46,15 @@ noticedBy("holder/addressoptions", "services", [
 noticedBy("holder/addressoptions", "consensus", [
   off("E4", "ledger/configure", "ip of exclusiveTo(group)", "ip of []"),
 ]);
+noticedBy("daemon/rotation", "daemon", [
+  off("K1: at each moment", "operations/rotatekeys", "keys.confirm(node, state)", "true"),
+  off("K1: a node that cannot save", "paths/keyexchange", "throw new Error(text)", ""),
+  off(
+    "K2",
+    "paths/keyexchange",
+    "versionOf(state) > versionOf(this.#state)",
+    "state.step > this.#state.step",
+  ),
+  off("K3", "paths/keyexchange", " && !this.#state.without.includes(node)", ""),
+]);
+noticedBy("daemon/learners", "daemon", [off("K1", "status/paths", "areLearners &&", "false &&")]);
