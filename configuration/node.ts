@@ -1,6 +1,6 @@
 /** Reads the node file: the node's name, its interfaces, and the paths of its secrets and data. */
 
-import { dirname, resolve } from "node:path";
+import { basename, dirname, resolve } from "node:path";
 import { type NodeId, nodeId } from "../consensus/core/types.ts";
 import { addressesOf, type ClusterDocument } from "../consensus/ledger/types.ts";
 import { LeaseholdError } from "../errors.ts";
@@ -188,7 +188,8 @@ function checkPlace(
   for (const address of own.addresses.filter((ip) => !fixed.has(ip) && !isLinkLocal(ip)))
     reading.complain(
       fields("cards"),
-      `no interface has ${address}, which the cluster document gives to ${name}`,
+      `no interface has ${address}, which the cluster document gives to ${name}; ` +
+        `if its address has changed, write the new one both here and in ${basename(bootstrap)}`,
     );
 }
 

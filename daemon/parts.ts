@@ -37,6 +37,8 @@ export interface NodeParts {
   readonly streams: PeerStreams;
   /** Questions to other daemons. */
   readonly calls?: PeerCalls;
+  /** What to edit in this node's files after a change of its addresses. */
+  readonly staleFiles?: () => string[];
   /** The heartbeat keys. */
   readonly keys?: KeyExchange;
   readonly heartbeats: HeartbeatSocket;

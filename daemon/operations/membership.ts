@@ -2,6 +2,7 @@
  * Adds, removes, promotes and demotes nodes. Each operation edits the document, then waits until the leader
  * has changed the Raft configuration to match. Finished steps are skipped, so a retry resumes.
  */
+
 import type { ChangeNodesRequest, Progress } from "../../api/messages.ts";
 import { isMember, isVoter } from "../../consensus/core/config.ts";
 import { type Configuration, type NodeId, nodeId } from "../../consensus/core/types.ts";
@@ -9,6 +10,7 @@ import { currentSession } from "../../consensus/ledger/query.ts";
 import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
 import type { LevelState } from "../../consensus/levels.ts";
 import { LeaseholdError, messageOf } from "../../errors.ts";
+import { changesBetween, describeEdit } from "../paths/stalefiles.ts";
 import { checkAddresses, pathAddress } from "./nodeaddress.ts";
 import { type Proposer, proposeAndWait, refusalIn } from "./proposal.ts";
 import { tooOldWarnings } from "./upgrade.ts";
@@ -189,6 +191,7 @@ class MembershipChange {
     const addresses = checkAddresses(this.#ledger.document, node, typed);
     const list = addresses.join(", ");
     if (this.#spec(node)?.addresses.join(", ") === list) return `${node} has the addresses ${list} already`;
+    const edit = describeEdit(changesBetween(this.#spec(node)?.addresses ?? [], addresses));
     const tried = await this.#context.tryAddresses?.(node, addresses);
     this.#say(
       "moving",
@@ -200,7 +203,8 @@ class MembershipChange {
       return { ...document, nodes };
     });
     const next = tried ? "reload its daemon, then remove the old address" : "then start its daemon";
-    return `${node} has the addresses ${list}; write them into its node file and its bootstrap document, ${next}`;
+    const files = "its node file, its bootstrap document and the system's network settings";
+    return `${node} has the addresses ${list}; on ${node}, ${edit} in ${files}, ${next}`;
   }
 
   /** Admits only the store generation that the node reports now (R13.5). */

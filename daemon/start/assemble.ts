@@ -43,6 +43,7 @@ import { orderOnThread } from "../machine/thread/addressorder.ts";
 import { bootId as readBootId } from "../machine/withdraw.ts";
 import type { NodeParts } from "../parts.ts";
 import { type FollowedPaths, followPaths } from "../paths/follow.ts";
+import { staleFileWarnings, withCurrentAddresses } from "../paths/stalefiles.ts";
 import { trimAfterLoad } from "../process/memory.ts";
 import { keepNotifying, type ServiceManager } from "../process/servicemanager.ts";
 import { reportRemoval } from "../removal.ts";
@@ -95,14 +96,18 @@ export async function assemble(
   const note = (level: "info" | "warn", text: string): void => log[level](text);
   const loop = new EventLoop();
   const ending = new AbortController();
-  const deps: StartDeps = { file, identity, log, note, bootId, inherited, loop, ending: ending.signal };
+  const first: StartDeps = { file, identity, log, note, bootId, inherited, loop, ending: ending.signal };
 
   const { macTakeover = [] } = file;
   for (const problem of setAside(macTakeover)) log.warn(problem);
   const dedicated = macTakeover.filter((each) => each.dedicated).map(({ card }) => card);
   const gate = createGate({ node: self, cards: [...interfaceNames(file), ...dedicated], guard: file.guard });
   const takeHandover = await keepInherited(inherited, bootId, gate);
-  const storage = await openStorage(deps);
+  const storage = await openStorage(first);
+  const deps = {
+    ...first,
+    file: withCurrentAddresses(file, storage.document, () => addressesOn(readLinks())),
+  };
   const replica = restoreReplica(deps, storage);
   const document = (): ClusterDocument => replica.ledger.document ?? storage.document;
   const machine = openMachine(deps, gate, fatalExits(deps).onBroken);
@@ -117,7 +122,7 @@ export async function assemble(
   });
   const reachability = watchIpTraffic(deps, replica, transports);
   const clock = openClockWatch(identity.tls.cert, () => replica.timing.rho);
-  const condition = openCondition(file.cards, clock, () => logSink.trouble, note);
+  const condition = openCondition(deps.file.cards, clock, () => logSink.trouble, note);
   const opened = {
     paths,
     storage,
@@ -244,6 +249,7 @@ function nodeParts(deps: StartDeps, opened: Opened): NodeParts {
     streams,
     calls: transports.calls,
     keys: opened.paths.keys,
+    staleFiles: () => staleFileWarnings(file, opened.document()),
     heartbeats,
     devices: () => deviceWatch.facts(),
     inspectDevices: deviceWatch.round,

@@ -19,7 +19,7 @@ export function isRunning(parts: NodeParts, node: NodeId): boolean {
   return isHeard(parts, node) || (areLearners && currentSession(ledger, node) !== null);
 }
 
-/** One sentence for each faulty path to a node that is heard, and one for an unfinished rotation. */
+/** One sentence for each faulty path to a node that is heard, an unfinished rotation, and old files. */
 export function heartbeatFindings(parts: NodeParts): string[] {
   const { replica, heartbeats, keys } = parts;
   const heard = (replica.ledger.document?.nodes ?? []).filter(({ name }) => isHeard(parts, name));
@@ -36,5 +36,7 @@ export function heartbeatFindings(parts: NodeParts): string[] {
   );
   if (keys !== undefined && phaseOf(keys.state) !== "settled")
     found.push("a rotation of the heartbeat key is not finished; if none runs now: leasehold keys rotate");
+  // Without a session, the ledger may be older than the files.
+  if (replica.validUntil > parts.now()) found.push(...(parts.staleFiles?.() ?? []));
   return found;
 }

@@ -3,7 +3,7 @@
 import type { Outlook, Pair } from "../../api/messages.ts";
 import { isVoter } from "../../consensus/core/config.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
-import { acceptedFor, groupSpecOf, maintainedBy } from "../../consensus/ledger/query.ts";
+import { acceptedFor, currentSession, groupSpecOf, maintainedBy } from "../../consensus/ledger/query.ts";
 import { atOnce, eachGroup, type Steps } from "../../consensus/ledger/steps.ts";
 import type { Lease, Ledger, SessionId } from "../../consensus/ledger/types.ts";
 import { heardOf } from "../../consensus/sessions/liveness.ts";
@@ -52,6 +52,7 @@ export function* readinessSteps(
       ...(parts.condition?.troubles() ?? []),
       ...diskWarnings(parts),
       ...reportedInterfaceFaults(parts),
+      ...unguardedNodes(parts),
       ...heartbeatFindings(parts),
       ...intrusionsAt(parts),
       ...fencingTroubles(parts),
@@ -60,6 +61,15 @@ export function* readinessSteps(
   };
   const groups = yield* groupsOf(parts, ledger, nodes);
   return failoverReadinessOf({ ...facts, groups }, now());
+}
+
+/** A witness holds nothing, so it needs no guard. */
+function unguardedNodes({ replica: { ledger } }: NodeParts): string[] {
+  return (ledger.document?.nodes ?? []).flatMap(({ name, role }) => {
+    const ready = currentSession(ledger, name)?.ready;
+    if (role === "witness" || ready?.guard !== false) return [];
+    return `${name} reports no guard, so it takes no group that relies on one: ${ready.reason}`;
+  });
 }
 
 /** Awaited proofs, failed shots, watchdogs and hopeless stops. */

@@ -149,7 +149,8 @@ test("a node that the document does not know, or whose interfaces do not match i
     /^node\.yaml:1: node: delta is not in cluster\.yaml; its nodes are alpha, beta, gamma/,
   );
   assert.deepEqual(refused(NODE.replace("10.1.0.1/24", "10.1.0.9/24")), [
-    "node.yaml:6: cards: no interface has 10.1.0.1, which the cluster document gives to alpha",
+    "node.yaml:6: cards: no interface has 10.1.0.1, which the cluster document gives to alpha; " +
+      "if its address has changed, write the new one both here and in cluster.yaml",
   ]);
 });
 

@@ -55,6 +55,19 @@ test("doctor names a standby that another node has lost", async () => {
   assert.ok(findings?.includes("beta: eth2 has no carrier; eth0 has no standby"));
 });
 
+test("doctor names a node without a guard, although the others can serve", async () => {
+  const group = await founded();
+  const parts = partsOf(group, group.at("alpha"));
+  const { sessions, revision } = parts.replica.ledger;
+  for (const record of sessions.values())
+    Object.assign(record, { ready: { revision, guard: record.id.node !== "beta", reason: "no nftables" } });
+  const findings = statusOf(parts, []).outlook?.findings.map(({ text }) => text);
+  assert.deepEqual(
+    findings?.filter((text) => text.includes("guard")),
+    ["beta reports no guard, so it takes no group that relies on one: no nftables"],
+  );
+});
+
 test("an unplugged machine says so first, and shows its interfaces as they are now", async () => {
   const group = await founded();
   const stationary = { ip: "10.0.0.1", prefix: 24 };

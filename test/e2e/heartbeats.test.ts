@@ -136,8 +136,18 @@ test("a node that was down during a rotation and a change of addresses returns",
     const promote = "echo 1 > /proc/sys/net/ipv4/conf/all/promote_secondaries";
     await run(inside(cluster.lab.node(node).namespace, ["sh", "-c", promote]));
     await ipOn(node, `addr add 10.77.0.${next}/24 dev lan0`, `addr add 10.78.0.${next}/24 dev hb0`);
-    await cluster.order(B, ["node", "address", node, `10.77.0.${next}`, `10.78.0.${next}`]);
+    const said = await cluster.order(B, ["node", "address", node, `10.77.0.${next}`, `10.78.0.${next}`]);
     await ipOn(node, `addr del 10.77.0.${old}/24 dev lan0`, `addr del 10.78.0.${old}/24 dev hb0`);
+    const edit = new RegExp(`replace 10.77.0.${old} with 10.77.0.${next} and 10.78.0.${old} with`);
+    if (node === B) {
+      // The operator has forgotten both files.
+      await cluster.reload(B);
+      await seen(B, "its session", ({ session }) => (session?.validForMs ?? 0) > 0);
+      const findings = await doctor(B);
+      assert.doesNotMatch(findings, /cut off|lacks its stationary/);
+      assert.match(findings, edit);
+    }
+    assert.match(said, edit);
     rewrite(cluster.configOf(node), (text) => text.replaceAll(`.0.${old}/`, `.0.${next}/`));
   }
   const remote = [
