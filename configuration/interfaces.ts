@@ -38,7 +38,7 @@ export function readInterfaces(reading: FieldReader, at: FieldLocation): Network
   }
   const own = new Map(interfaces.map(({ card }) => [card.name, card.addresses]));
   const primaries = interfaces.flatMap(({ card, fields, isStandby }) =>
-    isStandby ? [] : [{ ...card, ...readPolling(reading, fields, card.stationary, own) }],
+    isStandby ? [] : [{ ...card, ...readPolling(reading, fields, card, own) }],
   );
   return interfaces.length === read.length ? primaries : null;
 }

@@ -1,10 +1,11 @@
 /** Reads the node file's fields for standby interfaces and their polling. */
-import type { Cidr, NetworkInterface } from "../network/port.ts";
+import { type Cidr, type NetworkInterface, subnetsOn } from "../network/port.ts";
+import { formatAddress, inSubnet, parseAddress, parseCidr, unusable } from "./addresses.ts";
 import { type FieldLocation, type FieldReader, type Fields, isGiven } from "./fieldreader.ts";
 import { readFailback } from "./groups.ts";
 
 export const INTERFACE_NAME = /^[^\s/]{1,15}$/;
-export const POLLING_FIELDS = ["standby", "failback", "downAfter"] as const;
+export const POLLING_FIELDS = ["standby", "failback", "downAfter", "onStandby"] as const;
 export const BACK_AFTER_MS = 30_000;
 export const DOWN_AFTER_MS_MIN = 80;
 
@@ -25,15 +26,16 @@ export const claimsStandby = (entry: FieldLocation): boolean => written(entry, "
 export function readPolling(
   reading: FieldReader,
   fields: Fields,
-  stationary: Cidr,
+  card: NetworkInterface,
   own: ReadonlyMap<string, readonly Cidr[]>,
 ): Pick<NetworkInterface, "standby" | "downAfter"> {
+  const { stationary } = card;
   const [at, back, down] = [fields("standby"), fields("failback"), fields("downAfter")];
   const downAfter = isGiven(down) ? reading.duration(down, DOWN_AFTER_MS_MIN, 0) : null;
   const timed = downAfter === null ? {} : { downAfter };
   if (!isGiven(at)) {
-    if (isGiven(back))
-      reading.complain(back, "has no meaning without a standby; expected standby: NAME beside it");
+    for (const field of [back, fields("onStandby")].filter(isGiven))
+      reading.complain(field, "has no meaning without a standby; expected standby: NAME beside it");
     return timed;
   }
   const name = reading.text(at, "the name of one interface, such as eth2", (text) =>
@@ -48,7 +50,25 @@ export function readPolling(
       `the link-local address ${stationary.ip} cannot leave its interface; expected another address first`,
     );
   const backAfter = isGiven(back) ? (readFailback(reading, back)?.after ?? null) : BACK_AFTER_MS;
-  return { ...timed, standby: { name, addresses: own.get(name) ?? [], backAfter } };
+  const takes = readOnStandby(reading, fields("onStandby"), card);
+  const standby = { name, addresses: own.get(name) ?? [], backAfter, ...(takes.length > 0 && { takes }) };
+  return { ...timed, standby };
+}
+
+/** An address may have its prefix length, as in the document. */
+function readOnStandby(reading: FieldReader, at: FieldLocation, card: NetworkInterface): string[] {
+  const items = isGiven(at) ? reading.items(at, "a list of floating addresses", 0, 64) : null;
+  return (items ?? []).flatMap((item) => {
+    const text = String(item.value);
+    const address = parseAddress(parseCidr(text)?.ip ?? text);
+    if (address !== null) {
+      const ip = formatAddress(address);
+      const subnet = subnetsOn(card).find((each) => inSubnet(ip, each));
+      const floats = card.addresses.every((own) => own.ip !== ip);
+      if (subnet !== undefined && floats && unusable(address, subnet.prefix) === null) return [ip];
+    }
+    return reading.wrong(item, `a floating address in a subnet of ${card.name}`) ?? [];
+  });
 }
 
 /** Reports what a standby's own entry must not say. */

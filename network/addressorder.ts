@@ -1,7 +1,7 @@
 /**
  * Keeps a stationary address first in its subnet, because the kernel uses the first as the source of outgoing
  * connections. After a DHCP client or a network restart has removed all addresses, a floating one may return
- * first.
+ * first. An address under `onStandby` is first when a local switch brings the stationary one.
  */
 import { removeAddress } from "./addresses.ts";
 import { ipBytes } from "./kernel/ipv4.ts";
@@ -25,8 +25,8 @@ export function keepAddressOrder(
   return {
     port: socket.port,
     came(name, ip) {
-      const iface = interfaces.find((each) => each.name === name);
-      if (iface?.addresses.some((fixed) => fixed.ip === ip) !== true) return;
+      const iface = interfaces.find(({ addresses }) => addresses.some((fixed) => fixed.ip === ip));
+      if (name !== iface?.name && name !== iface?.standby?.name) return;
       const there = listAddresses(socket, name);
       const fixed = there.find((each) => each.ip === ip && each.secondary);
       if (fixed === undefined) return;

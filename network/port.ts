@@ -57,6 +57,8 @@ export interface Standby {
   readonly addresses: readonly Cidr[];
   /** How long the primary must work before the addresses return; null: they stay. */
   readonly backAfter: Millis | null;
+  /** The floating addresses that it carries even while the primary works (`onStandby`). */
+  readonly takes?: readonly string[];
 }
 
 /** The names of the primaries and of their standbys. The gate is attached to all of them (L1). */

@@ -98,6 +98,7 @@ function fieldsOf(
     ...(more.length === 0 ? { address: first } : { addresses: [first, ...more] }),
     ...(card?.carries && { carries: card.carries.map(formatCidr) }),
     ...(standby !== null && { standby }),
+    ...(standby !== null && card?.standby?.takes && { onStandby: [...card.standby.takes] }),
     ...(back !== BACK_AFTER_MS && { failback: back === null ? "never" : formatDuration(back) }),
     ...(card?.downAfter !== undefined && { downAfter: formatDuration(card.downAfter) }),
   };

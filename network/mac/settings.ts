@@ -10,7 +10,7 @@ function ensure(family: Family, iface: string, name: string, accepted: readonly 
   try {
     if (!accepted.includes(Number(readFileSync(path, "utf8")))) writeFileSync(path, String(accepted[0]));
   } catch (error) {
-    const text = `a floating MAC address needs ${setting}=${accepted[0]}, so /proc/sys must be writable`;
+    const text = `mac or onStandby needs ${setting}=${accepted[0]}, so /proc/sys must be writable`;
     throw new LeaseholdError("kernel", `${text}: ${messageOf(error)}`);
   }
 }

@@ -45,11 +45,19 @@ function tableOf(ip: string): number {
   return 2 ** 31 + (createHash("sha256").update(bytes).digest().readUInt32BE() >>> 1);
 }
 
+export const PLAIN: AddressSetup = {
+  mac: null,
+  macIsChosen: false,
+  routes: [],
+  source: false,
+  exempt: [],
+  refresh: [],
+};
+
 export const hasRoutes = ({ mac, routes, source }: AddressSetup): boolean =>
   mac !== null || routes.length > 0 || source;
 
 export function planRoutes(ip: string, setup: AddressSetup, place: RoutePlace): RoutePlan {
-  if (!hasRoutes(setup)) return NO_ROUTES;
   const [family, table] = [familyOf(ip), tableOf(ip)];
   const host = (address: string): Cidr => ({ ip: address, prefix: family === 4 ? 32 : 128 });
   // The best metric of each family, so that these routes go before the system's without replacing them.

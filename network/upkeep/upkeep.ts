@@ -15,33 +15,27 @@ import type { Watch } from "../kernel/syscalls.ts";
 import { MacLinks } from "../mac/links.ts";
 import { restoreSettings } from "../mac/settings.ts";
 import {
-  type Addresses,
   type AddressSetup,
   type Announcer,
   type Cidr,
   type MacTakeover,
-  type NetworkInterface,
+  type PolledLink,
   subnetsOn,
 } from "../port.ts";
 import { ClaimWatch } from "./claims.ts";
 import { LostAddresses } from "./connections.ts";
+import { OnStandby, type OnStandbyDeps } from "./onstandby.ts";
 import { refreshNeighbours } from "./refresh.ts";
-import { contains, hasRoutes, NO_ROUTES, planRoutes, type RoutePlan } from "./routeplan.ts";
+import { contains, hasRoutes, NO_ROUTES, PLAIN, planRoutes, type RoutePlan } from "./routeplan.ts";
 import { install, uninstall, watchRouting } from "./routing.ts";
 
-export interface UpkeepDeps {
-  readonly addresses: Pick<Addresses, "add" | "find">;
+export interface UpkeepDeps extends OnStandbyDeps {
   readonly announcer: Pick<Announcer, "announce"> & { send(iface: string, frame: Buffer): void };
   readonly takeovers: readonly MacTakeover[];
-  /** Whether Leasehold has added this address. */
-  readonly floats: (ip: string) => boolean;
-  /** The interface that carries the address's subnet now. */
-  readonly interfaceFor: (ip: string) => NetworkInterface | null;
   /** Runs work between the holder's actions. */
   readonly inOrder: (work: (() => void) | Generator<void>) => void;
   /** Another machine has said that it has `ip`. */
   readonly claimed: (ip: string, mac: string) => void;
-  readonly note: (level: "info" | "warn", text: string) => void;
 }
 
 interface Kept {
@@ -63,6 +57,7 @@ export class Upkeep {
   readonly #links: MacLinks;
   readonly #claims: ClaimWatch;
   readonly #lost: LostAddresses;
+  readonly #onStandby: OnStandby;
   /** The addresses that have routes. */
   readonly #kept = new Map<string, Kept>();
   #watch: Watch | null = null;
@@ -72,6 +67,7 @@ export class Upkeep {
     this.#links = new MacLinks(this.#socket, deps.takeovers, (text) => deps.note("warn", text));
     this.#claims = new ClaimWatch(() => this.#ownMacs(), deps.claimed);
     this.#lost = new LostAddresses(deps.note);
+    this.#onStandby = new OnStandby(this.#socket, deps, () => deps.inOrder(() => this.follow()));
   }
 
   /** The address is about to answer here again, so its connections are not closed. */
@@ -79,11 +75,12 @@ export class Upkeep {
     this.#lost.returned(ip);
   }
 
-  /** Adds an address in the subnet of `card`. Returns the interface that has it. */
-  add(card: string, ip: string, prefix: number, setup?: AddressSetup): string {
+  /** Adds an address in the subnet of `carrier`. Returns the interface that has it. */
+  add(carrier: string, ip: string, prefix: number, setup = this.#usualSetup(ip)): string {
+    const card = this.#onStandby.placeOf(ip) ?? carrier;
     this.#lost.returned(ip);
     if (setup?.mac) this.#links.add({ ip, prefix }, setup.mac, card);
-    else this.#deps.addresses.add(card, ip, prefix);
+    else this.#onStandby.add(card, ip, prefix);
     if (setup === undefined) return card;
     // An IPv6 route outlives its source address, and would stay without one.
     this.#dropRoutes(ip);
@@ -93,7 +90,8 @@ export class Upkeep {
   }
 
   /** Announces the address, and applies a changed setup. */
-  announce(card: string, ip: string, setup?: AddressSetup): void {
+  announce(carrier: string, ip: string, setup = this.#usualSetup(ip)): void {
+    const card = this.#onStandby.placeOf(ip) ?? carrier;
     const { announcer } = this.#deps;
     this.#claims.watch(ip, card);
     const kept = this.#keep(ip, setup);
@@ -111,33 +109,39 @@ export class Upkeep {
   }
 
   /** Call when `ip` is on no interface any more. The removal is complete only if this returns (E3). */
-  removed(ip: string, setup?: AddressSetup): void {
+  removed(ip: string, setup = this.#usualSetup(ip)): void {
     const plan = setup === undefined || this.#kept.has(ip) ? null : this.#plan(ip, setup);
     this.#links.removed(ip, this.#deps.floats);
     if (plan !== null) this.#uninstall(ip, plan);
     this.#dropRoutes(ip);
     this.#claims.forget(ip);
     this.#lost.lost(ip);
+    this.#onStandby.removed(ip);
+  }
+
+  /** Call with each report of the polling, after the local switches that it describes. */
+  polled(links: readonly PolledLink[]): void {
+    this.#onStandby.polled(links);
   }
 
   /** Call after a local switch. Moves the macvlans and the routes to the interfaces now in use. */
   follow(): void {
-    const { interfaceFor, announcer } = this.#deps;
+    const { announcer } = this.#deps;
     const reroute = (ip: string): void => {
       const kept = this.#kept.get(ip);
       if (kept !== undefined) this.#logging(ip, kept, () => this.#route(ip, kept));
     };
-    const moving = this.#links.follow(
-      (ip) => interfaceFor(ip)?.name,
-      (ip, link) => {
-        reroute(ip);
-        // A closed gate refuses the frames (E1).
-        tolerating(["ENOBUFS"], () => announcer.announce(link, ip));
-      },
-    );
-    for (const [ip, { setup }] of this.#kept) if (setup.source || setup.routes.length > 0) reroute(ip);
+    const arrived = (ip: string, link: string): void => {
+      reroute(ip);
+      // A closed gate refuses the frames (E1).
+      tolerating(["ENOBUFS"], () => announcer.announce(link, ip));
+    };
+    const moving = this.#links.follow((ip) => this.#placeOf(ip), arrived);
+    for (const [ip, { setup }] of this.#kept)
+      if (setup.source || setup.routes.length > 0 || this.#onStandby.lists(ip)) reroute(ip);
+    this.#deps.inOrder(() => this.#onStandby.settle(arrived));
     this.#deps.inOrder(moving);
-    this.#claims.follow((ip) => interfaceFor(ip)?.name);
+    this.#claims.follow((ip) => this.#placeOf(ip));
   }
 
   /** Whether a floating address of this node has this MAC address. */
@@ -147,11 +151,26 @@ export class Upkeep {
 
   /** Leaves the addresses as they are. Never throws. */
   close(): void {
-    for (const part of [this.#watch, this.#claims, this.#lost, this.#links, this.#socket]) part?.close();
+    for (const part of [this.#watch, this.#onStandby, this.#claims, this.#lost, this.#links, this.#socket])
+      part?.close();
+  }
+
+  /** An address under `onStandby` needs its own routes even without options. */
+  #usualSetup(ip: string): AddressSetup | undefined {
+    return this.#onStandby.lists(ip) ? PLAIN : undefined;
+  }
+
+  #isRouted(ip: string, setup: AddressSetup): boolean {
+    return hasRoutes(setup) || this.#onStandby.lists(ip);
+  }
+
+  /** The interface that should have the address, or be below its macvlan. */
+  #placeOf(ip: string): string | undefined {
+    return this.#onStandby.placeOf(ip) ?? this.#deps.interfaceFor(ip)?.name;
   }
 
   #keep(ip: string, setup: AddressSetup | undefined): Kept | null {
-    if (setup === undefined || !hasRoutes(setup)) {
+    if (setup === undefined || !this.#isRouted(ip, setup)) {
       this.#dropRoutes(ip);
       return null;
     }
@@ -183,12 +202,13 @@ export class Upkeep {
 
   #linkOf(ip: string, { mac }: AddressSetup): LinkDetails | null {
     if (mac !== null) return this.#links.find(mac);
-    const iface = this.#deps.interfaceFor(ip);
-    return iface && findLink(this.#socket, iface.name);
+    const name = this.#placeOf(ip);
+    return name === undefined ? null : findLink(this.#socket, name);
   }
 
   /** Null if the node file has no subnet for the address. An interface that is gone has no routes to remove. */
   #plan(ip: string, setup: AddressSetup): RoutePlan | null {
+    if (!this.#isRouted(ip, setup)) return NO_ROUTES;
     const iface = this.#deps.interfaceFor(ip);
     const has = (subnet: Cidr): boolean => contains(subnet, ip);
     const subnet = iface && subnetsOn(iface).find(has);
@@ -208,11 +228,11 @@ export class Upkeep {
   }
 
   #restoreSettings(ip: string, { setup }: Kept): void {
-    const [link, parent] = [setup.mac && this.#links.find(setup.mac), this.#deps.interfaceFor(ip)];
-    if (!link || parent === null) return;
-    restoreSettings(link.name, parent.name, familyOf(ip));
+    const [link, parent] = [setup.mac && this.#links.find(setup.mac), this.#placeOf(ip)];
+    if (!link || parent === undefined) return;
+    restoreSettings(link.name, parent, familyOf(ip));
     // The kernel lowers a macvlan's MTU with that of the interface below, but never raises it.
-    const below = findLink(this.#socket, parent.name);
+    const below = findLink(this.#socket, parent);
     if (below?.index === link.macvlanOf && below.mtu > link.mtu)
       changeLink(this.#socket, link, { mtu: below.mtu });
   }

@@ -97,3 +97,17 @@ test("an interface takes over one MAC address, and a subnet is carried by one in
   assert.match(carrying("10.0.0.0/24"), /subnet of interface a/);
   assert.match(carrying("10.2.0.1/24"), /expected a subnet/);
 });
+
+test("onStandby takes floating addresses of the primary's subnets, and needs a standby", () => {
+  const outcome = (fields: string): string => {
+    const reading = new FieldReader(
+      parseYaml("n.yaml", `[{name: a, addresses: [10.0.0.1/24, "fd00::1/64"], ${fields}}]`),
+    );
+    const cards = readInterfaces(reading, reading.root);
+    return reading.problems[0]?.text ?? String(cards?.[0]?.standby?.takes);
+  };
+  assert.equal(outcome('standby: b, onStandby: [10.0.0.9/24, "FD00:0::9"]'), "10.0.0.9,fd00::9");
+  for (const wrong of ["10.0.0.1", "10.1.0.9", "10.0.0.0/24", "web"])
+    assert.match(outcome(`standby: b, onStandby: [${wrong}]`), /a floating address in a subnet of a/);
+  assert.match(outcome("onStandby: [10.0.0.9]"), /without a standby/);
+});

@@ -9,7 +9,8 @@ import { program } from "../lab/documents.ts";
 import { addressOn, MAC_MOVES, revise, switchRules } from "../lab/macmoves.ts";
 import { playScenario } from "../lab/scenarios.ts";
 import { inside, ip, run, tryRun, until } from "../lab/shell.ts";
-import { primaryPort, STANDBY, setPorts } from "../lab/standby/wiring.ts";
+import { openConnections } from "../lab/standby/connections.ts";
+import { placesOf, primaryPort, STANDBY, setPorts, standbyMac, standbyPort } from "../lab/standby/wiring.ts";
 
 const [CLIENT, FLOATING, FACTORY] = ["10.77.0.200", "10.77.0.100", "02:4c:48:00:01:01"];
 
@@ -95,6 +96,72 @@ story(
       cluster.log(holder, 0).filter(({ msg }) => /another program|could not move/.test(msg)),
       [],
     );
+  },
+);
+
+story(
+  "a takeover puts the service address on the standby, and either interface backs up the other",
+  async () => {
+    const { lab } = cluster;
+    const BOOT = "10.77.0.2";
+    await members(`{address: ${FLOATING}/24}`);
+    await cluster.bring("alpha", "alpha");
+    await on("beta", `ip addr add 10.80.0.2/24 dev ${STANDBY}`);
+    const plain = readFileSync(cluster.configOf("beta"), "utf8");
+    editNodeFile("beta", (text) =>
+      text
+        .replace("lan0,", `$& onStandby: [${FLOATING}],`)
+        .replace("cards:\n", `$&  - {name: ${STANDBY}, address: 10.80.0.2/24}\n`),
+    );
+    await cluster.reload("beta");
+    await cluster.settled(60_000);
+    const areOn = async (boot: string, service: string): Promise<void> => {
+      const mac = service === STANDBY ? standbyMac(lab.node("beta")) : lab.node("beta").cards.lan.mac;
+      const shows = (who: string, line: string, pattern: string) =>
+        soon(`${line} to show ${pattern}`, async () => new RegExp(pattern).test(await on(who, line)));
+      await soon(`the boot address on ${boot}`, async () => (await placesOf(lab, "beta", BOOT)) === boot);
+      await soon(
+        `the service on ${service}`,
+        async () => (await placesOf(lab, "beta", FLOATING)) === service,
+      );
+      await reached(FLOATING);
+      await shows("client", `ip neigh show ${FLOATING} dev cli0`, mac);
+      await shows("beta", `ip route get ${CLIENT} from ${FLOATING}`, `dev ${service} `);
+      for (const to of [CLIENT, "10.98.0.1"])
+        await shows("beta", `ip route get ${to}`, `dev ${boot} src ${BOOT} `);
+    };
+    await on("beta", `ip route add 10.98.0.0/16 via ${CLIENT}`);
+    assert.equal(await placesOf(lab, "alpha", FLOATING), "lan0");
+    await cluster.bring("beta", "alpha");
+    await areOn("lan0", STANDBY);
+
+    const token = async () => (await cluster.status("beta"))?.groups[0]?.token;
+    const [first, connections] = [await token(), await openConnections(lab, "beta")];
+    try {
+      await cluster.reload("beta");
+      for (const [port, left] of [
+        [standbyPort("beta"), "lan0"],
+        [primaryPort("beta"), STANDBY],
+      ] as const) {
+        await setPorts(lab, [port], "down");
+        await areOn(left, left);
+        await setPorts(lab, [port], "up");
+        await areOn("lan0", STANDBY);
+      }
+      assert.deepEqual([await connections.lost(), await token()], [0, first]);
+    } finally {
+      await connections.close();
+    }
+    assert.deepEqual(
+      cluster.log("beta", 0).filter(({ msg }) => /another program|could not move|lacks a route/.test(msg)),
+      [],
+    );
+
+    await cluster.bring("alpha", "alpha");
+    assert.equal(await placesOf(lab, "beta", FLOATING), "");
+    assert.equal(await placesOf(lab, "beta", "10.80.0.2"), STANDBY);
+    assert.equal(await on("beta", "ip route show table all proto 76"), "");
+    editNodeFile("beta", () => plain);
   },
 );
 

@@ -70,7 +70,11 @@ function open({ node, runtime, bootId, cards, macTakeover = [], urgent }: Machin
     announce: (iface, ip) => announcer.announce(iface, ip),
     onSwitched: () => upkeep.follow(),
     // After the switch that it describes, because the engine then joins its multicast groups again.
-    report: (report) => machine.inOrder(() => post({ type: "polled", report })),
+    report: (report) =>
+      machine.inOrder(() => {
+        upkeep.polled(report.links);
+        post({ type: "polled", report });
+      }),
     log,
   });
   const interfaceFor = (ip: string) => {
@@ -78,6 +82,7 @@ function open({ node, runtime, bootId, cards, macTakeover = [], urgent }: Machin
     return primary === undefined ? null : polled.carrying(primary);
   };
   const upkeep = new Upkeep({
+    cards,
     addresses,
     announcer,
     takeovers: macTakeover,
