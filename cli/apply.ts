@@ -104,23 +104,30 @@ async function makeChange(
 }
 
 const READY_MS = 3_000;
-const POLL_MS = 300;
+const POLL_MIN_MS = 50;
+const POLL_MAX_MS = 300;
+/** A node that is ready may still be looking at its programs, units and resources. */
+const INSPECTION_MS = 550;
 
 /** Lists the nodes that cannot run a changed group. Only a node knows which programs and units it has. */
 async function objections(cluster: ClusterClient, changes: readonly string[]): Promise<string[]> {
   const groups = changes.flatMap((line) => /^[+~] group ([a-z0-9-]+)/.exec(line)?.[1] ?? []);
   if (groups.length === 0) return [];
   const since = performance.now();
-  for (let settled = false; ; ) {
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+  for (let settled = false, pause = POLL_MIN_MS; ; ) {
+    await new Promise((resolve) => setTimeout(resolve, pause));
     // The document is already in force, so a failed status call is not an error.
-    const members = (await cluster.status().catch(() => null))?.members ?? [];
+    const status = await cluster.status().catch(() => null);
+    const members = status?.members ?? [];
     if (settled || performance.now() - since > READY_MS) {
       return members
         .filter(({ reason }) => groups.some((group) => reason.includes(` ${group} (`)))
         .map(({ name, reason }) => `! ${name}: ${reason}`);
     }
     settled = members.every(({ alive, ready }) => ready || !alive);
+    const services = status?.groups.some(({ parts }) => parts.some(({ type }) => type !== "address"));
+    if (settled) pause = services ? INSPECTION_MS : POLL_MIN_MS;
+    else pause = Math.min(2 * pause, POLL_MAX_MS);
   }
 }
 

@@ -45,10 +45,16 @@ async function check(job: Extract<Job, { type: "check" }>): Promise<ApplyVerdict
   return withDeviceChecks(await withAgentChecks(complete, source, job.current), source, job.current);
 }
 
+function pack(verdict: ApplyVerdict): Answers["check"] {
+  if (!verdict.ok) return verdict;
+  const packedGroups = verdict.document.groups.map((group) => JSON.stringify(group));
+  return { ...verdict, document: { ...verdict.document, groups: [] }, packedGroups };
+}
+
 function doJob(job: Job): Answers[Job["type"]] | Promise<ApplyVerdict> {
   switch (job.type) {
     case "check":
-      return check(job);
+      return job.packed ? check(job).then(pack) : check(job);
     case "render":
       return render(job.document);
     case "diff":

@@ -35,6 +35,11 @@ export interface WatchOptions {
   readonly order?: AddressOrder;
 }
 
+export interface KernelWatch extends NetworkWatch {
+  /** The addresses of all interfaces, as of the last event that was read. */
+  addresses(): Iterable<string>;
+}
+
 /** What is known of a watched interface. */
 interface Known {
   index: number | null;
@@ -46,7 +51,7 @@ interface Known {
  * Calls back from the event loop; and, before it returns, once for each interface with its link. Does not
  * keep the process alive. Throws KernelError when events cannot be had.
  */
-export function openWatch(options: WatchOptions): NetworkWatch {
+export function openWatch(options: WatchOptions): KernelWatch {
   const { cards, gate, onChange, order } = options;
   let open = true;
   const closing = new Set<() => void>();
@@ -90,8 +95,8 @@ export function openWatch(options: WatchOptions): NetworkWatch {
     closing.add(end);
     makeRoom(socket.fd, "receive", BUFFER_BYTES, "the kernel's events");
   };
+  const links = new Links(cards, report, order);
   try {
-    const links = new Links(cards, report, order);
     if (order !== undefined) closing.add(() => order.close());
     listen(
       openRouteEvents,
@@ -120,7 +125,7 @@ export function openWatch(options: WatchOptions): NetworkWatch {
     close();
     throw error;
   }
-  return { close };
+  return { close, addresses: () => links.addresses() };
 }
 
 /** Some thousand events between two turns of the event loop. */
@@ -157,7 +162,7 @@ class Links {
   /** Of all interfaces, by index. */
   #names = new Map<number, string>();
   /** All addresses: the kernel repeats itself, with new lifetimes for instance. */
-  #addresses = new Set<string>();
+  #addresses = new Map<string, string>();
   readonly #report: (change: NetworkChange) => void;
   readonly #order: AddressOrder | undefined;
 
@@ -183,10 +188,14 @@ class Links {
       for (const iface of this.#known.keys()) {
         this.#update(iface, links.find(({ name }) => name === iface) ?? null);
       }
-      this.#addresses = new Set(listAddresses(socket, null).map(addressKey));
+      this.#addresses = new Map(listAddresses(socket, null).map((each) => [addressKey(each), each.ip]));
     } finally {
       socket.close();
     }
+  }
+
+  addresses(): Iterable<string> {
+    return this.#addresses.values();
   }
 
   take(message: NetlinkMessage): void {
@@ -200,7 +209,7 @@ class Links {
     const known = this.#addresses.has(key);
     if (known === (type === "address-added")) return;
     if (known) this.#addresses.delete(key);
-    else this.#addresses.add(key);
+    else this.#addresses.set(key, address.ip);
     this.#report({ type, card: iface, ip: address.ip, prefix: address.prefix });
     if (type === "address-added") void this.#keepAddressOrder(iface, address.ip);
   }
@@ -237,7 +246,7 @@ class Links {
     try {
       for (const address of listAddresses(socket, null)) {
         if (address.index !== index) continue;
-        this.#addresses.add(addressKey(address));
+        this.#addresses.set(addressKey(address), address.ip);
         this.#report({ type: "address-added", card: iface, ip: address.ip, prefix: address.prefix });
       }
     } catch (error) {

@@ -1,7 +1,7 @@
 // Generates proto/generated/ from proto/leasehold/v1/*.proto. The output is committed; `--check` writes nothing and
 // fails when the committed output is not what the .proto files say.
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -9,14 +9,15 @@ import protobuf from "protobufjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 const proto = join(root, "proto");
+const fresh = mkdtempSync(join(tmpdir(), "leasehold-generate-"));
 // One by one, in this order: the output must not depend on how a folder happens to be listed.
-const sources = ["ledger", "peer"].map((name) => join(proto, "leasehold", "v1", `${name}.proto`));
+const sources = ["ledger", "peer"].map((name) => join(fresh, "leasehold", "v1", `${name}.proto`));
 const names = ["leasehold.js", "leasehold.d.ts", "api.js", "api.d.ts", "apicodec.js", "apicodec.d.ts"];
 
 const SCALARS = ["bool", "double", "string", "uint32", "uint64", "sint32"];
 
-const fresh = mkdtempSync(join(tmpdir(), "leasehold-generate-"));
 try {
+  copySources();
   generate(join(fresh, "leasehold.js"), sources, [
     "--dts",
     "--force-long",
@@ -32,11 +33,18 @@ try {
   rmSync(fresh, { recursive: true, force: true });
 }
 
+/** A nested message and its bytes are the same on the wire. proto/groupcodec.ts handles each group by itself. */
+function copySources() {
+  cpSync(join(proto, "leasehold"), join(fresh, "leasehold"), { recursive: true });
+  const [ledger] = sources;
+  writeFileSync(ledger, readFileSync(ledger, "utf8").replace("repeated LedgerGroupSpec ", "repeated bytes "));
+}
+
 function generate(output, files, flags) {
   const pbjs = join(root, "node_modules/protobufjs-cli/bin/pbjs");
   const omitted = ["--no-verify", "--no-delimited", "--no-typeurl", "--no-service"];
-  const options = ["-t", "static-module", "-w", "esm", ...omitted, ...flags, "-p", proto, "-o", output];
-  const run = spawnSync(process.execPath, [pbjs, ...options, ...files], { cwd: proto, stdio: "inherit" });
+  const options = ["-t", "static-module", "-w", "esm", ...omitted, ...flags, "-p", fresh, "-o", output];
+  const run = spawnSync(process.execPath, [pbjs, ...options, ...files], { cwd: fresh, stdio: "inherit" });
   if (run.status !== 0) {
     console.error("generate: pbjs failed; see its message above");
     process.exitCode = 1;

@@ -2,6 +2,7 @@
 
 import { nodeId } from "../consensus/core/types.ts";
 import { RESOURCE_KINDS, type Resource } from "../consensus/ledger/resources.ts";
+import { atOnce } from "../consensus/ledger/steps.ts";
 import type { Check, CheckMethod, CodeRange } from "../consensus/ledger/types.ts";
 import {
   type ClusterDocument,
@@ -18,8 +19,10 @@ import {
 import { optionsFromWire, optionsToWire } from "./addressoptions.ts";
 import { fencePolicyFromWire, watchdogSpec } from "./fencepolicy.ts";
 import { arbitrationFromWire, arbitrationToWire, nodeRole, outletFromWire, outletToWire } from "./fencing.ts";
-import type { leasehold } from "./generated/leasehold.js";
+import { leasehold } from "./generated/leasehold.js";
+import { GroupCodec } from "./groupcodec.ts";
 import {
+  decodePart,
   duration,
   enumeration,
   finite,
@@ -29,6 +32,7 @@ import {
   required,
   toUint32,
   toUint64,
+  Utf8Writer,
 } from "./wire.ts";
 
 /** Used by documents and by recorded proofs. */
@@ -42,12 +46,19 @@ export const proofKind = enumeration<ProofKind>("proof kind", {
   operator: 7,
 });
 
+const { LedgerGroupSpec } = leasehold.v1;
+
+export const groupCodec = new GroupCodec(
+  (group) => LedgerGroupSpec.encode(groupToWire(group), new Utf8Writer()).finish(),
+  (bytes) => groupFromWire(decodePart(bytes, "a group", (reader) => LedgerGroupSpec.decode(reader))),
+);
+
 export function documentToWire(document: ClusterDocument): leasehold.v1.LedgerDocument.$Properties {
   return {
     cluster: name(document.cluster, "the cluster's name"),
     timing: timing(document.timing),
     nodes: document.nodes.map(nodeToWire),
-    groups: document.groups.map(groupToWire),
+    groups: document.groups.map((group) => groupCodec.encode(group)),
     ...arbitrationToWire(document),
     ...(document.heartbeats && { heartbeats: heartbeatsToWire(document.heartbeats) }),
     ...(document.fencePolicy ? { fencePolicy: document.fencePolicy } : {}),
@@ -59,7 +70,7 @@ export function documentFromWire(wire: leasehold.v1.LedgerDocument): ClusterDocu
     cluster: name(wire.cluster, "the cluster's name"),
     timing: timing(required(wire.timing, "timing")),
     nodes: wire.nodes.map(nodeFromWire),
-    groups: wire.groups.map(groupFromWire),
+    groups: atOnce(groupCodec.decode(wire.groups)),
     ...arbitrationFromWire(wire),
     ...(wire.heartbeats && { heartbeats: heartbeatsFromWire(wire.heartbeats) }),
     ...(wire.fencePolicy ? { fencePolicy: fencePolicyFromWire(wire.fencePolicy) } : {}),

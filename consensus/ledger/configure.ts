@@ -1,9 +1,8 @@
 /** Applies a new revision of the document, unless it conflicts with a held lease. */
 
 import type { NodeId } from "../core/types.ts";
-import { exclusiveTo } from "./addressoptions.ts";
-import { disksOf, movedDisk } from "./disks.ts";
-import { documentFault } from "./document.ts";
+import { movedDisk } from "./disks.ts";
+import { documentFault, factsOf } from "./document.ts";
 import { closeFormer, forgetTimings } from "./forget.ts";
 import { groupSpecOf } from "./query.ts";
 import { putLease } from "./records.ts";
@@ -88,7 +87,8 @@ function reconcile(ledger: Ledger, document: ClusterDocument): LedgerEvent[] {
       continue;
     }
     let kept = lease;
-    if (lease.state !== "vacant") kept = { ...kept, mayAnswer: withAddresses(lease.mayAnswer, spec) };
+    if (lease.state !== "vacant" && !usesExactly(lease, spec))
+      kept = { ...kept, mayAnswer: withAddresses(lease.mayAnswer, spec) };
     if (lease.move !== null && !nodes.has(lease.move.to)) {
       const reason = `${lease.move.to} is no node of revision ${ledger.revision} any more`;
       events.push({ type: "move-ended", group: lease.group, requestId: lease.move.requestId, reason });
@@ -114,9 +114,25 @@ function reconcile(ledger: Ledger, document: ClusterDocument): LedgerEvent[] {
 
 /** Adds the group's current addresses and disks to those that its holder may already use. */
 const withAddresses = (before: readonly string[], spec: GroupSpec): readonly string[] => {
-  const own = [...exclusiveTo(spec), ...disksOf(spec)];
+  const own = factsOf(spec).exclusive;
   return own.every((ip) => before.includes(ip)) ? before : [...new Set([...before, ...own])];
 };
+
+/** Whether the holder may use just what `spec` has. In a valid document no other group has any of it. */
+function usesExactly({ mayAnswer }: Lease, spec: GroupSpec): boolean {
+  const { exclusive } = factsOf(spec);
+  return mayAnswer.length === exclusive.length && mayAnswer.every((ip, i) => ip === exclusive[i]);
+}
+
+/** The group of each IP and MAC address, by `sameAddressKey`. */
+function ownersIn({ groups }: ClusterDocument): Map<string, GroupName> {
+  const owners = new Map<string, GroupName>();
+  for (const group of groups) {
+    const { addresses, macs } = factsOf(group);
+    for (const key of addresses.concat(macs)) owners.set(key, group.name);
+  }
+  return owners;
+}
 
 const neverHeld = (group: GroupName): Lease => ({
   group,
@@ -148,17 +164,16 @@ const isWitnessIn = (document: ClusterDocument, node: NodeId): boolean =>
  */
 function heldFault(ledger: Ledger, document: ClusterDocument): string | null {
   const nodes = new Set(document.nodes.map((n) => n.name));
-  const specs = new Set(document.groups.map((g) => g.name));
-  const owners = new Map<string, GroupName>();
-  for (const group of document.groups) {
-    for (const ip of exclusiveTo(group)) owners.set(sameAddressKey(ip), group.name);
-  }
+  const specs = new Map(document.groups.map((g) => [g.name, g]));
+  let owners: Map<string, GroupName> | undefined;
   for (const lease of ledger.leases.values()) {
     if (lease.state === "vacant" || lease.holder === null) continue;
     const where =
       lease.state === "held" ? `is held by ${lease.holder.node}` : `may still run on ${lease.holder.node}`;
-    if (!specs.has(lease.group)) return `The group ${lease.group} ${where} and cannot be removed.`;
-    for (const ip of lease.mayAnswer) {
+    const spec = specs.get(lease.group);
+    if (spec === undefined) return `The group ${lease.group} ${where} and cannot be removed.`;
+    for (const ip of usesExactly(lease, spec) ? [] : lease.mayAnswer) {
+      owners ??= ownersIn(document);
       const owner = owners.get(sameAddressKey(ip)) ?? lease.group;
       if (owner === lease.group) continue;
       return `The group ${lease.group} ${where}; its address ${ip} cannot go to ${owner} before it is released.`;

@@ -1,5 +1,5 @@
 /** The ledger's own validation of a document. configuration/ checks the YAML earlier, with line numbers. */
-import { macsOf, optionsFault } from "./addressoptions.ts";
+import { exclusiveTo, macsOf, optionsFault } from "./addressoptions.ts";
 import { checkFault } from "./checks.ts";
 import { disksOf } from "./disks.ts";
 import { isAddress, sameAddressKey } from "./subnet.ts";
@@ -25,6 +25,41 @@ export function documentFault(document: ClusterDocument): string | null {
   return fault;
 }
 
+/** What follows from a group's members alone. */
+interface GroupFacts {
+  readonly fault: string | null;
+  /** By `sameAddressKey`. */
+  readonly addresses: readonly string[];
+  readonly macs: readonly string[];
+  readonly units: readonly string[];
+  readonly disks: readonly string[];
+  /** The addresses and disks that only its holder may use. */
+  readonly exclusive: readonly string[];
+}
+
+/** A cache: the revisions of a large document share their unchanged groups. */
+const facts = new WeakMap<GroupSpec, GroupFacts>();
+
+export function factsOf(group: GroupSpec): GroupFacts {
+  let known = facts.get(group);
+  if (known === undefined) {
+    const { name, members } = group;
+    const disks = disksOf(group);
+    known = {
+      fault:
+        firstOf(members, (member) => memberFault(name, member)) ??
+        twice(`member of ${name}`, members, (member) => member.name),
+      addresses: addressesOf(group).map(({ ip }) => sameAddressKey(ip)),
+      macs: macsOf(group),
+      units: units(group),
+      disks,
+      exclusive: [...exclusiveTo(group), ...disks],
+    };
+    facts.set(group, known);
+  }
+  return known;
+}
+
 function faultOf(document: ClusterDocument): string | null {
   if (!document.nodes.some((n) => n.voter)) return "A cluster needs at least one voter.";
   const nodes = new Set<string>(document.nodes.map((n) => n.name));
@@ -36,9 +71,18 @@ function faultOf(document: ClusterDocument): string | null {
     firstOf(document.groups, (group) => groupFault(group, nodes, witnesses)) ??
     twice("node", document.nodes, (n) => n.name) ??
     twice("group", document.groups, (g) => g.name) ??
-    twice("address", document.groups.flatMap(addressesOf), (a) => sameAddressKey(a.ip)) ??
-    twice("MAC address", document.groups.flatMap(macsOf), (mac) => mac) ??
-    twice("unit", document.groups.flatMap(units), (unit) => unit) ??
+    repeated(
+      "address",
+      document.groups.map((group) => factsOf(group).addresses),
+    ) ??
+    repeated(
+      "MAC address",
+      document.groups.map((group) => factsOf(group).macs),
+    ) ??
+    repeated(
+      "unit",
+      document.groups.map((group) => factsOf(group).units),
+    ) ??
     sharedDisk(document.groups)
   );
 }
@@ -47,7 +91,7 @@ function faultOf(document: ClusterDocument): string | null {
 function sharedDisk(groups: readonly GroupSpec[]): string | null {
   const users = new Map<string, GroupName>();
   for (const group of groups) {
-    for (const disk of disksOf(group)) {
+    for (const disk of factsOf(group).disks) {
       const first = users.get(disk) ?? group.name;
       if (first !== group.name)
         return `The ${disk} is used by ${first} and ${group.name}; keep it in one group.`;
@@ -68,12 +112,16 @@ function firstOf<T>(values: readonly T[], fault: (value: T) => string | null): s
   return null;
 }
 
-function twice<T>(what: string, values: readonly T[], keyOf: (value: T) => string): string | null {
+const twice = <T>(what: string, values: readonly T[], keyOf: (value: T) => string): string | null =>
+  values.length < 2 ? null : repeated(what, [values.map(keyOf)]);
+
+function repeated(what: string, lists: readonly (readonly string[])[]): string | null {
   const seen = new Set<string>();
-  for (const value of values) {
-    const key = keyOf(value);
-    if (seen.has(key)) return `The ${what} ${key} appears twice.`;
-    seen.add(key);
+  for (const keys of lists) {
+    for (const key of keys) {
+      if (seen.has(key)) return `The ${what} ${key} appears twice.`;
+      seen.add(key);
+    }
   }
   return null;
 }
@@ -127,8 +175,7 @@ function groupFault(
   }
   return (
     dotted("group", name) ??
-    firstOf(members, (member) => memberFault(name, member)) ??
-    twice(`member of ${name}`, members, (member) => member.name) ??
+    factsOf(group).fault ??
     twice(`preferred node of ${name}`, prefers, ({ node }) => node)
   );
 }

@@ -17,14 +17,38 @@ export class AcceptedStream {
     stream.on("error", () => {});
   }
 
-  read(bytesMax: number, onMessage: (message: Buffer) => void, onClosed: () => void): void {
+  /** If `prepare` returns a promise, its message and all later ones wait until it has settled. */
+  read(
+    bytesMax: number,
+    prepare: (message: Buffer) => Promise<unknown> | null,
+    onMessage: (message: Buffer) => void,
+    onClosed: () => void,
+  ): void {
     const reader = new FrameReader(bytesMax);
+    const deliver = (messages: readonly Buffer[], prepared?: Buffer): void => {
+      for (const message of messages) {
+        if (this.#ended) return;
+        const preparing = message === prepared ? null : prepare(message);
+        if (preparing === null) {
+          onMessage(message);
+          continue;
+        }
+        this.#stream.pause();
+        const goOn = (): void => {
+          // More data comes in a later tick at the earliest.
+          this.#stream.resume();
+          if (!this.#stream.destroyed) deliver(messages.slice(messages.indexOf(message)), message);
+        };
+        preparing.then(goOn, goOn);
+        return;
+      }
+    };
     this.#stream.on("data", (chunk: Buffer) => {
       if (this.#ended) return;
       const messages = reader.push(chunk);
       if (messages === null)
         this.end(STATUS.tooLarge, `expected uncompressed messages of at most ${bytesMax} bytes`);
-      else for (const message of messages) if (!this.#ended) onMessage(message);
+      else deliver(messages);
     });
     this.#stream.once("end", () => this.end());
     this.#stream.once("close", onClosed);

@@ -35,6 +35,7 @@ export interface ListenOptions {
   readonly tls: TlsListenerOptions["tls"];
   readonly frameBytesMax: number;
   readonly decodeEnvelopes: (bytes: Uint8Array) => Envelope[];
+  readonly prepare: (bytes: Uint8Array) => Promise<unknown> | null;
   readonly onEnvelope: (from: NodeId, envelope: Envelope) => void;
   /** A peer said hello on a stream that it dialled from this address. */
   readonly onHello: (peer: Hello, address: string) => void;
@@ -228,7 +229,8 @@ export class PeerListener {
       if (greeted) this.#receive(peer, call, frame);
       else greeted = this.#greet(peer, call, frame);
     };
-    call.read(this.#options.frameBytesMax, onFrame, () => this.#forget(peer, call));
+    const prepare = (frame: Buffer) => (greeted ? this.#options.prepare(frame.subarray(1)) : null);
+    call.read(this.#options.frameBytesMax, prepare, onFrame, () => this.#forget(peer, call));
   }
 
   #greet(peer: NodeId, call: AcceptedStream, frame: Buffer): boolean {

@@ -22,6 +22,8 @@ export interface StreamCodec {
   encodeEnvelopes(envelopes: readonly Envelope[]): Uint8Array;
   /** Throws on anything that `encodeEnvelopes` did not write. */
   decodeEnvelopes(bytes: Uint8Array): Envelope[];
+  /** Does the slow part of decoding a large frame ahead, while its stream waits. Never throws. */
+  prepare?(bytes: Uint8Array): Promise<unknown> | null;
 }
 
 export interface PeerStreamOptions {
@@ -146,6 +148,7 @@ export async function openPeerStreams(options: PeerStreamOptions): Promise<OpenP
     tls: options.tls,
     frameBytesMax: FRAME_BYTES_MAX,
     decodeEnvelopes: options.codec.decodeEnvelopes,
+    prepare: options.codec.prepare ?? (() => null),
     onEnvelope: (from, envelope) => {
       const stream = outgoing.get(from);
       if (stream === undefined) return; // A removed peer's stream may still be open.

@@ -23,6 +23,8 @@ export interface ForeignSources {
   readonly starters: (unit: string, state: UnitState, ours: boolean) => Promise<readonly string[]>;
   /** Every address of this machine, with its interface's name. */
   readonly addresses: () => readonly (Cidr & { readonly card: string })[];
+  /** The same as far as the kernel's events have told, which is much cheaper to know. */
+  readonly watched?: () => Iterable<string>;
   readonly isOurs: (ip: string) => boolean;
   /** What this machine lacks to run a group. */
   readonly lacking?: (document: ClusterDocument) => readonly Foreign[];
@@ -45,14 +47,35 @@ export async function findForeign(document: ClusterDocument, sources: ForeignSou
   ];
 }
 
-function foreignAddresses(document: ClusterDocument, { addresses, isOurs }: ForeignSources): Foreign[] {
-  const managed = new Map<string, GroupName>();
+/** Listing more addresses than this takes over a millisecond. */
+const LISTED_MAX = 200;
+
+/** The group of each of these addresses that has one. */
+function groupsOf(document: ClusterDocument, ips: readonly string[]): Map<string, GroupName> {
+  const wanted = new Set(ips);
+  const found = new Map<string, GroupName>();
   for (const group of document.groups) {
-    for (const { ip } of addressesOf(group)) managed.set(ip, group.name);
+    for (const { ip } of addressesOf(group)) if (wanted.has(ip)) found.set(ip, group.name);
   }
-  return addresses().flatMap(({ ip, card }) => {
+  return found;
+}
+
+function foreignAddresses(
+  document: ClusterDocument,
+  { addresses, watched, isOurs }: ForeignSources,
+): Foreign[] {
+  // An address whose event is still unread is like one that comes just after the scan.
+  const known = [...(watched?.() ?? [])];
+  const unowned = known.filter((ip) => !isOurs(ip));
+  if (known.length > LISTED_MAX && groupsOf(document, unowned).size === 0) return [];
+  const others = addresses().filter(({ ip }) => !isOurs(ip));
+  const managed = groupsOf(
+    document,
+    others.map(({ ip }) => ip),
+  );
+  return others.flatMap(({ ip, card }) => {
     const group = managed.get(ip);
-    if (group === undefined || isOurs(ip)) return [];
+    if (group === undefined) return [];
     const text =
       `${ip} of group ${group} is on ${card} already and Leasehold did not put it there; ` +
       `take it out of the system's own network configuration, then: ip address del ${ip} dev ${card}`;

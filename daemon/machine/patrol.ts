@@ -48,6 +48,7 @@ export async function patrol(
   document: () => ClusterDocument,
   thread: Pick<MachineThread, "call" | "onRestart">,
   ours: OwnAddresses,
+  watched: () => Iterable<string>,
   loop: EventLoop,
   log: Logger,
 ): Promise<{ close(): void }> {
@@ -88,6 +89,7 @@ export async function patrol(
         ];
       },
       addresses: () => addressesOn(readLinks()),
+      watched,
       isOurs: (ip) => ours.has(ip),
       lacking: (of) => [
         ...findings([...missingPrograms(of), ...missingChecks(of)]),

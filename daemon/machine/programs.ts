@@ -84,7 +84,8 @@ export function missingPrograms(
   const perl = missingPerl(path);
   return document.groups.flatMap((group): Lack[] => {
     const [first] = servicesOf(group);
-    if (first !== undefined && perl !== null) return [{ group: group.name, member: first.name, text: perl }];
+    if (first === undefined) return [];
+    if (perl !== null) return [{ group: group.name, member: first.name, text: perl }];
     const known = knowable(group, running.get(group.name));
     return group.members.flatMap((member, index) => {
       if (member.type === "resource" && (index < known.length || belongsToSystem(member))) {
@@ -123,12 +124,14 @@ function checkFault(member: MemberSpec): string | null {
 
 /** Without its program or its `ca` a check always fails, and a healthy service is restarted and moved. */
 export const missingChecks = ({ groups }: ClusterDocument, running: Running = new Map()): Lack[] =>
-  groups.flatMap((group) =>
-    knowable(group, running.get(group.name)).flatMap((member) => {
-      const text = checkFault(member);
-      return text === null ? [] : [{ group: group.name, member: member.name, text, check: true } as const];
-    }),
-  );
+  groups
+    .filter(({ members }) => members.some(({ check }) => check !== undefined))
+    .flatMap((group) =>
+      knowable(group, running.get(group.name)).flatMap((member) => {
+        const text = checkFault(member);
+        return text === null ? [] : [{ group: group.name, member: member.name, text, check: true } as const];
+      }),
+    );
 
 /** Units that are unknown or masked here. Empty if systemd does not answer. */
 export async function missingUnits(

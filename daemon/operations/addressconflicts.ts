@@ -3,6 +3,7 @@
  * its group would stop and start nowhere.
  */
 import { exclusiveTo, isMac } from "../../consensus/ledger/addressoptions.ts";
+import { eachGroup, type Steps } from "../../consensus/ledger/steps.ts";
 import { sameAddressKey } from "../../consensus/ledger/subnet.ts";
 import {
   addressesOf,
@@ -26,19 +27,26 @@ export interface NewAddress {
  * The addresses that belong neither to the document in force nor to a grant that may be in use. The holder of
  * such a grant may answer for addresses of an earlier revision. Running groups come first.
  */
-export function newAddresses({ document: current, leases }: Ledger, document: ClusterDocument): NewAddress[] {
-  const ours = new Set((current?.groups ?? []).flatMap(exclusiveTo).map(sameAddressKey));
-  for (const { state, mayAnswer } of leases.values())
-    if (state !== "vacant") for (const ip of mayAnswer) ours.add(sameAddressKey(ip));
-  const found = document.groups.flatMap((group) =>
-    addressesOf(group)
-      .flatMap(({ ip, options: { mac } = {} }) =>
-        mac?.origin === "given" || mac?.origin === "insisted" ? [ip, mac.address] : ip,
-      )
-      .filter((ip) => !ours.has(sameAddressKey(ip)))
-      .map((ip) => ({ group: group.name, ip, runs: leases.get(group.name)?.state === "held" })),
-  );
-  return [...found.filter(({ runs }) => runs), ...found.filter(({ runs }) => !runs)];
+export function* newAddresses(
+  { document: current, leases }: Ledger,
+  document: ClusterDocument,
+): Steps<NewAddress[]> {
+  const ours = new Set<string>();
+  yield* eachGroup(current?.groups ?? [], (group) => {
+    const lease = leases.get(group.name);
+    const used = lease === undefined || lease.state === "vacant" ? [] : lease.mayAnswer;
+    for (const ip of exclusiveTo(group).concat(used)) ours.add(sameAddressKey(ip));
+  });
+  const running: NewAddress[] = [];
+  const others: NewAddress[] = [];
+  yield* eachGroup(document.groups, (group) => {
+    const runs = leases.get(group.name)?.state === "held";
+    for (const { ip: own, options: { mac } = {} } of addressesOf(group)) {
+      for (const ip of mac?.origin === "given" || mac?.origin === "insisted" ? [own, mac.address] : [own])
+        if (!ours.has(sameAddressKey(ip))) (runs ? running : others).push({ group: group.name, ip, runs });
+    }
+  });
+  return running.concat(others);
 }
 
 /** A conflict is a problem if the group runs. An operator can stop the group first, and is only warned. */

@@ -12,10 +12,11 @@ import type {
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
 import { movedDisk } from "../../consensus/ledger/disks.ts";
-import { documentFault } from "../../consensus/ledger/document.ts";
+import { documentFault, factsOf } from "../../consensus/ledger/document.ts";
 import { NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
 import { groupSpecOf } from "../../consensus/ledger/query.ts";
 import type { CommandOf } from "../../consensus/ledger/refuse.ts";
+import { eachGroup, type Steps } from "../../consensus/ledger/steps.ts";
 import { sameAddressKey } from "../../consensus/ledger/subnet.ts";
 import type {
   ClusterDocument,
@@ -26,8 +27,10 @@ import type {
 } from "../../consensus/ledger/types.ts";
 import { addressesOf, type Lease } from "../../consensus/ledger/types.ts";
 import { LeaseholdError } from "../../errors.ts";
+import { prepareDocument } from "../../proto/prepare.ts";
+import { inSlices } from "../slices.ts";
 import { type AskOwners, describeConflicts, newAddresses } from "./addressconflicts.ts";
-import type { DocumentWorker, Ports } from "./documentworker.ts";
+import type { Answers, DocumentWorker, Ports } from "./documentworker.ts";
 import { withHiddenValues } from "./hiddenvalues.ts";
 import { type Proposer, proposeAndWait, refusalIn } from "./proposal.ts";
 import { tooNewFor } from "./upgrade.ts";
@@ -170,7 +173,7 @@ export class DocumentOperations {
     if (tooNew !== null) return this.#refused([wholeDocument(tooNew)]);
     const fault = documentFault(document);
     if (fault !== null) return this.#refused([wholeDocument(fault)]);
-    const held = stillHeld(this.#ledger, document);
+    const held = await inSlices(stillHeld(this.#ledger, document));
     if (held.length > 0) return this.#refused(held.map(wholeDocument));
     const conflicts = await this.#conflicts(document);
     if (conflicts.problems.length > 0) return this.#refused(conflicts.problems.map(wholeDocument));
@@ -183,7 +186,7 @@ export class DocumentOperations {
   }
 
   async #conflicts(document: ClusterDocument): Promise<ReturnType<typeof describeConflicts>> {
-    const added = newAddresses(this.#ledger, document);
+    const added = await inSlices(newAddresses(this.#ledger, document));
     if (added.length === 0) return { problems: [], warnings: [] };
     // A failed probe is harmless: the node that takes an address probes again (G10).
     const owners = await this.#askOwners(added.map(({ ip }) => ip)).catch(() => new Map<string, string>());
@@ -211,7 +214,7 @@ export class DocumentOperations {
     if (same) return known.verdict;
     const ports = this.#ports;
     const self = this.#self;
-    const verdict = await this.#worker.run<"check">({
+    const answer = await this.#worker.run<"check">({
       type: "check",
       file,
       yaml,
@@ -221,7 +224,9 @@ export class DocumentOperations {
       self,
       speaks: NEWEST_LEVEL,
       running,
+      packed: true,
     });
+    const verdict = await inSlices(unpack(answer));
     this.#checked = { yaml, file, current, cards: interfaces, running, verdict };
     this.#forget?.refresh();
     this.#forget ??= setTimeout(() => {
@@ -282,26 +287,40 @@ export class DocumentOperations {
   }
 }
 
-/** Returns one message for each such change. */
-function stillHeld(ledger: Ledger, document: ClusterDocument): string[] {
+function* unpack({ packedGroups = [], ...verdict }: Answers["check"]): Steps<ApplyVerdict> {
+  if (!verdict.ok) return verdict;
+  const groups = [...verdict.document.groups];
+  for (const group of packedGroups) {
+    groups.push(JSON.parse(group));
+    yield;
+  }
+  return { ...verdict, document: yield* prepareDocument({ ...verdict.document, groups }) };
+}
+
+/** Returns a message for each change that a held lease forbids. The ledger checks again when it applies them. */
+function* stillHeld(ledger: Ledger, document: ClusterDocument): Steps<string[]> {
   const names = new Set(document.groups.map(({ name }) => name));
-  const owners = new Map(
-    document.groups.flatMap((group) =>
-      addressesOf(group).map(({ ip }) => [sameAddressKey(ip), group.name] as const),
-    ),
-  );
-  return [...ledger.leases.values()].flatMap((lease) => {
+  const owners = new Map<string, GroupName>();
+  yield* eachGroup(document.groups, (group) => {
+    for (const key of factsOf(group).addresses) owners.set(key, group.name);
+  });
+  const objections = (lease: Lease): string[] => {
     if (lease.state === "vacant" || lease.holder === null) return [];
-    if (!names.has(lease.group)) return [describeRemovedGroup(lease, lease.holder.node)];
+    const { node } = lease.holder;
+    if (!names.has(lease.group)) return [describeRemovedGroup(lease, node)];
     const moved = movedDisk(lease, ledger.document, document);
-    if (moved !== null) return [describeMovedDisk(lease, lease.holder.node, moved.disk, moved.to)];
+    if (moved !== null) return [describeMovedDisk(lease, node, moved.disk, moved.to)];
     return lease.mayAnswer.flatMap((ip) => {
       const owner = owners.get(sameAddressKey(ip)) ?? lease.group;
-      return owner === lease.group
-        ? []
-        : [describeMovedAddress(ledger, lease, lease.holder!.node, ip, owner)];
+      return owner === lease.group ? [] : [describeMovedAddress(ledger, lease, node, ip, owner)];
     });
-  });
+  };
+  const found: string[] = [];
+  for (const lease of [...ledger.leases.values()]) {
+    found.push(...objections(lease));
+    yield;
+  }
+  return found;
 }
 
 function describeRemovedGroup({ state, group }: Lease, holder: string): string {

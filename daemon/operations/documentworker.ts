@@ -28,12 +28,15 @@ export type Job =
       readonly speaks?: number;
       /** Groups that run on it now. */
       readonly running?: readonly GroupName[];
+      /** Asks for `packedGroups` in the answer. Earlier releases do not. */
+      readonly packed?: true;
     }
   | { readonly type: "render"; readonly document: ClusterDocument }
   | { readonly type: "diff"; readonly before: ClusterDocument | null; readonly after: ClusterDocument };
 
 export interface Answers {
-  readonly check: ApplyVerdict;
+  /** `packedGroups` replaces the document's groups. Each is JSON, so that the engine can read them in steps. */
+  readonly check: ApplyVerdict & { readonly packedGroups?: readonly string[] };
   readonly render: string;
   readonly diff: readonly string[];
 }

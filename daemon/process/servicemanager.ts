@@ -85,6 +85,8 @@ function wasRead(socket: string): Promise<boolean> {
 
 const oneLine = (text: string): string => text.replaceAll("\n", " ");
 
+const STATUS_MS = 50;
+
 interface WatchedLoop {
   isTurning(): boolean;
   onChange(listener: () => void): () => void;
@@ -100,8 +102,16 @@ export function keepNotifying(manager: ServiceManager, loop: WatchedLoop, summar
       : setInterval(() => {
           if (loop.isTurning()) manager.alive();
         }, period);
-  const stop = loop.onChange(() => manager.status(summary()));
+  // A takeover makes thousands of changes, and each summary reads all leases.
+  let due: NodeJS.Timeout | undefined;
+  const stop = loop.onChange(() => {
+    due ??= setTimeout(() => {
+      due = undefined;
+      manager.status(summary());
+    }, STATUS_MS);
+  });
   return () => {
+    clearTimeout(due);
     if (timer !== null) clearInterval(timer);
     stop();
   };

@@ -382,7 +382,7 @@ async function startWatchers(deps: StartDeps, opened: Opened, parts: NodeParts) 
     },
   });
   const stopPolling = startPolling(deps, opened);
-  const foreign = await patrol(file, document, thread, ours, loop, log);
+  const foreign = await patrol(file, document, thread, ours, watch.addresses, loop, log);
   const stopCounters = shareCounters(parts);
   const onChange = (listener: () => void) => loop.onChange(listener);
   const stopPeers = opened.paths.stop;

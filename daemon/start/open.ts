@@ -28,6 +28,7 @@ import { datagramsOf, socketAddress } from "../../network/kernel/datagrams.ts";
 import { processBehind } from "../../network/kernel/syscalls.ts";
 import { withGatedIndexes } from "../../network/mac/setaside.ts";
 import { decodeEnvelopes, decodeHeartbeat, encodeEnvelopes, encodeHeartbeat } from "../../proto/codec.ts";
+import { prepareFrame } from "../../proto/prepare.ts";
 import { neighboursOf } from "../../services/neighbours.ts";
 import { createPlanner } from "../../services/placement/planner.ts";
 import type { EngineObjects } from "../api/port.ts";
@@ -42,6 +43,7 @@ import { Deferred } from "../operations/deferred.ts";
 import type { NodeParts } from "../parts.ts";
 import { Callers } from "../peers.ts";
 import type { Inheritance } from "../restart/nextprocess.ts";
+import { inSlices } from "../slices.ts";
 import type { AskGroups } from "../status/holders.ts";
 import { PeerCounters } from "../status/peercounters.ts";
 import { openAudit } from "../storage/audit.ts";
@@ -214,7 +216,14 @@ export async function openTransports(deps: StartDeps, { document, incarnation }:
     tls: identity.tls,
     timing: streamTimingOf(timing),
     silence: (peer, path) => heartbeats.silenceOf(peer, path),
-    codec: { encodeEnvelopes, decodeEnvelopes },
+    codec: {
+      encodeEnvelopes,
+      decodeEnvelopes,
+      prepare: (frame) => {
+        const steps = prepareFrame(frame);
+        return steps && inSlices(steps);
+      },
+    },
     onSpoke: (from, spoken) => {
       loop.toReplica({ type: "spoke", from, spoken });
       events.emit("hello", from, spoken.speaks);

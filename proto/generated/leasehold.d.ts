@@ -1764,13 +1764,7 @@ export namespace leasehold {
                 }
 
                 /** Shape of a Configure. */
-                type $Shape = {
-                  baseRevision?: Long;
-                  document?: leasehold.v1.LedgerDocument.$Shape;
-                  by?: string;
-                  note?: string;
-                  $unknowns?: Uint8Array[];
-                };
+                type $Shape = leasehold.v1.LedgerCommand.Configure.$Properties;
             }
 
             /**
@@ -4292,7 +4286,7 @@ export namespace leasehold {
             nodes: leasehold.v1.LedgerNodeSpec[];
 
             /** LedgerDocument groups. */
-            groups: leasehold.v1.LedgerGroupSpec[];
+            groups: Uint8Array[];
 
             /** LedgerDocument arbitration. */
             arbitration: (leasehold.v1.LedgerArbitration|null);
@@ -4369,7 +4363,7 @@ export namespace leasehold {
                 nodes?: leasehold.v1.LedgerNodeSpec.$Properties[];
 
                 /** LedgerDocument groups */
-                groups?: leasehold.v1.LedgerGroupSpec.$Properties[];
+                groups?: Uint8Array[];
 
                 /** LedgerDocument arbitration */
                 arbitration?: (leasehold.v1.LedgerArbitration.$Properties|null);
@@ -4388,17 +4382,7 @@ export namespace leasehold {
             }
 
             /** Shape of a LedgerDocument. */
-            type $Shape = {
-              cluster?: string;
-              timing?: leasehold.v1.LedgerTiming.$Shape;
-              nodes?: leasehold.v1.LedgerNodeSpec.$Shape[];
-              groups?: leasehold.v1.LedgerGroupSpec.$Shape[];
-              arbitration?: leasehold.v1.LedgerArbitration.$Shape|null;
-              devices?: leasehold.v1.LedgerFenceDevice.$Shape[];
-              fencePolicy?: leasehold.v1.LedgerFencePolicy.$Shape|null;
-              heartbeats?: leasehold.v1.LedgerHeartbeats.$Shape|null;
-              $unknowns?: Uint8Array[];
-            };
+            type $Shape = leasehold.v1.LedgerDocument.$Properties;
         }
 
         /**
@@ -8162,15 +8146,7 @@ export namespace leasehold {
                 }
 
                 /** Shape of a Revision. */
-                type $Shape = {
-                  revision?: Long;
-                  index?: Long;
-                  at?: number;
-                  by?: string;
-                  note?: string;
-                  document?: leasehold.v1.LedgerDocument.$Shape;
-                  $unknowns?: Uint8Array[];
-                };
+                type $Shape = leasehold.v1.LedgerStateRecord.Revision.$Properties;
             }
 
             /**

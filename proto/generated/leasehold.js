@@ -4921,13 +4921,7 @@ export const leasehold = $root.leasehold = (() => {
 
                 /**
                  * Shape of a Configure.
-                 * @typedef {{
-                 *   baseRevision?: Long;
-                 *   document?: leasehold.v1.LedgerDocument.$Shape;
-                 *   by?: string;
-                 *   note?: string;
-                 *   $unknowns?: Array.<Uint8Array>;
-                 * }} leasehold.v1.LedgerCommand.Configure.$Shape
+                 * @typedef {leasehold.v1.LedgerCommand.Configure.$Properties} leasehold.v1.LedgerCommand.Configure.$Shape
                  */
 
                 /**
@@ -12406,7 +12400,7 @@ export const leasehold = $root.leasehold = (() => {
              * @property {string} [cluster] LedgerDocument cluster
              * @property {leasehold.v1.LedgerTiming.$Properties} [timing] LedgerDocument timing
              * @property {Array.<leasehold.v1.LedgerNodeSpec.$Properties>} [nodes] LedgerDocument nodes
-             * @property {Array.<leasehold.v1.LedgerGroupSpec.$Properties>} [groups] LedgerDocument groups
+             * @property {Array.<Uint8Array>} [groups] LedgerDocument groups
              * @property {leasehold.v1.LedgerArbitration.$Properties|null} [arbitration] LedgerDocument arbitration
              * @property {Array.<leasehold.v1.LedgerFenceDevice.$Properties>} [devices] LedgerDocument devices
              * @property {leasehold.v1.LedgerFencePolicy.$Properties|null} [fencePolicy] LedgerDocument fencePolicy
@@ -12424,17 +12418,7 @@ export const leasehold = $root.leasehold = (() => {
 
             /**
              * Shape of a LedgerDocument.
-             * @typedef {{
-             *   cluster?: string;
-             *   timing?: leasehold.v1.LedgerTiming.$Shape;
-             *   nodes?: Array.<leasehold.v1.LedgerNodeSpec.$Shape>;
-             *   groups?: Array.<leasehold.v1.LedgerGroupSpec.$Shape>;
-             *   arbitration?: leasehold.v1.LedgerArbitration.$Shape|null;
-             *   devices?: Array.<leasehold.v1.LedgerFenceDevice.$Shape>;
-             *   fencePolicy?: leasehold.v1.LedgerFencePolicy.$Shape|null;
-             *   heartbeats?: leasehold.v1.LedgerHeartbeats.$Shape|null;
-             *   $unknowns?: Array.<Uint8Array>;
-             * }} leasehold.v1.LedgerDocument.$Shape
+             * @typedef {leasehold.v1.LedgerDocument.$Properties} leasehold.v1.LedgerDocument.$Shape
              */
 
             /**
@@ -12481,7 +12465,7 @@ export const leasehold = $root.leasehold = (() => {
 
             /**
              * LedgerDocument groups.
-             * @member {Array.<leasehold.v1.LedgerGroupSpec>} groups
+             * @member {Array.<Uint8Array>} groups
              * @memberof leasehold.v1.LedgerDocument
              * @instance
              */
@@ -12581,7 +12565,7 @@ export const leasehold = $root.leasehold = (() => {
                         $root.leasehold.v1.LedgerNodeSpec.encode(message.nodes[i], writer.uint32(/* id 3, wireType 2 =*/26).fork(), _depth + 1).ldelim();
                 if (message.groups != null && message.groups.length)
                     for (let i = 0; i < message.groups.length; ++i)
-                        $root.leasehold.v1.LedgerGroupSpec.encode(message.groups[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+                        writer.uint32(/* id 4, wireType 2 =*/34).bytes(message.groups[i]);
                 if (message.arbitration != null && $Object.hasOwnProperty.call(message, "arbitration"))
                     $root.leasehold.v1.LedgerArbitration.encode(message.arbitration, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
                 if (message.devices != null && message.devices.length)
@@ -12663,7 +12647,7 @@ export const leasehold = $root.leasehold = (() => {
                                 break;
                             if (!(message.groups && message.groups.length))
                                 message.groups = [];
-                            message.groups.push($root.leasehold.v1.LedgerGroupSpec.decode(reader, reader.size(), $undefined, _depth + 1));
+                            message.groups.push(reader.bytes());
                             continue;
                         }
                     case 5: {
@@ -12752,11 +12736,11 @@ export const leasehold = $root.leasehold = (() => {
                     if (!$Array.isArray(object.groups))
                         throw $TypeError(".leasehold.v1.LedgerDocument.groups: array expected");
                     message.groups = $Array(object.groups.length);
-                    for (let i = 0; i < object.groups.length; ++i) {
-                        if (!$util.isObject(object.groups[i]))
-                            throw $TypeError(".leasehold.v1.LedgerDocument.groups: object expected");
-                        message.groups[i] = $root.leasehold.v1.LedgerGroupSpec.fromObject(object.groups[i], _depth + 1);
-                    }
+                    for (let i = 0; i < object.groups.length; ++i)
+                        if (typeof object.groups[i] === "string")
+                            $util.base64.decode(object.groups[i], message.groups[i] = $util.newBuffer($util.base64.length(object.groups[i])), 0);
+                        else if (object.groups[i].length >= 0)
+                            message.groups[i] = object.groups[i];
                 }
                 if (object.arbitration != null) {
                     if (!$util.isObject(object.arbitration))
@@ -12824,7 +12808,7 @@ export const leasehold = $root.leasehold = (() => {
                 if (message.groups && message.groups.length) {
                     object.groups = $Array(message.groups.length);
                     for (let j = 0; j < message.groups.length; ++j)
-                        object.groups[j] = $root.leasehold.v1.LedgerGroupSpec.toObject(message.groups[j], options, _depth + 1);
+                        object.groups[j] = options.bytes === $String ? $util.base64.encode(message.groups[j], 0, message.groups[j].length) : options.bytes === $Array ? $Array.prototype.slice.call(message.groups[j]) : message.groups[j];
                 }
                 if (message.arbitration != null && $Object.hasOwnProperty.call(message, "arbitration"))
                     object.arbitration = $root.leasehold.v1.LedgerArbitration.toObject(message.arbitration, options, _depth + 1);
@@ -23675,15 +23659,7 @@ export const leasehold = $root.leasehold = (() => {
 
                 /**
                  * Shape of a Revision.
-                 * @typedef {{
-                 *   revision?: Long;
-                 *   index?: Long;
-                 *   at?: number;
-                 *   by?: string;
-                 *   note?: string;
-                 *   document?: leasehold.v1.LedgerDocument.$Shape;
-                 *   $unknowns?: Array.<Uint8Array>;
-                 * }} leasehold.v1.LedgerStateRecord.Revision.$Shape
+                 * @typedef {leasehold.v1.LedgerStateRecord.Revision.$Properties} leasehold.v1.LedgerStateRecord.Revision.$Shape
                  */
 
                 /**

@@ -1,6 +1,7 @@
 /** An address conflict in a new document is found before it takes a group down. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { atOnce } from "../../consensus/ledger/steps.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { describeConflicts, newAddresses } from "../../daemon/operations/addressconflicts.ts";
 import { db, document, groupSpec, heldWorld, readyWorld, session, type World, web } from "../ledger/world.ts";
@@ -8,7 +9,7 @@ import { db, document, groupSpec, heldWorld, readyWorld, session, type World, we
 const MAC = "02:00:00:00:00:09";
 const groups = (...specs: ClusterDocument["groups"]) => document({ groups: specs });
 const added = ({ ledger }: World, doc: ClusterDocument) =>
-  newAddresses(ledger, doc).map(({ group, ip, runs }) => `${group} ${ip} ${runs}`);
+  atOnce(newAddresses(ledger, doc)).map(({ group, ip, runs }) => `${group} ${ip} ${runs}`);
 
 test("only new addresses are probed, those of running groups first", () => {
   const wanted = groups(groupSpec("db", 98), groupSpec("web", 99));
@@ -29,7 +30,7 @@ test("an address of an earlier revision is ours for as long as a holder may stil
 test("the first document of all asks for all its addresses, and none of its groups runs", () => {
   const { ledger } = readyWorld();
   const none = { ...ledger, document: null, leases: new Map() };
-  assert.deepEqual(newAddresses(none, document()), [{ group: web, ip: "10.0.0.100", runs: false }]);
+  assert.deepEqual(atOnce(newAddresses(none, document())), [{ group: web, ip: "10.0.0.100", runs: false }]);
 });
 
 test("a group that runs is not given another machine's address; for any other group it is a warning", () => {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { nodeId, term } from "../../consensus/core/types.ts";
 import { incarnation } from "../../consensus/ledger/types.ts";
 import { QUEUE_MAX } from "../../consensus/transport/outgoing.ts";
@@ -44,6 +45,24 @@ test("envelopes arrive in order, once, in both directions, with the name from th
     assert.deepEqual(two.received.all, expected("n1", 2000));
     assert.deepEqual(one.received.all, expected("n2", 50));
   }));
+
+test("no frame overtakes one that is being prepared, even if that fails", async (t) => {
+  const [a, b, port] = [freshAddress(), freshAddress(), await freePort()];
+  let frames = 0;
+  const prepare = () => (++frames % 3 > 0 ? null : sleep(10, frames).then((n) => assert.ok(n % 2)));
+  const codec = { decodeEnvelopes, encodeEnvelopes, prepare };
+  const one = await openNode(ours, "n1", { addresses: [a], port }, { n2: [b] });
+  const two = await openNode(ours, "n2", { addresses: [b], port }, { n1: [a] }, { codec });
+  t.after(() => Promise.all([one.streams.close(), two.streams.close()]));
+  await isUp(one, "n2");
+  const sent = Array.from({ length: 40 }, (_, i) => i + 1);
+  for (const n of sent) one.streams.send(n2, numbered(await sleep(1, n)));
+  await two.received.until("the last", ({ n }) => n === 40);
+  assert.deepEqual(
+    two.received.all.map(({ n }) => n),
+    sent,
+  );
+});
 
 test("what is sent in one turn of the event loop leaves as one frame", async () => {
   const [a, b, port] = [freshAddress(), freshAddress(), await freePort()];
