@@ -60,4 +60,7 @@ const TO_WIRE: Readonly<Record<string, Convert>> = {
 };
 
 /** The API's 64-bit numbers stay below 2^53. Tokens are sent as decimal strings. */
-const FROM_WIRE: Readonly<Record<string, Convert>> = { uint64: Number };
+const FROM_WIRE: Readonly<Record<string, Convert>> = {
+  // `Number` would convert a Long by way of its decimal digits.
+  uint64: (value) => (typeof value === "number" ? value : (value as { toNumber(): number }).toNumber()),
+};

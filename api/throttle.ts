@@ -76,6 +76,11 @@ export class Throttle extends Duplex {
     this.#socket.once("close", settle);
   }
 
+  /** HTTP/2 writes a frame's header and its body separately. Each write would wake the client. */
+  override _writev(chunks: { chunk: Buffer }[], done: (error?: Error | null) => void): void {
+    this._write(Buffer.concat(chunks.map(({ chunk }) => chunk)), "binary", done);
+  }
+
   override _final(done: (error?: Error | null) => void): void {
     this.#socket.end(() => done());
     const timeout = setTimeout(() => this.#socket.destroy(), CLOSE_TIMEOUT_MS);

@@ -41,7 +41,7 @@ export class FrameReader {
         continue;
       }
       messages.push(all.subarray(PREFIX_BYTES, this.#needed));
-      this.#chunks = [all.subarray(this.#needed)];
+      this.#chunks = all.length === this.#needed ? [] : [all.subarray(this.#needed)];
       this.#length -= this.#needed;
       this.#needed = null;
     }

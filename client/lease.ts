@@ -58,7 +58,8 @@ export class HeldLease implements Lease {
   readonly name: string;
   readonly token: bigint;
   readonly #holding: Holding;
-  readonly #lost = new AbortController();
+  /** Made on demand, because it is costly and most locks need none. */
+  #lost: AbortController | null = null;
   readonly #leave: () => void;
   #validUntil: number;
   #sent: Sent | null = null;
@@ -82,6 +83,7 @@ export class HeldLease implements Lease {
   /** Checks for expiry first, as `remaining` does. */
   get signal(): AbortSignal {
     this.remaining();
+    this.#lost ??= new AbortController();
     return this.#lost.signal;
   }
   /**
@@ -212,6 +214,7 @@ export class HeldLease implements Lease {
     this.#finish();
     // Deferred, so that an exception from `onLost` does not reach the code that read `held`.
     queueMicrotask(() => this.#holding.onLost(reason));
+    this.#lost ??= new AbortController();
     this.#lost.abort(new LeaseholdError("lease-lost", `${this.name}: ${reason}`));
   }
 

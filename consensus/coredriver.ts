@@ -4,6 +4,7 @@
  */
 import type { CoreEffect, CoreEvent, Message, Millis, NodeId, WriteSeq } from "./core/types.ts";
 import type { LeaderTasks } from "./leadertasks.ts";
+import { locksIn } from "./ledger/appleases.ts";
 import type { LogApplier } from "./logapplier.ts";
 import type { Membership } from "./membership.ts";
 import { takeDurable, tryPiggyback } from "./outgoing.ts";
@@ -68,7 +69,8 @@ export class CoreDriver {
         return;
       case "commit":
         for (const entry of effect.entries) logApplier.committed(entry, now);
-        leaderTasks.runRules(now);
+        // Locks make no task due before the next tick, which runs the rules.
+        if (effect.entries.some((entry) => locksIn(entry) === 0)) leaderTasks.runRules(now);
         return;
       case "proposed":
         requests.answer(effect.id, { ok: true, index: effect.last, term: effect.term });

@@ -4,6 +4,7 @@
  */
 
 import type { Millis, NodeId } from "../consensus/core/types.ts";
+import { hasOnlyLocks } from "../consensus/ledger/appleases.ts";
 import { describe } from "../consensus/ledger/describe.ts";
 import { forDisplay } from "../consensus/ledger/display.ts";
 import type { Handoff } from "../consensus/ledger/types.ts";
@@ -14,14 +15,14 @@ import {
   sameSession,
   type Token,
 } from "../consensus/ledger/types.ts";
-import type { KeepAliveResult, ReplicaEffect, ReplicaEvent } from "../consensus/types.ts";
+import type { Envelope, KeepAliveResult, ReplicaEffect, ReplicaEvent } from "../consensus/types.ts";
 import { messageOf } from "../errors.ts";
 import type { Alarm } from "../network/kernel/alarm.ts";
 import { advance, wakesAt } from "../services/holder.ts";
 import { neighboursOf } from "../services/neighbours.ts";
 import type { HandedOver, HolderAction, HolderEvent } from "../services/types.ts";
-import { CommitNotices, hasOnlyLocks } from "./commitnotices.ts";
 import { Lines } from "./lines.ts";
+import { Replication } from "./locks/replication.ts";
 import { PlannedMoves } from "./moves/plannedmoves.ts";
 import { type Outcome, Outcomes } from "./outcomes.ts";
 import {
@@ -50,13 +51,12 @@ export class EventLoop {
   private readonly lines = new Lines();
   /** Results of this turn's actions go before all queued events. The gate's answers need that (G1). */
   private readonly urgent: HolderEvent[] = [];
-  private readonly notices = new CommitNotices((to, envelope) => {
-    if (this.stopped) return;
-    this.parts.streams.send(to, envelope);
-    this.parts.alsoSend?.(to, envelope);
-  });
+  private replication!: Replication;
   private readonly outcomes = new Outcomes();
   private readonly listeners = new Set<() => void>();
+  private readonly lockListeners = new Set<() => void>();
+  /** Locks were applied of which only `lockListeners` know. */
+  private hasNewLocks = false;
   private readonly drainedListeners: ((clean: boolean) => void)[] = [];
   private readonly handedOverListeners: ((state: HandedOver) => void)[] = [];
   private readonly restartListeners: ((by: string) => void)[] = [];
@@ -75,9 +75,16 @@ export class EventLoop {
     if (ledgerHasChanged(this.pace, ledger)) this.toHolder({ type: "ledger", ledger });
   };
 
+  private readonly send = (to: NodeId, envelope: Envelope): void => {
+    if (this.stopped) return;
+    this.parts.streams.send(to, envelope);
+    this.parts.alsoSend?.(to, envelope);
+  };
+
   /** Call once, before `start`. The loop is made first because its parts need it to deliver events. */
   connect(parts: NodeParts): void {
     this.parts = parts;
+    this.replication = new Replication(parts, this.send, (seq) => this.toReplica({ type: "written", seq }));
     this.stopped = false;
   }
 
@@ -91,6 +98,7 @@ export class EventLoop {
 
   /** Stops ticking, and handles no further event. */
   stop(): void {
+    if (!this.stopped) this.replication.beginWrite();
     this.stopped = true;
     this.alarm?.close();
     this.alarm = null;
@@ -156,9 +164,11 @@ export class EventLoop {
     this.toReplica({ type: "confirm-stop", id, ...confirmation });
   }
 
-  onChange(listener: () => void): () => void {
-    this.listeners.add(listener);
-    return () => this.listeners.delete(listener);
+  /** Tells of locks only with the next tick, unless the listener wants `eachLock`. */
+  onChange(listener: () => void, eachLock = false): () => void {
+    const listeners = eachLock ? this.lockListeners : this.listeners;
+    listeners.add(listener);
+    return () => listeners.delete(listener);
   }
 
   /** Stops everything in order and releases; resolves when nothing is held, or nothing more can be done. */
@@ -270,9 +280,10 @@ export class EventLoop {
   private handle(next: Event): void {
     const { replica, holder, now } = this.parts;
     if (next.to === "replica") {
-      const effects = replica.handle(next.event, now());
-      this.notices.foresee(effects);
-      for (const effect of effects) this.performEffect(effect);
+      const { event } = next;
+      if (event.type === "envelope") this.replication.appends.received(event.from, event.envelope);
+      for (const effect of replica.handle(event, now())) this.performEffect(effect);
+      if (event.type === "tick" && this.hasNewLocks) this.changed();
     } else {
       this.pace.ranAt = now();
       for (const action of advance(holder, next.event, now())) this.performAction(action);
@@ -283,17 +294,16 @@ export class EventLoop {
   private performEffect(effect: ReplicaEffect): void {
     const { store, heartbeats, log } = this.parts;
     if (isSnapshotEffect(effect)) {
+      this.replication.beginWrite();
       this.parts.snapshots.perform(effect);
       return;
     }
     switch (effect.type) {
       case "write":
-        store.write(effect.hardState, effect.entries).then(
-          () => this.toReplica({ type: "written", seq: effect.seq }),
-          (error: unknown) => this.parts.onPoisoned(messageOf(error)),
-        );
+        this.replication.write(effect);
         return;
       case "admit":
+        this.replication.beginWrite();
         store.admit(effect.incarnation).then(
           () => this.toReplica({ type: "admitted" }),
           (error: unknown) => this.parts.onPoisoned(messageOf(error)),
@@ -308,7 +318,7 @@ export class EventLoop {
         return;
       }
       case "send":
-        this.notices.send(effect.to, effect.envelope);
+        this.replication.appends.send(effect.to, effect.envelope);
         return;
       case "probe":
       case "listen":
@@ -320,6 +330,8 @@ export class EventLoop {
         this.changed();
         return;
       case "beat":
+        // A peer would refuse a round that names entries which were held back.
+        if (effect.heartbeat.round !== undefined) this.replication.appends.release();
         heartbeats.send(effect.to, effect.heartbeat);
         this.lastHeartbeat = this.parts.now();
         return;
@@ -331,7 +343,12 @@ export class EventLoop {
           if (event.type === "restart-wanted" && event.node === this.parts.self) this.restartWanted(event.by);
         }
         // Locks change nothing for the holder, which would look at all its groups again.
-        if (!hasOnlyLocks(effect.batch)) this.moves.preparation.run(this.deliverLedger);
+        if (hasOnlyLocks(effect.batch)) {
+          this.hasNewLocks = true;
+          for (const listener of this.lockListeners) listener();
+          return;
+        }
+        this.moves.preparation.run(this.deliverLedger);
         this.changed();
         return;
       case "restored":
@@ -377,9 +394,7 @@ export class EventLoop {
       }
       case "let-go": {
         this.moves.silence.begin();
-        const envelope = { type: "let-go", ...action.word } as const;
-        this.parts.streams.send(action.to, envelope);
-        this.parts.alsoSend?.(action.to, envelope);
+        this.send(action.to, { type: "let-go", ...action.word });
         return;
       }
       case "probe": {
@@ -447,6 +462,8 @@ export class EventLoop {
   }
 
   private changed(): void {
+    this.hasNewLocks = false;
     for (const listener of this.listeners) listener();
+    for (const listener of this.lockListeners) listener();
   }
 }

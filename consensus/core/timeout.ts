@@ -18,13 +18,15 @@ export function electionTimeout(
 ): Millis {
   const { electionTimeoutMin, electionTimeoutMax } = options;
   const range = electionTimeoutMax - electionTimeoutMin;
+  const followers = leader === null ? [] : inElectionOrder(configuration, leader);
+  const slot = followers.indexOf(options.self);
+  if (slot < 0) return electionTimeoutMin + random.next() * range;
+  return electionTimeoutMin + ((slot + random.next() / 2) / followers.length) * range;
+}
+
+/** The other voters, in the order in which they campaign after the leader's death. Empty if it is no voter. */
+export function inElectionOrder(configuration: Configuration, leader: NodeId): NodeId[] {
   const voters = [...votersOf(configuration)].sort();
-  const leaderRank = leader === null ? -1 : voters.indexOf(leader);
-  const ownRank = voters.indexOf(options.self);
-  if (leaderRank < 0 || ownRank < 0 || leader === options.self) {
-    return electionTimeoutMin + random.next() * range;
-  }
-  const slots = voters.length - 1;
-  const slot = (ownRank - leaderRank - 1 + voters.length) % voters.length;
-  return electionTimeoutMin + ((slot + random.next() / 2) / slots) * range;
+  const rank = voters.indexOf(leader);
+  return rank < 0 ? [] : [...voters.slice(rank + 1), ...voters.slice(0, rank)];
 }

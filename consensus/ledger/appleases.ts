@@ -2,9 +2,10 @@
  * Application leases. Each name has one owner, and each grant has a greater token (P2). The leader measures
  * their TTLs.
  */
+import type { Entry } from "../core/types.ts";
 import { tokenOf } from "./query.ts";
 import { type CommandOf, type EntryPosition, refuse } from "./refuse.ts";
-import type { AppLease, Command, Ledger, LedgerEvent, Token } from "./types.ts";
+import type { AppLease, Batch, Command, Ledger, LedgerEvent, Token } from "./types.ts";
 
 /** Longest name, owner and note, in characters. */
 const TEXT_LIMIT = 255;
@@ -109,4 +110,16 @@ export function lapse(ledger: Ledger, at: EntryPosition, command: CommandOf<"lap
   }
   ledger.appLeases.delete(name);
   return [{ type: "yielded", name, token, how: "lapsed" }];
+}
+
+const isLock = ({ type }: { readonly type: string }): boolean => type === "acquire" || type === "yield";
+
+/** Such a batch changes nothing for sessions and groups. */
+export const hasOnlyLocks = (batch: Batch | null): boolean => batch?.commands.every(isLock) ?? false;
+
+/** The number of commands in an entry that has only locks. It is 0 for any other entry. */
+export function locksIn({ payload }: Entry): number {
+  if (payload.type !== "command") return 0;
+  const batch = payload.command as Batch;
+  return hasOnlyLocks(batch) ? batch.commands.length : 0;
 }

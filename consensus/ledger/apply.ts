@@ -94,15 +94,23 @@ function remember(ledger: Ledger, { index, term, at }: EntryPosition, event: Led
   history.push({ index, term, at, text: describe(event, ledger), event: decided(event) });
 }
 
+/** How many decisions of applications a history had when `last` was at `length - 1`. It saves counting them again. */
+const counted = new WeakMap<Decision[], { length: number; last: Decision | undefined; count: number }>();
+
 function forgetOldestOfApplications(history: Decision[]): void {
-  let excess = -APP_HISTORY_LIMIT;
-  for (const { event } of history) if (ofApplication(event)) excess += 1;
+  const known = counted.get(history);
+  const isValid = known !== undefined && history[known.length - 1] === known.last;
+  let count = isValid ? known.count : 0;
+  for (let at = isValid ? known.length : 0; at < history.length; at++)
+    if (ofApplication(history[at]!.event)) count += 1;
   let kept = 0;
-  for (const decision of history) {
-    if (excess > 0 && ofApplication(decision.event)) excess -= 1;
-    else history[kept++] = decision;
+  let seen = 0;
+  for (; count > APP_HISTORY_LIMIT; seen++) {
+    if (ofApplication(history[seen]!.event)) count -= 1;
+    else history[kept++] = history[seen]!;
   }
-  history.length = kept;
+  history.splice(kept, seen - kept);
+  counted.set(history, { length: history.length, last: history.at(-1), count });
 }
 
 /** Notes that an entry without commands (a no-op, a configuration) has been applied. */

@@ -17,7 +17,7 @@ const GROUP_BYTES_MAX = 4 * 1024 * 1024;
  * How long the database lags behind the journal. The delay keeps the disk free for a second write right after
  * the first, as in a planned move.
  */
-export const SETTLE_AFTER_MS = 20;
+export const SETTLE_AFTER_MS = 50;
 
 export interface Prepared {
   readonly operations: readonly Operation[];
@@ -89,7 +89,8 @@ export class GroupCommit {
     if (this.#poison !== null) return Promise.reject(this.#poison);
     return new Promise((resolve, reject) => {
       try {
-        const waiting = { ...prepare(), resolve, reject };
+        const { operations, bytes, head, generation, journaled } = prepare();
+        const waiting = { operations, bytes, head, generation, journaled, resolve, reject };
         this.#queue.push(waiting);
         this.#unanswered.add(waiting);
       } catch (error) {
@@ -145,8 +146,9 @@ export class GroupCommit {
     const newest = group.at(-1);
     assert(newest !== undefined, "a group holds at least one write");
     const write = ++this.#write;
-    const head = encodeHead({ write, ...newest.head });
-    const operations: Operation[] = group.flatMap((waiting) => waiting.operations);
+    const head = encodeHead(write, newest.head);
+    const operations: Operation[] = [];
+    for (const waiting of group) for (const operation of waiting.operations) operations.push(operation);
     operations.push({ type: "put", key: HEAD_KEY, value: head });
     const bytes = group.reduce((sum, waiting) => sum + waiting.bytes, head.length);
     this.#unsettled.push({ write, operations, bytes });
@@ -184,10 +186,10 @@ export class GroupCommit {
   /** Commits the groups to the database in one batch, in order. */
   async #settle(batch: readonly Unsettled[]): Promise<void> {
     try {
-      await this.#disk.commit(
-        batch.flatMap(({ operations }) => operations),
-        true,
-      );
+      const all = batch.flatMap(({ operations }) => operations);
+      // Each group ends with its head. The batch is atomic, so only the last one matters.
+      const needed = all.filter(({ key }, at) => key !== HEAD_KEY || at === all.length - 1);
+      await this.#disk.commit(needed, true);
       this.#settled = Math.max(this.#settled, ...batch.map(({ write }) => write));
     } catch (error) {
       this.poisonWith(error);

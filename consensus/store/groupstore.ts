@@ -157,12 +157,11 @@ export class GroupStore implements Store {
 
   /** `journaled` must be false if the change frees records that the sweep then deletes (J6). */
   #change(change: () => Change, journaled = false): Promise<void> {
-    return this.#commits.enqueue(() => ({
-      ...change(),
-      journaled,
-      head: this.#state.head(),
-      generation: this.#state.identity.generation,
-    }));
+    return this.#commits.enqueue(() => {
+      const { operations, bytes } = change();
+      const { generation } = this.#state.identity;
+      return { operations, bytes, journaled, head: this.#state.head(), generation };
+    });
   }
 
   #begin(): Staging {

@@ -8,7 +8,7 @@ import { LeaseholdError } from "../../errors.ts";
 import type { Operation } from "./disk.ts";
 import { corrupt } from "./errors.ts";
 import { PAGE_BYTES, pagesFor, pagesOf, recordsAmong } from "./pages.ts";
-import { FORMAT, seal, unseal } from "./records.ts";
+import { FORMAT, seal, sealText, unseal } from "./records.ts";
 
 const LINE_FEED = "\n".charCodeAt(0);
 const LAYOUT_PAGES = 2;
@@ -21,8 +21,8 @@ export interface JournalShape {
   readonly slots: number;
   readonly slotPages: number;
 }
-/** One megabyte. A slot holds about 32 KB, and the database may lag by `slots` groups. */
-export const SHAPE: JournalShape = { slots: 16, slotPages: 16 };
+/** Two megabytes. A slot holds about 32 KB, and the database may lag by `slots` groups. */
+export const SHAPE: JournalShape = { slots: 32, slotPages: 16 };
 
 export interface Mark {
   readonly generation: string;
@@ -75,8 +75,7 @@ export function encodeSlot(
   operations: readonly Operation[] | null,
 ): SlotWrite | null {
   const { slots, slotPages } = shape;
-  const line = seal("mark", { ...mark, operations: operations?.length ?? null });
-  const record = Buffer.concat([line, Buffer.of(LINE_FEED), ...(operations ?? []).flatMap(encodeOperation)]);
+  const record = encodeRecord(mark, operations);
   if (pagesFor(record) > slotPages) return null;
   const page = LAYOUT_PAGES + (mark.write % slots) * slotPages;
   return { at: page * PAGE_BYTES, bytes: pagesOf(record, page) };
@@ -159,15 +158,31 @@ function decodeRecord(where: string, record: Uint8Array): { mark: Mark; operatio
   return { mark, operations };
 }
 
-function encodeOperation(operation: Operation): Uint8Array[] {
-  const key = Buffer.from(operation.key);
-  const value = operation.type === "put" ? operation.value : new Uint8Array(0);
-  const head = Buffer.alloc(OPERATION_BYTES);
-  head.writeUInt8(operation.type === "put" ? 1 : 0);
-  head.writeUInt16LE(key.length, 1);
-  head.writeUInt32LE(value.length, 3);
-  return [head, key, value];
+function encodeRecord(mark: Mark, operations: readonly Operation[] | null): Uint8Array {
+  const { generation, write, lastIndex, settled } = mark;
+  const text = sealText(
+    `{"kind":"mark","format":${FORMAT},"generation":"${generation}","write":${write},` +
+      `"lastIndex":${lastIndex},"settled":${settled},"operations":${operations?.length ?? null}}`,
+  );
+  let size = Buffer.byteLength(text) + 1;
+  for (const operation of operations ?? [])
+    size += OPERATION_BYTES + Buffer.byteLength(operation.key) + valueIn(operation).length;
+  const record = Buffer.allocUnsafe(size);
+  let at = record.writeUInt8(LINE_FEED, record.write(text));
+  for (const operation of operations ?? []) {
+    const value = valueIn(operation);
+    const keyLength = record.write(operation.key, at + OPERATION_BYTES);
+    record.writeUInt8(operation.type === "put" ? 1 : 0, at);
+    record.writeUInt16LE(keyLength, at + 1);
+    record.writeUInt32LE(value.length, at + 3);
+    record.set(value, at + OPERATION_BYTES + keyLength);
+    at += OPERATION_BYTES + keyLength + value.length;
+  }
+  return record;
 }
+
+const valueIn = (operation: Operation): Uint8Array =>
+  operation.type === "put" ? operation.value : new Uint8Array(0);
 
 const markOf = (fields: Partial<Record<keyof Mark, unknown>>): Omit<Mark, "settled"> => ({
   generation: String(fields.generation),

@@ -1,5 +1,5 @@
 /** The disk: a LevelDB folder `db` and the file `mark`, in one folder of the store's own. */
-import { constants } from "node:fs";
+import { constants, write } from "node:fs";
 import { type FileHandle, mkdir, open, readdir, readFile, rename, stat, truncate } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { Level } from "level";
@@ -90,8 +90,14 @@ class LevelDisk implements Disk {
     }
   }
 
-  commit(operations: readonly Operation[], sync: boolean): Promise<void> {
-    return this.#database.batch([...operations], { sync });
+  async commit(operations: readonly Operation[], sync: boolean): Promise<void> {
+    // Given an array, Level copies the options into each operation, which costs more than the write.
+    const batch = this.#database.batch();
+    for (const operation of operations) {
+      if (operation.type === "put") batch.put(operation.key, operation.value);
+      else batch.del(operation.key);
+    }
+    await batch.write({ sync });
   }
 
   async shrink(first: string, last: string): Promise<void> {
@@ -132,7 +138,10 @@ class LevelDisk implements Disk {
     // O_DSYNC writes and syncs in one trip through the thread pool. Only existing blocks change, so no
     // metadata needs a sync.
     this.#mark ??= await open(this.#markPath, constants.O_WRONLY | constants.O_DSYNC);
-    const { bytesWritten } = await this.#mark.write(pages, 0, pages.length, at);
+    const { fd } = this.#mark;
+    const bytesWritten = await new Promise<number>((done, fail) => {
+      write(fd, pages, 0, pages.length, at, (error, count) => (error === null ? done(count) : fail(error)));
+    });
     if (bytesWritten !== pages.length)
       throw new Error(`only ${bytesWritten} of ${pages.length} bytes of the high-water mark were written`);
   }

@@ -63,8 +63,10 @@ export function recordsAmong(file: Uint8Array, first: number, end: number): Uint
   });
 }
 
-const place = Buffer.alloc(4);
+const LABEL = "leasehold page ";
+/** The label, then the page's number. */
+const place = Buffer.alloc(LABEL.length + 4, LABEL);
 function checksum(at: number, page: Uint8Array): Uint8Array {
-  place.writeUInt32LE(at);
-  return digest("leasehold page ", place, page.subarray(DIGEST_BYTES));
+  place.writeUInt32LE(at, LABEL.length);
+  return digest(place, page.subarray(DIGEST_BYTES));
 }

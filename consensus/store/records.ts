@@ -12,10 +12,11 @@
  * LevelDB may silently drop damaged records (Raft rule 47). A dropped tail leaves the head below the mark. A
  * dropped middle breaks the chain. The hard state cannot regress alone, because it is part of the head (D3).
  */
-import { createHash, randomBytes } from "node:crypto";
+import { randomBytes } from "node:crypto";
 import { LeaseholdError } from "../../errors.ts";
 import { decodeHardState, encodeHardState } from "../../proto/codec.ts";
 import type { HardState, LogIndex } from "../core/types.ts";
+import { DIGEST_BYTES, digest, hexDigest } from "./digest.ts";
 import { corrupt } from "./errors.ts";
 
 /**
@@ -24,7 +25,9 @@ import { corrupt } from "./errors.ts";
  */
 export const FORMAT = 4;
 const READABLE: readonly unknown[] = [1, 2, 3, FORMAT];
-export const DIGEST_BYTES = 16;
+
+export { DIGEST_BYTES, digest };
+
 const SEAL_DIGITS = 2 * DIGEST_BYTES;
 
 /** The identity sorts first, so the format is known before any other record is read. */
@@ -67,11 +70,6 @@ export interface Head {
   /** The newest certified incarnation; 0 if none. */
   readonly vetted: number;
 }
-export function digest(...parts: readonly (Uint8Array | string)[]): Uint8Array {
-  const hash = createHash("sha256");
-  for (const part of parts) hash.update(part);
-  return hash.digest().subarray(0, DIGEST_BYTES);
-}
 /** The seconds in a generation, in hexadecimal digits. */
 const SECONDS_DIGITS = 8;
 
@@ -89,7 +87,8 @@ export function newGeneration(): string {
 export const countOf = (identity: { readonly generation: string; readonly starts: number }): number =>
   Number.parseInt(identity.generation.slice(0, SECONDS_DIGITS), 16) + identity.starts;
 
-export const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
+export const hex = (bytes: Uint8Array): string =>
+  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("hex");
 
 /** The chain's initial checksum. It covers the identity, so entries of another store never match. */
 export const chainStart = (identity: Identity): Uint8Array =>
@@ -97,9 +96,11 @@ export const chainStart = (identity: Identity): Uint8Array =>
 
 /** Encodes a record as JSON followed by its checksum. Every format keeps this envelope. */
 export function seal(kind: string, fields: object): Uint8Array {
-  const text = JSON.stringify({ kind, format: FORMAT, ...fields });
-  return Buffer.from(`${text} ${hex(digest(text))}`);
+  return Buffer.from(sealText(JSON.stringify({ kind, format: FORMAT, ...fields })));
 }
+
+/** For the records of every append, whose JSON is written out because that is several times faster. */
+export const sealText = (json: string): string => `${json} ${hexDigest(json)}`;
 
 /** The fields of a record before validation. */
 type SealedFields<Name extends string> = Partial<Record<"kind" | "format" | Name, unknown>>;
@@ -111,7 +112,7 @@ export function unseal<Name extends string>(
 ): SealedFields<Name> {
   const text = Buffer.from(bytes).toString();
   const body = text.slice(0, -SEAL_DIGITS - 1);
-  if (hex(digest(body)) !== text.slice(-SEAL_DIGITS)) throw corrupt(where, `its ${kind} record is damaged`);
+  if (hexDigest(body) !== text.slice(-SEAL_DIGITS)) throw corrupt(where, `its ${kind} record is damaged`);
   const fields = JSON.parse(body) as SealedFields<Name>;
   if (fields.kind !== kind) throw corrupt(where, `its ${kind} record is of kind ${String(fields.kind)}`);
   if (!READABLE.includes(fields.format)) {
@@ -135,8 +136,16 @@ export function decodeIdentity(where: string, bytes: Uint8Array): Identity {
   };
 }
 
-export const encodeHead = (head: Head): Uint8Array =>
-  seal("head", { ...head, hardState: hex(encodeHardState(head.hardState)) });
+export function encodeHead(write: number, head: Omit<Head, "write">): Uint8Array {
+  const { starts, hardState, lastIndex, chain, base, snapshot, blank, vetted } = head;
+  const reference = snapshot === null ? null : `{"id":${snapshot.id},"seal":"${snapshot.seal}"}`;
+  const json =
+    `{"kind":"head","format":${FORMAT},"write":${write},"starts":${starts},` +
+    `"hardState":"${hex(encodeHardState(hardState))}","lastIndex":${lastIndex},"chain":"${chain}",` +
+    `"base":{"index":${base.index},"term":${base.term},"chain":"${base.chain}"},` +
+    `"snapshot":${reference},"blank":${blank},"vetted":${vetted}}`;
+  return Buffer.from(sealText(json));
+}
 /** `start` is the chain's initial checksum. It is needed for format 1, which has no `base` or `blank`. */
 export function decodeHead(where: string, bytes: Uint8Array, start: Uint8Array): Head {
   const fields = unseal<keyof Head>("head", where, bytes);

@@ -117,7 +117,7 @@ export class OutgoingStream {
     }
     if (this.#flushing || this.#active.stream.unsent >= UNSENT_BYTES_MAX) return;
     this.#flushing = true;
-    queueMicrotask(() => this.#flush());
+    process.nextTick(() => this.#flush());
   }
 
   /** The peer dialled us from `address`, so it is reachable there. Skips the back-off. */

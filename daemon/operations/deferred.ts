@@ -5,16 +5,20 @@
 import type { Command } from "../../consensus/ledger/types.ts";
 import type { Proposer } from "./proposal.ts";
 
+interface Loop extends Proposer {
+  onChange(listener: () => void, eachLock?: boolean): () => void;
+}
+
 export class Deferred implements Proposer {
   readonly ledger: Proposer["ledger"];
-  readonly #proposer: Proposer;
+  readonly #proposer: Loop;
   readonly #failed: (error: unknown) => void;
   readonly #listeners = new Set<() => void>();
   #scheduled = false;
   #stop: (() => void) | null = null;
 
   /** `failed` is called if a listener throws, which is a bug. */
-  constructor(proposer: Proposer, failed: (error: unknown) => void) {
+  constructor(proposer: Loop, failed: (error: unknown) => void) {
     this.#proposer = proposer;
     this.#failed = failed;
     this.ledger = proposer.ledger;
@@ -28,7 +32,7 @@ export class Deferred implements Proposer {
     // The wrapper lets one function be registered twice.
     const own = (): void => listener();
     this.#listeners.add(own);
-    this.#stop ??= this.#proposer.onChange(() => this.changed());
+    this.#stop ??= this.#proposer.onChange(() => this.changed(), true);
     return () => {
       this.#listeners.delete(own);
       if (this.#listeners.size > 0) return;

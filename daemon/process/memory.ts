@@ -10,7 +10,7 @@ const CHANGES_AT_REST = 100;
 /** Periods after the load, in which V8 frees more. */
 const PERIODS = 12;
 
-export function trimAfterLoad(loop: { onChange(listener: () => void): unknown }): void {
+export function trimAfterLoad(loop: { onChange(listener: () => void, eachLock: boolean): unknown }): void {
   let changes = 0;
   let periodsLeft = 0;
   const look = (): void => {
@@ -25,5 +25,5 @@ export function trimAfterLoad(loop: { onChange(listener: () => void): unknown })
   loop.onChange(() => {
     changes += 1;
     if (periodsLeft === 0 && changes > CHANGES_AT_REST) look();
-  });
+  }, true);
 }

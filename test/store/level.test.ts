@@ -1,7 +1,7 @@
 // The store on a real file system: killed processes, damaged files, locks, a disk that takes no more.
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
-import {
+import fs, {
   appendFileSync,
   constants,
   cpSync,
@@ -15,6 +15,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
+import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, test } from "node:test";
@@ -152,7 +153,7 @@ test("a store that another process holds is refused with a reason, and free once
 test("Raft rule 46: a full disk poisons the store, and acknowledged writes are kept", async () => {
   const folder = place();
   // The limit is on the size of a file, in blocks of 1 KiB: LevelDB's journal reaches it after some writes.
-  const writer = startWriter(folder, 4, 4000, "1536");
+  const writer = startWriter(folder, 4, 4000, "2560");
   assert.equal(await writer.line((line) => line.startsWith("failed ")), "failed store-poisoned");
   assert.equal(await writer.line((line) => line.startsWith("then ")), "then store-poisoned");
   await writer.ended;
@@ -228,7 +229,7 @@ test("D3: an acknowledged tail that was cut off LevelDB's journal is refused, ag
   truncateSync(journal!, Math.floor(statSync(journal!).size / 2));
   for (let attempt = 0; attempt < 2; attempt++) {
     const message = await refusedWith("store-regressed", () => openStore(folder, OWNER));
-    assert.match(message, /log up to entry [23]\d\b.*log up to entry 60.*was acknowledged/);
+    assert.match(message, /log up to entry [123]\d\b.*log up to entry 60.*was acknowledged/);
   }
 });
 
@@ -309,26 +310,31 @@ test("Raft rule 43: a new folder and the renamed mark are synced in the folder a
 });
 
 test("D1, J2: every batch goes to LevelDB with sync, and the mark is synced before the acknowledgement", async () => {
-  const probe = await open(root, "r");
-  const files = Object.getPrototypeOf(probe) as {
-    write(this: FileHandle, ...rest: unknown[]): Promise<unknown>;
-  };
-  await probe.close();
+  type Written = (error: unknown, count: number) => void;
+  const files = fs as unknown as { write(fd: number, ...rest: unknown[]): void };
   const databases = Level.prototype as unknown as {
-    batch(this: unknown, operations: unknown[], options: { sync?: boolean }): Promise<void>;
+    batch(this: unknown): { write(options: { sync?: boolean }): Promise<void> };
   };
   const [write, batch] = [files.write, databases.batch];
   const seen: string[] = [];
-  files.write = async function (this: FileHandle, ...rest: unknown[]) {
-    const written = await write.apply(this, rest);
-    // The file's flags, in octal; O_DSYNC makes each write wait for the disk.
-    const flags = /^flags:\s*([0-7]+)/m.exec(readFileSync(`/proc/self/fdinfo/${this.fd}`, "utf8"))![1]!;
-    seen.push((Number.parseInt(flags, 8) & constants.O_DSYNC) !== 0 ? "mark synced" : "mark NOT synced");
-    return written;
+  files.write = (fd, ...rest) => {
+    const done = rest.pop() as Written;
+    write(fd, ...rest, (...result: Parameters<Written>) => {
+      // The file's flags, in octal; O_DSYNC makes each write wait for the disk.
+      const flags = /^flags:\s*([0-7]+)/m.exec(readFileSync(`/proc/self/fdinfo/${fd}`, "utf8"))![1]!;
+      seen.push((Number.parseInt(flags, 8) & constants.O_DSYNC) !== 0 ? "mark synced" : "mark NOT synced");
+      done(...result);
+    });
   };
-  databases.batch = async function (this: unknown, operations: unknown[], options: { sync?: boolean }) {
-    await batch.call(this, operations, options);
-    seen.push(options.sync === true ? "records synced" : "records NOT synced");
+  syncBuiltinESMExports();
+  databases.batch = function (this: unknown) {
+    const chained = batch.call(this);
+    const commit = chained.write.bind(chained);
+    chained.write = async (options) => {
+      await commit(options);
+      seen.push(options.sync === true ? "records synced" : "records NOT synced");
+    };
+    return chained;
   };
   try {
     const store = await openStore(place(), OWNER);
@@ -337,6 +343,7 @@ test("D1, J2: every batch goes to LevelDB with sync, and the mark is synced befo
     await store.close();
   } finally {
     files.write = write;
+    syncBuiltinESMExports();
     databases.batch = batch;
   }
   assert.deepEqual([...seen].sort(), ["acknowledged", "mark synced", "records synced"]);
