@@ -5,6 +5,7 @@ import { subnetsOn } from "../network/port.ts";
 import { formatCidr, inSubnet, isLinkLocal, parseAddress, parseCidr, unusable } from "./addresses.ts";
 import { type FieldLocation, type FieldReader, type Fields, isGiven } from "./fieldreader.ts";
 import {
+  checkLinkLocal,
   checkStandbyEntry,
   claimsStandby,
   INTERFACE_NAME,
@@ -40,6 +41,7 @@ export function readInterfaces(reading: FieldReader, at: FieldLocation): Network
   const primaries = interfaces.flatMap(({ card, fields, isStandby }) =>
     isStandby ? [] : [{ ...card, ...readPolling(reading, fields, card, own) }],
   );
+  checkLinkLocal(reading, at, primaries);
   return interfaces.length === read.length ? primaries : null;
 }
 

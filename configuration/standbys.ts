@@ -47,7 +47,7 @@ export function readPolling(
   if (stationary.ip.startsWith("fe80:"))
     reading.complain(
       at,
-      `the link-local address ${stationary.ip} cannot leave its interface; expected another address first`,
+      `the link-local address ${stationary.ip} does not identify the net of a standby; expected another address first`,
     );
   const backAfter = isGiven(back) ? (readFailback(reading, back)?.after ?? null) : BACK_AFTER_MS;
   const takes = readOnStandby(reading, fields("onStandby"), card);
@@ -87,5 +87,24 @@ export function checkStandbyEntry(reading: FieldReader, fields: Fields, served: 
   for (const field of [...POLLING_FIELDS, "carries"]) {
     if (isGiven(fields(field)))
       reading.complain(fields(field), `${because}; expected ${field} only on a primary`);
+  }
+}
+
+/** Several interfaces may have one link-local address, but not in one team: its place records a switch (L3). */
+export function checkLinkLocal(
+  reading: FieldReader,
+  at: FieldLocation,
+  primaries: readonly NetworkInterface[],
+): void {
+  for (const [i, { addresses, standby }] of primaries.entries()) {
+    if (standby === undefined) continue;
+    const team = [standby, ...primaries.slice(0, i).filter((other) => other.standby?.name === standby.name)];
+    for (const { ip } of team.flatMap((other) => other.addresses)) {
+      if (ip.startsWith("fe80:") && addresses.some((own) => own.ip === ip))
+        reading.complain(
+          at,
+          `${standby.name} could get ${ip} twice; expected different link-local addresses`,
+        );
+    }
   }
 }

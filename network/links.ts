@@ -117,6 +117,8 @@ export function faultsOf(
     if (!link.up)
       faults.push(fault("link", `${name} is down`, `bring it up with: ip link set ${name} up`, true));
     else if (!link.carrier) faults.push(fault("link", `${name} has no cable`, "", true));
+    // The kernel drops the IPv6 addresses of a link that is down, and the local switch restores them.
+    if (!link.up && iface.standby !== undefined) return faults;
     // In the middle of a local switch some addresses are on the primary, and some on the standby.
     const team = links.filter((each) => each.name === iface.name || each.name === iface.standby?.name);
     for (const { ip, prefix } of addresses) {

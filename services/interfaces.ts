@@ -36,10 +36,12 @@ export function takeLink(
   const local = interfaces.find(({ card }) => card.name === change.card);
   if (local === undefined) return [];
   // The carrier alone says too little about an interface that has a standby, or that was found silent (L5).
-  if (change.polled !== undefined) local.polled = change.polled ?? undefined;
-  else if (local.card.standby !== undefined || local.polled !== undefined) return [];
+  const isSilent = local.polled !== undefined && local.upAt === null;
+  if (change.polled === undefined && (local.card.standby !== undefined || isSilent)) return [];
   local.gone = change.gone;
   const up = change.up && !change.gone;
+  const fault = `${change.card} works again, and is used once it is steady`;
+  local.polled = change.polled ?? (up && !local.up && local.polled ? { ...local.polled, fault } : undefined);
   if (local.up === null) {
     local.up = up;
     return up ? [] : [tell("warn", describeInterface(local))];
@@ -61,12 +63,10 @@ export function settleInterfaces(interfaces: readonly InterfaceState[], now: Mil
     if (local.upAt === null || now < local.upAt) continue;
     local.up = true;
     local.upAt = null;
-    actions.push(
-      tell(
-        "info",
-        `${local.card.name} ${local.polled?.switched ? "is served by its standby" : "has carrier again"}`,
-      ),
-    );
+    const { card, polled } = local;
+    const how = polled === undefined ? "has carrier again" : "is steady again";
+    actions.push(tell("info", `${card.name} ${polled?.switched ? "is served by its standby" : how}`));
+    if (card.standby === undefined) local.polled = undefined;
   }
   return actions;
 }

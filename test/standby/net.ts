@@ -92,6 +92,11 @@ export class Net {
     this.#decide(node);
   }
 
+  /** A host that answers no question broadcasts a frame. */
+  chatter(): void {
+    for (const mac of this.macs) this.#carry("stranger", mac, false, () => {});
+  }
+
   link(node: string): PolledLink {
     return this.teams.get(node)!.links(this.now)[0]!;
   }

@@ -144,6 +144,38 @@ story(
   },
 );
 
+story(
+  "with no host to answer, the packet counters tell which has failed",
+  { nodes: 1, router: false },
+  (net) => {
+    net.set("1 eth0", "still");
+    net.run(2 * DOWN_AFTER);
+    assert.deepEqual(moves(net), []);
+    for (let i = 0; i < 10; i++) {
+      net.chatter();
+      net.run(DOWN_AFTER / 10);
+    }
+    assert.deepEqual(moves(net), ["1 eth2"]);
+  },
+);
+
+test("the poller names a stationary address that does not answer", () => {
+  const poller = new Poller(
+    { node: "alpha", name: "eth0", isStandby: false, address: { ip: "10.0.0.1", prefix: 24 } },
+    1000,
+  );
+  const hosts = ["10.0.0.2", "10.0.0.3"].map((ip) => ({ ip, type: "node", expected: true }) as const);
+  for (let i = 0; i < 20; i++) {
+    poller.advance(null);
+    poller.frames(hosts, false);
+    poller.answered("10.0.0.2", "beta");
+  }
+  assert.deepEqual(
+    hosts.map(({ ip }) => poller.misses(ip)),
+    [false, true],
+  );
+});
+
 story("both nodes switch when their segment fails", { nodes: 2, router: false }, (net) => {
   for (const mac of ["1 eth0", "2 eth0"]) net.set(mac, "still");
   net.run(DOWN_AFTER);

@@ -4,9 +4,16 @@ import { test } from "node:test";
 import { FieldReader } from "../../configuration/fieldreader.ts";
 import { readInterfaces } from "../../configuration/interfaces.ts";
 import { parseYaml } from "../../configuration/yaml.ts";
+import { faultsOf } from "../../network/links.ts";
 import { judgeStandbys, miswiring, propose, type Surveyed } from "../../network/standby/wiring.ts";
 import { judgeVrfs } from "../../network/vrf.ts";
-import { factsOf, newInterfaces, takeLink } from "../../services/interfaces.ts";
+import {
+  describeInterface,
+  factsOf,
+  newInterfaces,
+  settleInterfaces,
+  takeLink,
+} from "../../services/interfaces.ts";
 import { place } from "../../services/placement/place.ts";
 import { alpha, document, groupSpec, readyWorld, web } from "../ledger/world.ts";
 
@@ -55,6 +62,8 @@ test("the node file refuses roles that cannot work", () => {
   assert.match(read(`${PLAIN}, standby: eth0`).problems, /cannot stand by for itself/);
   assert.match(read(ETH0, "name: eth2, standby: eth3").problems, /only on a primary/);
   assert.match(read(PLAIN, "name: eth2, role: standby").problems, /stands by for no interface/);
+  const twice = [0, 1].map((i) => `name: eth${i}, addresses: [10.${i}.0.1/24, "fe80::1/64"], standby: eth2`);
+  assert.match(read(...twice).problems, /eth2 could get fe80::1 twice/);
   assert.match(read(`${PLAIN}, failback: never`).problems, /without a standby/);
 });
 
@@ -109,4 +118,30 @@ test("a lost standby enters the ledger from level 3 on, and its node comes last 
     return place(ledger, web, { alive: () => true }).to?.node;
   };
   assert.deepEqual([2, 3].map(chosen), ["alpha", "beta"]);
+});
+
+test("an interface that recovers from a silent failure is not said to lack its carrier", () => {
+  const interfaces = newInterfaces(read(PLAIN).cards);
+  const silent = { fault: "eth0 sends but receives nothing", standby: "", standbyFault: "", switched: false };
+  const take = (up: boolean, more = {}) =>
+    takeLink(interfaces, { card: "eth0", up, gone: false, ...more }, { now: 0, ttl: 1000 });
+  const recover = (): void => {
+    take(false, { polled: silent });
+    take(true, { polled: null });
+    assert.match(describeInterface(interfaces[0]!), /eth0 works again, and is used once it is steady/);
+  };
+  recover();
+  take(false);
+  assert.equal(describeInterface(interfaces[0]!), "eth0 has no carrier");
+  recover();
+  assert.match(JSON.stringify(settleInterfaces(interfaces, 2000)), /eth0 is steady again/);
+  assert.equal(factsOf(interfaces, 3)?.[0]?.polled, undefined);
+});
+
+test("a primary that is switched off is not told to add the addresses that its standby will restore", () => {
+  const off = { ...link("eth0", [], { up: false }), index: 2, otherNames: [] };
+  assert.deepEqual(
+    faultsOf(read(ETH0).cards, [off]).map(({ text }) => text),
+    ["eth0 is down"],
+  );
 });
