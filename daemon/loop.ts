@@ -192,6 +192,11 @@ export class EventLoop {
     this.restartListeners.push(listener);
   }
 
+  /** Resolves when the log and the audit file have been given every decision so far. */
+  linesWritten(): Promise<void> {
+    return new Promise((resolve) => this.lines.add(resolve));
+  }
+
   /** Whether the loop has ticked recently. The watchdog depends on it. */
   isTurning(): boolean {
     return !this.stopped && this.parts.now() - this.lastTick < 4 * this.parts.tickGapMax;

@@ -17,24 +17,60 @@ export interface Probing {
   close(): void;
 }
 
+/** A takeover asks thousands of questions. Those of one turn and one window share a timer. */
+interface Round {
+  readonly open: Set<Question>;
+  timer?: NodeJS.Timeout;
+}
+
+interface Question {
+  readonly round: Round;
+  readonly key: string;
+  readonly known: string | undefined;
+  readonly resolve: (mac: string | null) => void;
+}
+
 /** `claim` extracts the address that a frame claims. `isOwn` recognises this machine's MAC addresses. */
 export function startProbing(
   socket: PacketSocket,
   claim: (bytes: Buffer) => { readonly key: string; readonly mac: string } | null,
   isOwn: (mac: string) => boolean,
 ): Probing {
-  const asking = new Map<string, Set<(mac: string) => void>>();
+  const asking = new Map<string, readonly Question[]>();
+  const ofThisTurn = new Map<Millis, Round>();
+  const end = (question: Question, mac: string | null): void => {
+    const others = asking.get(question.key)?.filter((other) => other !== question) ?? [];
+    if (others.length === 0) asking.delete(question.key);
+    else asking.set(question.key, others);
+    const { open, timer } = question.round;
+    open.delete(question);
+    if (open.size === 0) clearTimeout(timer);
+    question.resolve(mac);
+  };
   const hear = ({ bytes }: Frame): void => {
-    const found = claim(bytes);
+    const found = asking.size === 0 ? null : claim(bytes);
     const waiting = found === null ? undefined : asking.get(found.key);
     if (found === null || waiting === undefined || found.mac === socket.mac) return;
     // Another interface of this machine in the same network answers for all its addresses.
     if (isOwn(found.mac)) return;
-    for (const tell of [...waiting]) tell(found.mac);
+    for (const question of waiting) if (found.mac !== question.known) end(question, found.mac);
   };
   /** Handles all queued frames. */
   const drain = (): void => {
     for (let frame = socket.receive(); frame !== null; frame = socket.receive()) hear(frame);
+  };
+  const expire = ({ open }: Round): void => {
+    // A late event loop must not overlook an answer that is waiting already.
+    try {
+      drain();
+    } catch {
+      // The interface has gone down: it says nothing more.
+    }
+    for (const question of open) end(question, null);
+  };
+  const startTimers = (): void => {
+    for (const [window, round] of ofThisTurn) round.timer = setTimeout(expire, window, round);
+    ofThisTurn.clear();
   };
   socket.listen(hear);
   return {
@@ -42,35 +78,20 @@ export function startProbing(
     get idle() {
       return asking.size === 0;
     },
-    async ask(frame, key, window, known) {
-      // Frames received before the probe are not answers to it.
-      drain();
-      socket.send(frame);
-      return await new Promise((resolve) => {
-        const end = (mac: string | null): void => {
-          clearTimeout(timer);
-          const others = asking.get(key);
-          others?.delete(tell);
-          if (others?.size === 0) asking.delete(key);
-          resolve(mac);
-        };
-        const tell = (mac: string): void => {
-          if (mac !== known) end(mac);
-        };
-        const timer = setTimeout(() => {
-          // A late event loop must not overlook an answer that is waiting already.
-          try {
-            drain();
-          } catch {
-            // The interface has gone down: it says nothing more.
-          }
-          if (asking.get(key)?.has(tell) === true) end(null);
-        }, window);
-        const others = asking.get(key);
-        if (others === undefined) asking.set(key, new Set([tell]));
-        else others.add(tell);
-      });
-    },
+    ask: (frame, key, window, known) =>
+      new Promise((resolve) => {
+        if (ofThisTurn.size === 0) {
+          // Frames received before the probes are not answers to them.
+          drain();
+          queueMicrotask(startTimers);
+        }
+        socket.send(frame);
+        const round = ofThisTurn.get(window) ?? { open: new Set() };
+        const question = { round, key, known, resolve };
+        asking.set(key, asking.get(key)?.concat(question) ?? [question]);
+        ofThisTurn.set(window, round);
+        round.open.add(question);
+      }),
     close: () => socket.close(),
   };
 }

@@ -8,6 +8,7 @@ import type { AddressOrder } from "./addressorder.ts";
 import { netlinkFilter } from "./kernel/filter.ts";
 import { type NetlinkMessage, type NetlinkSocket, parseMessages } from "./kernel/netlink.ts";
 import { describeNftables, NEWGEN, openNftablesEvents, type Table } from "./kernel/nfnetlink.ts";
+import { tolerating } from "./kernel/routefields.ts";
 import {
   type AddressRecord,
   type LinkRecord,
@@ -97,16 +98,18 @@ export function openWatch(options: WatchOptions): KernelWatch {
   };
   const links = new Links(cards, report, order);
   try {
+    const readAgain = (): void => {
+      report({ type: "overrun" });
+      // The thousands of changes that have caused the overrun may still be going on.
+      if (open && !tolerating(["EINTR"], () => links.refresh())) setTimeout(readAgain, READ_AGAIN_MS).unref();
+    };
     if (order !== undefined) closing.add(() => order.close());
     listen(
       openRouteEvents,
       (messages) => {
         for (const message of messages) links.take(message);
       },
-      () => {
-        report({ type: "overrun" });
-        links.refresh();
-      },
+      readAgain,
     );
     if (gate !== null) {
       listen(
@@ -128,6 +131,7 @@ export function openWatch(options: WatchOptions): KernelWatch {
   return { close, addresses: () => links.addresses() };
 }
 
+const READ_AGAIN_MS = 500;
 /** Some thousand events between two turns of the event loop. */
 const BUFFER_BYTES = 4 << 20;
 

@@ -6,7 +6,7 @@
 import type { Millis } from "../consensus/core/types.ts";
 import { checkEnded } from "./checks.ts";
 import { yieldTo } from "./conflicts.ts";
-import { enter, type GroupContext, type LocalGroup, note, serviceDeadline } from "./localgroup.ts";
+import { awaiting, enter, type GroupContext, type LocalGroup, note, serviceDeadline } from "./localgroup.ts";
 import {
   ADDRESS_CONFLICT,
   isAddress,
@@ -33,22 +33,21 @@ export function groupEnded(
   end: { readonly id: number; readonly ok: boolean; readonly detail: string; readonly restarted: boolean },
   context: GroupContext,
 ): HolderAction[] | null {
-  for (const member of local.members) {
-    if (member.check.id === end.id) return checkEnded(local, member, end, context);
-    if (member.probe.id === end.id) return probeEnded(local, member, end, context);
-    const ended = resourceActionEnded(member.resource, end.id, end.ok, end.detail);
-    if (ended === null) continue;
-    if (ended === "made") return made(local, member, context);
-    if (ended !== "not-made") return stopEnded(local, member, ended, end.detail, context);
-    // The action missed its deadline (T4). That is no failure: it is retried while the node may serve.
-    if (end.detail === "late") return [];
-    if (end.detail === NOT_ADOPTED)
-      return exited(local, member, `${member.name}: ${end.detail}`, context, true);
-    return isAddress(member)
-      ? addressNotMade(local, member, end.detail, context)
-      : exited(local, member, `${member.name} did not start: ${end.detail}`, context);
-  }
-  return null;
+  const member = awaiting(local, end.id);
+  if (member === undefined) return null;
+  if (member.check.id === end.id) return checkEnded(local, member, end, context);
+  if (member.probe.id === end.id) return probeEnded(local, member, end, context);
+  const ended = resourceActionEnded(member.resource, end.id, end.ok, end.detail);
+  if (ended === null) return null;
+  if (ended === "made") return made(local, member, context);
+  if (ended !== "not-made") return stopEnded(local, member, ended, end.detail, context);
+  // The action missed its deadline (T4). That is no failure: it is retried while the node may serve.
+  if (end.detail === "late") return [];
+  if (end.detail === NOT_ADOPTED)
+    return exited(local, member, `${member.name}: ${end.detail}`, context, true);
+  return isAddress(member)
+    ? addressNotMade(local, member, end.detail, context)
+    : exited(local, member, `${member.name} did not start: ${end.detail}`, context);
 }
 
 function made(local: LocalGroup, member: LocalMember, context: GroupContext): HolderAction[] {

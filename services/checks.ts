@@ -34,9 +34,10 @@ const GOLDEN = 0.618034;
 
 /** Why a member fails in a way that a restart would not fix; null if no member does. */
 export function failingIn(local: LocalGroup): string | null {
-  for (const { check } of local.members) if (check.unwell !== null) return check.unwell;
-  return null;
+  return local.members.find(isUnwell)?.check.unwell ?? null;
 }
+
+const isUnwell = ({ check }: LocalMember): boolean => check.unwell !== null;
 
 /** The suffix of a failing group's reason when nothing more is tried. Other nodes parse it. */
 export const LEFT_RUNNING = "it is left running, because no other node can take it now";
@@ -76,6 +77,14 @@ export function takeUpCheck(member: LocalMember, before: MemberSpec | null): voi
   if (past === null) Object.assign(check, anew);
   else member.past = { ...past, ...anew };
 }
+
+/** Whether the member has a check, or still has the state of one. */
+export const concernsChecks = ({ spec, past, check }: LocalMember): boolean =>
+  spec?.check !== undefined ||
+  past !== null ||
+  check.unwell !== null ||
+  check.id !== null ||
+  check.since !== null;
 
 /** The next step of a member's check while the group is served. */
 export function examine(local: LocalGroup, member: LocalMember, context: GroupContext): HolderAction[] {

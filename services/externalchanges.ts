@@ -4,7 +4,7 @@
  */
 import type { Millis } from "../consensus/core/types.ts";
 import { touchAddress } from "./dirtygroups.ts";
-import { enter, type LocalGroup, note } from "./localgroup.ts";
+import { awaiting, enter, type LocalGroup, note } from "./localgroup.ts";
 import { isAddress, type LocalAddress, NOT_ANNOUNCED } from "./member.ts";
 import { isGone, isQuiet } from "./resourcestate.ts";
 import { rightUntil } from "./servingright.ts";
@@ -180,10 +180,9 @@ export function noteEnd(
   if (!end.ok) return;
   const stray = strays.find((other) => other.removing === end.id);
   if (stray !== undefined) acted(externalChanges, stray.ip, "gone", now);
-  for (const member of local?.members ?? []) {
-    if (!isAddress(member)) continue;
-    if (member.resource.making.has(end.id) && !member.provisional)
-      acted(externalChanges, member.spec.ip, "added", now);
-    if (member.resource.undoing?.id === end.id) acted(externalChanges, member.spec.ip, "gone", now);
-  }
+  const member = local === null ? undefined : awaiting(local, end.id);
+  if (member === undefined || !isAddress(member)) return;
+  if (member.resource.making.has(end.id) && !member.provisional)
+    acted(externalChanges, member.spec.ip, "added", now);
+  if (member.resource.undoing?.id === end.id) acted(externalChanges, member.spec.ip, "gone", now);
 }

@@ -4,10 +4,10 @@ import type { Millis } from "../consensus/core/types.ts";
 import { macOf } from "../consensus/ledger/addressoptions.ts";
 import { addressesOf } from "../consensus/ledger/types.ts";
 import { touchAddress } from "./dirtygroups.ts";
-import { armTables, covers, gateStep, isLive, mustWait } from "./gating.ts";
+import { armTables, covers, gateStep, isLive, mayArm, mustWait } from "./gating.ts";
 import type { Right } from "./localgroup.ts";
-import { addressesHere, serviceDeadline } from "./localgroup.ts";
-import { isService } from "./member.ts";
+import { serviceDeadline } from "./localgroup.ts";
+import { isAddress, isService } from "./member.ts";
 import { isGone } from "./resourcestate.ts";
 import { ownersOf, sumOf } from "./servedaddresses.ts";
 import { isOurs, mayServe, rightUntil, untilOf } from "./servingright.ts";
@@ -123,11 +123,17 @@ export function tablesAreKept(holder: Holder): boolean {
 
 /** Makes the tables cover the document's addresses, and any former ones that are still on an interface. */
 export function keepTables(holder: Holder, now: Millis, nextId: () => number): HolderAction[] {
-  if (tablesAreKept(holder)) return [];
-  const here = [...holder.localGroups.values()].flatMap(addressesHere);
-  const members = [...holder.localGroups.values()].flatMap((local) => local.members);
-  const macs = members.flatMap(({ spec, resource }) => (isGone(resource) ? [] : (macOf(spec) ?? [])));
-  const strays = holder.strays.map((stray) => stray.ip);
-  const all = [...new Set([...(configuredIn(holder) ?? []), ...here, ...strays, ...macs])];
-  return armTables(holder.gating, all, now, nextId);
+  if (!mayArm(holder.gating, now) || tablesAreKept(holder)) return [];
+  const all = new Set(configuredIn(holder));
+  const macs: string[] = [];
+  for (const { members } of holder.localGroups.values()) {
+    for (const member of members) {
+      if (!isAddress(member) || isGone(member.resource)) continue;
+      all.add(member.spec.ip);
+      const mac = macOf(member.spec);
+      if (mac !== undefined) macs.push(mac);
+    }
+  }
+  for (const each of [...holder.strays.map(({ ip }) => ip), ...macs]) all.add(each);
+  return armTables(holder.gating, [...all], nextId);
 }

@@ -96,16 +96,16 @@ export const guardLost = (gating: Gating): string | null =>
     ? `the kernel's guard could not be set up: ${gating.failure.detail}`
     : null;
 
-/** Requests tables for `addresses` if needed. They must include every managed address that is still up. */
+/** Whether no request for tables is pending, and no pause after a failure lasts. */
+export const mayArm = ({ arming, failure, pausedUntil, disturbed }: Gating, now: Millis): boolean =>
+  arming === null && (failure === null || now >= failure.retryAt) && (now >= pausedUntil || disturbed);
+
+/** Requests tables for `addresses`. They must include every managed address that is still up. */
 export function armTables(
   gating: Gating,
   addresses: readonly string[],
-  now: Millis,
   nextId: () => number,
 ): HolderAction[] {
-  if (gating.arming !== null || (covers(gating, addresses) && !gating.doubt)) return [];
-  if (gating.failure !== null && now < gating.failure.retryAt) return [];
-  if (now < gating.pausedUntil && !gating.disturbed) return [];
   const id = nextId();
   const keep = gating.known;
   gating.arming = { id, addresses, keep };

@@ -12,6 +12,7 @@ import type { Millis } from "../consensus/core/types.ts";
 import { addressesOf, type GroupSpec } from "../consensus/ledger/types.ts";
 import { isMacGated, optionsDiffer, withSetup } from "./addresssetup.ts";
 import {
+  concernsChecks,
   endChecks,
   examine,
   failingIn,
@@ -48,6 +49,7 @@ import {
 import type { ServiceSpec } from "./port.ts";
 import { resourceSpecOf } from "./resources.ts";
 import { beginMaking, isGone, isQuiet } from "./resourcestate.ts";
+import type { StartKind } from "./startlimits.ts";
 import { clearAway, stopDependents, takeDown } from "./stopping.ts";
 import type { HolderAction } from "./types.ts";
 
@@ -133,8 +135,8 @@ function keep(local: LocalGroup, goal: Keep, context: GroupContext): HolderActio
     if (isAddress(member)) {
       const { ip } = member.spec;
       const ours = member.resource.presence !== "present" && context.found(ip) && !local.carried;
-      if (ours && context.gateLive && context.managed(ip))
-        actions.push(...addAddress(local, member, context));
+      const next = ours && context.gateLive ? addAddress(local, member, context) : null;
+      if (next !== null) actions.push(next);
     } else if (member.resource.presence === "left" && (!local.carried || member.handed)) {
       if (member.spec !== null) actions.push(...run(local, member as LocalService, context));
     }
@@ -197,10 +199,10 @@ function startMembers(local: LocalGroup, goal: Serve, context: GroupContext): Ho
     if (member.spec === null && isGone(member.resource)) continue;
     const up = member.resource.presence === "present" && member.resource.undoing === null;
     if (isAddress(member)) {
-      // An address the kernel does not manage would be up without a guard.
       if (up) actions.push(...announce(local, member, context));
-      else if (serviceBelow && context.managed(member.spec.ip)) {
-        actions.push(...addAddress(local, member, context));
+      else if (serviceBelow) {
+        const next = addAddress(local, member, context);
+        if (next !== null) actions.push(next);
       }
     } else {
       if (!up && below && member.spec !== null && context.guarded) {
@@ -210,7 +212,7 @@ function startMembers(local: LocalGroup, goal: Serve, context: GroupContext): Ho
     }
     below &&= up && !(member.check.restart && member.spec?.type === "resource");
   }
-  for (const member of local.members) actions.push(...examine(local, member, context));
+  for (const member of local.members.filter(concernsChecks)) actions.push(...examine(local, member, context));
   if (below) actions.push(...arrived(local, context.now));
   return actions;
 }
@@ -244,33 +246,36 @@ function rivalIn({ members }: LocalGroup): string | null {
   return null;
 }
 
-function addAddress(local: LocalGroup, member: LocalAddress, context: GroupContext): HolderAction[] {
+/** The probe or the addition that the address needs next, if it may begin. */
+function addAddress(local: LocalGroup, member: LocalAddress, context: GroupContext): HolderAction | null {
   const { now } = context;
-  const { resource } = member;
-  if (!isQuiet(resource) || now < resource.retryAt || context.lacksInterface(member.spec.ip)) return [];
-  if (!isMacGated(member.spec, context)) return [];
-  const asking = !member.probe.clear && (member.probe.id !== null || now < member.probe.notBefore);
-  if (asking) return [];
+  const { resource, probe, spec } = member;
+  const { ip, prefix } = spec;
+  const asking = !probe.clear && (probe.id !== null || now < probe.notBefore);
+  if (asking || !isQuiet(resource) || now < resource.retryAt) return null;
+  // An address the kernel does not manage would be up without a guard.
+  if (!context.managed(ip) || !isMacGated(spec, context) || context.lacksInterface(ip)) return null;
   // An addition takes the place of its probe, whose answer must not grow old.
-  const admitted = member.admitted && member.probe.clear;
-  const completes = member.provisional && resource.presence !== "absent";
-  const kind = completes ? "completion" : member === local.members.find(isAddress) ? "address" : "further";
-  if (!admitted && !context.mayBegin(kind)) return [];
-  member.admitted = !member.probe.clear;
-  const { ip, prefix } = member.spec;
-  const deadline = context.validUntil;
-  if (!member.probe.clear) {
+  const admitted = member.admitted && probe.clear;
+  if (!admitted && !context.mayBegin(startKindOf(local, member))) return null;
+  member.admitted = !probe.clear;
+  if (!probe.clear) {
     enter(local, "probing", `probing whether another machine answers for ${ip}`, now);
-    return [sendProbe(local, member, context, context.ttl < 100 ? SWIFT_PROBE_WINDOW_MS : PROBE_WINDOW_MS)];
+    return sendProbe(local, member, context, context.ttl < 100 ? SWIFT_PROBE_WINDOW_MS : PROBE_WINDOW_MS);
   }
   const id = context.nextId();
   beginMaking(resource, id);
   if (local.phase !== "restarting") enter(local, "starting", `adding ${ip}`, now);
   const group = local.name;
+  const deadline = context.validUntil;
   member.provisional = context.crowded && mayBeProvisional(local, member) && !context.found(ip);
-  if (member.provisional)
-    return [{ type: "add-address", id, group, ip, prefix, deadline, provisional: true }];
-  return [withSetup({ type: "add-address", id, group, ip, prefix, deadline }, member.spec, context)];
+  if (member.provisional) return { type: "add-address", id, group, ip, prefix, deadline, provisional: true };
+  return withSetup({ type: "add-address", id, group, ip, prefix, deadline }, spec, context);
+}
+
+function startKindOf(local: LocalGroup, member: LocalAddress): StartKind {
+  if (member.provisional && member.resource.presence !== "absent") return "completion";
+  return member === local.members.find(isAddress) ? "address" : "further";
 }
 
 /** A service or a route needs the address on its interface, and must not wait for all the others (M6). */

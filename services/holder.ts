@@ -460,14 +460,10 @@ function pursueOne(holder: Holder, local: LocalGroup, now: Millis, next: StartKi
   }
   // A step may enable the next one, so a group that changed is evaluated again at the next event.
   const same =
-    actions.length === 0 &&
-    local.phase === phase &&
-    local.token === token &&
-    local.spec === spec &&
-    local.carried === carried &&
-    local.members === members;
-  if (same) return actions;
-  dirty.touched.add(local.name);
+    local.token === token && local.spec === spec && local.carried === carried && local.members === members;
+  if (same && actions.length === 0 && local.phase === phase) return actions;
+  // A probe or an addition enables nothing until its result comes.
+  if (!same || actions.length === 0 || !actions.every(bringsAddress)) dirty.touched.add(local.name);
   recount(servedAddresses, basis, local, goal);
   return actions;
 }

@@ -198,6 +198,13 @@ export function addressesHere(local: LocalGroup): string[] {
   return here;
 }
 
+/** The member that waits for the result of this action. */
+export const awaiting = ({ members }: LocalGroup, id: number): LocalMember | undefined =>
+  members.find(
+    ({ check, probe, resource }) =>
+      probe.id === id || check.id === id || resource.undoing?.id === id || resource.making.has(id),
+  );
+
 export function enter(local: LocalGroup, phase: GroupPhase, why: string, now: Millis): void {
   if (local.phase === phase && local.why === why) return;
   if (local.phase !== phase) local.since = now;

@@ -142,7 +142,17 @@ const sameMember = (a: MemberSpec, b: MemberSpec): boolean => {
 };
 
 /** Whether `b` can replace `a` without a stop. Limits, timeouts and checks may differ. */
-export const sameShape = (a: GroupSpec, b: GroupSpec): boolean =>
-  a === b ||
-  (a.members.length === b.members.length &&
-    a.members.every((member, index) => sameMember(member, b.members[index]!)));
+export function sameShape(a: GroupSpec, b: GroupSpec): boolean {
+  if (a === b || shapes.get(a) === (shapes.get(b) ?? null)) return true;
+  const same =
+    a.members.length === b.members.length &&
+    a.members.every((member, index) => sameMember(member, b.members[index]!));
+  if (same) {
+    const shape = shapes.get(a) ?? {};
+    shapes.set(a, shape).set(b, shape);
+  }
+  return same;
+}
+
+/** Specs that were found alike share a value. Each revision has all groups compared several times. */
+const shapes = new WeakMap<GroupSpec, object>();

@@ -73,6 +73,7 @@ export function recount(
   if (before === null || !sameSums(before, contribution)) {
     if (before !== null) add(servedAddresses, before, -1);
     add(servedAddresses, contribution, 1);
+    countAddresses(servedAddresses, before?.here ?? [], here);
   }
   want(servedAddresses, local, before === null ? null : specOf(before.goal), specOf(goal));
   if (contribution.serves === (before?.serves ?? false)) return;
@@ -110,10 +111,21 @@ function add(servedAddresses: ServedAddresses, contribution: Contribution, by: 1
   if (contribution.here.length > 0) sum.here += by;
   if (contribution.counts) sum.counting += by;
   if (contribution.counts && !contribution.carried) servedAddresses.own += by;
-  for (const ip of contribution.here) {
-    const count = (servedAddresses.here.get(ip) ?? 0) + by;
-    if (count === 0) servedAddresses.here.delete(ip);
-    else servedAddresses.here.set(ip, count);
+}
+
+/** Addresses come in order, so the two lists mostly begin alike. */
+function countAddresses(
+  { here }: ServedAddresses,
+  before: readonly string[],
+  after: readonly string[],
+): void {
+  let alike = 0;
+  while (alike < before.length && before[alike] === after[alike]) alike += 1;
+  for (const ip of after.slice(alike)) here.set(ip, (here.get(ip) ?? 0) + 1);
+  for (const ip of before.slice(alike)) {
+    const count = here.get(ip)! - 1;
+    if (count === 0) here.delete(ip);
+    else here.set(ip, count);
   }
 }
 

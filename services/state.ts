@@ -176,7 +176,7 @@ export function createHolder(options: HolderOptions): Holder {
       handed: null,
     },
     fallbackTtl: options.ttl,
-    bulk: options.bulk ?? { provisionalFrom: 500, membersPerEvent: 400 },
+    bulk: options.bulk ?? { provisionalFrom: 500, membersPerEvent: 200 },
     localGroups: new Map(),
     servedAddresses: newServedAddresses(),
     dirty: newDirtyGroups(),

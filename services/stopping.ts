@@ -124,14 +124,9 @@ export function stopDependents(
 /** Kills the group's leftover services that the document no longer names. */
 export function clearAway(local: LocalGroup, context: GroupContext): HolderAction[] {
   const actions: HolderAction[] = [];
-  for (const member of local.members) {
+  for (const member of local.members.filter(({ spec }) => spec === null)) {
     const { resource } = member;
-    if (
-      member.spec !== null ||
-      !needsUndoing(resource) ||
-      resource.undoing !== null ||
-      context.now < resource.retryAt
-    ) {
+    if (!needsUndoing(resource) || resource.undoing !== null || context.now < resource.retryAt) {
       continue;
     }
     const id = context.nextId();

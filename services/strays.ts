@@ -17,6 +17,9 @@ export interface Stray {
 /** Between tries of a removal that failed. */
 const RETRY_MS: Millis = 1000;
 
+/** A daemon that has crashed may leave thousands (M7). */
+const REMOVALS_MAX = 100;
+
 export const newStray = (ip: string, prefix: number, origin: string): Stray => ({
   ip,
   prefix,
@@ -33,8 +36,12 @@ export function removeStrays(
   nextId: () => number,
 ): HolderAction[] {
   const actions: HolderAction[] = [];
+  let room = REMOVALS_MAX;
   for (const stray of strays) {
+    if (stray.removing !== null) room -= 1;
+    if (room <= 0) break;
     if (stray.removing !== null || now < stray.retryAt || keep(stray)) continue;
+    room -= 1;
     stray.removing = nextId();
     const { ip, prefix, origin } = stray;
     const text = `${ip}/${prefix}, ${origin}, is not this node's to serve: removing it`;
@@ -51,7 +58,7 @@ export function strayEnded(
   end: { readonly ok: boolean },
   now: Millis,
 ): readonly Stray[] {
-  if (end.ok) return strays.filter((other) => other !== stray);
+  if (end.ok) return strays.toSpliced(strays.indexOf(stray), 1);
   stray.removing = null;
   stray.retryAt = now + RETRY_MS;
   return strays;

@@ -1,7 +1,7 @@
 /** One node's view of the ledger. It is a copy, since the replica's object must not be kept across events. */
 
 import type { NodeId } from "../consensus/core/types.ts";
-import { exclusiveTo } from "../consensus/ledger/addressoptions.ts";
+import { macsOf } from "../consensus/ledger/addressoptions.ts";
 import { FIRST_LEVEL, levelOf } from "../consensus/ledger/levels.ts";
 import { currentSession, needsGuard } from "../consensus/ledger/query.ts";
 import { inSubnet } from "../consensus/ledger/subnet.ts";
@@ -135,15 +135,17 @@ const sameView = (a: LedgerView, b: LedgerView): boolean =>
   a.peers === b.peers;
 
 function namesOf(document: ClusterDocument | null): Pick<LedgerView, "groups" | "addresses" | "owners"> {
-  const groups = document?.groups ?? [];
-  const owned = groups.flatMap((spec) =>
-    addressesOf(spec).map(({ ip }): [string, GroupName] => [ip, spec.name]),
-  );
-  return {
-    groups: new Map(groups.map((spec) => [spec.name, spec])),
-    addresses: new Set(groups.flatMap(exclusiveTo)),
-    owners: new Map(owned),
-  };
+  const specs = document?.groups ?? [];
+  const owners = new Map<string, GroupName>();
+  const addresses = new Set<string>();
+  for (const spec of specs) {
+    for (const { ip } of addressesOf(spec)) {
+      owners.set(ip, spec.name);
+      addresses.add(ip);
+    }
+    for (const mac of macsOf(spec)) addresses.add(mac);
+  }
+  return { groups: new Map(specs.map((spec) => [spec.name, spec])), addresses, owners };
 }
 
 function leasesOf(

@@ -3,6 +3,8 @@
  * what the store and the compiler have freed. An idle daemon has no timer for this.
  */
 import { trimMemory } from "../../network/kernel/syscalls.ts";
+import type { EventLoop } from "../loop.ts";
+import { expectBulkWork } from "./v8flags.ts";
 
 const PERIOD_MS = 15_000;
 /** More changes than this in a period are load. */
@@ -26,4 +28,19 @@ export function trimAfterLoad(loop: { onChange(listener: () => void, eachLock: b
     changes += 1;
     if (periodsLeft === 0 && changes > CHANGES_AT_REST) look();
   }, true);
+}
+
+const MANY_MEMBERS = 500;
+
+/** Trades memory for speed while the document is large. */
+export function followDocumentSize(loop: Pick<EventLoop, "onChange" | "ledger">): void {
+  let seen = 0;
+  const look = (): void => {
+    const { revision, document } = loop.ledger();
+    if (revision === seen || document === null) return;
+    seen = revision;
+    expectBulkWork(document.groups.reduce((sum, { members }) => sum + members.length, 0) >= MANY_MEMBERS);
+  };
+  look();
+  loop.onChange(look);
 }

@@ -44,7 +44,7 @@ import { bootId as readBootId } from "../machine/withdraw.ts";
 import type { NodeParts } from "../parts.ts";
 import { type FollowedPaths, followPaths } from "../paths/follow.ts";
 import { staleFileWarnings, withCurrentAddresses } from "../paths/stalefiles.ts";
-import { trimAfterLoad } from "../process/memory.ts";
+import { followDocumentSize, trimAfterLoad } from "../process/memory.ts";
 import { keepNotifying, type ServiceManager } from "../process/servicemanager.ts";
 import { reportRemoval } from "../removal.ts";
 import { awaitAdoption } from "../restart/handover.ts";
@@ -158,6 +158,7 @@ export async function assemble(
     `leaseholdd ${self} is up, version ${version()}; ${file.guard === "on" ? guard.detail : "the guard is OFF"}`,
   );
   trimAfterLoad(loop);
+  followDocumentSize(loop);
   manager.ready(`${self} is up`);
   const stopNotifying = keepNotifying(manager, loop, () => summaryOf(replica, self));
 
@@ -277,7 +278,7 @@ function nodeParts(deps: StartDeps, opened: Opened): NodeParts {
     snapshots: new Snapshots({
       store,
       feed: (event) => loop.toReplica(event),
-      beforeSaving: () => audit.flush(),
+      beforeSaving: () => loop.linesWritten().then(() => audit.flush()),
       failed: (error) => {
         if (!ending.aborted) onPoisoned(messageOf(error));
       },

@@ -70,6 +70,7 @@ export class Audit {
   #waiting: string[] = [];
   /** The last index in the file. Entries replayed at a start are not written again. */
   #last: number;
+  readonly #lastAtStart: number;
   #newest: number;
   #writing: Promise<void> = Promise.resolve();
   readonly #bounds: AuditBounds;
@@ -78,13 +79,16 @@ export class Audit {
     this.#path = path;
     this.#bounds = bounds;
     this.#last = last;
+    this.#lastAtStart = last;
     this.#newest = last;
     this.#failed = failed;
   }
 
   /** Buffers one decision. */
   note(line: AuditLine): void {
-    if (line.index <= this.#last || (line.event !== null && !worthKeeping(line.event))) return;
+    // A flush may fall between two decisions of one entry.
+    const isKnown = line.index <= (line.event === null ? this.#last : this.#lastAtStart);
+    if (isKnown || (line.event !== null && !worthKeeping(line.event))) return;
     this.#newest = line.index;
     this.#waiting.push(
       `${JSON.stringify(line, (_key, value) => (typeof value === "bigint" ? `${value}` : value))}\n`,

@@ -78,6 +78,7 @@ export function openPacketSocket(iface: string, protocol: number): PacketSocket 
     throw error;
   }
   const buffer = Buffer.alloc(65_536);
+  let known = { number: -1, text: "" };
   let watch: Watch | null = null;
   let open = true;
   const socket: PacketSocket = {
@@ -85,7 +86,9 @@ export function openPacketSocket(iface: string, protocol: number): PacketSocket 
     card: iface,
     get mac() {
       if (open) askName();
-      return macText(name.subarray(12, 18));
+      const number = name.readUIntBE(12, 6);
+      if (number !== known.number) known = { number, text: macText(name.subarray(12, 18)) };
+      return known.text;
     },
     send(frame) {
       sendTo(fd, frame, null, `sending a frame of ${frame.length} bytes on ${iface}`);

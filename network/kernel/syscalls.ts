@@ -247,11 +247,13 @@ export function interfaceIndex(name: string): number {
 }
 
 const ifreq = Buffer.alloc(40);
+let nameInIfreq: string | null = null;
 
 /** As `interfaceIndex`, through any open socket. That saves opening and closing one for each address. */
 export function interfaceIndexBy(fd: number, name: string): number {
   const SIOCGIFINDEX = 0x8933;
-  const fits = ifreq.fill(0).write(name) < 16;
+  const fits = name === nameInIfreq || ifreq.fill(0).write(name) < 16;
+  nameInIfreq = fits ? name : null;
   return fits && c.askInterface(fd, SIOCGIFINDEX, ifreq) === 0 ? ifreq.readInt32LE(16) : interfaceIndex(name);
 }
 
