@@ -77,10 +77,10 @@ export class Upkeep {
 
   /** Adds an address in the subnet of `carrier`. Returns the interface that has it. */
   add(carrier: string, ip: string, prefix: number, setup = this.#usualSetup(ip)): string {
+    const card = this.#onStandby.placeOf(ip) ?? carrier;
     // The macvlan and the routes would land in the default VRF.
     if (setup !== undefined && hasRoutes(setup) && findLink(this.#socket, card)?.inVrf)
       throw new LeaseholdError("kernel", `${card} is in a VRF; remove mac, routes and source from ${ip}`);
-    const card = this.#onStandby.placeOf(ip) ?? carrier;
     this.#lost.returned(ip);
     if (setup?.mac) this.#links.add({ ip, prefix }, setup.mac, card);
     else this.#onStandby.add(card, ip, prefix);
