@@ -64,7 +64,7 @@ export class PeerListener {
   readonly #options: ListenOptions;
   /** It gets sockets that have passed TLS and the certificate check, so HTTP/2 sees only bytes from peers. */
   readonly #server = createServer({ settings: { maxConcurrentStreams: 8 } });
-  readonly #listening = new Map<string, NetServer>();
+  readonly #listening = new Map<string, { readonly server: NetServer; readonly host: string }>();
   readonly #sockets = new Set<TLSSocket>();
   readonly #inbound = new Map<NodeId, { call: AcceptedStream; incarnation: Incarnation }[]>();
   readonly #retries = new Set<NodeJS.Timeout>();
@@ -108,11 +108,21 @@ export class PeerListener {
     await this.#listen(address);
   }
 
+  /** Listens anew at link-local addresses that have gone to another interface. */
+  followMoves(): void {
+    for (const [address, { server, host }] of this.#listening) {
+      if (this.#closed || host === this.#options.hostOf(address)) continue;
+      server.close();
+      this.#listening.delete(address);
+      void this.#listen(address);
+    }
+  }
+
   async close(): Promise<void> {
     this.#closed = true;
     for (const timer of this.#retries) clearTimeout(timer);
     const closing = [...this.#listening.values()].map(
-      (server) => new Promise<void>((resolve) => server.close(() => resolve())),
+      ({ server }) => new Promise<void>((resolve) => server.close(() => resolve())),
     );
     for (const socket of this.#sockets) socket.destroy();
     await Promise.all(closing);
@@ -143,7 +153,7 @@ export class PeerListener {
       };
       server.listen(where, () => {
         if (this.#closed) server.close();
-        else this.#listening.set(address, server);
+        else this.#listening.set(address, { server, host: where.host });
         resolve(null);
       });
     });

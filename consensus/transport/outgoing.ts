@@ -59,6 +59,7 @@ interface Attempt {
   readonly stream: DialledStream;
   readonly path: number;
   readonly address: string;
+  /** With its zone, if it is link-local. */
   readonly source: string | undefined;
 }
 
@@ -89,11 +90,11 @@ export class OutgoingStream {
   }
 
   /** Dials again if either end has a new address. The old stream carries messages until the new one is up. */
-  readdress(peer: Peer): void {
+  readdress(peer: Peer = this.#options.peer): void {
     this.#options = { ...this.#options, peer };
     if (this.#active === null) return;
     const { path, address, source } = this.#active;
-    if (address !== peer.addresses[path] || source !== this.#options.sourceOf(path)) this.#dial();
+    if (address !== peer.addresses[path] || source !== this.#sourceOf(path)) this.#dial();
   }
 
   start(): void {
@@ -157,6 +158,11 @@ export class OutgoingStream {
     return this.#options.peer.node;
   }
 
+  #sourceOf(path: number): string | undefined {
+    const ip = this.#options.sourceOf(path);
+    return ip && this.#options.hostOf(ip, path);
+  }
+
   #flush(): void {
     this.#flushing = false;
     const stream = this.#active?.stream;
@@ -195,9 +201,9 @@ export class OutgoingStream {
     const path = this.#nextPath % peer.addresses.length;
     const address = peer.addresses[path];
     if (address === undefined) return;
-    const source = this.#options.sourceOf(path);
+    const source = this.#sourceOf(path);
     const stream = new DialledStream({
-      source: source && this.#options.hostOf(source, path),
+      source,
       self,
       peer: peer.node,
       address: this.#options.hostOf(address, path),

@@ -66,6 +66,8 @@ export interface OpenPeerStreams extends PeerStreams {
   dropSources(): readonly Dropped[];
   /** Listens at one more address, and retries while the machine lacks it. */
   listenAt(ip: string): Promise<void>;
+  /** Listens and dials anew where a link-local address has gone to another interface. */
+  followMoves(): void;
   status(): ReadonlyMap<NodeId, OutgoingStatus>;
   /** From now on peers that cannot be reached are dialled seldom; one that dials us is still dialled at once. */
   seldom(): void;
@@ -177,6 +179,10 @@ export async function openPeerStreams(options: PeerStreamOptions): Promise<OpenP
     send: (to, envelope) => outgoing.get(to)?.send(envelope),
     setPeers,
     listenAt: (ip) => listener.add(ip),
+    followMoves: () => {
+      listener.followMoves();
+      for (const stream of outgoing.values()) stream.readdress();
+    },
     poke: () => {
       for (const stream of outgoing.values()) stream.poke();
     },

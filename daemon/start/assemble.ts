@@ -393,7 +393,7 @@ async function startWatchers(deps: StartDeps, opened: Opened, parts: NodeParts) 
 
 function startPolling({ file, log }: StartDeps, opened: Opened): () => void {
   const { replica, document, condition, machine } = opened;
-  const { heartbeats, keyring, afterHeartbeat } = opened.transports;
+  const { heartbeats, streams, events, keyring, afterHeartbeat } = opened.transports;
   return directPolling({
     self: file.node,
     cards: file.cards,
@@ -412,6 +412,8 @@ function startPolling({ file, log }: StartDeps, opened: Opened): () => void {
     toStatus: (report) => {
       condition.polled(report);
       heartbeats.rejoin();
+      streams.followMoves();
+      events.emit("addresses");
     },
     warn: (text) => log.warn(text),
   });

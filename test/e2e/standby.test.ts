@@ -233,6 +233,8 @@ story("link-local and IPv6 multicast paths follow a local switch, and the switch
     await sleep(timing.suspectAfter);
     for (const node of names) await hearsMulticast(node);
     await cluster.bring(holder, "gamma");
+    const listening = await run(inside(lab.node("alpha").namespace, ["ss", "-ltn"]));
+    assert.equal(listening.split(`%${iface}:`).length - 1, 2, "the ports for peers and for the API");
   }
   const lines = names.flatMap((node) => cluster.log(node, since)).map(({ msg }) => msg);
   assert.deepEqual(
