@@ -129,6 +129,8 @@ function whyNoProof({ settle }: RemoteDeviceSpec, { name, actions, isolates }: M
     return `has no action "${lacking}", so it proves no stop (R8); use another agent`;
   if (isolates)
     return "cuts a machine off and leaves it running, which proves no stop (R8); use a power agent";
+  if (name === "fence_lpar")
+    return 'reads states such as "Error" as off, which proves no stop (R8); use a watchdog or another agent';
   if (name === "fence_sbd" && settle === undefined)
     return "reads as off before the machine has stopped (R8); set settle to the msgwait of `sbd dump`";
   return null;
