@@ -1,4 +1,5 @@
 /** `leasehold firewall`: nftables rules that restrict the heartbeat and peer ports to the cluster's nodes. */
+import { spawnSync } from "node:child_process";
 import type { Command } from "commander";
 import { LeaseholdError, messageOf } from "../errors.ts";
 import { type Where, withCluster } from "./connect.ts";
@@ -84,7 +85,8 @@ export function addFirewall(program: Command): void {
       "--clients <network...>",
       "networks, such as 10.0.0.0/8, that may reach the API; else everybody may",
     )
-    .action(async (options: { cluster?: string; clients?: string[] }) => {
+    .option("--install", "load the rules on this machine, until its next boot")
+    .action(async (options: { install?: boolean; cluster?: string; clients?: string[] }) => {
       const { document, ports } = await clusterFile(
         program.opts<{ config: string }>().config,
         options.cluster,
@@ -98,18 +100,32 @@ export function addFirewall(program: Command): void {
       }
       const nodes =
         options.cluster === undefined
-          ? await withNodesInForce(program.opts(), document.nodes)
+          ? await withNodesInForce(program.opts(), document.nodes, options.install === true)
           : document.nodes;
       const plan = { cluster: document.cluster, nodes, ports, clients };
-      process.stdout.write(renderFirewall(plan));
+      if (options.install) install(renderFirewall(plan));
+      else process.stdout.write(renderFirewall(plan));
     });
+}
+
+function install(rules: string): void {
+  const env = { PATH: `${process.env.PATH}:/usr/sbin:/sbin` };
+  const { status, stderr, error } = spawnSync("nft", ["-f", "-"], { input: rules, encoding: "utf8", env });
+  if (status !== 0) {
+    const why = stderr?.trim() || messageOf(error);
+    throw new LeaseholdError(
+      "refused",
+      `the rules were not loaded, which needs root and the program nft: ${why}`,
+    );
+  }
+  process.stdout.write(`The table inet ${TABLE} is loaded until the next boot.\n`);
 }
 
 /**
  * Adds the nodes of the revision in force, which the bootstrap document alone would lock out. The bootstrap
  * nodes stay, because that file may list a node that is about to join.
  */
-async function withNodesInForce(where: Where, bootstrap: FirewallPlan["nodes"]) {
+async function withNodesInForce(where: Where, bootstrap: FirewallPlan["nodes"], installs: boolean) {
   const { readDocument } = await import("../configuration/cluster.ts");
   const { invalid, parseYaml } = await import("../configuration/yaml.ts");
   const known = new Map(bootstrap.map(({ name, addresses }) => [name, addresses]));
@@ -122,6 +138,10 @@ async function withNodesInForce(where: Where, bootstrap: FirewallPlan["nodes"]) 
         known.set(name, [...new Set([...(known.get(name) ?? []), ...addresses])]);
     });
   } catch (error) {
+    if (installs) {
+      const text = "the rules could lock out nodes that were added; start the daemon or use --cluster FILE";
+      throw new LeaseholdError("refused", `${text}. The document in force is unknown: ${messageOf(error)}`);
+    }
     // Rules are often made before the daemon's first start, so this is not a failure.
     process.stderr.write(
       "leasehold: these rules admit only the nodes of the bootstrap document. If nodes were added since, " +

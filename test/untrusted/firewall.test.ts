@@ -57,6 +57,18 @@ test("nft takes the rules, with and without clients, with one family or both, tw
   assert.equal(listed.trim(), "table inet leasehold_firewall", "a repetition replaces");
 });
 
+test("--install loads the rules, and says so if nft refuses them", async () => {
+  const file = join(folder, "install.yaml");
+  writeFileSync(file, "cluster: shop\nnodes: [{name: alpha, addresses: [10.66.0.77]}]\ngroups: []\n");
+  const command = [process.execPath, CLI, "firewall", "--cluster", file, "--install"];
+  await run(inside(node, command));
+  assert.match(await run(inside(node, ["nft", "list", "ruleset"])), /10.66.0.77/);
+  const refused = await tryRun(
+    inside(node, ["setpriv", "--bounding-set=-net_admin", "--inh-caps=-net_admin", ...command]),
+  );
+  assert.match(`${refused.status} ${refused.stderr}`, /^1 .*were not loaded/);
+});
+
 /**
  * Listens in the node's namespace and prints each sender. When stdin closes, it prints the rest and exits.
  */
