@@ -28,6 +28,7 @@ import {
   interfaceIn,
   isUsable,
   listed,
+  presentWarnings,
 } from "./interfaces.ts";
 import { launch } from "./launch.ts";
 import type { Applicant, Offer } from "./messages.ts";
@@ -131,6 +132,7 @@ function choosePaths(all: readonly FoundInterface[], floating: readonly Cidr[]):
   );
   if (ranked.length === 0) throw refused(`no interface is up and has a stationary address. ${listed(all)}`);
   print(listed(all));
+  for (const warning of presentWarnings(all, floating)) print(warning);
   return ranked.filter((each) => interfaceIn(ranked, each.addresses[0]!.ip) === each);
 }
 

@@ -105,6 +105,18 @@ export function carrierOf(all: readonly FoundInterface[], floating: Cidr): Found
   );
 }
 
+/** Not a refusal: a change from another program begins like this. */
+export const presentWarnings = (all: readonly FoundInterface[], floating: readonly Cidr[]): string[] =>
+  all.flatMap(({ name, unused = [] }) =>
+    unused
+      .filter((own) => floating.some(({ ip }) => ip === own.ip))
+      .map(
+        (own) =>
+          `Warning: ${name} has ${own.ip} already. Stop the program that manages it, such as keepalived, or take ` +
+          `it out of the system's network settings and run: ip addr del ${formatCidr(own)} dev ${name}`,
+      ),
+  );
+
 export function describeInterface({ name, up, addresses, fromDhcp }: FoundInterface): string {
   if (addresses.length === 0) return `${name} has no IPv4 address`;
   const has = `${name} has ${addresses.map(formatCidr).join(", ")}`;

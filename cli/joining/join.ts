@@ -5,7 +5,14 @@ import { founded, joined, reportFounding, waitUntil } from "./arrival.ts";
 import { CODE_VALID_MS, parseCode } from "./code.ts";
 import { type Conversation, refused } from "./conversation.ts";
 import { type Bundle, freePlaces, install, type MachineOptions, nodeFileOf, ownName } from "./files.ts";
-import { carrierOf, type FoundInterface, findInterfaces, interfaceIn, listed } from "./interfaces.ts";
+import {
+  carrierOf,
+  type FoundInterface,
+  findInterfaces,
+  interfaceIn,
+  listed,
+  presentWarnings,
+} from "./interfaces.ts";
 import { launch } from "./launch.ts";
 import type { Applicant, Offer } from "./messages.ts";
 import { readPower } from "./power.ts";
@@ -28,6 +35,7 @@ export async function join(target: string, options: JoinOptions): Promise<void> 
   const { conversation, offer } = await visit(target, code);
   try {
     const witness = offer.witness || options.witness === true;
+    for (const warning of presentWarnings(interfaces, offer.floating)) print(warning);
     const carriers = witness ? [] : offer.floating.map((address) => carrierOf(interfaces, address));
     const addresses = addressesOn(offer, interfaces, conversation.local);
     const applicant = { ...(await introduce(offer, options)), witness, addresses };

@@ -11,7 +11,7 @@ import type { Conversation } from "../../cli/joining/conversation.ts";
 import type { Bundle } from "../../cli/joining/files.ts";
 import { showFile } from "../../cli/joining/files.ts";
 import { Gathering } from "../../cli/joining/gathering.ts";
-import { carrierOf, findInterfaces } from "../../cli/joining/interfaces.ts";
+import { carrierOf, findInterfaces, presentWarnings } from "../../cli/joining/interfaces.ts";
 import type { Applicant, Offer } from "../../cli/joining/messages.ts";
 import { documentOf, type Plan } from "../../cli/joining/plan.ts";
 import { readPower } from "../../cli/joining/power.ts";
@@ -163,6 +163,13 @@ test("a tunnel, a bridge's port and a further subnet are refused with their real
   assert.throws(() => findInterfaces(["eth0"], links), /port of br0/);
   const floating = { ip: "10.0.0.100", prefix: 24 };
   assert.throws(() => carrierOf(findInterfaces(undefined, links), floating), /further subnet of br0/);
+});
+
+test("a floating address that the machine has already, as under keepalived, is a warning", () => {
+  const at = (host: number) => ({ ip: `10.0.0.${host}`, prefix: 24 });
+  const eth0 = { name: "eth0", up: true, addresses: [at(1)], unused: [at(100)], fromDhcp: false };
+  assert.deepEqual(presentWarnings([eth0], [at(101)]), []);
+  assert.match(presentWarnings([eth0], [at(100)]).join(), /ip addr del 10.0.0.100\/24 dev eth0/);
 });
 
 test("each machine of a pair has its own BMC, and no password is in the document or an argument", async () => {
