@@ -1,5 +1,6 @@
 /** Turns the options of a floating address into what the machine thread needs. Pure. */
 import { macOf } from "../consensus/ledger/addressoptions.ts";
+import { isAddress } from "../consensus/ledger/subnet.ts";
 import type { AddressMember, ClusterDocument, MemberSpec } from "../consensus/ledger/types.ts";
 import type { AddressSetup } from "../network/port.ts";
 import type { GroupContext } from "./localgroup.ts";
@@ -24,11 +25,13 @@ export function withSetup<Action>(
   return { ...action, setup };
 }
 
-/** Link-local addresses need no route. */
-const clusterHosts = ({ nodes, arbitration }: ClusterDocument): string[] =>
-  [...nodes.flatMap(({ addresses }) => addresses), ...(arbitration?.targets ?? [])].filter(
-    (ip) => !/^fe[89ab]/.test(ip),
-  );
+/** Link-local addresses need no route, and a device's host name gets none. */
+const clusterHosts = ({ nodes, arbitration, devices = [] }: ClusterDocument): string[] =>
+  [
+    ...nodes.flatMap(({ addresses }) => addresses),
+    ...(arbitration?.targets ?? []),
+    ...devices.flatMap((device) => (device.type === "lab" ? [] : (device.address ?? []))),
+  ].filter((ip) => isAddress({ ip, prefix: 32 }) && !/^fe[89ab]/.test(ip));
 
 /** Whether the gate covers the address's MAC address, if it has one (E2). */
 export function isMacGated(spec: AddressMember, context: GroupContext): boolean {

@@ -2,7 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { AddressOptions } from "../../consensus/ledger/addressoptions.ts";
+import { withSetup } from "../../services/addresssetup.ts";
 import { advance } from "../../services/holder.ts";
+import type { GroupContext } from "../../services/localgroup.ts";
 import type { HolderAction } from "../../services/types.ts";
 import { awaits, fails, phaseOf, serving } from "./serving.ts";
 import { address, addressOf, spec, type World } from "./world.ts";
@@ -77,6 +79,13 @@ test("new options reach the machine without a stop, and only the first announcem
   };
   assert.deepEqual(announcedAfter(300)?.refresh, ["10.0.0.254"]);
   assert.deepEqual(announcedAfter(9700)?.refresh, []);
+});
+
+test("a holder whose gate has closed still reaches its fence devices: source does not apply to them", () => {
+  const devices = ["10.0.0.50", "pdu.example"].map((host) => ({ type: "wti", address: host }));
+  const context = { document: { nodes: [], devices } } as unknown as GroupContext;
+  const member = { type: "address", name: "ip", ip: IP, prefix: 24, options: { source: true } } as const;
+  assert.deepEqual(withSetup({ setup: { exempt: [""] } }, member, context).setup.exempt, ["10.0.0.50"]);
 });
 
 function claimed(options: AddressOptions | undefined, answer: string | null): World {
