@@ -139,6 +139,8 @@ story(
     const [first, connections] = [await token(), await openConnections(lab, "beta")];
     try {
       await cluster.reload("beta");
+      await cluster.settled(60_000);
+      assert.ok(!cluster.log("beta", 0).some(({ msg }) => msg.includes(`has taken ${FLOATING}`)));
       for (const [port, left] of [
         [standbyPort("beta"), "lan0"],
         [primaryPort("beta"), STANDBY],

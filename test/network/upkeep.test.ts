@@ -77,9 +77,14 @@ const everyRoute = (): string =>
 const AT_FIRST = everyRoute();
 
 /** After the test, the addresses are removed, and nothing of them may be left. */
-function holder(t: TestContext, takeovers: readonly MacTakeover[] = []) {
+function holder(
+  t: TestContext,
+  takeovers: readonly MacTakeover[] = [],
+  cards: readonly NetworkInterface[] = [],
+) {
   const state = { carrier: "lan0", claims: [] as string[] };
   const upkeep = new Upkeep({
+    cards,
     addresses,
     announcer,
     takeovers,
@@ -120,6 +125,27 @@ for (const { v, ip, prefix, here, peer, far, any } of [
   });
 
   for (const mac of [null, MAC]) {
+    test(`L2: IPv${v}${mac ? " on a macvlan" : ""}: onStandby follows the standby and its failback`, (t) => {
+      const cards = [{ ...LAN, standby: { name: "lan1", addresses: [], backAfter: null, takes: [ip] } }];
+      const { upkeep, remove } = holder(t, [], cards);
+      const setup = mac === null ? undefined : OWN;
+      const placeWhen = (standbyFault: string): string => {
+        const polled = { fault: "", standby: "lan1", standbyFault, switched: false };
+        upkeep.polled([{ card: "lan0", up: true, gone: false, polled }]);
+        assert.match(routeTo(peer), new RegExp(`dev lan0 .*src ${here} `));
+        for (const { card } of addresses.find(new Set([ip])))
+          assert.match(routeTo(`${peer} from ${ip}`), new RegExp(`dev ${card} `));
+        return show(`-br addr show to ${ip}`).match(/lan\d/g)?.join() ?? "";
+      };
+      upkeep.add("lan0", ip, prefix, setup);
+      assert.deepEqual(["", "no carrier", ""].map(placeWhen), ["lan1", "lan0", "lan0"]);
+      remove(ip, setup);
+      upkeep.add("lan0", ip, prefix, setup);
+      assert.equal(placeWhen(""), "lan1");
+      for (const placed of addresses.find(new Set([ip]))) addresses.removePlaced(placed);
+      assert.equal(placeWhen("no carrier"), "", "what the sweeper has removed stays away");
+    });
+
     test(`IPv${v}${mac ? " on a macvlan" : ""}: removed routes and source return`, async (t) => {
       const { upkeep } = holder(t);
       const setup = { ...PLAIN, mac, routes, source: true, exempt: [`${peer}1`] };
