@@ -17,6 +17,7 @@ export class GroupCodec {
   readonly #bytes = new WeakMap<GroupSpec, Uint8Array>();
   /** The groups of the last large document, by their bytes. */
   #known = new Map<string, GroupSpec>();
+  #last: readonly GroupSpec[] = [];
 
   constructor(encode: (group: GroupSpec) => Uint8Array, decode: (bytes: Uint8Array) => GroupSpec) {
     this.#encode = encode;
@@ -28,8 +29,8 @@ export class GroupCodec {
     return this.#bytes.get(group) ?? this.#encode(group);
   }
 
-  /** Afterwards a large document is cheap to encode, and to decode again. */
-  *decode(encoded: readonly Uint8Array[]): Steps<GroupSpec[]> {
+  /** Afterwards a large document is cheap to encode, and decoding it again gives the same list. */
+  *decode(encoded: readonly Uint8Array[]): Steps<readonly GroupSpec[]> {
     if (!isLarge(encoded)) return encoded.map((bytes) => this.#decode(bytes));
     const known = new Map<string, GroupSpec>();
     const groups: GroupSpec[] = [];
@@ -46,6 +47,8 @@ export class GroupCodec {
       groups.push(group);
     }
     this.#known = known;
-    return groups;
+    if (groups.length !== this.#last.length || groups.some((group, i) => group !== this.#last[i]))
+      this.#last = groups;
+    return this.#last;
   }
 }

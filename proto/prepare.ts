@@ -2,7 +2,7 @@
  * Fills the caches for a large document in steps, before the replica gets it. The replica decodes, encodes and
  * applies an entry in one turn. No result depends on this preparation.
  */
-import { factsOf } from "../consensus/ledger/document.ts";
+import { overlapOf } from "../consensus/ledger/document.ts";
 import { eachGroup, type Steps } from "../consensus/ledger/steps.ts";
 import type { ClusterDocument, GroupSpec } from "../consensus/ledger/types.ts";
 import { groupCodec } from "./document.ts";
@@ -40,8 +40,8 @@ const commandsIn = ({
     .filter(({ length }) => length >= LARGE_DOCUMENT_BYTES)
     .flatMap((entry) => LedgerEntry.decode(entry).batch?.commands ?? []);
 
-function* prepareGroups(encoded: readonly Uint8Array[]): Steps<GroupSpec[]> {
+function* prepareGroups(encoded: readonly Uint8Array[]): Steps<readonly GroupSpec[]> {
   const groups = yield* groupCodec.decode(encoded);
-  yield* eachGroup(groups, factsOf);
+  yield* overlapOf(groups);
   return groups;
 }

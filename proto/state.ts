@@ -28,7 +28,7 @@ const WHAT = "a snapshot of the ledger";
 /** Bound on one record, in bytes: a document is the largest. */
 const MAX_RECORD_BYTES = 16 * 1024 * 1024;
 /** About how long a piece is, in bytes; one record may be longer. */
-const PIECE_BYTES = 32 * 1024;
+const PIECE_BYTES = 8 * 1024;
 
 /** Caches the encoding of each revision, which is immutable. */
 const revisions = new WeakMap<ClusterDocument, { readonly of: Revision; readonly bytes: Uint8Array }>();

@@ -2,6 +2,7 @@
 import { exclusiveTo, macsOf, optionsFault } from "./addressoptions.ts";
 import { checkFault } from "./checks.ts";
 import { disksOf } from "./disks.ts";
+import { atOnce, eachGroup, type Steps } from "./steps.ts";
 import { isAddress, sameAddressKey } from "./subnet.ts";
 import {
   addressesOf,
@@ -70,21 +71,37 @@ function faultOf(document: ClusterDocument): string | null {
     timingFault(document.timing) ??
     firstOf(document.groups, (group) => groupFault(group, nodes, witnesses)) ??
     twice("node", document.nodes, (n) => n.name) ??
-    twice("group", document.groups, (g) => g.name) ??
-    repeated(
-      "address",
-      document.groups.map((group) => factsOf(group).addresses),
-    ) ??
-    repeated(
-      "MAC address",
-      document.groups.map((group) => factsOf(group).macs),
-    ) ??
-    repeated(
-      "unit",
-      document.groups.map((group) => factsOf(group).units),
-    ) ??
-    sharedDisk(document.groups)
+    atOnce(overlapOf(document.groups))
   );
+}
+
+const overlaps = new WeakMap<readonly GroupSpec[], string | null>();
+
+/** The first thing that two groups have in common and must not. Cached, so that it can be found ahead in steps. */
+export function* overlapOf(groups: readonly GroupSpec[]): Steps<string | null> {
+  const known = overlaps.get(groups);
+  if (known !== undefined) return known;
+  const fault =
+    twice("group", groups, (g) => g.name) ??
+    (yield* repeated("address", groups, "addresses")) ??
+    (yield* repeated("MAC address", groups, "macs")) ??
+    (yield* repeated("unit", groups, "units")) ??
+    sharedDisk(groups);
+  overlaps.set(groups, fault);
+  return fault;
+}
+
+function* repeated(
+  what: string,
+  groups: readonly GroupSpec[],
+  list: "addresses" | "macs" | "units",
+): Steps<string | null> {
+  const seen = new Set<string>();
+  let fault: string | null = null;
+  yield* eachGroup(groups, (group) => {
+    fault ??= twice(what, factsOf(group)[list], (key) => key, seen);
+  });
+  return fault;
 }
 
 /** Two groups may run on two nodes (X8). */
@@ -112,16 +129,16 @@ function firstOf<T>(values: readonly T[], fault: (value: T) => string | null): s
   return null;
 }
 
-const twice = <T>(what: string, values: readonly T[], keyOf: (value: T) => string): string | null =>
-  values.length < 2 ? null : repeated(what, [values.map(keyOf)]);
-
-function repeated(what: string, lists: readonly (readonly string[])[]): string | null {
-  const seen = new Set<string>();
-  for (const keys of lists) {
-    for (const key of keys) {
-      if (seen.has(key)) return `The ${what} ${key} appears twice.`;
-      seen.add(key);
-    }
+function twice<T>(
+  what: string,
+  values: readonly T[],
+  keyOf: (value: T) => string,
+  seen = new Set<string>(),
+): string | null {
+  for (const value of values) {
+    const key = keyOf(value);
+    if (seen.has(key)) return `The ${what} ${key} appears twice.`;
+    seen.add(key);
   }
   return null;
 }

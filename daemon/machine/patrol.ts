@@ -54,6 +54,8 @@ export async function patrol(
 ): Promise<{ close(): void }> {
   const interfaces = allInterfaceNames(file.cards);
   const block = createAddressBlock(file.node, interfaces, file.guard);
+  // An earlier daemon may have left a block.
+  let mayBlock = true;
   let found: readonly Finding[] = [];
   let outside: readonly Finding[] = [];
   const report = (): void =>
@@ -99,8 +101,12 @@ export async function patrol(
     onChange: (listener) => loop.onChange(listener),
     reserve,
     bar: (addresses) => {
+      // Even an empty change of the tables holds the engine up.
+      if (addresses.length === 0 && !mayBlock) return null;
       try {
+        mayBlock = true;
         block.set(addresses);
+        mayBlock = addresses.length > 0;
         return null;
       } catch (error) {
         return messageOf(error);

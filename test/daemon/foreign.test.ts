@@ -32,6 +32,15 @@ test("a floating address that another program has configured is reported, with a
   );
 });
 
+test("R15: among a thousand addresses the kernel is asked only to confirm a foreign one", async () => {
+  const many = Array.from({ length: 1000 }, (_, n) => `10.1.${n >> 8}.${n & 255}`);
+  const watched = () => [...many, "10.0.0.100"];
+  assert.equal((await findForeign(document, { ...sources(watched(), many), watched })).length, 1);
+  assert.deepEqual(await findForeign(document, { ...sources(many, many), watched }), []);
+  const addresses = () => assert.fail("the kernel was asked");
+  assert.deepEqual(await findForeign(document, { ...sources([], watched()), watched, addresses }), []);
+});
+
 test("what a crashed predecessor left is ours, and no finding", async () => {
   assert.deepEqual(await findForeign(document, sources(["10.0.0.1", "10.0.0.100"], ["10.0.0.100"])), []);
 });

@@ -44,7 +44,7 @@ noticedBy("holder/addressoptions", "services", [
   off("E3", "gateupkeep", ", ...macs]", "]"),
 ]);
 noticedBy("holder/addressoptions", "consensus", [
-  off("E4", "ledger/configure", "ip of exclusiveTo(group)", "ip of []"),
+  off("E4", "ledger/configure", "key of addresses.concat(macs)", "key of []"),
 ]);
 noticedBy("daemon/rotation", "daemon", [
   off("K1: at each moment", "operations/rotatekeys", "keys.confirm(node, state)", "true"),
