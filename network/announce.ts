@@ -107,11 +107,24 @@ export function createAnnouncer(): Announcer & { send(iface: string, frame: Buff
     return probing;
   }
 
+  const arpProber = perTurn((iface) => {
+    const probing = prober(iface, "arp");
+    return { probing, mac: probing.socket.mac };
+  });
+  const steadySender = perTurn((iface) => {
+    const socket = sender(iface);
+    return { socket, mac: socket.mac };
+  });
+
   return {
     send: (iface, frame) => sender(iface).send(frame),
     prepare(iface, ip) {
       firstFrame(sender(iface), ip);
       prober(iface, familyOf(ip) === 6 ? "solicitation" : "arp");
+    },
+    announceProvisional(iface, ip) {
+      const { socket, mac } = steadySender(iface);
+      socket.send(arpQuestion(mac, ip, ip));
     },
     announceOnce(iface, ip) {
       const socket = sender(iface);
@@ -125,10 +138,12 @@ export function createAnnouncer(): Announcer & { send(iface: string, frame: Buff
       for (const frame of frames) socket.send(frame);
     },
     async probe(iface, ip, window) {
-      const six = familyOf(ip) === 6;
-      const probing = prober(iface, six ? "solicitation" : "arp");
-      const { mac } = probing.socket;
-      return await probing.ask(six ? buildProbe(mac, ip) : probePacket(mac, ip), canonical(ip), window);
+      if (familyOf(ip) === 4) {
+        const { probing, mac } = arpProber(iface);
+        return await probing.ask(probePacket(mac, ip), ip, window);
+      }
+      const probing = prober(iface, "solicitation");
+      return await probing.ask(buildProbe(probing.socket.mac, ip), canonical(ip), window);
     },
     async answeredFor({ card, ip, mac, window, own }, neighbours) {
       if (familyOf(ip) === 6) return null;
@@ -162,6 +177,19 @@ export function createAnnouncer(): Announcer & { send(iface: string, frame: Buff
       senders.clear();
       probers.clear();
     },
+  };
+}
+
+/** Remembers the last result until this turn ends, which saves two system calls for each frame of a takeover. */
+function perTurn<Value>(find: (iface: string) => Value): (iface: string) => Value {
+  let last: { readonly iface: string; readonly value: Value } | null = null;
+  const forget = (): void => {
+    last = null;
+  };
+  return (iface) => {
+    if (last === null) queueMicrotask(forget);
+    if (last?.iface !== iface) last = { iface, value: find(iface) };
+    return last.value;
   };
 }
 

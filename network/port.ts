@@ -146,6 +146,8 @@ export interface Announcer {
   prepare?(iface: string, ip: string): void;
   /** Sends the first frame of a burst alone. */
   announceOnce?(iface: string, ip: string): void;
+  /** The same for an IPv4 address whose addition has changed no interface (M6). */
+  announceProvisional?(iface: string, ip: string): void;
   /** Sends one burst: gratuitous ARP requests and replies, or unsolicited neighbour advertisements. */
   announce(iface: string, ip: string): void;
   /**

@@ -411,7 +411,7 @@ const inOrder = (localGroups: ReadonlySet<LocalGroup>): LocalGroup[] =>
   localGroups.size < 2 ? [...localGroups] : [...localGroups].sort((a, b) => a.order - b.order);
 
 /** A group that has waited may no longer need the budget, so the budget alone bounds nothing (M7). */
-const WAITING_PER_EVENT = 64;
+const STEPS_OF_WAITING = 150;
 
 /** The next steps of these groups. Groups that have waited for the start budget go first. */
 function pursueAll(holder: Holder, localGroups: Set<LocalGroup>, now: Millis): HolderAction[] {
@@ -426,7 +426,7 @@ function pursueAll(holder: Holder, localGroups: Set<LocalGroup>, now: Millis): H
   for (const what of START_KINDS) {
     const isNext = isNextKind(dirty.waiting, what);
     for (const local of dirty.waiting[what]) {
-      if (!hasRoom(startBudget, what, isNext) || done.size >= WAITING_PER_EVENT) break;
+      if (!hasRoom(startBudget, what, isNext) || done.size + actions.length >= STEPS_OF_WAITING) break;
       if (!done.has(local)) step(local, isNext ? what : null);
     }
   }

@@ -3,9 +3,16 @@
  * for every address by ARP. `observe.ts` starts it. It prints "ready" and then one line of JSON.
  */
 import { readFileSync, writeSync } from "node:fs";
+import { wordFilter } from "../../network/kernel/filter.ts";
 import { ipBytes, macBytes } from "../../network/kernel/ipv4.ts";
 import { arpQuestion, ETH_P_ALL, ETH_P_ARP, openPacketSocket } from "../../network/kernel/packet.ts";
-import { enterNetworkNamespace, makeRoom, setRealtime, waitReadable } from "../../network/kernel/syscalls.ts";
+import {
+  enterNetworkNamespace,
+  interfaceIndex,
+  makeRoom,
+  setRealtime,
+  waitReadable,
+} from "../../network/kernel/syscalls.ts";
 import type { Observation, ObserverOptions } from "./observe.ts";
 
 const GIVE_UP_MS = 15_000;
@@ -19,6 +26,8 @@ enterNetworkNamespace(`/run/netns/${client.namespace}`);
 const arp = openPacketSocket(client.card, ETH_P_ARP);
 makeRoom(arp.fd, "receive", 64 << 20, "the observer's socket");
 const indexOf = new Map(ips.map((ip, index) => [ipBytes(ip).readUInt32BE(), index]));
+// Probes have no sender address. Reading them would take CPU from the successor.
+arp.filter(wordFilter(interfaceIndex(client.card), [28], [...indexOf.keys()]));
 const mac = macBytes(successor.cards.lan.mac).readUIntBE(0, 6);
 
 /** Notes the time of the successor's first ARP packet from each address, among those sent to `target`. */

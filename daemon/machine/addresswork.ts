@@ -33,7 +33,8 @@ export function add(
         else link = upkeep.add(link, ip, prefix, setup);
         provisionals?.remove(ip);
       });
-    if (problem === null && now() < deadline) attempt(() => announcer.announceOnce?.(link, ip));
+    if (problem === null && now() < deadline)
+      attempt(() => (provisional ? announcer.announceProvisional : announcer.announceOnce)?.(link, ip));
   }
   feed({ type: "done", action: id, ok: problem === null, detail: problem ?? "" });
 }

@@ -2,12 +2,13 @@
  * Moves work out of the silence of a planned move, to before it or after it. No safety rule is concerned: a
  * holder's ledger may always be stale (S3), and a proposal may always be slow.
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
-import { groupSpecOf } from "../../consensus/ledger/query.ts";
+import { groupSpecOf, isWitness } from "../../consensus/ledger/query.ts";
 import { addressesOf, type GroupName, type LedgerEvent } from "../../consensus/ledger/types.ts";
 import type { NodeParts } from "../parts.ts";
 import { Postponement } from "./postponement.ts";
-import { rehearse, rehearseTakeover } from "./rehearsal.ts";
+import { rehearse, rehearseMany, rehearseTakeover } from "./rehearsal.ts";
 
 const PREPARATION_MS: Millis = 40;
 const SILENCE_MS: Millis = 8;
@@ -15,6 +16,7 @@ const SILENCE_MS: Millis = 8;
 const PREPARED_FOR_MS: Millis = 1000;
 /** A daemon that has just become ready is busy, and may be in a handover. */
 const SETTLED_AFTER_MS: Millis = 500;
+const REHEARSAL_PAUSE_MS: Millis = 4;
 
 export class PlannedMoves {
   /** The holder learns of a Promise after this, and serves on while its successor prepares. */
@@ -23,6 +25,7 @@ export class PlannedMoves {
   readonly silence = new Postponement(SILENCE_MS);
   #preparedAt: Millis = Number.NEGATIVE_INFINITY;
   #hasRehearsed = false;
+  #hasRehearsedMany = false;
 
   /** A takeover has the same cold code, and gives little notice. So a daemon also rehearses after its start. */
   applied(event: LedgerEvent, parts: NodeParts): void {
@@ -34,6 +37,19 @@ export class PlannedMoves {
         prepareTakeover(parts);
         rehearseTakeover(parts.replica.ledger, parts.replica.session);
       }, SETTLED_AFTER_MS).unref();
+    }
+    if (event.type === "readied" && event.session.node === parts.self) void this.#rehearseMany(parts);
+  }
+
+  /** Once, on a node that waits as the successor of many groups. It ends when real work arrives. */
+  async #rehearseMany({ replica, holder, self }: NodeParts): Promise<void> {
+    await sleep(4 * SETTLED_AFTER_MS, null, { ref: false });
+    if (this.#hasRehearsedMany || isWitness(replica.ledger, self)) return;
+    const cards = holder.basis.cards.map(({ card }) => card);
+    for (const _ of rehearseMany(replica.ledger, replica.session, cards)) {
+      this.#hasRehearsedMany = true;
+      await sleep(REHEARSAL_PAUSE_MS, null, { ref: false });
+      if (holder.servedAddresses.wanting.size >= holder.bulk.provisionalFrom) return;
     }
   }
 

@@ -3,8 +3,10 @@
  * runs so rarely that V8 would otherwise compile it while the address is silent. Pure.
  */
 import type { NodeId } from "../../consensus/core/types.ts";
+import { copyLedger } from "../../consensus/ledger/copy.ts";
 import { groupSpecOf, tokenOf } from "../../consensus/ledger/query.ts";
-import type { Handoff, Lease, Ledger, SessionId } from "../../consensus/ledger/types.ts";
+import type { GroupName, Handoff, Lease, Ledger, SessionId } from "../../consensus/ledger/types.ts";
+import type { NetworkInterface } from "../../network/port.ts";
 import { decodeEnvelopes, encodeEnvelopes } from "../../proto/codec.ts";
 import { advance, createHolder } from "../../services/holder.ts";
 import type { HolderAction, HolderEvent } from "../../services/types.ts";
@@ -12,6 +14,8 @@ import type { HolderAction, HolderEvent } from "../../services/types.ts";
 /** More members run no other code. */
 const MEMBERS_MAX = 3;
 const EVENTS_MAX = 30;
+const MANY_MEMBERS_MAX = 3000;
+const GRANTS_AT_ONCE = 10;
 
 /** `self` is the holder or the planned successor of `lease`. Returns the types of the discarded actions. */
 export function rehearse(ledger: Ledger, lease: Lease, self: NodeId): HolderAction["type"][] {
@@ -51,6 +55,53 @@ export function rehearseTakeover(ledger: Ledger, session: SessionId): HolderActi
   if (first === undefined) return [];
   const token = tokenOf(ledger.epoch, ledger.applied);
   return rehearse(ledger, { ...first, state: "held", holder: session, token, heir: null }, session.node);
+}
+
+/**
+ * Plays the grant of many groups, often enough for V8 to optimize the code. Otherwise the compiler takes a third
+ * of the CPU during the takeover. Yields the discarded actions of each event, and nothing for a small document.
+ */
+export function* rehearseMany(
+  ledger: Ledger,
+  session: SessionId,
+  cards: readonly NetworkInterface[],
+): Generator<readonly HolderAction[]> {
+  if (ledger.document === null) return;
+  let members = 0;
+  const groups = ledger.document.groups.filter((spec) => {
+    members += spec.members.length;
+    return members <= MANY_MEMBERS_MAX;
+  });
+  const document = { ...ledger.document, groups };
+  const copy = { ...copyLedger(ledger, []), document };
+  const token = tokenOf(ledger.epoch, ledger.applied);
+  const grant = { state: "held", holder: session, token, heir: null, move: null, report: null } as const;
+  for (let played = 0; played < MANY_MEMBERS_MAX; played += members) {
+    const scratch = createHolder({ self: session.node, ttl: document.timing.ttl, cards });
+    if (members < scratch.bulk.provisionalFrom) return;
+    // Real times have fractions, and V8 discards code that has seen only integers.
+    const now = 0.5;
+    const leases = new Map<GroupName, Lease>();
+    const events: HolderEvent[] = [
+      { type: "leftovers", addresses: [], services: [], guard: { ok: true, detail: "" } },
+      { type: "session", session, validUntil: now + document.timing.ttl },
+    ];
+    const play = (event: HolderEvent): HolderAction[] => {
+      const actions = advance(scratch, event, now);
+      events.push(...actions.flatMap(successOf));
+      return actions;
+    };
+    for (
+      let turn = 0;
+      turn < MANY_MEMBERS_MAX && (events.length > 0 || leases.size < groups.length);
+      turn++
+    ) {
+      yield play({ type: "several", events: events.splice(0, EVENTS_MAX) });
+      const next = groups.slice(leases.size, leases.size + GRANTS_AT_ONCE);
+      for (const { name } of next) leases.set(name, { ...copy.leases.get(name)!, ...grant });
+      yield play(next.length === 0 ? { type: "tick" } : { type: "ledger", ledger: { ...copy, leases } });
+    }
+  }
 }
 
 function successOf(action: HolderAction): HolderEvent[] {

@@ -19,7 +19,7 @@ import { keyOf, Machine, type MemberName, memberOf } from "./machine.ts";
 import { meddle } from "./meddling.ts";
 import { addressOf, DB, documentOf, newHolder, SELF, spec, TTL, WEB } from "./specs.ts";
 import { operatorSays, Truth } from "./truth.ts";
-import { Twin } from "./twin.ts";
+import { Twin, UNRATIONED } from "./twin.ts";
 
 type Lasting = Extract<HolderAction, { readonly id: number }>;
 
@@ -101,6 +101,7 @@ export class Chaos {
       const mine = this.#truth.isOurs(lease);
       if (!mine || !served) wrong.push(`${group}: ours ${mine}, heard ${heard}, phase ${phase}`);
     }
+    for (const ip of this.#machine.provisional) wrong.push(`${ip} is still provisional`);
     return wrong;
   }
 
@@ -192,7 +193,7 @@ export class Chaos {
   }
 
   #boot(handed: HandedOver | null = null): void {
-    this.#holding = newHolder();
+    this.#holding = newHolder(0, this.#company.beside === true ? UNRATIONED : this.#company.bulk);
     this.#twin = new Twin();
     if (handed !== null) this.#feed({ type: "inherit", handed });
     const addresses = this.#faults.blindToLeftovers ? [] : this.#machine.found();
@@ -212,6 +213,7 @@ export class Chaos {
     // Pending actions of child processes and of the kernel may or may not complete.
     for (const { action } of this.#underWay) if (this.#chance(0.5)) this.#act(action);
     this.#underWay = [];
+    this.#machine.provisional.clear();
     this.#exits = [];
     this.#notifications = [];
     this.#proposals = this.#proposals.filter(() => this.#chance(0.5));
@@ -407,6 +409,12 @@ export class Chaos {
 
   /** Performs the action and returns the detail for `done`. */
   #act(action: Lasting): string {
+    if (
+      this.#faults.keepsRoutes &&
+      action.type === "remove-address" &&
+      this.#machine.provisional.has(action.ip)
+    )
+      return "";
     const detail = this.#machine.act(action, (change) => this.#notifications.push(change));
     this.#settle();
     return detail;

@@ -1,11 +1,13 @@
 /** The inputs of the chaos test: rule switches, randomness, coverage counters and groups. */
 
 import type { GroupSpec } from "../../consensus/ledger/types.ts";
+import type { Bulk } from "../../services/state.ts";
 import type { MemberName } from "./machine.ts";
 import { address, addressOf, check, command, DB, spec, WEB } from "./specs.ts";
 
 /** Rules that the test switches off by giving the node false information. */
 export interface Faults {
+  readonly keepsRoutes?: boolean;
   /** Leftover addresses are not looked for (G3). */
   readonly blindToLeftovers?: boolean;
   /** The deadline is ignored. */
@@ -35,6 +37,7 @@ export const MANY = spec("db", {
 
 /** `crowd` adds groups. `beside` adds a holder that evaluates every group, for comparison. */
 export interface Company {
+  readonly bulk?: Bulk;
   readonly crowd?: number;
   readonly beside?: boolean;
 }

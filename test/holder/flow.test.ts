@@ -20,10 +20,13 @@ test("addresses wait for results and not for time, and every group's first goes 
   for (const { name } of groups) world.grant(name);
   const underWay = world.later.length;
   assert.ok(underWay < 300, "a removal would wait behind all that is asked for");
-  while (world.later.length > 0) world.finish();
-  const added = [...world.machine.addresses.keys()];
-  assert.equal(added.length, 900);
-  assert.ok(added.findLastIndex((ip) => ip.endsWith(".1")) < 300 + underWay);
+  const added = new Set<string>();
+  for (; world.later.length > 0; world.finish()) {
+    const { action } = world.later[0]!;
+    if (action.type === "add-address") added.add(action.ip);
+  }
+  assert.equal(world.machine.addresses.size, 900);
+  assert.ok([...added].findLastIndex((ip) => ip.endsWith(".1")) < 300 + underWay);
 });
 
 for (const refused of ["arm", "open", "renew", "arm open renew close"]) {

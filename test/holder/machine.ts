@@ -23,6 +23,8 @@ export function memberOf(key: string): MemberName {
 
 export class Machine {
   readonly addresses = new Map<string, number>();
+  /** These answer, but are on no interface (M6). */
+  readonly provisional = new Set<string>();
   /** By "GROUP.MEMBER". */
   readonly services = new Map<string, Running>();
   readonly sets = new KernelSets({ plainCreate: false });
@@ -50,11 +52,17 @@ export class Machine {
       case "arm-gate":
         return this.arm(action.addresses, action.keep);
       case "add-address":
+        if (action.provisional) {
+          this.provisional.add(action.ip);
+          break;
+        }
+        this.provisional.delete(action.ip);
         if (!this.addresses.has(action.ip)) notify("address-added", action.ip);
         this.addresses.set(action.ip, action.prefix);
         this.foreign.delete(action.ip);
         break;
       case "remove-address":
+        this.provisional.delete(action.ip);
         if (this.addresses.delete(action.ip)) notify("address-gone", action.ip);
         this.foreign.delete(action.ip);
         break;
@@ -96,7 +104,7 @@ export class Machine {
   heard(at: number): string[] {
     if (this.flushed) return [];
     const open = at < this.sets.liveUntil;
-    const ours = [...this.addresses.keys()].filter((ip) => !this.foreign.has(ip));
+    const ours = [...this.addresses.keys(), ...this.provisional].filter((ip) => !this.foreign.has(ip));
     return ours.filter((ip) => open || this.managed === null || !this.managed.has(ip));
   }
 

@@ -12,6 +12,7 @@ import {
 } from "../../consensus/ledger/types.ts";
 import type { NetworkInterface } from "../../network/port.ts";
 import { createHolder, type Holder } from "../../services/holder.ts";
+import type { Bulk } from "../../services/state.ts";
 
 export const TTL = 200;
 export const SELF = nodeId("alfa");
@@ -74,8 +75,8 @@ export const INTERFACES: readonly NetworkInterface[] = [
     addresses: [{ ip: "10.0.0.1", prefix: 24 }],
   },
 ];
-export const newHolder = (predecessor = 0): Holder =>
-  createHolder({ self: SELF, ttl: TTL, cards: INTERFACES, predecessor });
+export const newHolder = (predecessor = 0, bulk?: Bulk): Holder =>
+  createHolder({ self: SELF, ttl: TTL, cards: INTERFACES, predecessor, ...(bulk && { bulk }) });
 
 export function documentOf(groups: readonly GroupSpec[]): ClusterDocument {
   return {

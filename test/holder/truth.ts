@@ -1,7 +1,9 @@
 /** The cluster around the node: the committed ledger, its sessions' deadlines and a leader's actions. */
+
 import { type LogIndex, logIndex } from "../../consensus/core/types.ts";
 import { apply, createLedger } from "../../consensus/ledger/apply.ts";
 import { sessionOf } from "../../consensus/ledger/query.ts";
+import { addressesOf } from "../../consensus/ledger/spec.ts";
 import {
   type Command,
   compareSessions,
@@ -135,12 +137,13 @@ export class Truth {
   /** Addresses answer and services run only under this node's lease, and end by its deadline (P1). */
   wrongs(machine: Machine, now: number): string[] {
     const wrong: string[] = [];
-    const heard = machine.heardGroups(now);
-    for (const group of [WEB, DB]) {
+    const heard = new Set(machine.heard(now));
+    for (const spec of this.ledger.document?.groups ?? []) {
+      const group = spec.name;
       const lease = this.ledger.leases.get(group);
       const deadline = this.isOurs(lease) ? this.deadlineOf(lease!.holder!) : Number.NEGATIVE_INFINITY;
       const { liveUntil } = machine.sets;
-      if (heard.includes(group) && (now >= deadline || liveUntil > deadline)) {
+      if (addressesOf(spec).some(({ ip }) => heard.has(ip)) && (now >= deadline || liveUntil > deadline)) {
         wrong.push(`${group} answers until ${liveUntil}, its right ends ${deadline}`);
       }
       for (const name of SERVICES) {

@@ -4,8 +4,11 @@ import { advance } from "../../services/holder.ts";
 import type { HolderAction, HolderEvent } from "../../services/types.ts";
 import { newHolder } from "./specs.ts";
 
+/** The twin has more groups to evaluate, so a ration would make the two differ. */
+export const UNRATIONED = { provisionalFrom: 20, membersPerEvent: Number.MAX_SAFE_INTEGER };
+
 export class Twin {
-  readonly #holding = newHolder();
+  readonly #holding = newHolder(0, UNRATIONED);
 
   constructor() {
     this.#holding.dirty.always = true;
