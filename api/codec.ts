@@ -17,7 +17,7 @@ export function codec<T>(name: Name): Codec<T> {
   const outgoing = copier(name, TO_WIRE);
   const incoming = copier(name, FROM_WIRE);
   return {
-    serialize: (value) => Buffer.from(type.encode(outgoing(value)).finish()),
+    serialize: (value) => asBuffer(type.encode(outgoing(value)).finish()),
     deserialize: (bytes) => incoming(type.decode(bytes)) as T,
   };
 }
@@ -41,6 +41,8 @@ function copier(name: Name, scalars: Readonly<Record<string, Convert>>): (messag
     return result;
   };
 }
+
+const asBuffer = (bytes: Uint8Array): Buffer => (Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes));
 
 const unchanged: Convert = (value) => value;
 

@@ -34,7 +34,9 @@ export class LoopBudget {
     // A nested job is queued, because the cost of the running job is not known yet.
     if (!this.#working && this.#waiting.length === 0 && this.#spent < this.#budget) this.#work(job);
     else this.#waiting.push(job);
-    this.#nextTurn ??= setImmediate(() => this.#turn());
+    // A little time is charged to the next turn, which saves a turn just to forget it.
+    if (this.#waiting.length > 0 || this.#spent >= this.#budget / 4)
+      this.#nextTurn ??= setImmediate(() => this.#turn());
     return true;
   }
 

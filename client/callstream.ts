@@ -94,7 +94,8 @@ export class CallStream {
           ),
         );
       };
-      const timer = timeoutMs === undefined ? undefined : setTimeout(late, timeoutMs);
+      // The connection holds the program. Node.js keeps the list of an unreferenced timer for the next call.
+      const timer = timeoutMs === undefined ? undefined : setTimeout(late, timeoutMs).unref();
       if (this.#underway.size === 0) this.#wire.holdProgram(true);
       this.#underway.set(id, settle);
       if (signal?.aborted) return abort();

@@ -110,8 +110,10 @@ export class HeldLease implements Lease {
     const left = this.timeToStop();
     const age = ttl - left;
     if (age < Math.min(FIRST_KEEPALIVE_MS, ttl / 2)) {
-      this.#scheduleLoss(left);
-      this.#after(FIRST_KEEPALIVE_MS - age, () => this.#send());
+      this.#after(FIRST_KEEPALIVE_MS - age, () => {
+        this.#scheduleLoss(this.timeToStop());
+        this.#send();
+      });
       return true;
     }
     const enough = (): boolean => this.#validUntil - latestNow() > ttl / 2;
@@ -132,7 +134,7 @@ export class HeldLease implements Lease {
     this.#finish();
     if (wasOver) return false;
     const { name, owner, token } = this.#holding;
-    const until = latestNow() + Math.min(this.#holding.ttl, 2 * RELEASE_TIMEOUT_MS);
+    const until = performance.now() + Math.min(this.#holding.ttl, 2 * RELEASE_TIMEOUT_MS);
     const { endpoints } = this.#holding;
     const timeoutMs = RELEASE_TIMEOUT_MS;
     let index = endpoints.first;
@@ -145,7 +147,7 @@ export class HeldLease implements Lease {
         index += 1;
         await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
       }
-    } while (latestNow() < until);
+    } while (performance.now() < until);
     return false;
   }
 

@@ -68,12 +68,13 @@ export function connectLeases({ endpoints: targets, credentials }: LeasesOptions
     const askedAt = earliestNow();
     const giveUpAt = askedAt + wait;
     let index = endpoints.first;
-    for (let failures = 0; ; ) {
+    for (let failures = 0, left = wait; ; left = giveUpAt - latestNow()) {
       signal?.throwIfAborted();
-      const waitMs = Math.min(WAIT_CHUNK_MS, Math.max(0, giveUpAt - latestNow()));
+      const waitMs = Math.min(WAIT_CHUNK_MS, Math.max(0, left));
       const request = { name, owner, ttlMs: ttl, waitMs: Math.floor(waitMs), note };
       try {
-        const call = { timeoutMs: waitMs + ANSWER_MS, ...(signal === undefined ? {} : { signal }) };
+        const timeoutMs = waitMs + ANSWER_MS;
+        const call = signal === undefined ? { timeoutMs } : { timeoutMs, signal };
         const reply = await endpoints.call(index, "acquire", request, call);
         if (reply.acquired) {
           const holding = {

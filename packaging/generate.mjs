@@ -25,6 +25,7 @@ try {
     "-r",
     "leasehold",
   ]);
+  replaceOneOfSetter(join(fresh, "leasehold.js"));
   generateApiCodec(fresh);
   generateTables(fresh);
   if (process.argv.includes("--check")) check();
@@ -51,6 +52,20 @@ function generate(output, files, flags) {
     rmSync(fresh, { recursive: true, force: true });
     process.exit(1);
   }
+}
+
+/** For each command that it decodes, protobufjs would delete the fields of all thirty other kinds, set or not. */
+function replaceOneOfSetter(file) {
+  const setter = `
+function $oneOfSetter(fields) {
+    return function (name) {
+        for (const key of $Object.keys(this))
+            if (key !== name && fields.includes(key))
+                delete this[key];
+    };
+}
+`;
+  writeFileSync(file, readFileSync(file, "utf8").replaceAll("$util.oneOfSetter(", "$oneOfSetter(") + setter);
 }
 
 /** Every command loads the API's codec, so it is a separate module with only `encode` and `decode`. */

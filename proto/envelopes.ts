@@ -1,4 +1,5 @@
 /** Frames of the peer stream: bytes <-> core types. A frame carries as many envelopes as were waiting. */
+
 import {
   type LogIndex,
   logIndex,
@@ -10,6 +11,7 @@ import {
 import { token } from "../consensus/ledger/types.ts";
 import type { AgeReport } from "../consensus/sessions/types.ts";
 import type { Envelope } from "../consensus/types.ts";
+import { decodeAppendFrame, encodeAppendFrame } from "./appendframes.ts";
 import { callFromWire, callToWire } from "./calls.ts";
 import { commandFromWire, commandToWire } from "./commands.ts";
 import { countersFromWire, countersToWire } from "./counters.ts";
@@ -56,13 +58,19 @@ const refusal = enumeration<RefusalReason>("refusal", {
 });
 
 /** Throws `codec` when a value cannot be written or the frame would be longer than MAX_FRAME_BYTES. */
-export function encodeEnvelopes(envelopes: readonly Envelope[]): Uint8Array {
+export const encodeEnvelopes = (envelopes: readonly Envelope[]): Uint8Array =>
+  encodeAppendFrame(envelopes) ?? encodeAnyFrame(envelopes);
+
+export function encodeAnyFrame(envelopes: readonly Envelope[]): Uint8Array {
   const wire = { format: FORMAT, envelopes: envelopes.map(envelopeToWire) };
   return finish(PeerFrame.encode(wire, new Utf8Writer()), "a peer frame", MAX_FRAME_BYTES);
 }
 
 /** Throws `codec` for anything malformed, of an unknown format, or of an unknown kind. */
-export function decodeEnvelopes(bytes: Uint8Array): Envelope[] {
+export const decodeEnvelopes = (bytes: Uint8Array): Envelope[] =>
+  decodeAppendFrame(bytes) ?? decodeAnyFrame(bytes);
+
+export function decodeAnyFrame(bytes: Uint8Array): Envelope[] {
   const record = { what: "a peer frame", limit: MAX_FRAME_BYTES, unknownFormat: "codec" } as const;
   return decodeRecord(
     bytes,

@@ -136,11 +136,16 @@ export function checkFormat(bytes: Uint8Array, what: string, limit: number, code
 
 /** Refuses unknown fields, because another node might act on a field that this one skipped. */
 function strictReader(bytes: Uint8Array): protobuf.Reader {
-  const reader = protobuf.Reader.create(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength));
-  reader.skipType = (wireType: number, _depth?: number, field?: number) =>
-    refuse(`field ${field ?? "?"} (wire type ${wireType}) is unknown to this version, or of the wrong type`);
+  const buffer = Buffer.isBuffer(bytes)
+    ? bytes
+    : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  const reader = new protobuf.BufferReader(buffer);
+  reader.skipType = refuseField;
   return reader;
 }
+
+const refuseField = (wireType: number, _depth?: number, field?: number): never =>
+  refuse(`field ${field ?? "?"} (wire type ${wireType}) is unknown to this version, or of the wrong type`);
 
 /** Decodes one record; whatever goes wrong comes out as one LeaseholdError that names the record. */
 export function decodeRecord<Wire, T>(

@@ -1,5 +1,5 @@
 /**
- * Carries items between two threads, in order. The items of one turn leave as one message. A sender waits for
+ * Carries items between two threads, in order. The items of one callback leave as one message. A sender waits for
  * credit, and a receiver works for a bounded time in each turn, so no sender can hold up the other's loop.
  */
 import type { MessagePort, Worker } from "node:worker_threads";
@@ -75,10 +75,10 @@ export class Batches<Item> {
     const due = (this.#unsent.length > 0 && this.#credit > 0) || this.#handled >= WINDOW / 2;
     if (this.#scheduled || !due) return;
     this.#scheduled = true;
-    setImmediate(() => this.#flush());
+    process.nextTick(this.#flush);
   }
 
-  #flush(): void {
+  readonly #flush = (): void => {
     this.#scheduled = false;
     if (this.#closed) return;
     const items = this.#unsent.splice(0, this.#credit);
@@ -93,7 +93,7 @@ export class Batches<Item> {
         }
       }
     }
-  }
+  };
 
   #post(items: readonly Item[]): void {
     this.#port.postMessage({ items, credit: this.#handled } satisfies Batch<Item>);

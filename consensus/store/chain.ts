@@ -1,6 +1,6 @@
 /** The checksum chain over the log: each entry's checksum covers its bytes and the checksum before it (D3). */
 import { assert } from "../../errors.ts";
-import { DIGEST_BYTES, digest } from "./records.ts";
+import { DIGEST_BYTES, digest, type Head } from "./records.ts";
 
 const ENTRIES_MIN = 1024;
 
@@ -13,14 +13,15 @@ export interface ChainBase {
 
 export class Chain {
   /** Checksums of the base and of the entries after it, one behind the other: sixteen bytes an entry. */
-  #digests: Uint8Array;
+  #digests: Buffer;
   /** Their terms. */
   #terms: Float64Array;
   #base: number;
   #last: number;
+  #baseInHead: Head["base"] | null = null;
 
   constructor(base: ChainBase) {
-    this.#digests = new Uint8Array(ENTRIES_MIN * DIGEST_BYTES);
+    this.#digests = Buffer.alloc(ENTRIES_MIN * DIGEST_BYTES);
     this.#digests.set(base.checksum);
     this.#terms = new Float64Array(ENTRIES_MIN);
     this.#terms[0] = base.term;
@@ -32,6 +33,15 @@ export class Chain {
     const index = this.#base;
     return { index, term: this.termAt(index), checksum: this.at(index) };
   }
+  get baseIndex(): number {
+    return this.#base;
+  }
+  get baseInHead(): Head["base"] {
+    const index = this.#base;
+    if (this.#baseInHead?.index !== index)
+      this.#baseInHead = { index, term: this.termAt(index), chain: this.hexAt(index) };
+    return this.#baseInHead;
+  }
   /** Index of the last entry; the base's when there is none after it. */
   get last(): number {
     return this.#last;
@@ -40,6 +50,10 @@ export class Chain {
   at(index: number): Uint8Array {
     const slot = this.#slot(index);
     return this.#digests.subarray(slot * DIGEST_BYTES, (slot + 1) * DIGEST_BYTES);
+  }
+  hexAt(index: number): string {
+    const slot = this.#slot(index);
+    return this.#digests.toString("hex", slot * DIGEST_BYTES, (slot + 1) * DIGEST_BYTES);
   }
   termAt(index: number): number {
     return this.#terms[this.#slot(index)]!;
@@ -74,7 +88,7 @@ export class Chain {
   #slot(index: number): number {
     assert(
       index >= this.#base && index <= this.#last,
-      `the chain has no entry ${index}, it goes from ${this.#base} to ${this.#last}`,
+      () => `the chain has no entry ${index}, it goes from ${this.#base} to ${this.#last}`,
     );
     return index - this.#base;
   }
@@ -82,7 +96,7 @@ export class Chain {
   #move(fromSlot: number, capacity: number): void {
     const [digests, terms] = [this.#digests, this.#terms];
     const end = this.#last + 1 - this.#base;
-    this.#digests = new Uint8Array(capacity * DIGEST_BYTES);
+    this.#digests = Buffer.alloc(capacity * DIGEST_BYTES);
     this.#digests.set(digests.subarray(fromSlot * DIGEST_BYTES, end * DIGEST_BYTES));
     this.#terms = new Float64Array(capacity);
     this.#terms.set(terms.subarray(fromSlot, end));

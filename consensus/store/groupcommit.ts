@@ -17,7 +17,9 @@ const GROUP_BYTES_MAX = 4 * 1024 * 1024;
  * How long the database lags behind the journal. The delay keeps the disk free for a second write right after
  * the first, as in a planned move.
  */
-export const SETTLE_AFTER_MS = 50;
+export const SETTLE_AFTER_MS = 200;
+/** Appends go on in these slots while the database syncs. */
+const SPARE_SLOTS = 8;
 
 export interface Prepared {
   readonly operations: readonly Operation[];
@@ -169,10 +171,12 @@ export class GroupCommit {
     }
   }
 
-  /** Settles at once if a caller waits or half of the slots are in use, otherwise after the delay. */
+  /** Settles at once if a caller waits or few slots are free, otherwise after the delay. */
   #settleSoon(): void {
     if (this.#unsettled.length === 0 || this.#settling !== null || this.#poison !== null) return;
-    const pressing = this.#wanted > this.#settled || 2 * this.#unsettled.length >= this.#shape.slots;
+    const { slots } = this.#shape;
+    const pressing =
+      this.#wanted > this.#settled || slots - this.#unsettled.length <= Math.min(SPARE_SLOTS, slots / 2);
     if (pressing || this.#settleAfterMs === 0) this.#settleNow();
     else this.#settleTimer ??= setTimeout(() => this.#settleNow(), this.#settleAfterMs);
   }

@@ -7,7 +7,7 @@ import { encodeEntry } from "../../proto/codec.ts";
 import { type Entry, type HardState, logIndex, type SnapshotMark } from "../core/types.ts";
 import { Chain } from "./chain.ts";
 import type { Operation } from "./disk.ts";
-import { encodeIdentity, entryKey, type Head, hex, IDENTITY_KEY, type Identity } from "./records.ts";
+import { encodeIdentity, entryKey, type Head, IDENTITY_KEY, type Identity } from "./records.ts";
 import { checksumAfter, encodeManifest, type Manifest, manifestKey, sealOf } from "./snapshotrecords.ts";
 
 export interface Change {
@@ -59,7 +59,7 @@ export class LogState {
     return this.#chain.last;
   }
   get baseIndex(): number {
-    return this.#chain.base.index;
+    return this.#chain.baseIndex;
   }
   /** 0: there is none. */
   get snapshotIndex(): number {
@@ -68,13 +68,12 @@ export class LogState {
 
   /** The head record for the current state. */
   head(): Omit<Head, "write"> {
-    const { index, term, checksum } = this.#chain.base;
     return {
       starts: this.#starts,
       hardState: this.#hardState,
       lastIndex: logIndex(this.#chain.last),
-      chain: hex(this.#chain.at(this.#chain.last)),
-      base: { index, term, chain: hex(checksum) },
+      chain: this.#chain.hexAt(this.#chain.last),
+      base: this.#chain.baseInHead,
       snapshot: this.#snapshot === null ? null : { id: this.#snapshot.id, seal: this.#snapshot.seal },
       blank: this.#blank,
       vetted: this.#vetted,
@@ -87,17 +86,17 @@ export class LogState {
     const first = entries[0];
     if (first !== undefined) {
       const last = this.#chain.last;
-      const from = Math.max(this.#chain.base.index, this.snapshotIndex);
+      const from = Math.max(this.baseIndex, this.snapshotIndex);
       assert(
         first.index > from && first.index <= last + 1,
-        `entry ${first.index} does not follow a log that ends at ${last} and is fixed up to ${from}`,
+        () => `entry ${first.index} does not follow a log that ends at ${last} and is fixed up to ${from}`,
       );
       // New entries and the deletion of old ones share one batch, so a crash cannot leave a mixture.
       this.#chain.truncate(first.index - 1);
       for (const entry of entries) {
         assert(
           entry.index === this.#chain.last + 1,
-          `entry ${entry.index} does not follow entry ${this.#chain.last}`,
+          () => `entry ${entry.index} does not follow entry ${this.#chain.last}`,
         );
         const encoded = encodeEntry(entry);
         const checksum = this.#chain.next(encoded);

@@ -118,7 +118,7 @@ export class OutgoingStream {
     }
     if (this.#flushing || this.#active.stream.unsent >= UNSENT_BYTES_MAX) return;
     this.#flushing = true;
-    process.nextTick(() => this.#flush());
+    void Promise.resolve().then(() => this.#flush());
   }
 
   /** The peer dialled us from `address`, so it is reachable there. Skips the back-off. */

@@ -16,7 +16,7 @@ type Append = Extract<Message, { type: "append-request" }>;
 /** Everything leaves after this time without a new append. A stalled follower delays one entry by as much. */
 export const QUIET_MS = 4;
 /** A peer that got nothing for this long gets the next append at once. */
-export const LAG_MS = 20;
+export const LAG_MS = 40;
 /** A peer applies what it gets in one turn, between two heartbeats. */
 export const HELD_LOCKS_MAX = 128;
 

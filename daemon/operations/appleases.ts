@@ -33,8 +33,9 @@ interface Waiter {
   readonly resolve: (reply: AcquireReply) => void;
   readonly reject: (error: Error) => void;
   readonly until: number;
-  /** Runs until the wait is over. */
+  /** Runs until the wait is over. A client that gets its lease at once needs none. */
   timer: NodeJS.Timeout | null;
+  mayWait: boolean;
   /** Cancels the pending proposal. Null if there is none. */
   giveUp: (() => void) | null;
 }
@@ -66,24 +67,36 @@ export class AppLeases implements LeaseView {
     }
     return new Promise((resolve, reject) => {
       const until = performance.now() + request.waitMs;
-      const waiter: Waiter = { request, resolve, reject, until, timer: null, giveUp: null };
+      const waiter: Waiter = {
+        request,
+        resolve,
+        reject,
+        until,
+        timer: null,
+        mayWait: request.waitMs > 0,
+        giveUp: null,
+      };
       const queue = this.#queues.get(request.name) ?? [];
       this.#queues.set(request.name, queue);
       queue.push(waiter);
       this.#waiting += 1;
-      this.#unlisten ??= this.#proposer.onChange(() => this.#lookAgain());
       // Drop a client that disconnects. A lease granted meanwhile expires.
       signal.addEventListener("abort", () => this.#leave(waiter));
-      if (request.waitMs > 0) {
-        waiter.timer = setTimeout(() => {
-          waiter.timer = null;
-          // Only the cluster can refuse, because the local ledger may be stale. If a proposal is pending, its
-          // outcome decides.
-          if (waiter.giveUp === null) this.#ask(waiter);
-        }, request.waitMs);
-      }
+      if (queue.length > 1 || this.#proposer.ledger().appLeases.has(request.name)) this.#wait(waiter);
       this.#serve(request.name);
     });
+  }
+
+  #wait(waiter: Waiter): void {
+    this.#unlisten ??= this.#proposer.onChange(() => this.#lookAgain());
+    if (!waiter.mayWait) return;
+    const over = (): void => {
+      waiter.mayWait = false;
+      // Only the cluster can refuse, because the local ledger may be stale. If a proposal is pending, its
+      // outcome decides.
+      if (waiter.giveUp === null) this.#ask(waiter);
+    };
+    waiter.timer ??= setTimeout(over, Math.max(0, Math.ceil(waiter.until - performance.now())));
   }
 
   keepAlive({ name, owner, token, beat }: KeepAliveRequest): Promise<KeepAliveReply> {
@@ -169,8 +182,10 @@ export class AppLeases implements LeaseView {
         waiter.resolve({ acquired: true, token: token.toString(), ttlMs: ttl, heldBy: "" }),
       );
     } else if (refused?.code === "held-by-another") {
-      if (waiter.timer === null) this.#refuse(waiter);
-      else this.#serve(name);
+      if (waiter.mayWait) {
+        this.#wait(waiter);
+        this.#serve(name);
+      } else this.#refuse(waiter);
     } else {
       const text = refused?.detail ?? `the ledger did not grant ${name} for ${ttlMs} ms`;
       this.#settle(waiter, () => waiter.reject(new LeaseholdError("invalid-argument", text)));

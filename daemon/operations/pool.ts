@@ -19,6 +19,10 @@ export class Pool implements Proposer {
   readonly #proposer: Proposer;
   readonly #waiting: { readonly command: Command; readonly done: Done }[] = [];
   #busy = false;
+  /** The commands of the entry under way. */
+  #awaited: object | null = null;
+  /** One timer serves all entries. */
+  #stalled: NodeJS.Timeout | undefined;
 
   constructor(proposer: Proposer) {
     this.#proposer = proposer;
@@ -36,34 +40,31 @@ export class Pool implements Proposer {
       "only single commands of application leases are pooled",
     );
     this.#waiting.push({ command, done });
-    this.#schedule();
-  }
-
-  #schedule(): void {
-    if (this.#busy || this.#waiting.length === 0) return;
+    if (this.#busy) return;
     this.#busy = true;
-    setImmediate(() => this.#send());
+    void Promise.resolve().then(this.#send);
   }
 
-  #send(): void {
+  /** Stops waiting for the newest entry. Its answers leave before the next one is proposed. */
+  readonly #goOn = (): void => {
+    if (this.#awaited === null) return;
+    this.#awaited = null;
+    this.#busy = this.#waiting.length > 0;
+    if (this.#busy) setImmediate(this.#send);
+  };
+
+  readonly #send = (): void => {
     const pooled = this.#waiting.splice(0, POOLED_MAX);
-    let awaited = true;
-    const goOn = (): void => {
-      if (!awaited) return;
-      awaited = false;
-      clearTimeout(stalled);
-      this.#busy = false;
-      this.#schedule();
-    };
-    const stalled = setTimeout(goOn, STALLED_MS);
+    this.#awaited = pooled;
+    this.#stalled = this.#stalled?.refresh() ?? setTimeout(this.#goOn, STALLED_MS);
     this.#proposer.propose(
       pooled.map(({ command }) => command),
       (outcome) => {
-        goOn();
+        if (this.#awaited === pooled) this.#goOn();
         assert(!outcome.ok || outcome.events.length === pooled.length, "each pooled command gives one event");
         for (const [at, { done }] of pooled.entries())
           done(outcome.ok ? { ok: true, index: outcome.index, events: [outcome.events[at]!] } : outcome);
       },
     );
-  }
+  };
 }

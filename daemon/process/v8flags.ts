@@ -17,8 +17,11 @@ process.on("worker", (worker) => worker.once("online", sizeYoung));
 setFlagsFromString("--no-parallel-scavenge");
 // Under load, V8 would let a heap grow to four times its live objects.
 setFlagsFromString("--heap-growing-percent=70");
-// With less inlining the compiler needs half the time and less memory, and the daemon runs no slower.
-setFlagsFromString("--max-inlined-bytecode-size-cumulative=100");
+
+/** With less inlining the compiler needs half the time and less memory. Under load that would cost a tenth of the locks. */
+export const expectLoad = (expected: boolean): void =>
+  setFlagsFromString(`--max-inlined-bytecode-size-cumulative=${expected ? 920 : 100}`);
+expectLoad(false);
 
 // Code that runs five times a second would be interpreted for many minutes. The flag comes late, so that the
 // code of the start is not compiled too. Only the V8 of Node.js 20 has it.

@@ -148,7 +148,7 @@ export const leasehold = $root.leasehold = (() => {
              */
             $Object.defineProperty(LedgerEntry.prototype, "payload", {
                 get: $util.oneOfGetter($oneOfFields = ["noop", "batch", "configuration"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -725,7 +725,7 @@ export const leasehold = $root.leasehold = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(LedgerHardState.prototype, "_vote", {
                 get: $util.oneOfGetter($oneOfFields = ["vote"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -1074,7 +1074,7 @@ export const leasehold = $root.leasehold = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(LedgerConfiguration.prototype, "_outgoing", {
                 get: $util.oneOfGetter($oneOfFields = ["outgoing"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -3126,7 +3126,7 @@ export const leasehold = $root.leasehold = (() => {
              */
             $Object.defineProperty(LedgerCommand.prototype, "body", {
                 get: $util.oneOfGetter($oneOfFields = ["configure", "open", "ready", "suspect", "clear", "expire", "claim", "grant", "release", "adopt", "report", "move", "cancelMove", "forgive", "standby", "want", "maintain", "restart", "cards", "acquire", "yield", "lapse", "proveStop", "recover", "certify", "readmit", "promise", "raiseLevel", "key", "watchdog"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -5801,7 +5801,7 @@ export const leasehold = $root.leasehold = (() => {
                 // Virtual OneOf for proto3 optional field
                 $Object.defineProperty(Maintain.prototype, "_group", {
                     get: $util.oneOfGetter($oneOfFields = ["group"]),
-                    set: $util.oneOfSetter($oneOfFields)
+                    set: $oneOfSetter($oneOfFields)
                 });
 
                 /**
@@ -12509,19 +12509,19 @@ export const leasehold = $root.leasehold = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(LedgerDocument.prototype, "_arbitration", {
                 get: $util.oneOfGetter($oneOfFields = ["arbitration"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(LedgerDocument.prototype, "_fencePolicy", {
                 get: $util.oneOfGetter($oneOfFields = ["fencePolicy"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(LedgerDocument.prototype, "_heartbeats", {
                 get: $util.oneOfGetter($oneOfFields = ["heartbeats"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -12944,7 +12944,7 @@ export const leasehold = $root.leasehold = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(LedgerArbitration.prototype, "_returnAfter", {
                 get: $util.oneOfGetter($oneOfFields = ["returnAfter"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -15031,7 +15031,7 @@ export const leasehold = $root.leasehold = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(LedgerNodeSpec.prototype, "_watchdog", {
                 get: $util.oneOfGetter($oneOfFields = ["watchdog"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -15379,13 +15379,13 @@ export const leasehold = $root.leasehold = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(LedgerFencePolicy.prototype, "_switchOn", {
                 get: $util.oneOfGetter($oneOfFields = ["switchOn"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(LedgerFencePolicy.prototype, "_selfFence", {
                 get: $util.oneOfGetter($oneOfFields = ["selfFence"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -15895,7 +15895,7 @@ export const leasehold = $root.leasehold = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(LedgerWatchdogCommand.prototype, "_armed", {
                 get: $util.oneOfGetter($oneOfFields = ["armed"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -16191,7 +16191,7 @@ export const leasehold = $root.leasehold = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(LedgerWatchdogRecord.prototype, "_armed", {
                 get: $util.oneOfGetter($oneOfFields = ["armed"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -16582,7 +16582,7 @@ export const leasehold = $root.leasehold = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(LedgerGroupSpec.prototype, "_failbackAfter", {
                 get: $util.oneOfGetter($oneOfFields = ["failbackAfter"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -17093,19 +17093,19 @@ export const leasehold = $root.leasehold = (() => {
              */
             $Object.defineProperty(LedgerMember.prototype, "body", {
                 get: $util.oneOfGetter($oneOfFields = ["address", "command", "unit", "resource"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(LedgerMember.prototype, "_check", {
                 get: $util.oneOfGetter($oneOfFields = ["check"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(LedgerMember.prototype, "_options", {
                 get: $util.oneOfGetter($oneOfFields = ["options"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -18205,7 +18205,7 @@ export const leasehold = $root.leasehold = (() => {
              */
             $Object.defineProperty(LedgerCheck.prototype, "question", {
                 get: $util.oneOfGetter($oneOfFields = ["http", "tcp", "grpc", "command"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -23139,7 +23139,7 @@ export const leasehold = $root.leasehold = (() => {
              */
             $Object.defineProperty(LedgerStateRecord.prototype, "body", {
                 get: $util.oneOfGetter($oneOfFields = ["revision", "timing", "standby", "stopped", "maintained", "cards", "appLease", "restart", "session", "ended", "lease", "decision", "retired", "store", "end", "stop", "key", "watchdog"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -24586,7 +24586,7 @@ export const leasehold = $root.leasehold = (() => {
                 // Virtual OneOf for proto3 optional field
                 $Object.defineProperty(GroupWord.prototype, "_group", {
                     get: $util.oneOfGetter($oneOfFields = ["group"]),
-                    set: $util.oneOfSetter($oneOfFields)
+                    set: $oneOfSetter($oneOfFields)
                 });
 
                 /**
@@ -26021,13 +26021,13 @@ export const leasehold = $root.leasehold = (() => {
                 // Virtual OneOf for proto3 optional field
                 $Object.defineProperty(SessionState.prototype, "_ready", {
                     get: $util.oneOfGetter($oneOfFields = ["ready"]),
-                    set: $util.oneOfSetter($oneOfFields)
+                    set: $oneOfSetter($oneOfFields)
                 });
 
                 // Virtual OneOf for proto3 optional field
                 $Object.defineProperty(SessionState.prototype, "_suspect", {
                     get: $util.oneOfGetter($oneOfFields = ["suspect"]),
-                    set: $util.oneOfSetter($oneOfFields)
+                    set: $oneOfSetter($oneOfFields)
                 });
 
                 /**
@@ -27080,55 +27080,55 @@ export const leasehold = $root.leasehold = (() => {
                 // Virtual OneOf for proto3 optional field
                 $Object.defineProperty(LeaseState.prototype, "_holder", {
                     get: $util.oneOfGetter($oneOfFields = ["holder"]),
-                    set: $util.oneOfSetter($oneOfFields)
+                    set: $oneOfSetter($oneOfFields)
                 });
 
                 // Virtual OneOf for proto3 optional field
                 $Object.defineProperty(LeaseState.prototype, "_grantedOn", {
                     get: $util.oneOfGetter($oneOfFields = ["grantedOn"]),
-                    set: $util.oneOfSetter($oneOfFields)
+                    set: $oneOfSetter($oneOfFields)
                 });
 
                 // Virtual OneOf for proto3 optional field
                 $Object.defineProperty(LeaseState.prototype, "_stopped", {
                     get: $util.oneOfGetter($oneOfFields = ["stopped"]),
-                    set: $util.oneOfSetter($oneOfFields)
+                    set: $oneOfSetter($oneOfFields)
                 });
 
                 // Virtual OneOf for proto3 optional field
                 $Object.defineProperty(LeaseState.prototype, "_claim", {
                     get: $util.oneOfGetter($oneOfFields = ["claim"]),
-                    set: $util.oneOfSetter($oneOfFields)
+                    set: $oneOfSetter($oneOfFields)
                 });
 
                 // Virtual OneOf for proto3 optional field
                 $Object.defineProperty(LeaseState.prototype, "_move", {
                     get: $util.oneOfGetter($oneOfFields = ["move"]),
-                    set: $util.oneOfSetter($oneOfFields)
+                    set: $oneOfSetter($oneOfFields)
                 });
 
                 // Virtual OneOf for proto3 optional field
                 $Object.defineProperty(LeaseState.prototype, "_lastMoveRequest", {
                     get: $util.oneOfGetter($oneOfFields = ["lastMoveRequest"]),
-                    set: $util.oneOfSetter($oneOfFields)
+                    set: $oneOfSetter($oneOfFields)
                 });
 
                 // Virtual OneOf for proto3 optional field
                 $Object.defineProperty(LeaseState.prototype, "_report", {
                     get: $util.oneOfGetter($oneOfFields = ["report"]),
-                    set: $util.oneOfSetter($oneOfFields)
+                    set: $oneOfSetter($oneOfFields)
                 });
 
                 // Virtual OneOf for proto3 optional field
                 $Object.defineProperty(LeaseState.prototype, "_accepts", {
                     get: $util.oneOfGetter($oneOfFields = ["accepts"]),
-                    set: $util.oneOfSetter($oneOfFields)
+                    set: $oneOfSetter($oneOfFields)
                 });
 
                 // Virtual OneOf for proto3 optional field
                 $Object.defineProperty(LeaseState.prototype, "_heir", {
                     get: $util.oneOfGetter($oneOfFields = ["heir"]),
-                    set: $util.oneOfSetter($oneOfFields)
+                    set: $oneOfSetter($oneOfFields)
                 });
 
                 /**
@@ -29866,19 +29866,19 @@ export const leasehold = $root.leasehold = (() => {
                 // Virtual OneOf for proto3 optional field
                 $Object.defineProperty(Decision.prototype, "_group", {
                     get: $util.oneOfGetter($oneOfFields = ["group"]),
-                    set: $util.oneOfSetter($oneOfFields)
+                    set: $oneOfSetter($oneOfFields)
                 });
 
                 // Virtual OneOf for proto3 optional field
                 $Object.defineProperty(Decision.prototype, "_acquired", {
                     get: $util.oneOfGetter($oneOfFields = ["acquired"]),
-                    set: $util.oneOfSetter($oneOfFields)
+                    set: $oneOfSetter($oneOfFields)
                 });
 
                 // Virtual OneOf for proto3 optional field
                 $Object.defineProperty(Decision.prototype, "_yielded", {
                     get: $util.oneOfGetter($oneOfFields = ["yielded"]),
-                    set: $util.oneOfSetter($oneOfFields)
+                    set: $oneOfSetter($oneOfFields)
                 });
 
                 /**
@@ -30572,7 +30572,7 @@ export const leasehold = $root.leasehold = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(LedgerProof.prototype, "_session", {
                 get: $util.oneOfGetter($oneOfFields = ["session"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -30979,7 +30979,7 @@ export const leasehold = $root.leasehold = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(LedgerHeartbeats.prototype, "_warnAfter", {
                 get: $util.oneOfGetter($oneOfFields = ["warnAfter"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -32579,7 +32579,7 @@ export const leasehold = $root.leasehold = (() => {
              */
             $Object.defineProperty(PeerEnvelope.prototype, "body", {
                 get: $util.oneOfGetter($oneOfFields = ["raft", "propose", "proposed", "snapshotChunk", "snapshotAnswer", "keepAlive", "kept", "question", "certificate", "counters", "letGo", "call"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -35429,7 +35429,7 @@ export const leasehold = $root.leasehold = (() => {
              */
             $Object.defineProperty(PeerKept.prototype, "result", {
                 get: $util.oneOfGetter($oneOfFields = ["ttl", "lost", "unconfirmed"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -36197,7 +36197,7 @@ export const leasehold = $root.leasehold = (() => {
              */
             $Object.defineProperty(PeerSnapshotAnswer.prototype, "result", {
                 get: $util.oneOfGetter($oneOfFields = ["wanted", "done", "refused"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -36619,7 +36619,7 @@ export const leasehold = $root.leasehold = (() => {
              */
             $Object.defineProperty(PeerRaft.prototype, "message", {
                 get: $util.oneOfGetter($oneOfFields = ["preVoteRequest", "preVoteResponse", "voteRequest", "voteResponse", "appendRequest", "appendResponse", "timeoutNow"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -38477,7 +38477,7 @@ export const leasehold = $root.leasehold = (() => {
                  */
                 $Object.defineProperty(AppendResponse.prototype, "result", {
                     get: $util.oneOfGetter($oneOfFields = ["match", "rejection"]),
-                    set: $util.oneOfSetter($oneOfFields)
+                    set: $oneOfSetter($oneOfFields)
                 });
 
                 /**
@@ -39951,7 +39951,7 @@ export const leasehold = $root.leasehold = (() => {
              */
             $Object.defineProperty(PeerProposed.prototype, "result", {
                 get: $util.oneOfGetter($oneOfFields = ["appended", "refused"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -40606,19 +40606,19 @@ export const leasehold = $root.leasehold = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(PeerHeartbeat.prototype, "_round", {
                 get: $util.oneOfGetter($oneOfFields = ["round"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(PeerHeartbeat.prototype, "_answer", {
                 get: $util.oneOfGetter($oneOfFields = ["answer"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(PeerHeartbeat.prototype, "_arbitration", {
                 get: $util.oneOfGetter($oneOfFields = ["arbitration"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -41120,13 +41120,13 @@ export const leasehold = $root.leasehold = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(PeerArbitration.prototype, "_alone", {
                 get: $util.oneOfGetter($oneOfFields = ["alone"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(PeerArbitration.prototype, "_byIp", {
                 get: $util.oneOfGetter($oneOfFields = ["byIp"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -41743,7 +41743,7 @@ export const leasehold = $root.leasehold = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(PeerAlone.prototype, "_store", {
                 get: $util.oneOfGetter($oneOfFields = ["store"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -42074,7 +42074,7 @@ export const leasehold = $root.leasehold = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(PeerStore.prototype, "_committed", {
                 get: $util.oneOfGetter($oneOfFields = ["committed"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -43793,13 +43793,13 @@ export const leasehold = $root.leasehold = (() => {
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(PeerReport.prototype, "_echo", {
                 get: $util.oneOfGetter($oneOfFields = ["echo"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(PeerReport.prototype, "_doubt", {
                 get: $util.oneOfGetter($oneOfFields = ["doubt"]),
-                set: $util.oneOfSetter($oneOfFields)
+                set: $oneOfSetter($oneOfFields)
             });
 
             /**
@@ -44782,3 +44782,11 @@ export const leasehold = $root.leasehold = (() => {
 export {
   $root as default
 };
+
+function $oneOfSetter(fields) {
+    return function (name) {
+        for (const key of $Object.keys(this))
+            if (key !== name && fields.includes(key))
+                delete this[key];
+    };
+}
