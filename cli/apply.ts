@@ -114,7 +114,9 @@ async function objections(cluster: ClusterClient, changes: readonly string[]): P
   const groups = changes.flatMap((line) => /^[+~] group ([a-z0-9-]+)/.exec(line)?.[1] ?? []);
   if (groups.length === 0) return [];
   const since = performance.now();
-  for (let settled = false, pause = POLL_MIN_MS; ; ) {
+  // While many groups start, each status takes time from every holder.
+  let pause = Math.min(POLL_MIN_MS + groups.length, POLL_MAX_MS);
+  for (let settled = false; ; ) {
     await new Promise((resolve) => setTimeout(resolve, pause));
     // The document is already in force, so a failed status call is not an error.
     const status = await cluster.status().catch(() => null);
