@@ -208,7 +208,7 @@ export class EventLoop {
     this.toReplica({ type: "tick", wallClock: this.parts.wallClock() });
     const { replica, holder, tickGapMax, now } = this.parts;
     if (tickIsDue(this.pace, this.rhythm()) || now() >= wakesAt(holder)) {
-      if (this.pace.heldBack === null) this.toHolder({ type: "tick" });
+      if (this.pace.heldBack === null || holder.dirty.backlog.size > 0) this.toHolder({ type: "tick" });
       else this.deliverDeadline();
     }
     this.parts.streams.poke();

@@ -22,8 +22,8 @@ export function changesOf(socket: NetlinkSocket, table: Table, set: string, cont
 }
 
 /**
- * Updates the managed IP addresses, a message in each turn. `goOn` is called after each pause, and may throw. Rejects with
- * KernelError.
+ * Updates the managed IP addresses, a message in each turn. `goOn` is called after each pause, and may throw.
+ * Rejects with KernelError.
  */
 export async function updateInTurns(
   socket: NetlinkSocket,

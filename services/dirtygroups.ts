@@ -15,6 +15,7 @@ import type { PendingProposals } from "./pendingproposals.ts";
 import { resourcesIn } from "./resources.ts";
 import { concernedBy, specOf } from "./servedaddresses.ts";
 import type { Holder, SharedInputs } from "./state.ts";
+import type { HolderEvent } from "./types.ts";
 import { openRecord } from "./view.ts";
 
 export function touchAddress(holder: Holder, ip: string): void {
@@ -98,12 +99,17 @@ export function groupsToEvaluate(holder: Holder, now: Millis): readonly GroupNam
 
 const NONE: readonly GroupName[] = [];
 
+/** One turn of the daemon has many events, but few of these two kinds. */
+export function renewRation({ dirty, bulk }: Holder, { type }: HolderEvent): void {
+  if (dirty.backlog.size === 0 || type === "tick" || type === "several") dirty.room = bulk.membersPerEvent;
+}
+
 /** The groups that take their steps in this event: some of `due`, and some of the backlog (M7). */
-export function ration({ dirty: { backlog }, bulk }: Holder, due: Iterable<LocalGroup>): Set<LocalGroup> {
+export function ration({ dirty, bulk }: Holder, due: Iterable<LocalGroup>): Set<LocalGroup> {
   const chosen = new Set<LocalGroup>();
-  let room = bulk.membersPerEvent;
+  const { backlog } = dirty;
   const choose = (local: LocalGroup): void => {
-    room -= Math.max(
+    dirty.room -= Math.max(
       GROUP_COSTS_MEMBERS,
       specOf(local.contribution!.goal)?.members.length ?? local.members.length,
     );
@@ -111,13 +117,13 @@ export function ration({ dirty: { backlog }, bulk }: Holder, due: Iterable<Local
     chosen.add(local);
   };
   for (const local of backlog) {
-    if (room <= bulk.membersPerEvent / 2) break;
+    if (dirty.room <= bulk.membersPerEvent / 2) break;
     choose(local);
   }
   for (const local of due) {
     const { serves, goal } = local.contribution!;
     if (chosen.has(local)) continue;
-    if (room > 0 || (serves && goal.type === "stop" && goal.urgent && !isStopped(local))) choose(local);
+    if (dirty.room > 0 || (serves && goal.type === "stop" && goal.urgent && !isStopped(local))) choose(local);
     else backlog.add(local);
   }
   return chosen;

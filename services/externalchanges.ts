@@ -17,7 +17,7 @@ const EXTERNAL_CHANGES_MAX = 5;
 const MINUTE_MS: Millis = 60_000;
 /** The sweeper removes addresses at the end of the lease (G11), by its own clock up to this much earlier. */
 const SWEPT_EARLY_MS: Millis = 30;
-const SWEEPER_TICK_MS: Millis = 10;
+export const SWEEPER_TICK_MS: Millis = 10;
 /** A kernel notification that has not come within this time is no longer expected. */
 const NOTIFICATION_TIMEOUT_MS: Millis = 1000;
 
@@ -97,10 +97,9 @@ export function documentChanged(holder: Holder): HolderAction[] {
   return actions;
 }
 
-/** Call before a new deadline is applied. The sweeper's removals may be notified after it. */
-export function noteDeadline({ basis, externalChanges, servedAddresses }: Holder, now: Millis): void {
-  if (servedAddresses.sums.ours.here > 0 && now >= basis.validUntil - SWEEPER_TICK_MS)
-    externalChanges.sweptAt = now;
+/** The lease or the gate is renewed late. The sweeper may have begun, and its removals are notified later. */
+export function noteLapse({ externalChanges, servedAddresses }: Holder, now: Millis): void {
+  if (servedAddresses.sums.ours.here > 0) externalChanges.sweptAt = now;
 }
 
 /** A served address was removed. It is restored in the same turn if the node may still serve it. */

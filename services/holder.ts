@@ -11,8 +11,15 @@ import { type GroupName, sameSession } from "../consensus/ledger/types.ts";
 import { assert } from "../errors.ts";
 import { groupEnded, serviceExited, serviceReturned, threadReplaced } from "./actionresults.ts";
 import { addressClaimed } from "./conflicts.ts";
-import { groupsToEvaluate, noteDue, ration, touchAddress } from "./dirtygroups.ts";
-import { addressChanged, addressesSeen, documentChanged, noteDeadline, noteEnd } from "./externalchanges.ts";
+import { groupsToEvaluate, noteDue, ration, renewRation, touchAddress } from "./dirtygroups.ts";
+import {
+  addressChanged,
+  addressesSeen,
+  documentChanged,
+  noteEnd,
+  noteLapse,
+  SWEEPER_TICK_MS,
+} from "./externalchanges.ts";
 import { cleanStrays, extendServices, keepGate, keepTables } from "./gateupkeep.ts";
 import {
   gateDisturbed,
@@ -74,6 +81,7 @@ export { createHolder, type Holder, type HolderOptions } from "./state.ts";
 export function advance(holder: Holder, event: HolderEvent, now: Millis): HolderAction[] {
   if (holder.handOver === "over") return [];
   if (event.type === "tick" || event.type === "session") renew(holder.startBudget, now);
+  renewRation(holder, event);
   const actions = applyEvent(holder, event, now);
   // A pending batch may change the gate's closing time. Its answer comes in the same turn.
   if (holder.handOver === "asked" && !holder.gating.pending) return [...actions, ...handOver(holder, now)];
@@ -135,7 +143,7 @@ function applyEvent(holder: Holder, event: HolderEvent, now: Millis): HolderActi
       return view.addresses === before ? [] : documentChanged(holder);
     }
     case "session":
-      noteDeadline(holder, now);
+      if (now >= basis.validUntil - SWEEPER_TICK_MS) noteLapse(holder, now);
       return takeSession(holder, event);
     case "tick":
       return [];
@@ -151,6 +159,7 @@ function applyEvent(holder: Holder, event: HolderEvent, now: Millis): HolderActi
     case "done":
       return takeEnd(holder, event, now);
     case "gate-answer":
+      if (event.operation.type === "arm") noteLapse(holder, now);
       return onGateAnswer(gating, event.operation, event.answer, now, basis.ttl);
     case "service-exited":
     case "service-returned":

@@ -58,6 +58,8 @@ export interface DirtyGroups {
   readonly touched: Set<GroupName>;
   /** Groups whose goals are up to date, and whose steps did not fit into their event (M7). */
   readonly backlog: Set<LocalGroup>;
+  /** How many members may still take their steps in this turn. */
+  room: number;
   /** Groups that wait for the start budget, longest waiting first. */
   readonly waiting: Readonly<Record<StartKind, Set<LocalGroup>>>;
   /** Groups whose reports wait for proposals in flight. */
@@ -81,6 +83,7 @@ const newDirtyGroups = (): DirtyGroups => ({
   rest: null,
   touched: new Set(),
   backlog: new Set(),
+  room: 0,
   waiting: {
     address: new Set(),
     service: new Set(),

@@ -52,7 +52,7 @@ const ROOMS: readonly {
     may: ["core", "ledger", "sessions", "consensus", "fencing", "generated"],
   },
   { name: "guard", files: /^network\/(guard|port)\.ts$/, pure: true, may: ["core"] },
-  { name: "kernel", files: /^network\/kernel\//, pure: false, may: ["core", "guard"] },
+  { name: "kernel", files: /^network\/kernel\//, pure: false, may: ["core", "ledger", "guard"] },
   { name: "standby", files: /^network\/standby\/[^/]+\.ts$/, pure: true, may: ["core", "ledger", "guard"] },
   {
     name: "network",

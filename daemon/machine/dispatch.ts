@@ -24,7 +24,7 @@ export interface DispatchOptions {
 }
 
 /** The engine reads its heartbeats between two turns. */
-const EVENTS_PER_TURN = 256;
+const EVENTS_PER_TURN = 128;
 
 export class Dispatch {
   readonly #options: DispatchOptions;

@@ -4,7 +4,7 @@
  */
 import { trimMemory } from "../../network/kernel/syscalls.ts";
 import type { EventLoop } from "../loop.ts";
-import { expectBulkWork, expectLoad } from "./v8flags.ts";
+import { tuneV8 } from "./v8flags.ts";
 
 const PERIOD_MS = 15_000;
 /** More changes than this in a period are load. */
@@ -16,7 +16,7 @@ export function trimAfterLoad(loop: { onChange(listener: () => void, eachLock: b
   let changes = 0;
   let periodsLeft = 0;
   const look = (): void => {
-    expectLoad(changes > CHANGES_AT_REST);
+    tuneV8({ loaded: changes > CHANGES_AT_REST });
     if (changes > CHANGES_AT_REST) periodsLeft = PERIODS;
     else {
       periodsLeft -= 1;
@@ -27,7 +27,7 @@ export function trimAfterLoad(loop: { onChange(listener: () => void, eachLock: b
   };
   loop.onChange(() => {
     changes += 1;
-    if (changes === CHANGES_AT_REST + 1) expectLoad(true);
+    if (changes === CHANGES_AT_REST + 1) tuneV8({ loaded: true });
     if (periodsLeft === 0 && changes > CHANGES_AT_REST) look();
   }, true);
 }
@@ -41,7 +41,7 @@ export function followDocumentSize(loop: Pick<EventLoop, "onChange" | "ledger">)
     const { revision, document } = loop.ledger();
     if (revision === seen || document === null) return;
     seen = revision;
-    expectBulkWork(document.groups.reduce((sum, { members }) => sum + members.length, 0) >= MANY_MEMBERS);
+    tuneV8({ bulky: document.groups.reduce((sum, { members }) => sum + members.length, 0) >= MANY_MEMBERS });
   };
   look();
   loop.onChange(look);

@@ -1,45 +1,45 @@
 /**
- * V8 flags for a process that wakes a few dozen times a second and does the same work each time. They are set
- * before anything else is loaded. Only `npm run bench -- --suite idle` covers their effect.
+ * V8 flags for a process that mostly wakes a few dozen times a second and does the same work each time. They are
+ * set before anything else is loaded. Only the benchmarks cover their effect.
  */
 import { setFlagsFromString } from "node:v8";
 
-let isBulky = false;
-let hasStarted = false;
-
-// Keep the young generation small. It would grow to three times 16 MiB, and an idle daemon would walk through
-// all of it, missing every cache, before a collection.
-const sizeYoung = (): void => setFlagsFromString(`--semi-space-growth-factor=${isBulky ? 2 : 1}`);
-sizeYoung();
-// V8 resets this flag, for the whole process, whenever it makes the heap of a new thread.
-process.on("worker", (worker) => worker.once("online", sizeYoung));
-// One thread clears it: waking four others for a megabyte costs more than they save.
-setFlagsFromString("--no-parallel-scavenge");
-// Under load, V8 would let a heap grow to four times its live objects.
-setFlagsFromString("--heap-growing-percent=70");
-
-/** With less inlining the compiler needs half the time and less memory. Under load that would cost a tenth of the locks. */
-export const expectLoad = (expected: boolean): void =>
-  setFlagsFromString(`--max-inlined-bytecode-size-cumulative=${expected ? 920 : 100}`);
-expectLoad(false);
-
-// Code that runs five times a second would be interpreted for many minutes. The flag comes late, so that the
-// code of the start is not compiled too. Only the V8 of Node.js 20 has it.
 const STARTED_MS = 15_000;
-const USUAL_BUDGET = 135_168;
-function setBudget(): void {
-  if (process.versions.node.startsWith("20."))
-    setFlagsFromString(`--interrupt-budget=${hasStarted && !isBulky ? 4000 : USUAL_BUDGET}`);
-}
-setTimeout(() => {
-  hasStarted = true;
-  setBudget();
-}, STARTED_MS).unref();
 
-/** With the flags for idling, a takeover of thousands of addresses would mostly collect and compile. */
-export function expectBulkWork(expected: boolean): void {
-  if (expected === isBulky) return;
-  isBulky = expected;
-  sizeYoung();
-  setBudget();
+const situation = {
+  started: false,
+  /** Many entries a second. */
+  loaded: false,
+  /** The document is so large that a takeover would mostly collect and compile. */
+  bulky: false,
+};
+
+function flagsFor({ started, loaded, bulky }: typeof situation): string[] {
+  const flags = [
+    // The young generation would grow to three times 16 MiB, and an idle daemon would walk through all of it,
+    // missing every cache, before a collection.
+    `--semi-space-growth-factor=${bulky ? 16 : 1}`,
+    // Collecting 16 MiB at once would delay a heartbeat, so that begins at a fraction.
+    `--minor-gc-task-trigger=${bulky ? 20 : 80}`,
+    // Waking four threads for a few megabytes costs more than they save.
+    "--no-parallel-scavenge",
+    // V8 would let a heap grow to four times its live objects.
+    `--heap-growing-percent=${bulky ? 200 : 70}`,
+    // With less inlining the compiler needs half the time and less memory. It costs a tenth of the locks.
+    `--max-inlined-bytecode-size-cumulative=${loaded && !bulky ? 920 : 100}`,
+  ];
+  // Code that runs five times a second would be interpreted for many minutes. The code of the start need not be
+  // compiled. Only the V8 of Node.js 20 has this flag.
+  if (process.versions.node.startsWith("20."))
+    flags.push(`--interrupt-budget=${started && !bulky ? 4000 : 135_168}`);
+  return flags;
 }
+
+export function tuneV8(change: Partial<typeof situation> = {}): void {
+  for (const flag of flagsFor(Object.assign(situation, change))) setFlagsFromString(flag);
+}
+
+tuneV8();
+// V8 resets the growth factor, for the whole process, whenever it makes the heap of a new thread.
+process.on("worker", (worker) => worker.once("online", () => tuneV8()));
+setTimeout(tuneV8, STARTED_MS, { started: true }).unref();

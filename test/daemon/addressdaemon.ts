@@ -14,6 +14,7 @@ import { awaitInheritance, isNextProcess } from "../../daemon/restart/nextproces
 import { createAddresses } from "../../network/addresses.ts";
 import { createGate } from "../../network/gate.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
+import { ProvisionalAddresses } from "../../network/provisional.ts";
 import { stubShutdown } from "./stubshutdown.ts";
 
 const [iface = "", ttl = "", next = "", ...cidrs] = process.argv.slice(2);
@@ -38,7 +39,10 @@ async function begin(): Promise<Sweeper> {
   const record = openOwnAddresses(join(mkdtempSync(join(tmpdir(), "standing-")), "addresses"), bootId());
   sweeper.following(record).adding(...ips);
   const interfaces = createAddresses();
-  for (const [ip, prefix] of addresses) interfaces.add(iface, ip, Number(prefix));
+  for (const [ip, prefix] of addresses) {
+    if (prefix === "provisional") new ProvisionalAddresses().add(ip);
+    else interfaces.add(iface, ip, Number(prefix));
+  }
   return sweeper;
 }
 

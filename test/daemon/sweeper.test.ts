@@ -69,6 +69,21 @@ test("a flush of the packet filter under a frozen daemon: the address ends with 
   for (const own of [HERE, HERE6]) assert.ok(shown().includes(`${own}/`), "the stationary ones stay");
 });
 
+test("M6: a provisional address answers, and ends with the lease although the gate is flushed", async () => {
+  const routes = (): string => execFileSync("ip", ["route", "show", "table", "local"], { encoding: "utf8" });
+  inHere("route", "add", "local", "192.0.2.9", "dev", "lo", "proto", "76");
+  await serving(`${FLOATING}/provisional`);
+  const client = makeClient(FLOATING, macOf(INTERFACE));
+  assert.ok(client.ownerAnswers(PATIENT) && client.pingAnswered(PATIENT));
+  daemon.kill("SIGSTOP");
+  await stopped(daemon.pid!);
+  execFileSync("nft", ["flush", "ruleset"]);
+  await until("the route to go", SWEPT_MS, 20, () => (routes().includes(`${FLOATING} `) ? null : true));
+  assert.ok(!client.ownerAnswers(SILENCE));
+  assert.ok(routes().includes("192.0.2.9 "), "another program's route stays");
+  client.close();
+});
+
 test("a frozen daemon's address is removed from any interface, however often it is put back", async () => {
   await serving(`${FLOATING}/${PREFIX}`);
   daemon.kill("SIGSTOP");
