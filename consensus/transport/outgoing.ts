@@ -78,6 +78,8 @@ export class OutgoingStream {
   /** Whether to log the next recovery. `#loggedFailures` limits each dial failure to one line per outage. */
   #logRecovery = true;
   readonly #loggedFailures = new Set<string>();
+  /** Missing heartbeats cause one dial, because the other path may pass heartbeats but no stream. */
+  #hasLeftPath = false;
   #closed = false;
 
   constructor(options: OutgoingOptions) {
@@ -143,7 +145,17 @@ export class OutgoingStream {
     const active = this.#active;
     if (active === null) return;
     const { silence, timing, peer } = this.#options;
-    active.stream.poke(silence(peer.node, active.path) > timing.silenceAfter);
+    const silentFor = silence(peer.node, active.path);
+    const isDoubted = silentFor > timing.silenceAfter;
+    active.stream.poke(isDoubted);
+    this.#hasLeftPath &&= isDoubted;
+    // After a start, a path's first heartbeat may still be under way.
+    if (!isDoubted || this.#hasLeftPath || !Number.isFinite(silentFor)) return;
+    // Heartbeats on another path show that neither node has paused, so the pings need not be awaited.
+    const heard = peer.addresses.findIndex((_, path) => silence(peer.node, path) < timing.silenceAfter / 2);
+    if (heard < 0) return;
+    this.#hasLeftPath = true;
+    this.#silent(active, heard);
   }
 
   close(): void {
@@ -240,11 +252,11 @@ export class OutgoingStream {
     if (this.#queue.length > 0) this.#flush();
   }
 
-  #silent(attempt: Attempt): void {
+  #silent(attempt: Attempt, next = attempt.path + 1): void {
     if (attempt !== this.#active) return;
     const text = () => `${this.#name} no longer answers on path ${attempt.path}; dialling the next path`;
     if (this.#options.drops.say(`silent ${this.#name}`, "info", text)) this.#logRecovery = true;
-    this.#nextPath = attempt.path + 1;
+    this.#nextPath = next;
     this.#dial();
   }
 

@@ -239,6 +239,18 @@ test("an idle stream is asked at once when its path brings no heartbeats any mor
   assert.deepEqual(noticed, []);
 });
 
+test("a stream leaves a path without heartbeats for one that has them, without waiting for pings", async (t) => {
+  const [a, b, port] = [[freshAddress(), freshAddress()], [freshAddress(), freshAddress()], await freePort()];
+  const silence = (_: unknown, path: number): number => (path === 0 ? 3_600_000 : 0);
+  const two = await openNode(ours, "n2", { addresses: b, port }, { n1: a });
+  const one = await openNode(ours, "n1", { addresses: a, port }, { n2: b }, { silence });
+  t.after(() => Promise.all([one.streams.close(), two.streams.close()]));
+  await isUp(one, "n2");
+  one.streams.poke();
+  assert.match(one.notes.all.join(), /no longer answers on path 0/);
+  await one.notes.until("the other path", (text) => text.includes("is up on path 1"));
+});
+
 test("two daemons with one name evict each other at the pace of the back-off, not of the network", async () => {
   const [b, port] = [freshAddress(), await freePort()];
   const timing = { silenceAfter: 60_000, dialTimeout: 5_000, retryMin: 60_000, retryMax: 60_000 };
