@@ -69,8 +69,9 @@ function signerOf(secret: Uint8Array): Signer {
   return (data) => {
     inner.copy(scratch);
     data.copy(scratch, BLOCK_BYTES);
-    crypto.hash("sha256", scratch.subarray(0, BLOCK_BYTES + data.length), "buffer").copy(outer, BLOCK_BYTES);
-    return crypto.hash("sha256", outer, "buffer");
+    // A result in a buffer of its own would cost more than the hash.
+    outer.write(crypto.hash("sha256", scratch.subarray(0, BLOCK_BYTES + data.length)), BLOCK_BYTES, "hex");
+    return Buffer.from(crypto.hash("sha256", outer), "hex");
   };
 }
 

@@ -29,9 +29,10 @@ function flagsFor({ started, loaded, bulky }: typeof situation): string[] {
     `--max-inlined-bytecode-size-cumulative=${loaded && !bulky ? 920 : 100}`,
   ];
   // Code that runs five times a second would be interpreted for many minutes. The code of the start need not be
-  // compiled. Only the V8 of Node.js 20 has this flag.
+  // compiled, but a function uses up the budget that it got then before it gets a new one.
+  // Only the V8 of Node.js 20 has this flag.
   if (process.versions.node.startsWith("20."))
-    flags.push(`--interrupt-budget=${started && !bulky ? 4000 : 135_168}`);
+    flags.push(`--interrupt-budget=${bulky ? 135_168 : started || loaded ? 4000 : 16_000}`);
   return flags;
 }
 

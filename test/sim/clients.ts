@@ -5,16 +5,22 @@
 
 import type { Token } from "../../consensus/ledger/types.ts";
 import type { Answer, Asked } from "../chaos/records.ts";
+import { proposePooled } from "./pooledlocks.ts";
 import type { SimulatedNode, World } from "./world.ts";
 
 export interface Client {
   readonly lock: string;
   readonly owner: string;
   readonly node: SimulatedNode;
+  /** Its commands share entries with those of other such clients. */
+  readonly pooled?: boolean;
 }
 
 /** Asks for the lease, and keeps it for a few times its ttl. */
-export function startClient(world: World, { lock, owner, node }: Client): void {
+export function startClient(world: World, { lock, owner, node, pooled }: Client): void {
+  const propose: typeof proposePooled = pooled
+    ? proposePooled
+    : (_, daemon, command, answered) => daemon.propose([command], answered);
   const { random, timeline, judge, scene } = world;
   const { machine } = node;
   const ttl = Math.round(random.between(0.5, 2) * scene.document.timing.ttl);
@@ -47,7 +53,7 @@ export function startClient(world: World, { lock, owner, node }: Client): void {
       if (daemon === null) return;
       const tell = record({ type: "release", owner, token: `${held}` });
       daemon.loop.arrive(() =>
-        daemon.propose([{ type: "yield", name: lock, owner, token: held }], (result) => {
+        propose(world, daemon, { type: "yield", name: lock, owner, token: held }, (result) => {
           if (result.ok) tell({ type: "done" });
         }),
       );
@@ -75,7 +81,7 @@ export function startClient(world: World, { lock, owner, node }: Client): void {
   const sentAt = now();
   const tell = record({ type: "acquire", owner });
   daemon.loop.arrive(() =>
-    daemon.propose([{ type: "acquire", name: lock, owner, ttl, note: "" }], (result) => {
+    propose(world, daemon, { type: "acquire", name: lock, owner, ttl, note: "" }, (result) => {
       const got = result.ok ? result.events.find((event) => event.type === "acquired") : undefined;
       if (got?.type !== "acquired" || got.lease.owner !== owner) {
         if (result.ok) tell({ type: "refused" });

@@ -135,6 +135,16 @@ export const RULE_FAULTS = {
       wires.breakStreams(node.name, true);
     });
   },
+  /** Many clients of one node want a few leases, and their commands share entries. */
+  crowd: ({ world, ttl }) => {
+    const { random, timeline } = world;
+    const node = random.pick(world.nodes);
+    for (let n = random.integer(4, 12); n > 0; n--) {
+      const lock = random.pick(["backup", "import", "report"]);
+      const client = { lock, owner: `client-${random.integer(1, 1e9)}`, node, pooled: true };
+      timeline.after(random.between(0, 2) * ttl, () => startClient(world, client));
+    }
+  },
   /** Several want the same lease while leaders come and go. */
   scramble: (context) => {
     const { world } = context;

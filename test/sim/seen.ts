@@ -145,10 +145,10 @@ const PAIR_NAMES = [
   "concessions",
 ] as const;
 /**
- * Counters that may stay at zero: both nodes off through a late device, stops proven by a confirmation, and
- * addresses taken despite proxy ARP.
+ * Counters that may stay at zero: both nodes off through a late device, stops proven by a confirmation,
+ * addresses taken despite proxy ARP, and entries of several locks, which only the fault `crowd` makes.
  */
-const RARE = ["bothOffLate", "personsWords", "proxied"] as const;
+const RARE = ["bothOffLate", "personsWords", "proxied", "pooled"] as const;
 
 /** The general counters that `two-nodes` also requires. */
 const PAIR_SHARED = [
