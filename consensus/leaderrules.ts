@@ -30,6 +30,9 @@ export interface LeaderTask {
   readonly commands: readonly Command[];
 }
 
+/** The keys of the tasks in flight. */
+type Underway = Pick<ReadonlySet<string>, "has">;
+
 /** Everything that a rule may read. */
 export interface LeaderRuleView {
   readonly self: NodeId;
@@ -169,6 +172,7 @@ export function suspect(view: LeaderRuleView): LeaderTask[] {
 export function settleSuspects(
   view: LeaderRuleView,
   histories: Map<string, ClearHistory>,
+  underway: Underway = new Set(),
 ): { tasks: LeaderTask[]; wakeAt: Millis } {
   const tasks: LeaderTask[] = [];
   let wakeAt = Number.POSITIVE_INFINITY;
@@ -193,6 +197,8 @@ export function settleSuspects(
       now,
     );
     if (verdict.proven) {
+      // Planning for a thousand groups takes too long to repeat it.
+      if (underway.has(`expire ${key}`)) continue;
       const expire: Command = {
         type: "expire",
         session: record.id,
@@ -295,13 +301,13 @@ function isUnadmitted(ledger: Ledger, session: SessionId): boolean {
 }
 
 /**
- * Returns all tasks that are due, and when to check again. With `planUnderway`, placements are in flight and
+ * Returns all tasks that are due, and when to check again. While placements are in flight,
  * the ledger is about to change, so no new ones are planned.
  */
 export function dueTasks(
   view: LeaderRuleView,
   clears: Map<string, ClearHistory>,
-  planUnderway: boolean,
+  underway: Underway,
 ): { readonly tasks: readonly LeaderTask[]; readonly wakeAt: Millis } {
   const none = Number.POSITIVE_INFINITY;
   // A new leader may append a Suspect at once. Other tasks wait until the earlier terms are applied.
@@ -322,7 +328,7 @@ export function dueTasks(
     return { tasks: [...suspected, { key: "configure", commands: [...first, configure] }], wakeAt: none };
   }
   keepOnly(view.silence, view.suspects);
-  const settled = settleSuspects(view, clears);
-  const placed = planUnderway ? [] : place(view);
+  const settled = settleSuspects(view, clears, underway);
+  const placed = underway.has("plan") ? [] : place(view);
   return { tasks: [...suspected, ...admit(view), ...settled.tasks, ...placed], wakeAt: settled.wakeAt };
 }

@@ -61,7 +61,7 @@ export class LeaderTasks {
     this.lastRun = { applied: ledger.applied, at: now };
     if (core.role !== "leader") return;
     const view = this.deps.view(now);
-    const { tasks, wakeAt } = dueTasks(view, this.clears, origins.underway.has("plan"));
+    const { tasks, wakeAt } = dueTasks(view, this.clears, origins.underway);
     const lapsed = view.caughtUp ? applications.lapses(apps, view) : null;
     this.wakeAt = Math.min(wakeAt, lapsed?.wakeAt ?? wakeAt);
     const blank = view.caughtUp ? certify(view, (node) => isNear(core, node)) : [];
@@ -79,7 +79,7 @@ export class LeaderTasks {
     if (this.deps.core.role !== "leader") return;
     const view = this.deps.view(now);
     if (!view.caughtUp) return;
-    const { tasks, wakeAt } = settleSuspects(view, this.clears);
+    const { tasks, wakeAt } = settleSuspects(view, this.clears, this.deps.origins.underway);
     this.wakeAt = Math.min(this.wakeAt, wakeAt);
     this.propose(tasks, now);
   }

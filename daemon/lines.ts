@@ -2,7 +2,7 @@
 
 /** A takeover of a thousand groups logs five thousand lines, which must not compete with it. */
 const LINES_AT_ONCE = 40;
-const PAUSE_MS = 10;
+const PAUSE_MS = 20;
 /** Bounds the memory and the delay of the queue. */
 const WAITING_MAX = 10_000;
 

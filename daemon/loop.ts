@@ -291,8 +291,10 @@ export class EventLoop {
       if (event.type === "tick" && this.hasNewLocks) this.changed();
     } else {
       this.pace.ranAt = now();
-      for (const action of advance(holder, next.event, now())) this.performAction(action);
+      const actions = advance(holder, next.event, now());
+      for (const action of actions) this.performAction(action);
       this.parts.flush?.();
+      if (actions.some(({ type }) => type === "note")) this.changed();
     }
   }
 
@@ -345,6 +347,9 @@ export class EventLoop {
           this.logDecision(event, effect);
           if (isReplayed(effect, this.parts.replayedTo)) continue;
           this.moves.applied(event, this.parts);
+          // The ledger and the holder each need a turn of their own for a large document.
+          if (event.type === "configured" && this.ledger().leases.size >= MANY_GROUPS)
+            this.moves.preparation.begin();
           if (event.type === "restart-wanted" && event.node === this.parts.self) this.restartWanted(event.by);
         }
         // Locks change nothing for the holder, which would look at all its groups again.
@@ -409,7 +414,6 @@ export class EventLoop {
       }
       case "note":
         this.lines.add(() => this.parts.log[action.level]({ group: action.group }, action.text));
-        this.changed();
         return;
       case "drained":
         for (const listener of this.drainedListeners.splice(0)) listener(action.clean);

@@ -1,5 +1,5 @@
 /** Brings the permanent elements of the gate's tables up to date. */
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setTimeout as sleep } from "node:timers/promises";
 import { type Contents, contentsOf, MANAGED } from "./gatetable.ts";
 import { perform } from "./guardselftest.ts";
 import type { NetlinkSocket } from "./kernel/netlink.ts";
@@ -31,7 +31,7 @@ export async function updateInTurns(
   addresses: readonly string[],
   goOn: () => void,
 ): Promise<void> {
-  const pause = (): Promise<void> => nextTurn().then(goOn);
+  const pause = (): Promise<void> => sleep(1).then(goOn);
   await pause();
   const contents = contentsOf(addresses, []);
   for (const { table, sets } of specs) {

@@ -41,6 +41,8 @@ export function groupEnded(
   if (ended === null) return null;
   if (ended === "made") return made(local, member, context);
   if (ended !== "not-made") return stopEnded(local, member, ended, end.detail, context);
+  // It does not answer, so it must not wait behind those that do (M6).
+  member.provisional = false;
   // The action missed its deadline (T4). That is no failure: it is retried while the node may serve.
   if (end.detail === "late") return [];
   if (end.detail === NOT_ADOPTED)
@@ -188,7 +190,7 @@ function exited(
   }
   // The first restart is immediate. Later ones back off, so that a crash loop cannot overload the node.
   const pause = member.exits.length === 0 ? 0 : Math.min(RESTART_PAUSE_MAX_MS, 50 * 2 ** member.exits.length);
-  member.exits.push(now);
+  member.exits = [...member.exits, now];
   member.resource.retryAt = now + pause;
   member.wasUp = true;
   enter(local, "restarting", why, now);

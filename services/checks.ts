@@ -308,7 +308,7 @@ function failed(local: LocalGroup, member: LocalMember, context: GroupContext): 
     const { limit, window } = (member as LocalService).spec.restarts;
     member.exits = member.exits.filter((at) => now - at < window);
     if (member.exits.length < limit) {
-      member.exits.push(now);
+      member.exits = [...member.exits, now];
       check.vain += 1;
       check.restart = true;
       check.unwell = null;

@@ -44,6 +44,7 @@ import {
   type LocalAddress,
   type LocalService,
   membersOf,
+  NEVER,
   NOT_ANNOUNCED,
 } from "./member.ts";
 import type { ServiceSpec } from "./port.ts";
@@ -104,7 +105,7 @@ function serve(local: LocalGroup, goal: Serve, context: GroupContext): HolderAct
     );
     takeUp(local, goal.spec);
     for (const member of local.members) {
-      member.exits = [];
+      member.exits = NEVER;
       member.wasUp = false;
       member.probe = freshProbe(isAddress(member) && had.includes(member.spec.ip));
       forgetCheck(member);
@@ -164,7 +165,7 @@ function begin(local: LocalGroup, goal: Serve | Keep, context: GroupContext): vo
   local.evidence = [];
   takeUp(local, goal.spec);
   for (const member of local.members) {
-    member.exits = [];
+    member.exits = NEVER;
     member.wasUp = false;
     member.past = adopted ? pastByLedger(context) : null;
     forgetCheck(member);

@@ -34,17 +34,17 @@ export interface LocalMember {
   /** The gate opening that the announcements belong to, when they began, and how many were sent. */
   announced: { readonly opening: number; readonly base: Millis; readonly count: number };
   /** When the service exited, within its restart window. */
-  exits: Millis[];
+  exits: readonly Millis[];
   exitedWhileStarting: string | null;
   /** It was up under this token before: being started again is a restart. */
   wasUp: boolean;
   /** When another program removed the address, within the last minute. */
-  taken: Millis[];
+  taken: readonly Millis[];
   /** The handover listed the member as up (G4). */
   handed: boolean;
   /** The check history from the previous daemon, until this daemon starts checking. */
   past: CheckHistory | null;
-  readonly check: CheckState;
+  check: CheckState;
 }
 
 export const NOT_ANNOUNCED: LocalMember["announced"] = { opening: -1, base: 0, count: 0 };
@@ -64,6 +64,10 @@ const CLEAR: Probe = { ...UNPROBED, clear: true };
 
 export const freshProbe = (clear: boolean): Probe => (clear ? CLEAR : UNPROBED);
 
+export const NEVER: readonly Millis[] = [];
+/** Members without a check share this. Ending or forgetting a check leaves it as it is. */
+const UNCHECKED = newCheck();
+
 export const newMember = (name: string, spec: MemberSpec | null): LocalMember => ({
   name,
   spec,
@@ -72,13 +76,13 @@ export const newMember = (name: string, spec: MemberSpec | null): LocalMember =>
   admitted: false,
   provisional: false,
   announced: NOT_ANNOUNCED,
-  exits: [],
+  exits: NEVER,
   exitedWhileStarting: null,
   wasUp: false,
-  taken: [],
+  taken: NEVER,
   handed: false,
   past: null,
-  check: newCheck(),
+  check: spec?.check === undefined ? UNCHECKED : newCheck(),
 });
 
 /** The member is present, and no action on it is pending. */
@@ -101,6 +105,7 @@ export function membersOf(spec: GroupSpec, known: readonly LocalMember[]): Local
       if (!same) continue;
       rest.delete(member);
       member.spec = part;
+      if (member.check === UNCHECKED && part.check !== undefined) member.check = newCheck();
       return member;
     }
     return newMember(part.name, part);

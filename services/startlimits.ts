@@ -27,7 +27,7 @@ export interface StartBudget {
 /** The budget allows a few milliseconds of work, and is renewed at most once in this time. */
 const WINDOW_MS: Millis = 10;
 /** Enough to keep the machine thread busy, and few enough that a removal does not wait long behind them. */
-const ADDRESSES = 256;
+const ADDRESSES = 512;
 /** With fewer pending addresses, precedence makes no difference. */
 const FEW_ADDRESSES = 32;
 /** Switches treat a flood of broadcasts as an attack. */

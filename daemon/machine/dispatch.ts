@@ -3,7 +3,7 @@
  * else with the machine thread in batches.
  */
 import { messageOf } from "../../errors.ts";
-import type { Gate, NetworkChange, NetworkInterface } from "../../network/port.ts";
+import { fixedAddresses, type Gate, type NetworkChange, type NetworkInterface } from "../../network/port.ts";
 import type { HolderEvent } from "../../services/types.ts";
 import type { MachineAction, ThreadAction } from "./actions.ts";
 import type { OwnAddresses } from "./ownedaddresses.ts";
@@ -121,8 +121,8 @@ export class Dispatch {
 
   async #arm(action: Extract<MachineAction, { type: "arm-gate" }>): Promise<string> {
     const { gate, cards } = this.#options;
-    for (const ip of action.addresses) {
-      const clash = whyStationary(cards, ip);
+    for (const { ip } of cards.flatMap(fixedAddresses)) {
+      const clash = action.addresses.includes(ip) ? whyStationary(cards, ip) : null;
       if (clash !== null) throw new Error(clash);
     }
     return await gate.arm(action.addresses, action.keep);

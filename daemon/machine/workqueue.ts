@@ -2,7 +2,7 @@
 import type { Millis } from "../../consensus/core/types.ts";
 
 /** Between two batches the thread sends its results and extends the service guards. */
-const BATCH_MS: Millis = 2;
+const BATCH_MS: Millis = 4;
 const SHARE_OF_TIME_LEFT = 1 / 8;
 
 /** Long work is an iterator, and a batch may end after each of its steps. */

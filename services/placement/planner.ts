@@ -6,7 +6,7 @@
 
 import type { LogIndex, Millis, NodeId, Term } from "../../consensus/core/types.ts";
 import { mayBePromised } from "../../consensus/ledger/promises.ts";
-import { groupSpecOf, maintainedBy, unwantedOn } from "../../consensus/ledger/query.ts";
+import { groupSpecOf, isWitness, maintainedBy, unwantedOn } from "../../consensus/ledger/query.ts";
 import {
   type Command,
   type GroupName,
@@ -159,6 +159,8 @@ class Round {
   private readonly commands: Command[] = [];
   private held: ReadonlyMap<NodeId, number> | null = null;
   private placed = 0;
+  private awaiting = 0;
+  private anyIsReady: boolean | null = null;
 
   constructor(ledger: Ledger, context: PlanContext, settings: PlannerOptions, state: PlannerState) {
     this.ledger = ledger;
@@ -234,6 +236,15 @@ class Round {
   private claimAndGrant(ledger: Ledger, lease: Lease, always: boolean, live: Set<string>): void {
     if (this.placed >= PLACED_AT_ONCE) return;
     const { alive } = this.context;
+    const { firstPatience } = this.settings;
+    // After a large revision, a thousand groups wait for the same nodes to be ready.
+    this.anyIsReady ??= [...ledger.sessions.values()].some(
+      ({ id, ready, suspect }) =>
+        suspect === null && ready?.revision === ledger.revision && !isWitness(ledger, id.node),
+    );
+    if (!this.anyIsReady) return;
+    const waitsToo = this.awaiting >= PLACED_AT_ONCE && lease.stopped?.kind === "never-held";
+    if (waitsToo && this.age(`first ${lease.group}`, live, firstPatience) < firstPatience) return;
     this.held ??= heldCounts(ledger);
     const placement = place(ledger, lease.group, { alive, planned: this.planned, held: this.held });
     if (placement.to === null) return;
@@ -241,8 +252,10 @@ class Round {
     const { group, token: fromToken } = lease;
     const spec = groupSpecOf(ledger, group);
     const awaited = spec === null ? null : awaitedFor(ledger, spec, lease, to.node, alive);
-    const { firstPatience } = this.settings;
-    if (awaited !== null && this.age(`first ${group}`, live, firstPatience) < firstPatience) return;
+    if (awaited !== null && this.age(`first ${group}`, live, firstPatience) < firstPatience) {
+      this.awaiting += 1;
+      return;
+    }
     // A Grant that is still in flight also counts as load when the next group is placed.
     this.planned.set(to.node, (this.planned.get(to.node) ?? 0) + 1);
     if (!this.fresh(`grant ${group}`, `${fromToken} ${sessionKey(to)}`, always)) return;

@@ -59,7 +59,7 @@ test("M2: batches shrink near the deadline, down to one step", () => {
     batches[0]!();
     return steps;
   };
-  assert.deepEqual([1000, 8, 0.1].map(firstBatch), [16, 8, 1]);
+  assert.deepEqual([1000, 8, 0.1].map(firstBatch), [32, 8, 1]);
 });
 
 test("a rehearsal plays each side of a move to its end, and leaves the ledger alone", () => {

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { before, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { createAddresses } from "../../network/addresses.ts";
 import { createGate } from "../../network/gate.ts";
 import { ProvisionalAddresses } from "../../network/provisional.ts";
@@ -53,7 +54,7 @@ test("M7: thousands of addresses change over many turns, with renewals between, 
   const gate = await openGate(many(201));
   const overtaken = assert.rejects(gate.arm(many(202), true), /a later change/);
   for (let turn = 0; turn < 7; turn++) {
-    await new Promise(setImmediate);
+    await sleep(1);
     assert.deepEqual(gate.perform({ type: "renew", timeout: OPEN }), { ok: true });
   }
   assert.ok(guardedIn(202) > 0);
