@@ -4,6 +4,8 @@
  */
 import type { Millis } from "../consensus/core/types.ts";
 import type { Frame, PacketSocket } from "./kernel/packet.ts";
+import { tolerating } from "./kernel/routefields.ts";
+import type { Watch } from "./kernel/syscalls.ts";
 
 export interface Probing {
   /**
@@ -72,7 +74,14 @@ export function startProbing(
     for (const [window, round] of ofThisTurn) round.timer = setTimeout(expire, window, round);
     ofThisTurn.clear();
   };
-  socket.listen(hear);
+  let watch: Watch | null = null;
+  // Between probes, the announcements of a holder with thousands of addresses would keep this thread busy.
+  const hearOrRest = (frame: Frame): void => {
+    hear(frame);
+    if (asking.size > 0) return;
+    watch?.close();
+    watch = null;
+  };
   return {
     socket,
     get idle() {
@@ -81,8 +90,9 @@ export function startProbing(
     ask: (frame, key, window, known) =>
       new Promise((resolve) => {
         if (ofThisTurn.size === 0) {
-          // Frames received before the probes are not answers to them.
-          drain();
+          // Frames received before the probes are not answers to them. An earlier outage is reported once.
+          if (!tolerating(["ENETDOWN"], drain)) drain();
+          watch ??= socket.listen(hearOrRest);
           queueMicrotask(startTimers);
         }
         socket.send(frame);

@@ -7,6 +7,7 @@ import type { Millis } from "../../consensus/core/types.ts";
 import { groupSpecOf, isWitness } from "../../consensus/ledger/query.ts";
 import { addressesOf, type GroupName, type LedgerEvent } from "../../consensus/ledger/types.ts";
 import type { NodeParts } from "../parts.ts";
+import { tuneV8 } from "../process/v8flags.ts";
 import { Postponement } from "./postponement.ts";
 import { rehearse, rehearseMany, rehearseTakeover } from "./rehearsal.ts";
 
@@ -47,10 +48,12 @@ export class PlannedMoves {
     if (this.#hasRehearsedMany || isWitness(replica.ledger, self)) return;
     const cards = holder.basis.cards.map(({ card }) => card);
     for (const _ of rehearseMany(replica.ledger, replica.session, cards)) {
+      if (!this.#hasRehearsedMany) tuneV8({ rehearsing: true });
       this.#hasRehearsedMany = true;
       await sleep(REHEARSAL_PAUSE_MS, null, { ref: false });
-      if (holder.servedAddresses.wanting.size >= holder.bulk.provisionalFrom) return;
+      if (holder.servedAddresses.wanting.size >= holder.bulk.provisionalFrom) break;
     }
+    tuneV8({ rehearsing: false });
   }
 
   #promised(group: GroupName, { replica: { ledger }, self, now, prepare }: NodeParts): void {

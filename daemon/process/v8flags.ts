@@ -12,9 +12,10 @@ const situation = {
   loaded: false,
   /** The document is so large that a takeover would mostly collect and compile. */
   bulky: false,
+  rehearsing: false,
 };
 
-function flagsFor({ started, loaded, bulky }: typeof situation): string[] {
+function flagsFor({ started, loaded, bulky, rehearsing }: typeof situation): string[] {
   const flags = [
     // The young generation would grow to three times 16 MiB, and an idle daemon would walk through all of it,
     // missing every cache, before a collection.
@@ -32,7 +33,7 @@ function flagsFor({ started, loaded, bulky }: typeof situation): string[] {
   // compiled, but a function uses up the budget that it got then before it gets a new one.
   // Only the V8 of Node.js 20 has this flag.
   if (process.versions.node.startsWith("20."))
-    flags.push(`--interrupt-budget=${bulky ? 135_168 : started || loaded ? 4000 : 16_000}`);
+    flags.push(`--interrupt-budget=${rehearsing || (bulky) ? 135_168 : started || loaded ? 4000 : 16_000}`);
   return flags;
 }
 

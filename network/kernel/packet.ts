@@ -53,7 +53,7 @@ export interface PacketSocket {
   /** The next frame, or null when none waits. Never blocks. */
   receive(): Frame | null;
   /** Hands every frame to `listener` from the event loop, until close. Does not keep the process alive. */
-  listen(listener: (frame: Frame) => void): void;
+  listen(listener: (frame: Frame) => void): Watch;
   close(): void;
 }
 
@@ -129,6 +129,7 @@ export function openPacketSocket(iface: string, protocol: number): PacketSocket 
           listener(frame);
         }
       });
+      return watch;
     },
     close() {
       if (!open) return;
