@@ -130,7 +130,7 @@ export function ration({ dirty, bulk }: Holder, due: Iterable<LocalGroup>): Set<
 }
 
 /** A small group takes about as long as this many members. */
-const GROUP_COSTS_MEMBERS = 4;
+const GROUP_COSTS_MEMBERS = 8;
 
 /** Records the latest time at which the group must be evaluated again, even without an event. */
 export function noteDue({ dirty, proposals, basis }: Holder, local: LocalGroup, now: Millis): void {

@@ -44,7 +44,11 @@ export class PlannedMoves {
 
   /** Once, on a node that waits as the successor of many groups. It ends when real work arrives. */
   async #rehearseMany({ replica, holder, self }: NodeParts): Promise<void> {
-    await sleep(4 * SETTLED_AFTER_MS, null, { ref: false });
+    // Until the groups are placed and reported, the cluster needs the time more.
+    for (let seen: unknown = null; seen !== holder.basis.view.leases && !this.#hasRehearsedMany; ) {
+      seen = holder.basis.view.leases;
+      await sleep(4 * SETTLED_AFTER_MS, null, { ref: false });
+    }
     if (this.#hasRehearsedMany || isWitness(replica.ledger, self)) return;
     const cards = holder.basis.cards.map(({ card }) => card);
     for (const _ of rehearseMany(replica.ledger, replica.session, cards)) {

@@ -32,8 +32,9 @@ function flagsFor({ started, loaded, bulky, rehearsing }: typeof situation): str
   // Code that runs five times a second would be interpreted for many minutes. The code of the start need not be
   // compiled, but a function uses up the budget that it got then before it gets a new one.
   // Only the V8 of Node.js 20 has this flag.
+  const eager = bulky ? rehearsing : started || loaded;
   if (process.versions.node.startsWith("20."))
-    flags.push(`--interrupt-budget=${rehearsing || (bulky) ? 135_168 : started || loaded ? 4000 : 16_000}`);
+    flags.push(`--interrupt-budget=${eager ? 4000 : bulky ? 135_168 : 16_000}`);
   return flags;
 }
 

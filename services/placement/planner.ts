@@ -74,6 +74,9 @@ export const PLANNER_DEFAULTS: PlannerOptions = {
  * event loop, which must answer heartbeats.
  */
 const PLACED_AT_ONCE = 100;
+/** Groups that were never held have no clients yet. They start at a pace that does not disturb those that have. */
+const NEW_AT_ONCE = 25;
+const NEW_EVERY_MS: Millis = 100;
 
 /** The inputs of the last plan. An idle leader compares these instead of scanning every group. */
 interface LastScan {
@@ -95,6 +98,8 @@ interface PlannerState {
   readonly returns: Strikes;
   /** The inputs of the last full scan, and until when its result is valid. */
   seen: LastScan | null;
+  /** No group that was never held is placed before this. */
+  newFrom: Millis;
 }
 
 /** A planner for one node; used while that node leads. */
@@ -107,6 +112,7 @@ export function createPlanner(options: Partial<PlannerOptions> = {}): Planner {
     strikes: new Map(),
     returns: new Map(),
     seen: null,
+    newFrom: Number.NEGATIVE_INFINITY,
   };
   return {
     plan(ledger, first, context) {
@@ -243,7 +249,13 @@ class Round {
         suspect === null && ready?.revision === ledger.revision && !isWitness(ledger, id.node),
     );
     if (!this.anyIsReady) return;
-    const waitsToo = this.awaiting >= PLACED_AT_ONCE && lease.stopped?.kind === "never-held";
+    const isNew = lease.stopped?.kind === "never-held";
+    if (isNew && this.context.now < this.state.newFrom) {
+      this.until = Math.min(this.until, this.state.newFrom);
+      live.add(`first ${lease.group}`);
+      return;
+    }
+    const waitsToo = isNew && this.awaiting >= NEW_AT_ONCE;
     if (waitsToo && this.age(`first ${lease.group}`, live, firstPatience) < firstPatience) return;
     this.held ??= heldCounts(ledger);
     const placement = place(ledger, lease.group, { alive, planned: this.planned, held: this.held });
@@ -260,6 +272,7 @@ class Round {
     this.planned.set(to.node, (this.planned.get(to.node) ?? 0) + 1);
     if (!this.fresh(`grant ${group}`, `${fromToken} ${sessionKey(to)}`, always)) return;
     this.placed += 1;
+    if (isNew && this.placed >= NEW_AT_ONCE) this.state.newFrom = this.context.now + NEW_EVERY_MS;
     if (!sameSession(lease.claim?.successor ?? null, to)) {
       this.commands.push({ type: "claim", group, successor: to, fromToken, reason });
     }
