@@ -44,6 +44,7 @@ type Event =
   | { readonly to: "holder"; readonly event: HolderEvent };
 
 const MANY_GROUPS = 50;
+const LONG_EVENT_MS: Millis = 2;
 
 export class EventLoop {
   private parts!: NodeParts;
@@ -238,6 +239,7 @@ export class EventLoop {
     this.queue.push(event);
     if (this.running) return;
     this.running = true;
+    const began = this.ledger().leases.size < MANY_GROUPS ? null : this.parts.now();
     try {
       for (let next = this.next(); next !== null && !this.stopped; next = this.next()) this.handle(next);
     } catch (error) {
@@ -249,6 +251,8 @@ export class EventLoop {
       this.running = false;
       this.moves.silence.run(this.writeLines);
     }
+    // A turn may have several such long events, and echoes must not wait for all of them.
+    if (began !== null && this.parts.now() - began >= LONG_EVENT_MS) this.parts.readHeartbeats?.();
     this.tickWhileAwake();
     this.wakeForHolder();
   }

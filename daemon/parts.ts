@@ -42,6 +42,8 @@ export interface NodeParts {
   /** The heartbeat keys. */
   readonly keys?: KeyExchange;
   readonly heartbeats: HeartbeatSocket;
+  /** Delivers the heartbeats that have arrived, in the middle of a turn. */
+  readonly readHeartbeats?: () => void;
   /** Dropped and refused traffic, by port. Absent if nothing is counted. */
   readonly dropCounters?: () => readonly { readonly where: string; readonly dropped: readonly Dropped[] }[];
   /** The fence devices, and when each last answered. Absent if there are none. */

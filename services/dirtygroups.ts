@@ -116,16 +116,20 @@ export function ration({ dirty, bulk }: Holder, due: Iterable<LocalGroup>): Set<
     backlog.delete(local);
     chosen.add(local);
   };
-  for (const local of backlog) {
-    if (dirty.room <= bulk.membersPerEvent / 2) break;
-    choose(local);
-  }
+  const catchUp = (leaving: number): void => {
+    for (const local of backlog) {
+      if (dirty.room <= leaving) return;
+      choose(local);
+    }
+  };
+  catchUp(bulk.membersPerEvent / 2);
   for (const local of due) {
     const { serves, goal } = local.contribution!;
     if (chosen.has(local)) continue;
     if (dirty.room > 0 || (serves && goal.type === "stop" && goal.urgent && !isStopped(local))) choose(local);
     else backlog.add(local);
   }
+  catchUp(0);
   return chosen;
 }
 

@@ -480,8 +480,9 @@ function pursueOne(holder: Holder, local: LocalGroup, now: Millis, next: StartKi
 /** When groups that wait for their steps need a tick; Infinity if none waits. */
 export function wakesAt({ dirty, startBudget, started, drained, handOver }: Holder): Millis {
   if (!started || drained || handOver === "over") return Number.POSITIVE_INFINITY;
-  if (dirty.backlog.size > 0) return 0;
-  return isWaiting(dirty.waiting) ? nextBudgetAt(startBudget) : Number.POSITIVE_INFINITY;
+  return dirty.backlog.size > 0 || isWaiting(dirty.waiting)
+    ? nextBudgetAt(startBudget)
+    : Number.POSITIVE_INFINITY;
 }
 
 /** The check failure in a report's reason; null if the report is only about an address conflict. */

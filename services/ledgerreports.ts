@@ -221,6 +221,8 @@ export function reportStranded(context: ReportContext, localGroups: readonly Loc
 const IN_FLIGHT_MAX = 4;
 /** Reports per entry. */
 const BATCH_MAX = 100;
+/** With more groups than that, an entry costs each node milliseconds. Reports then wait for each other. */
+const REPORT_PAUSE_MS: Millis = 250;
 
 const REPORT_KINDS: readonly ReportKind[] = ["release/", "report/"];
 
@@ -228,6 +230,7 @@ const REPORT_KINDS: readonly ReportKind[] = ["release/", "report/"];
 function mayPropose({ proposals, dirty }: Holder, kind: ReportKind, now: Millis): boolean {
   const { address, further, completion } = dirty.waiting;
   if (kind === "report/" && address.size + further.size + completion.size > 0) return false;
+  if (kind === "report/" && now < dirty.reportsFrom) return false;
   return underWay(proposals, kind, now) < IN_FLIGHT_MAX;
 }
 
@@ -254,6 +257,8 @@ function proposeBatched(
   while (rest.length > 0 && mayPropose(context.holder, kind, context.now)) {
     const some = rest.slice(0, BATCH_MAX).map(({ item }) => item);
     rest = rest.slice(BATCH_MAX);
+    if (kind === "report/" && basis.view.leases.size > BATCH_MAX)
+      dirty.reportsFrom = context.now + REPORT_PAUSE_MS;
     actions.push(
       ...proposeTogether(proposals, some, { now: context.now, retryMs: basis.ttl, nextId: context.nextId }),
     );

@@ -60,6 +60,8 @@ export interface DirtyGroups {
   readonly backlog: Set<LocalGroup>;
   /** How many members may still take their steps in this turn. */
   room: number;
+  /** No state is reported before this. */
+  reportsFrom: Millis;
   /** Groups that wait for the start budget, longest waiting first. */
   readonly waiting: Readonly<Record<StartKind, Set<LocalGroup>>>;
   /** Groups whose reports wait for proposals in flight. */
@@ -84,6 +86,7 @@ const newDirtyGroups = (): DirtyGroups => ({
   touched: new Set(),
   backlog: new Set(),
   room: 0,
+  reportsFrom: Number.NEGATIVE_INFINITY,
   waiting: {
     address: new Set(),
     service: new Set(),

@@ -153,15 +153,20 @@ function leasesOf(
   before: LedgerView["leases"],
 ): { readonly leases: LedgerView["leases"]; readonly changed: readonly GroupName[] } {
   const changed: GroupName[] = [];
-  for (const [name, lease] of ledger.leases) if (before.get(name)?.of !== lease) changed.push(name);
-  const gone = ledger.leases.size < before.size + changed.length;
-  if (gone) for (const name of before.keys()) if (!ledger.leases.has(name)) changed.push(name);
+  let kept = 0;
+  // This runs for each entry, and an iterator would allocate for each of a thousand leases.
+  ledger.leases.forEach((lease, name) => {
+    const known = before.get(name);
+    if (known !== undefined) kept += 1;
+    if (known?.of !== lease) changed.push(name);
+  });
+  if (kept < before.size) for (const name of before.keys()) if (!ledger.leases.has(name)) changed.push(name);
   if (changed.length === 0) return { leases: before, changed };
   const leases = new Map<GroupName, LeaseView>();
-  for (const [name, lease] of ledger.leases) {
+  ledger.leases.forEach((lease, name) => {
     const known = before.get(name);
     leases.set(name, known?.of === lease ? known : leaseView(lease));
-  }
+  });
   return { leases, changed };
 }
 

@@ -91,6 +91,8 @@ export interface OpenHeartbeats extends HeartbeatSocket {
   sourceOf(path: number): string | undefined;
   /** Renews link-local sockets and multicast memberships. Call it when an address may have changed interface. */
   rejoin(): void;
+  /** Receives what has arrived, without waiting for the next turn of the event loop. */
+  read(): void;
   /** Follows the document: this node's addresses, `warnAfter`, encryption and multicast. */
   configure(document: Settings): void;
   /** The first signs; all are accepted. */
@@ -225,6 +227,10 @@ class Heartbeats implements OpenHeartbeats {
 
   sourceOf(path: number): string | undefined {
     return this.#sockets.sourceOf(path);
+  }
+
+  read(): void {
+    this.#sockets.read();
   }
 
   rejoin(): void {

@@ -41,11 +41,12 @@ export class PathSockets {
   #senders: readonly (Bound | undefined)[] = [];
   #filter: PacketFilter | null = null;
   #closed = false;
+  #reading = false;
 
   constructor(options: PathSocketOptions) {
     this.#options = options;
     this.#addresses = options.addresses;
-    this.#opened = options.datagrams.together(() => this.#drain());
+    this.#opened = options.datagrams.together(() => this.read());
   }
 
   bind(): void {
@@ -133,6 +134,17 @@ export class PathSockets {
       } catch (error) {
         drops.say("floodgate", "warn", () => `heartbeats: ${messageOf(error)}`);
       }
+    }
+  }
+
+  /** Handles the packets that wait. A handler of a packet may call it too, without effect. */
+  read(): void {
+    if (this.#reading) return;
+    this.#reading = true;
+    try {
+      this.#drain();
+    } finally {
+      this.#reading = false;
     }
   }
 

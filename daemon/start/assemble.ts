@@ -252,6 +252,7 @@ function nodeParts(deps: StartDeps, opened: Opened): NodeParts {
     keys: opened.paths.keys,
     staleFiles: () => staleFileWarnings(file, opened.document()),
     heartbeats,
+    readHeartbeats: () => heartbeats.read(),
     devices: () => deviceWatch.facts(),
     inspectDevices: deviceWatch.round,
     dropCounters: () => [

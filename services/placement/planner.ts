@@ -75,7 +75,7 @@ export const PLANNER_DEFAULTS: PlannerOptions = {
  */
 const PLACED_AT_ONCE = 100;
 /** Groups that were never held have no clients yet. They start at a pace that does not disturb those that have. */
-const NEW_AT_ONCE = 25;
+const newAtOnce = ({ document }: Ledger): number => Math.min(PLACED_AT_ONCE, (document?.timing.ttl ?? 0) / 8);
 const NEW_EVERY_MS: Millis = 100;
 
 /** The inputs of the last plan. An idle leader compares these instead of scanning every group. */
@@ -255,7 +255,7 @@ class Round {
       live.add(`first ${lease.group}`);
       return;
     }
-    const waitsToo = isNew && this.awaiting >= NEW_AT_ONCE;
+    const waitsToo = isNew && this.awaiting >= newAtOnce(ledger);
     if (waitsToo && this.age(`first ${lease.group}`, live, firstPatience) < firstPatience) return;
     this.held ??= heldCounts(ledger);
     const placement = place(ledger, lease.group, { alive, planned: this.planned, held: this.held });
@@ -272,7 +272,7 @@ class Round {
     this.planned.set(to.node, (this.planned.get(to.node) ?? 0) + 1);
     if (!this.fresh(`grant ${group}`, `${fromToken} ${sessionKey(to)}`, always)) return;
     this.placed += 1;
-    if (isNew && this.placed >= NEW_AT_ONCE) this.state.newFrom = this.context.now + NEW_EVERY_MS;
+    if (isNew && this.placed >= newAtOnce(ledger)) this.state.newFrom = this.context.now + NEW_EVERY_MS;
     if (!sameSession(lease.claim?.successor ?? null, to)) {
       this.commands.push({ type: "claim", group, successor: to, fromToken, reason });
     }
