@@ -19,6 +19,8 @@ export interface Pauses {
   readonly minutes: number;
   readonly pauses: number;
   readonly pause_ms_max: number;
+  /** The longest that really happened. A busy machine ends a pause late. */
+  readonly pause_ms_seen: number;
   /** Changes of holder or of fencing token. */
   readonly takeovers: number;
   readonly lost: number;
@@ -49,17 +51,22 @@ export async function measurePauses(
     const before = webOf(await cluster.settled(30_000));
     const end = performance.now() + minutes * 60_000;
     let pauses = 0;
+    let longestSeen = 0;
     const loops = cluster.names.map(async (node, i) => {
+      // Finding the pid takes milliseconds, which would lengthen each pause.
+      const pid = cluster.pid(node);
       const draw = random(seed + i);
       while (performance.now() < end) {
         await sleep(BETWEEN_MS + draw() * BETWEEN_SPREAD_MS);
-        cluster.freeze(node);
+        const began = performance.now();
+        process.kill(pid, "SIGSTOP");
         try {
           await sleep(draw() * longest);
         } finally {
-          cluster.thaw(node);
+          process.kill(pid, "SIGCONT");
         }
         pauses++;
+        longestSeen = Math.max(longestSeen, performance.now() - began);
       }
     });
     let lost = 0;
@@ -80,11 +87,13 @@ export async function measurePauses(
     const after = webOf(await cluster.settled(30_000));
     // Every grant has a greater token: a takeover and back still shows.
     const again = after.token === before.token ? 0 : Math.max(1, countGrants(cluster));
+    if (again > 0) note(`pauses: the daemons' logs are kept in ${cluster.keepLogs()}`);
     return {
       seed,
       minutes,
       pauses,
       pause_ms_max: longest,
+      pause_ms_seen: Math.round(longestSeen),
       takeovers: again + (again === 0 ? moved : 0),
       lost,
       dual_active_ms: dual,

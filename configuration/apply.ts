@@ -179,7 +179,7 @@ function awayWarnings(document: ClusterDocument, interfaces: ApplyContext["cards
 /** W: how long the cluster waits before a silent holder's session may expire (N1). */
 const waitOf = ({ ttl, rho }: Timing): number => Math.ceil((ttl * (1 + rho)) / (1 - rho));
 
-/** A node that takes more than this stalls for longer than its lease (docs/performance.md). */
+/** A revision with more than this can stall a slow node for longer than its lease (docs/performance.md). */
 const ADDRESSES_PER_TTL_MS = 10;
 
 function sizeWarnings({ groups, timing: { ttl } }: ClusterDocument): string[] {
@@ -187,8 +187,8 @@ function sizeWarnings({ groups, timing: { ttl } }: ClusterDocument): string[] {
   const needed = Math.ceil(count / ADDRESSES_PER_TTL_MS);
   if (ttl >= needed) return [];
   return [
-    `timing: a node that takes ${count} addresses may lose its lease of ${ttl} ms again and again; ` +
-      `use a profile with a ttl of at least ${needed} ms`,
+    `timing: with ${count} addresses, each apply may briefly interrupt the groups on a slow machine; ` +
+      `to avoid that, raise the ttl from ${ttl} to ${needed} ms`,
   ];
 }
 

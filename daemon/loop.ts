@@ -239,7 +239,8 @@ export class EventLoop {
     this.queue.push(event);
     if (this.running) return;
     this.running = true;
-    const began = this.ledger().leases.size < MANY_GROUPS ? null : this.parts.now();
+    const { readHeartbeats, now } = this.parts;
+    const began = readHeartbeats !== undefined && this.ledger().leases.size >= MANY_GROUPS ? now() : null;
     try {
       for (let next = this.next(); next !== null && !this.stopped; next = this.next()) this.handle(next);
     } catch (error) {
@@ -252,7 +253,7 @@ export class EventLoop {
       this.moves.silence.run(this.writeLines);
     }
     // A turn may have several such long events, and echoes must not wait for all of them.
-    if (began !== null && this.parts.now() - began >= LONG_EVENT_MS) this.parts.readHeartbeats?.();
+    if (began !== null && now() - began >= LONG_EVENT_MS) readHeartbeats?.();
     this.tickWhileAwake();
     this.wakeForHolder();
   }
