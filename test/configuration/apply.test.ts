@@ -318,5 +318,5 @@ test("more addresses than the lease has time for are a warning", () => {
     return accepted(`${head}profile: swift\ngroups:\n${groups.join("\n")}\n`).warnings.join("\n");
   };
   assert.doesNotMatch(warningsFor(750), /again and again/);
-  assert.match(warningsFor(800), /800 addresses .* at least 80 ms/);
+  assert.match(warningsFor(800), /800 addresses, .* to 80 ms/);
 });
