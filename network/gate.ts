@@ -119,11 +119,11 @@ class NftablesGate implements KernelGate {
     this.watched = { tables: Object.values(gateTables(this.#name)), port: this.#socket.port };
   }
 
-  async arm(addresses: readonly string[], keep: boolean): Promise<"kept" | "made"> {
+  async arm(addresses: readonly string[], keep: boolean, atOnce = false): Promise<"kept" | "made"> {
     const generation = ++this.#generation;
     const many = Math.max(this.#size, addresses.length) > ADDRESSES_PER_TURN;
     this.#size = addresses.length;
-    const inTurns = many && this.#sets !== null && !this.#joining?.length;
+    const inTurns = many && !atOnce && this.#sets !== null && !this.#joining?.length;
     const result = this.#armAtOnce(addresses, keep, !inTurns);
     if (!inTurns || result === "made") return result;
     try {

@@ -112,9 +112,10 @@ export interface Gate {
    * Armed for exactly these addresses, IP and MAC, on every interface. `keep`: tables that are as they
    * should be stay, with what is open ("kept"); addresses that have come or gone are added or taken out.
    * Otherwise, and where anything else differs, everything is made anew with `live` empty ("made"). One
-   * transaction either way, except that thousands of addresses of kept tables change in several (M7).
+   * transaction either way, except that thousands of addresses of kept tables change in several (M7),
+   * unless `atOnce`.
    */
-  arm(addresses: readonly string[], keep: boolean): Promise<"kept" | "made">;
+  arm(addresses: readonly string[], keep: boolean, atOnce?: boolean): Promise<"kept" | "made">;
   perform(operation: GateOperation): GateAnswer;
   /** Take tables and sets away; only when no managed address is left on an interface. */
   remove(): Promise<void>;

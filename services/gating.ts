@@ -37,7 +37,13 @@ export interface Gating {
     readonly addresses: Iterable<string>;
     readonly all: boolean;
   } | null;
-  arming: { readonly id: number; readonly addresses: readonly string[]; readonly keep: boolean } | null;
+  arming: {
+    readonly id: number;
+    readonly addresses: readonly string[];
+    readonly keep: boolean;
+    /** A doubt arose after the request, so its result does not settle it (M7). */
+    doubted: boolean;
+  } | null;
   /** This process or its predecessor made the tables, so intact tables may be kept. */
   known: boolean;
   /** The tables may be damaged, and must be verified before they are relied on. */
@@ -108,14 +114,14 @@ export function armTables(
 ): HolderAction[] {
   const id = nextId();
   const keep = gating.known;
-  gating.arming = { id, addresses, keep };
+  gating.arming = { id, addresses, keep, doubted: false };
   // An address that is dropped may lose its guard at any moment before the result (M7).
   if (gating.armed !== null) {
     const { armed } = gating;
     const staying = addresses.filter((ip) => armed.has(ip));
     if (staying.length < armed.size) gating.armed = new Set(staying);
   }
-  return [{ type: "arm-gate", id, addresses, keep }];
+  return [{ type: "arm-gate", id, addresses, keep, atOnce: gating.taking || gating.disturbed }];
 }
 
 /** Applies the result of `arm-gate`. Returns false if the id belongs to another action. */
@@ -138,10 +144,10 @@ export function tablesEnded(
     gating.armed = new Set(gating.arming.addresses);
     gating.known = true;
     gating.failure = null;
-    gating.doubt = false;
+    gating.doubt = gating.arming.doubted;
     gating.disturbed = false;
   } else {
-    // The change is one transaction, so the old tables still count, unless they were in doubt.
+    // The addresses that were to stay are still guarded, unless the tables were in doubt.
     if (gating.doubt) gating.armed = null;
     if (gating.taking) shut(gating, at.now);
     const count = (gating.failure?.count ?? 0) + 1;
@@ -176,6 +182,7 @@ export function gateDisturbed(gating: Gating, detail: string, now: Millis): Hold
 /** Has the tables verified. The gate stays open if they are intact. */
 export function verifyTables(gating: Gating): void {
   gating.doubt = true;
+  if (gating.arming !== null) gating.arming.doubted = true;
 }
 
 /** Takes over the gate from a handover (G4). `dies` is its latest closing time, or null if it is closed. */

@@ -38,6 +38,7 @@ import {
 } from "./localgroup.ts";
 import {
   ADDRESS_CONFLICT,
+  awaitsCompletion,
   freshProbe,
   isAddress,
   isService,
@@ -134,8 +135,8 @@ function keep(local: LocalGroup, goal: Keep, context: GroupContext): HolderActio
   for (const member of local.members) {
     forgetCheck(member);
     if (isAddress(member)) {
-      const { ip } = member.spec;
-      const ours = member.resource.presence !== "present" && context.found(ip) && !local.carried;
+      const isThere = context.found(member.spec.ip) || awaitsCompletion(member);
+      const ours = member.resource.presence !== "present" && isThere && !local.carried;
       const next = ours && context.gateLive ? addAddress(local, member, context) : null;
       if (next !== null) actions.push(next);
     } else if (member.resource.presence === "left" && (!local.carried || member.handed)) {
@@ -275,7 +276,7 @@ function addAddress(local: LocalGroup, member: LocalAddress, context: GroupConte
 }
 
 function startKindOf(local: LocalGroup, member: LocalAddress): StartKind {
-  if (member.provisional && member.resource.presence !== "absent") return "completion";
+  if (awaitsCompletion(member)) return "completion";
   return member === local.members.find(isAddress) ? "address" : "further";
 }
 

@@ -10,11 +10,23 @@ import { assert } from "../errors.ts";
 import { pastOf } from "./checks.ts";
 import { gateDiesAt, inheritGate } from "./gating.ts";
 import { enter, type LocalGroup, newLocalGroup } from "./localgroup.ts";
-import { isAddress, isService, isUp, type LocalMember, membersOf, newMember } from "./member.ts";
+import {
+  awaitsCompletion,
+  isAddress,
+  isService,
+  isUp,
+  type LocalMember,
+  membersOf,
+  newMember,
+} from "./member.ts";
 import { basisWith, mayServe } from "./servingright.ts";
 import type { Holder } from "./state.ts";
 import { newStray, type Stray } from "./strays.ts";
 import type { FoundAddress, HandedOver, HolderAction } from "./types.ts";
+
+/** Whether a handover would interrupt addresses that answer provisionally (M6). */
+export const isCompleting = ({ localGroups }: Holder): boolean =>
+  [...localGroups.values()].some(({ members }) => members.some(awaitsCompletion));
 
 /** Hands over every group that this daemon may serve. The holder emits no action afterwards. */
 export function handOver(holder: Holder, now: Millis): HolderAction[] {

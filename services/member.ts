@@ -85,6 +85,10 @@ export const newMember = (name: string, spec: MemberSpec | null): LocalMember =>
   check: spec?.check === undefined ? UNCHECKED : newCheck(),
 });
 
+/** The address is between its two additions (M6). */
+export const awaitsCompletion = ({ provisional, resource }: LocalMember): boolean =>
+  provisional && resource.presence !== "absent";
+
 /** The member is present, and no action on it is pending. */
 export const isUp = ({ resource }: LocalMember): boolean =>
   resource.presence === "present" && isQuiet(resource);

@@ -149,6 +149,8 @@ export type HolderAction =
       readonly id: number;
       readonly addresses: readonly string[];
       readonly keep: boolean;
+      /** The gate waits for the result, so the work is not spread over turns (M7). */
+      readonly atOnce?: boolean;
     }
   /**
    * A conflict probe. It succeeds if no host answers within `window`, or if only the network answers on

@@ -125,6 +125,6 @@ export class Dispatch {
       const clash = action.addresses.includes(ip) ? whyStationary(cards, ip) : null;
       if (clash !== null) throw new Error(clash);
     }
-    return await gate.arm(action.addresses, action.keep);
+    return await gate.arm(action.addresses, action.keep, action.atOnce);
   }
 }

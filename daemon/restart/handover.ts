@@ -6,6 +6,13 @@ import { heardOf } from "../../consensus/sessions/liveness.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
 import type { EventLoop } from "../loop.ts";
 
+const COMPLETION_MS = 20_000;
+
+/** A handover deletes the provisional addresses, so they get time to reach their interfaces (M6). */
+export async function awaitCompletion(isCompleting: () => boolean): Promise<void> {
+  for (const end = bootNow() + COMPLETION_MS; isCompleting() && bootNow() < end; ) await sleep(100);
+}
+
 /** How long a leader waits for the leadership transfer before it hands over anyway. */
 const YIELD_MS = 1000;
 

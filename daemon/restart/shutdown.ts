@@ -8,7 +8,7 @@ import type { GuardCheck, KernelGate } from "../../network/gate.ts";
 import type { EventLoop } from "../loop.ts";
 import type { Sweeper } from "../machine/sweeper.ts";
 import type { ServiceManager } from "../process/servicemanager.ts";
-import { awaitFreshEcho, shortenLog, yieldLeadership } from "./handover.ts";
+import { awaitCompletion, awaitFreshEcho, shortenLog, yieldLeadership } from "./handover.ts";
 import { type NextProcess, prepareNextProcess } from "./nextprocess.ts";
 
 export interface Started {
@@ -30,6 +30,8 @@ export interface Shutdown {
   readonly manager: ServiceManager;
   /** The document in force. */
   readonly document: () => ClusterDocument;
+  /** Whether provisional addresses are on their way to their interfaces. */
+  readonly isCompleting: () => boolean;
   /** The API and the periodic scans, which close first. */
   readonly front: Closes;
   readonly transports: readonly Closes[];
@@ -66,6 +68,8 @@ export function createShutdown(parts: Shutdown): Started {
       log.warn(`the restart failed, and this daemon keeps running: ${reason}`);
       refused?.(reason);
     };
+    await awaitCompletion(parts.isCompleting);
+    if (ending) return;
     const next = await prepareNextProcess(manager.environment);
     if (!next.ok) return goOn(next.reason);
     const unfit = (): string | null => next.whyUnfit(replica.levelInLog);

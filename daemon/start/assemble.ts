@@ -25,6 +25,7 @@ import { allInterfaceNames } from "../../network/port.ts";
 import { spotLocalMoves } from "../../network/standby/localmoves.ts";
 import { openWatch } from "../../network/watch.ts";
 import { encodeEnvelopes } from "../../proto/codec.ts";
+import { isCompleting } from "../../services/handover.ts";
 import { createHolder } from "../../services/holder.ts";
 import type { HandedOver } from "../../services/types.ts";
 import type { ApiThread } from "../api/thread.ts";
@@ -172,6 +173,7 @@ export async function assemble(
     bootId,
     guard,
     selfFence,
+    isCompleting: () => isCompleting(parts.holder),
     onEnding: () => ending.abort(),
   });
   loop.onRestartWanted(

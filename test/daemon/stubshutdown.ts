@@ -19,6 +19,7 @@ export function stubShutdown(own: { readonly [Part in keyof Shutdown]?: unknown 
     sweeper: { handOn: () => null, close: () => {} },
     transports: [],
     sockets: [],
+    isCompleting: () => false,
     onEnding: () => {},
     ...own,
   };

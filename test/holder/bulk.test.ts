@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { rehearseMany } from "../../daemon/moves/rehearsal.ts";
+import { isCompleting } from "../../services/handover.ts";
 import { advance } from "../../services/holder.ts";
 import { Chaos } from "./chaos.ts";
 import { address, spec, TTL, World } from "./world.ts";
@@ -31,6 +32,44 @@ test("M6: nearly all addresses answer before the first goes on its interface, an
   assert.ok(world.machine.heard(world.now).length > 900);
   while (world.later.length > 0) world.finish();
   assert.deepEqual([world.machine.addresses.size, world.machine.provisional.size], [1000, 0]);
+});
+
+test("M6: addresses that answer when maintenance begins still reach their interface", () => {
+  const world = granted();
+  while (world.machine.addresses.size === 0) world.finish();
+  const answering = world.machine.heard(world.now);
+  assert.ok(isCompleting(world.holding));
+  world.commit({ type: "maintain", group: null, on: true, by: "ada" });
+  while (world.later.length > 0) world.finish();
+  assert.equal(world.machine.provisional.size, 0);
+  assert.ok(answering.every((ip) => world.machine.addresses.has(ip)));
+  assert.ok(!isCompleting(world.holding));
+});
+
+test("M7: notifications that are lost while the gate's sets change have the tables verified again", () => {
+  const world = World.ready();
+  world.ending = () => "later";
+  world.configure(spec("web", { members: [address("ip", "10.0.0.77")] }));
+  world.network({ type: "overrun" });
+  world.finish();
+  assert.equal(world.later[0]?.action.type, "arm-gate");
+  world.finish();
+  assert.deepEqual(world.later, []);
+});
+
+test("M7: tables take turns only while the gate can be renewed meanwhile", () => {
+  const world = World.ready();
+  world.grant();
+  const atOnce: unknown[] = [];
+  world.ending = (action) => {
+    if (action.type === "arm-gate") atOnce.push(action.atOnce);
+    return { ok: true, detail: "" };
+  };
+  world.network({ type: "overrun" });
+  world.network({ type: "gate-disturbed", detail: "a set was flushed" });
+  world.pass(TTL);
+  world.handOver();
+  assert.deepEqual(atOnce, [false, true, true]);
 });
 
 test("M7: at the lease's end the gate closes in that event, and the removals take several", () => {

@@ -64,6 +64,13 @@ test("M7: thousands of addresses change over many turns, with renewals between, 
   assert.ok(gate.isOpen());
 });
 
+test("M7: a change for which the gate waits takes one turn", async () => {
+  const gate = await openGate([]);
+  const arming = gate.arm(many(201), true, true);
+  assert.equal(guardedIn(201), 3 * 2500);
+  assert.equal(await arming, "kept");
+});
+
 test("M7: a flush in the middle of such a change leaves a whole gate, closed", async () => {
   const gate = await openGate([]);
   const arming = gate.arm(many(201), true);
