@@ -13,6 +13,8 @@ const PROBE_BYTES = 256 * 1024;
 /** The unit of `stat.blocks` on every file system. */
 const BLOCK_BYTES = 512;
 const INFO_LOG_BYTES_MAX = 256 * 1024;
+/** Snapshot chunks and large documents reach this size. */
+const LARGE_RECORD_BYTES = 16 * 1024;
 
 type Database = Level<string, Uint8Array>;
 /** Level has this method on Node.js. Its types omit it because browsers lack it. */
@@ -91,6 +93,9 @@ class LevelDisk implements Disk {
   }
 
   async commit(operations: readonly Operation[], sync: boolean): Promise<void> {
+    // A chained batch keeps a copy of its records until a full collection, and V8 does not count that memory.
+    if (operations.some((each) => each.type === "put" && each.value.length >= LARGE_RECORD_BYTES))
+      return await this.#database.batch([...operations], { sync });
     // Given an array, Level copies the options into each operation, which costs more than the write.
     const batch = this.#database.batch();
     for (const operation of operations) {

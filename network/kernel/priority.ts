@@ -1,5 +1,5 @@
 /** Raises the daemon's scheduling priority, so that heartbeats leave on time. */
-import { opendirSync } from "node:fs";
+import { access, opendirSync } from "node:fs";
 import { constants, setPriority } from "node:os";
 import { resetPriorityOnFork } from "./syscalls.ts";
 
@@ -16,6 +16,8 @@ const isHelperOfV8 = (position: number): boolean => position >= 2 && position <=
  * all other processes for seconds.
  */
 export function raisePriority(): void {
+  // This starts the thread pool, which writes the log. A thread that starts later gets the normal priority.
+  access("/", () => {});
   // In the order of their creation. `readdirSync` would sort them as text.
   const threads = opendirSync("/proc/self/task");
   try {

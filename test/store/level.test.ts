@@ -23,6 +23,7 @@ import { fileURLToPath } from "node:url";
 import { Level } from "level";
 import { openLevelDisk } from "../../consensus/store/leveldisk.ts";
 import { openStore } from "../../consensus/store/open.ts";
+import { CHUNK_BYTES } from "../../consensus/store/snapshotrecords.ts";
 import { generator } from "./crashdisk.ts";
 import { entriesOf, OWNER, refusedWith, stateOf } from "./samples.ts";
 
@@ -348,6 +349,15 @@ test("D1, J2: every batch goes to LevelDB with sync, and the mark is synced befo
   }
   assert.deepEqual([...seen].sort(), ["acknowledged", "mark synced", "records synced"]);
   assert.ok(seen.indexOf("mark synced") < seen.indexOf("acknowledged"), `${seen}`);
+});
+
+test("a large record is synced without a chained batch, whose memory would wait for the collector", async (t) => {
+  const disk = await openLevelDisk(place());
+  const batch = t.mock.method(Level.prototype, "batch");
+  const operations = [{ type: "put", key: "a", value: Buffer.alloc(CHUNK_BYTES) }] as const;
+  await disk.commit(operations, true);
+  await disk.close();
+  assert.deepEqual(batch.mock.calls[0]?.arguments, [operations, { sync: true }]);
 });
 
 test("LevelDB's info log stays bounded while a store is open", async () => {
