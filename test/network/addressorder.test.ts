@@ -37,7 +37,11 @@ for (const [what, promoted, lose] of [
     addresses.add(INTERFACE, FLOATING, PREFIX);
     const heard: NetworkChange[] = [];
     const onChange = (change: NetworkChange): void => void heard.push(change);
-    const order = keepAddressOrder(interfaces, (ip) => ip === FLOATING);
+    const order = keepAddressOrder(
+      interfaces,
+      () => [FLOATING],
+      (work) => [...work],
+    );
     const watch = openWatch({ cards: [INTERFACE], gate: null, onChange, order });
     const alive = setInterval(() => {}, 1000);
     inHere(...lose);
@@ -56,6 +60,29 @@ for (const [what, promoted, lose] of [
     clearInterval(alive);
     watch.close();
     addresses.remove(INTERFACE, FLOATING, PREFIX);
+    addresses.close();
+  });
+}
+
+for (const swept of [false, true]) {
+  const outcome = swept ? "those swept meanwhile stay away" : "all of them stay";
+  test(`the stationary address becomes the source ahead of many floating ones, and ${outcome}`, async () => {
+    const floating = [211, 212, 213, 214].map((host) => HERE.replace(/\d+$/, String(host)));
+    const addresses = createAddresses();
+    inHere("addr", "flush", "dev", INTERFACE);
+    for (const ip of [...floating, HERE]) addresses.add(INTERFACE, ip, PREFIX);
+    const order = keepAddressOrder(
+      interfaces,
+      () => floating,
+      (work) => {
+        for (const _ of work) if (swept) for (const ip of floating) addresses.remove(INTERFACE, ip, PREFIX);
+      },
+    );
+    await order.came(INTERFACE, HERE);
+    assert.equal(source(), HERE);
+    const there = addresses.list(INTERFACE).map(({ ip }) => ip);
+    assert.deepEqual(there.slice(1).sort(), swept ? [] : floating);
+    order.close();
     addresses.close();
   });
 }

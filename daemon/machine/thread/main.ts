@@ -50,7 +50,7 @@ function open({ node, runtime, bootId, cards, macTakeover = [], urgent }: Machin
   const recorded = (): string[] => readRecord(recordIn(runtime), bootId);
   const floats = (ip: string): boolean => recorded().includes(ip);
   const provisionals = new ProvisionalAddresses();
-  const order = keepAddressOrder(cards, floats);
+  const order = keepAddressOrder(cards, recorded, (work) => machine.inOrder(work));
   const announcer = createAnnouncer();
   const checkRunner = createCheckRunner({ node, onTrouble: (text) => log("warn", text) });
   const runner = createRunner({

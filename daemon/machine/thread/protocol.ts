@@ -25,7 +25,7 @@ export interface MachineCalls
   readonly unitStates: typeof unitStates;
   readonly activatorsOf: typeof activatorsOf;
   orderPort(): number;
-  reorder(iface: string, ip: string): void;
+  reorder(iface: string, ip: string): void | Promise<void>;
   prepare(ip: string): void;
   ownersOf(ips: readonly string[], neighbours: readonly Neighbour[]): Promise<ReadonlyMap<string, string>>;
 }
