@@ -50,8 +50,8 @@ export function checkAddresses(
 }
 
 /**
- * Has the node listen at its new addresses, and all nodes that run connect to them. Returns false if the
- * node is away, so that nothing can be tried. Throws `refused`.
+ * Has the node listen at its new addresses, and tries them in both directions with all nodes that run. Returns false
+ * if the node is away, so that nothing can be tried. Throws `refused`.
  */
 export async function tryAddresses(
   parts: NodeParts,
@@ -68,6 +68,9 @@ export async function tryAddresses(
   try {
     await calls.ask(node, LISTEN, changed);
     await Promise.all(others.map(({ name }) => calls.ask(name, REACH, changed)));
+    // A packet filter admits the nodes by their source addresses.
+    const outward = others.map((other) => changed.map((ip, path) => ip && [other.addresses[path], ip]));
+    await Promise.all(outward.map((targets) => calls.ask(node, REACH, targets)));
   } catch (error) {
     refuse(`${messageOf(error)}. Nothing was changed`);
   }

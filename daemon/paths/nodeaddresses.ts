@@ -8,7 +8,7 @@ import { messageOf } from "../../errors.ts";
 
 /** The node listens at its new addresses, or says why it cannot. */
 export const LISTEN = "address-listen";
-/** The node connects to another node's new addresses. Unchanged ones are null. */
+/** The node connects on each path: to an address, or with `[address, source]` from a new one. Null skips a path. */
 export const REACH = "address-reach";
 /** The sender's addresses, and its revision. */
 const TELL = "address-tell";
@@ -71,14 +71,24 @@ export class NodeAddresses {
     });
   }
 
-  async #reach(ip: unknown, path: number): Promise<void> {
+  async #reach(target: unknown, path: number): Promise<void> {
     const { self, hostOf, peerPort } = this.#deps;
+    const [ip, source]: unknown[] = [target].flat();
     if (!isAddress(ip)) return;
-    const socket = connect(peerPort, hostOf(ip, path));
+    const socket = connect({
+      port: peerPort,
+      host: hostOf(ip, path),
+      ...(isAddress(source) && { localAddress: hostOf(source, path) }),
+    });
     try {
       await once(socket, "connect", { signal: AbortSignal.timeout(CONNECT_MS) });
     } catch {
-      throw new Error(`${self} cannot reach port ${peerPort} of ${ip}; check the routes and the firewalls`);
+      const what = `${self} cannot reach port ${peerPort} of ${ip}`;
+      throw new Error(
+        isAddress(source)
+          ? `${what} from ${source}; admit ${source} in the firewalls of the other nodes`
+          : `${what}; check the routes and the firewalls`,
+      );
     } finally {
       socket.destroy();
     }

@@ -131,6 +131,17 @@ test("a node that was down during a rotation and a change of addresses returns",
     cluster.order(A, ["node", "address", A, "10.77.0.1", "10.79.0.1"]),
     /beta cannot reach/,
   );
+  const nftOnBeta = (rules: string) => run(inside(cluster.lab.node(B).namespace, ["nft", rules]));
+  await ipOn(A, "addr add 10.78.0.21/24 dev hb0");
+  await nftOnBeta(
+    "table ip own { chain in { type filter hook input priority 0; ip saddr 10.78.0.21 tcp dport 7410 drop; }; }",
+  );
+  await assert.rejects(
+    cluster.order(A, ["node", "address", A, "10.77.0.1", "10.78.0.21"]),
+    /admit 10.78.0.21 in the firewalls/,
+  );
+  await nftOnBeta("delete table ip own");
+  await ipOn(A, "addr del 10.78.0.21/24 dev hb0");
   for (const [at, node] of NODES.entries()) {
     const [old, next] = [at + 1, at + 11];
     const promote = "echo 1 > /proc/sys/net/ipv4/conf/all/promote_secondaries";
