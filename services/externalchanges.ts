@@ -21,8 +21,13 @@ export const SWEEPER_TICK_MS: Millis = 10;
 /** A kernel notification that has not come within this time is no longer expected. */
 const NOTIFICATION_TIMEOUT_MS: Millis = 1000;
 
+/** The place of a leftover address that is gone already. An adopted group takes it back without a probe (G10). */
+export const WITHDRAWN = "no interface";
+
 /** Expects the kernel's notification of the daemon's own action, unless the action changed nothing. */
 export function acted(externalChanges: ExternalChanges, ip: string, what: AddressChange, now: Millis): void {
+  // No notification will say that it is gone.
+  if (what === "gone" && externalChanges.there.get(ip)?.card === WITHDRAWN) externalChanges.there.delete(ip);
   const expected = expectedFor(externalChanges, ip, now);
   const last = expected.at(-1);
   const there = last === undefined ? externalChanges.there.has(ip) : last.what === "added";

@@ -11,6 +11,7 @@ import { createAddressBlock } from "../../network/addressblock.ts";
 import { addressesOn, readLinks } from "../../network/links.ts";
 import { allInterfaceNames } from "../../network/port.ts";
 import { describeOrderingCycle } from "../../services/agents/unitorder.ts";
+import { WITHDRAWN } from "../../services/externalchanges.ts";
 import type { Finding, FoundAddress } from "../../services/types.ts";
 import type { EventLoop } from "../loop.ts";
 import { ResourceProbes } from "../resources/probes.ts";
@@ -37,7 +38,7 @@ export function leftoverAddresses(
   const prefixes = prefixesOf(document, log, restored);
   const withdrawn = [...(ours.all?.() ?? [])].flatMap((ip) => {
     const prefix = prefixes.get(ip);
-    return prefix === undefined || known.has(ip) ? [] : [{ card: "no interface", ip, prefix }];
+    return prefix === undefined || known.has(ip) ? [] : [{ card: WITHDRAWN, ip, prefix }];
   });
   return [...there, ...withdrawn];
 }

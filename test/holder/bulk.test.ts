@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { rehearseMany } from "../../daemon/moves/rehearsal.ts";
+import { WITHDRAWN } from "../../services/externalchanges.ts";
 import { isCompleting } from "../../services/handover.ts";
 import { advance } from "../../services/holder.ts";
 import { Chaos } from "./chaos.ts";
@@ -16,8 +17,7 @@ const GROUPS = Array.from({ length: 100 }, (_, g) =>
 );
 
 /** A node that has been granted all groups. Its actions end one by one. */
-function granted(): World {
-  const world = World.ready(...GROUPS);
+function granted(world = World.ready(...GROUPS)): World {
   world.ending = () => "later";
   world.commits = false;
   // The node's interface is not in these subnets, which only the ledger minds.
@@ -32,6 +32,18 @@ test("M6: nearly all addresses answer before the first goes on its interface, an
   assert.ok(world.machine.heard(world.now).length > 900);
   while (world.later.length > 0) world.finish();
   assert.deepEqual([world.machine.addresses.size, world.machine.provisional.size], [1000, 0]);
+});
+
+test("M6: an address that was withdrawn after a crash is provisional in the next takeover", (t) => {
+  const world = World.ready(...GROUPS);
+  const addresses = [{ card: WITHDRAWN, ip: "10.1.99.0", prefix: 24 }];
+  t.mock.method(world.machine, "found", () => addresses, { times: 1 });
+  world.restart();
+  world.contact();
+  world.pass(TTL);
+  granted(world);
+  while (!world.machine.heard(world.now).includes("10.1.99.0")) world.finish();
+  assert.ok(world.machine.provisional.has("10.1.99.0"));
 });
 
 test("M6: addresses that answer when maintenance begins still reach their interface", () => {
