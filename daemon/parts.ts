@@ -37,7 +37,7 @@ export interface NodeParts {
   readonly streams: PeerStreams;
   /** Questions to other daemons. */
   readonly calls?: PeerCalls;
-  /** What to edit in this node's files after a change of its addresses. */
+  /** What to edit in this node's files where they differ from the document in force. */
   readonly staleFiles?: () => string[];
   /** The heartbeat keys. */
   readonly keys?: KeyExchange;

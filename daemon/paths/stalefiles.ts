@@ -1,6 +1,6 @@
-/** `leasehold node address` edits no files. This lets a node run on the old ones, and says what to edit. */
+/** A revision edits no files, nor does `node address`. This lets a node run on the old ones, and says what to edit. */
 import type { NodeFile } from "../../configuration/node.ts";
-import type { ClusterDocument } from "../../consensus/ledger/types.ts";
+import { addressesOf, type ClusterDocument } from "../../consensus/ledger/types.ts";
 import type { Cidr, NetworkInterface } from "../../network/port.ts";
 
 type Changes = ReadonlyMap<string, string>;
@@ -17,7 +17,23 @@ function changesSince(file: NodeFile, document: ClusterDocument): Changes {
   return changesBetween(own(file.cluster.document), own(document));
 }
 
-export function staleFileWarnings(file: NodeFile, document: ClusterDocument): string[] {
+export const staleFileWarnings = (file: NodeFile, document: ClusterDocument): string[] => [
+  ...oldAddressWarnings(file, document),
+  ...onStandbyWarnings(file.cards, document),
+];
+
+/** A typing error would otherwise show only at a takeover. */
+export function onStandbyWarnings(
+  cards: readonly Pick<NetworkInterface, "standby">[],
+  { groups }: Pick<ClusterDocument, "groups">,
+): string[] {
+  const unknown = new Set(cards.flatMap(({ standby }) => standby?.takes ?? []));
+  if (unknown.size === 0) return [];
+  for (const group of groups) for (const { ip } of addressesOf(group)) unknown.delete(ip);
+  return [...unknown].map((ip) => `the node file lists ${ip} under onStandby, but no group has that address`);
+}
+
+function oldAddressWarnings(file: NodeFile, document: ClusterDocument): string[] {
   const changes = changesSince(file, document);
   if (changes.size === 0) return [];
   return [
