@@ -50,7 +50,9 @@ export class Wire {
     this.target = target;
     this.#credentials = credentials;
     if (!target.startsWith("unix:") && credentials === null) {
-      const text = `${target} is reached by TLS only; expected the directory with this client's certificate`;
+      const text = target.startsWith("/")
+        ? `${target} is a path; expected unix:${target}`
+        : `${target} is reached by TLS only; expected the directory with this client's certificate`;
       throw new LeaseholdError("invalid-argument", text);
     }
   }

@@ -192,6 +192,7 @@ test("over TCP a client of the cluster's authority is served, and one without a 
   await assert.rejects(outsider.status(), withCode("unreachable", /./));
   outsider.close();
   assert.throws(() => connectCluster(`127.0.0.1:${port}`), withCode("invalid-argument", /TLS only/));
+  assert.throws(() => connectCluster("/run/api.sock"), withCode("invalid-argument", /expected unix:/));
 });
 
 test("a client does not speak to a server that is no node of its cluster", async () => {
