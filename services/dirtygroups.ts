@@ -6,9 +6,9 @@
 
 import type { Millis } from "../consensus/core/types.ts";
 import type { GroupName } from "../consensus/ledger/types.ts";
+import { announceAt } from "./announcements.ts";
 import { failingIn } from "./checks.ts";
 import { isGuarded, isLive } from "./gating.ts";
-import { announceAt } from "./group.ts";
 import { inJeopardy, isStopped, type LocalGroup, PASSING_TTLS } from "./localgroup.ts";
 import { isAddress } from "./member.ts";
 import type { PendingProposals } from "./pendingproposals.ts";

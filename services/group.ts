@@ -11,6 +11,7 @@
 import type { Millis } from "../consensus/core/types.ts";
 import { addressesOf, type GroupSpec } from "../consensus/ledger/types.ts";
 import { isMacGated, optionsDiffer, withSetup } from "./addresssetup.ts";
+import { afterAnnouncement, announceAt } from "./announcements.ts";
 import {
   concernsChecks,
   endChecks,
@@ -61,10 +62,8 @@ const PROBE_WINDOW_MS: Millis = 10;
 const SWIFT_PROBE_WINDOW_MS: Millis = 4;
 /** The window of a probe that delays nothing. A sleeping host may answer slowly. */
 const SLOW_PROBE_WINDOW_MS: Millis = 1000;
-const ANNOUNCE_AT_MS: readonly Millis[] = [0, 100, 300, 1000, 3000, 10_000];
 /** The neighbours under `refresh` are pinged with this many announcements. */
 const REFRESHES = 5;
-const ANNOUNCE_EVERY_MS: Millis = 60_000;
 
 /** The next steps toward the goal; empty while a result is awaited. */
 export function pursue(local: LocalGroup, goal: GroupGoal, context: GroupContext): HolderAction[] {
@@ -312,12 +311,6 @@ function sendProbe(
   return withSetup(probe, member.spec, context);
 }
 
-/** The time of an address's next announcement. */
-export function announceAt({ base, count }: LocalAddress["announced"]): Millis {
-  const last = ANNOUNCE_AT_MS.length - 1;
-  return base + (ANNOUNCE_AT_MS[count] ?? ANNOUNCE_AT_MS[last]! + (count - last) * ANNOUNCE_EVERY_MS);
-}
-
 /** Announces at once and then at growing intervals, in case a switch or a neighbour missed the first. */
 function announce(local: LocalGroup, member: LocalAddress, context: GroupContext): HolderAction[] {
   const { now } = context;
@@ -328,15 +321,9 @@ function announce(local: LocalGroup, member: LocalAddress, context: GroupContext
   if (member.announced.opening !== context.openings) {
     member.announced = { opening: context.openings, base: now, count: 0 };
   }
-  const { base, count } = member.announced;
-  const last = ANNOUNCE_AT_MS.length - 1;
-  const at = announceAt(member.announced);
-  if (now < at || !context.mayBegin("announcement")) return [];
-  // After a long pause one announcement stands for all that were missed.
-  member.announced =
-    count > last
-      ? { ...member.announced, base: base + now - at, count: count + 1 }
-      : { ...member.announced, count: count + 1 };
+  const { count } = member.announced;
+  if (now < announceAt(member.announced) || !context.mayBegin("announcement")) return [];
+  member.announced = afterAnnouncement(member.announced, context);
   const announcement = announcementOf(local, member, context, count < REFRESHES);
   const searches = count > 0 && member.spec.options?.conflict !== undefined;
   // The first probe may have been skipped or answered late. Probe again, and while a conflict lasts (G10).
