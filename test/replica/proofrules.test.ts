@@ -40,7 +40,7 @@ noticedBy("daemon/founding", "daemon", [
   off("a new machine founds", "start/founding", "!permit.useUp()", "false"),
 ]);
 noticedBy("holder/addressoptions", "services", [
-  off("E2", "group", "!isMacGated(member.spec, context)", "false"),
+  off("E2", "group", "!isMacGated(spec, context)", "false"),
   off("E3", "gateupkeep", ", ...macs]", "]"),
 ]);
 noticedBy("holder/addressoptions", "consensus", [

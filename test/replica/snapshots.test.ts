@@ -37,6 +37,8 @@ test("a node starts again from its snapshot and the entries after it", async () 
   await group.level();
   const name = [...group.members.keys()].find((each) => group.at(each) !== group.leader) as string;
   const before = group.at(name).replica.ledger.appLeases.size;
+  // The disk is real, so a snapshot may lag behind the simulated clock.
+  await group.until("its log is short", () => kept(group.at(name)) <= 150);
   await group.stop(name);
   const again = await group.start(name);
   assert.ok(again.store.contents.snapshot !== null);
