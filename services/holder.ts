@@ -55,6 +55,7 @@ import { recount } from "./servedaddresses.ts";
 import { basisOn, basisWith, goalFor, isInherited, isOurs, rightUntil } from "./servingright.ts";
 import {
   actionEnded,
+  expectGrants,
   hasRoom,
   isNextKind,
   isWaiting,
@@ -132,6 +133,7 @@ function applyEvent(holder: Holder, event: HolderEvent, now: Millis): HolderActi
     case "ledger": {
       const { view, changed } = viewOf(event.ledger, basis.self, basis.view);
       for (const name of changed) holder.dirty.touched.add(name);
+      if (view.document === basis.view.document) expectGrants(holder.startBudget, changed.length, view, now);
       const before = basis.view.addresses;
       // During shutdown, the release of a group that was granted again depends on the other leases.
       if (basis.draining && changed.length > 0) holder.dirty.inputs = null;
@@ -432,8 +434,9 @@ function pursueAll(holder: Holder, localGroups: Set<LocalGroup>, now: Millis): H
     done.add(local);
     actions.push(...pursueOne(holder, local, now, next));
   };
+  const firstsAreKnown = now >= startBudget.grantsUntil && dirty.backlog.size < STEPS_OF_WAITING / 2;
   for (const what of START_KINDS) {
-    const isNext = isNextKind(dirty.waiting, what);
+    const isNext = firstsAreKnown && isNextKind(dirty.waiting, what);
     for (const local of dirty.waiting[what]) {
       if (!hasRoom(startBudget, what, isNext) || done.size + actions.length >= STEPS_OF_WAITING) break;
       if (!done.has(local)) step(local, isNext ? what : null);

@@ -3,6 +3,7 @@
  * takes them: each result makes room for the next. Stops and removals are never limited. Pure.
  */
 import type { Millis } from "../consensus/core/types.ts";
+import type { LedgerView } from "./view.ts";
 
 /**
  * In order of precedence. "address" is the first address of a group, and "further" any other. A "completion"
@@ -20,6 +21,8 @@ export interface StartBudget {
   readonly addresses: Set<number>;
   /** How many may be pending. It starts small, so that the very first addresses wait behind few probes. */
   addressesMax: number;
+  /** Until then more Grants are expected, whose first addresses have precedence too. */
+  grantsUntil: Millis;
   /** Starts that have not ended, and when they began. */
   readonly starting: Map<number, Millis>;
 }
@@ -32,6 +35,7 @@ const ADDRESSES = 512;
 const FEW_ADDRESSES = 32;
 /** Switches treat a flood of broadcasts as an attack. */
 const ANNOUNCEMENTS = 48;
+const NEXT_GRANTS_MS: Millis = 200;
 const SERVICES = 4;
 const CHECKS = 8;
 /** Concurrent service starts. A start that takes longer than `SLOW_START_MS` no longer counts. */
@@ -45,6 +49,7 @@ export const newStartBudget = (): StartBudget => ({
   addresses: new Set(),
   addressesMax: FEW_ADDRESSES,
   checks: 0,
+  grantsUntil: Number.NEGATIVE_INFINITY,
   starting: new Map(),
 });
 
@@ -89,6 +94,17 @@ export const isNextKind = (
   what: StartKind,
 ): boolean =>
   waiting.address.size === 0 && (what === "further" || (what === "completion" && waiting.further.size === 0));
+
+/** The leader grants a hundred groups in one entry. After such an entry, those that are still vacant follow. */
+export function expectGrants(
+  startBudget: StartBudget,
+  changed: number,
+  { leases }: LedgerView,
+  now: Millis,
+): void {
+  const more = changed >= 100 && [...leases.values()].some(({ of }) => of.state === "vacant");
+  if (changed > 0) startBudget.grantsUntil = more ? now + NEXT_GRANTS_MS : Number.NEGATIVE_INFINITY;
+}
 
 /** Frees the room that an action has taken. */
 export function actionEnded(startBudget: StartBudget, id: number): void {

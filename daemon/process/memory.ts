@@ -32,7 +32,7 @@ export function trimAfterLoad(loop: { onChange(listener: () => void, eachLock: b
   }, true);
 }
 
-const MANY_MEMBERS = 500;
+const MANY_MEMBERS = 150;
 
 /** Trades memory for speed while the document is large. */
 export function followDocumentSize(loop: Pick<EventLoop, "onChange" | "ledger">): void {
