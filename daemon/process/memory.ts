@@ -7,13 +7,15 @@ import type { EventLoop } from "../loop.ts";
 import { tuneV8 } from "./v8flags.ts";
 
 const PERIOD_MS = 15_000;
-/** More changes than this in a period are load. */
-const CHANGES_AT_REST = 100;
+/** More changes than this within `BURST_MS` are load. */
+const CHANGES_AT_REST = 200;
+const BURST_MS = 3000;
 /** Periods after the load, in which V8 frees more. */
 const PERIODS = 12;
 
 export function trimAfterLoad(loop: { onChange(listener: () => void, eachLock: boolean): unknown }): void {
   let changes = 0;
+  let firstAt = 0;
   let periodsLeft = 0;
   const look = (): void => {
     tuneV8({ loaded: changes > CHANGES_AT_REST });
@@ -27,21 +29,29 @@ export function trimAfterLoad(loop: { onChange(listener: () => void, eachLock: b
   };
   loop.onChange(() => {
     changes += 1;
-    if (changes === CHANGES_AT_REST + 1) tuneV8({ loaded: true });
-    if (periodsLeft === 0 && changes > CHANGES_AT_REST) look();
+    if (changes === 1) firstAt = performance.now();
+    if (changes !== CHANGES_AT_REST + 1) return;
+    // A few failovers add up to as many changes, but slowly.
+    if (performance.now() - firstAt > BURST_MS) changes = 0;
+    else if (periodsLeft === 0) look();
+    else tuneV8({ loaded: true });
   }, true);
 }
 
+const SLOW_HEARTBEAT_MS = 100;
 const MANY_MEMBERS = 150;
 
-/** Trades memory for speed while the document is large. */
-export function followDocumentSize(loop: Pick<EventLoop, "onChange" | "ledger">): void {
+/** Tunes V8 for the size and the timing of the document. */
+export function tuneForDocument(loop: Pick<EventLoop, "onChange" | "ledger">): void {
   let seen = 0;
   const look = (): void => {
     const { revision, document } = loop.ledger();
     if (revision === seen || document === null) return;
     seen = revision;
-    tuneV8({ bulky: document.groups.reduce((sum, { members }) => sum + members.length, 0) >= MANY_MEMBERS });
+    tuneV8({
+      slow: document.timing.heartbeat >= SLOW_HEARTBEAT_MS,
+      bulky: document.groups.reduce((sum, { members }) => sum + members.length, 0) >= MANY_MEMBERS,
+    });
   };
   look();
   loop.onChange(look);

@@ -13,9 +13,11 @@ const situation = {
   /** The document is so large that a takeover would mostly collect and compile. */
   bulky: false,
   rehearsing: false,
+  /** Heartbeats are rare. With frequent ones, early compilation would only disturb a young daemon. */
+  slow: false,
 };
 
-function flagsFor({ started, loaded, bulky, rehearsing }: typeof situation): string[] {
+function flagsFor({ started, loaded, bulky, rehearsing, slow }: typeof situation): string[] {
   const flags = [
     // The young generation would grow to three times 16 MiB, and an idle daemon would walk through all of it,
     // missing every cache, before a collection.
@@ -34,7 +36,7 @@ function flagsFor({ started, loaded, bulky, rehearsing }: typeof situation): str
   // Only the V8 of Node.js 20 has this flag.
   const eager = bulky ? rehearsing : started || loaded;
   if (process.versions.node.startsWith("20."))
-    flags.push(`--interrupt-budget=${eager ? 4000 : bulky ? 135_168 : 16_000}`);
+    flags.push(`--interrupt-budget=${eager ? 4000 : slow && !bulky ? 16_000 : 135_168}`);
   return flags;
 }
 

@@ -45,7 +45,7 @@ import { bootId as readBootId } from "../machine/withdraw.ts";
 import type { NodeParts } from "../parts.ts";
 import { type FollowedPaths, followPaths } from "../paths/follow.ts";
 import { staleFileWarnings, withCurrentAddresses } from "../paths/stalefiles.ts";
-import { followDocumentSize, trimAfterLoad } from "../process/memory.ts";
+import { trimAfterLoad, tuneForDocument } from "../process/memory.ts";
 import { keepNotifying, type ServiceManager } from "../process/servicemanager.ts";
 import { reportRemoval } from "../removal.ts";
 import { awaitAdoption } from "../restart/handover.ts";
@@ -159,7 +159,7 @@ export async function assemble(
     `leaseholdd ${self} is up, version ${version()}; ${file.guard === "on" ? guard.detail : "the guard is OFF"}`,
   );
   trimAfterLoad(loop);
-  followDocumentSize(loop);
+  tuneForDocument(loop);
   manager.ready(`${self} is up`);
   const stopNotifying = keepNotifying(manager, loop, () => summaryOf(replica, self));
 

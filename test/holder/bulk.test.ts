@@ -52,6 +52,7 @@ test("M6: addresses that answer when maintenance begins still reach their interf
   const answering = world.machine.heard(world.now);
   assert.ok(isCompleting(world.holding));
   world.commit({ type: "maintain", group: null, on: true, by: "ada" });
+  world.pass(50);
   while (world.later.length > 0) world.finish();
   assert.equal(world.machine.provisional.size, 0);
   assert.ok(answering.every((ip) => world.machine.addresses.has(ip)));
