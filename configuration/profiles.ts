@@ -7,10 +7,10 @@ export const PROFILES = {
     ttl: 75,
     rho: 0.01,
     heartbeat: 10,
-    suspectAfter: 55,
+    suspectAfter: 52,
     raftHeartbeat: 10,
-    electionMin: 46,
-    electionMax: 70,
+    electionMin: 36,
+    electionMax: 60,
   },
   /** For machines on a quiet wired network: a lost holder is replaced in about a quarter of a second. */
   fast: {
