@@ -7,10 +7,10 @@ export const PROFILES = {
     ttl: 75,
     rho: 0.01,
     heartbeat: 10,
-    suspectAfter: 52,
+    suspectAfter: 55,
     raftHeartbeat: 10,
-    electionMin: 36,
-    electionMax: 60,
+    electionMin: 42,
+    electionMax: 66,
   },
   /** For machines on a quiet wired network: a lost holder is replaced in about a quarter of a second. */
   fast: {

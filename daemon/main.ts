@@ -20,6 +20,11 @@ if (values.withdraw === true && typeof values.config === "string" && values.help
   for (const problem of problems) process.stderr.write(`leaseholdd: ${problem}\n`);
   process.exitCode = problems.length === 0 ? 0 : 1;
 } else {
-  await import("./process/v8flags.ts");
+  const { compileAtOnce } = await import("./process/v8flags.ts");
+  await compileAtOnce(async () => {
+    await import("../consensus/replica.ts");
+    await import("../services/placement/planner.ts");
+    await import("../services/holder.ts");
+  });
   await import("./command.ts");
 }

@@ -44,6 +44,14 @@ export function tuneV8(change: Partial<typeof situation> = {}): void {
   for (const flag of flagsFor(Object.assign(situation, change))) setFlagsFromString(flag);
 }
 
+/** Loads code that first runs in a failover. V8 would compile each function then, and again after a long rest. */
+export async function compileAtOnce(load: () => Promise<void>): Promise<void> {
+  setFlagsFromString("--no-flush-bytecode");
+  setFlagsFromString("--no-lazy");
+  await load();
+  setFlagsFromString("--lazy");
+}
+
 tuneV8();
 // V8 resets the growth factor, for the whole process, whenever it makes the heap of a new thread.
 process.on("worker", (worker) => worker.once("online", () => tuneV8()));
