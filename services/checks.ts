@@ -106,6 +106,7 @@ export function examine(local: LocalGroup, member: LocalMember, context: GroupCo
   if (check.id !== null || now < check.at || !context.mayBegin("check")) return actions;
   check.id = context.nextId();
   check.at = now + asked.every;
+  check.askedAt = now;
   const environment = spec.type === "command" ? spec.environment : {};
   const { id } = check;
   const { name: group, token } = local;
@@ -264,7 +265,7 @@ function succeeded(
   if (!check.good || hadFailed) check.calmFrom = now;
   if (now - check.calmFrom >= CALM_MS) check.vain = 0;
   check.good = true;
-  check.goodAt = now;
+  check.goodAt = check.askedAt;
   check.graceUntil = null;
   check.untried = false;
   check.failed = 0;

@@ -23,7 +23,9 @@ export interface CheckState {
   since: Millis | null;
   /** A check has passed since the member came up. */
   good: boolean;
-  /** When a check last passed, or the member came up. */
+  /** When the last check was asked for. */
+  askedAt: Millis;
+  /** When the last passed check was asked for, or the member came up. A restart may precede its result. */
   goodAt: Millis;
   /** After a unit's restart, failures are tolerated until this time. Set once between two passed checks. */
   graceUntil: Millis | null;
@@ -51,6 +53,7 @@ export const newCheck = (): CheckState => ({
   at: 0,
   since: null,
   good: false,
+  askedAt: 0,
   goodAt: 0,
   graceUntil: null,
   untried: false,
