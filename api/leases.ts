@@ -10,6 +10,8 @@ const TTL_MIN_MS = 1_000;
 const TTL_MAX_MS = 24 * 3_600_000;
 const WAIT_MAX_MS = 24 * 3_600_000;
 const OWNER_MIN = 8;
+/** The log cannot hold a greater token, and a store that fails to write ends its daemon (D2). */
+const TOKEN_MAX = 2n ** 63n - 1n;
 /** Enough for the initial list of all leases and the changes during its transfer. */
 const STATES_UNREAD_MAX = 16_384;
 /** Unanswered keep-alives on one stream. */
@@ -30,7 +32,7 @@ function checkOwned(request: { readonly name: string; readonly owner: string }):
 }
 
 function checkToken({ token }: { readonly token: string }): void {
-  if (!/^[0-9]{1,19}$/.test(token))
+  if (!/^[0-9]{1,19}$/.test(token) || BigInt(token) > TOKEN_MAX)
     throw invalid("the token must be the decimal number that Acquire answered");
 }
 

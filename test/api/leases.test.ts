@@ -84,6 +84,15 @@ test("a lease that nobody keeps alive lapses, and the next owner is told a great
   wire.close();
 });
 
+test("a token that the log cannot hold is refused before it reaches a node", async () => {
+  const wire = new Wire(`unix:${sockets[0]}`);
+  const release = (token: bigint) =>
+    wire.unary(LEASES.release, { name: "free", owner: "someone-who-errs", token: `${token}` });
+  await assert.rejects(release(2n ** 63n), withCode("invalid-argument"));
+  assert.equal((await release(2n ** 63n - 1n)).released, true);
+  wire.close();
+});
+
 test("a watch tells what is held, then each change", async () => {
   const kept = await leases.acquire("watched", { note: "why" });
   const enough = new AbortController();
