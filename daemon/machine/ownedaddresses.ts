@@ -6,7 +6,7 @@ import { closeSync, openSync, readFileSync, renameSync, writeFileSync, writeSync
 import { join } from "node:path";
 
 export interface OwnAddresses {
-  /** Call before adding the address. A crash in between leaves only a harmless extra record. */
+  /** Call before adding the address. A crash in between leaves only a harmless extra record. May throw. */
   adding(...ips: string[]): void;
   removed(...ips: string[]): void;
   has(ip: string): boolean;
@@ -24,26 +24,45 @@ export function openOwnAddresses(file: string, bootId: string): OwnAddresses {
     lines = ours.size;
     return openSync(file, "a");
   };
+  /** Null after a failure. The file may then lack a change or end in half a line, so it is written anew. */
+  let record: number | null = begin();
   // Append a line for each change. Rewriting a thousand addresses each time would stall the loop.
-  let record = begin();
   const write = (changes: readonly string[]): void => {
     if (changes.length === 0) return;
-    writeSync(record, `${changes.join("\n")}\n`);
     lines += changes.length;
-    if (lines < LINES_MAX + 2 * ours.size) return;
-    closeSync(record);
+    if (record !== null) {
+      if (lines < LINES_MAX + 2 * ours.size && append(record, changes)) return;
+      closeSync(record);
+      record = null;
+    }
     record = begin();
   };
   return {
     adding(...ips) {
       const news = ips.filter((ip) => !ours.has(ip));
       for (const ip of news) ours.add(ip);
-      write(news);
+      try {
+        write(news);
+      } catch (error) {
+        // The next try must not take them for recorded (M5).
+        for (const ip of news) ours.delete(ip);
+        throw error;
+      }
     },
     removed: (...ips) => write(ips.filter((ip) => ours.delete(ip)).map((ip) => `${GONE}${ip}`)),
     has: (ip) => ours.has(ip),
     all: () => ours,
   };
+}
+
+/** Returns whether all lines were written. A full disk may take a part without an error. */
+function append(record: number, lines: readonly string[]): boolean {
+  const text = `${lines.join("\n")}\n`;
+  try {
+    return writeSync(record, text) === text.length;
+  } catch {
+    return false; // writing the file anew reports the cause
+  }
 }
 
 /** The file is compacted after this many extra lines: a group may come and go for years in one boot. */
@@ -57,7 +76,8 @@ export const recordIn = (runtime: string): string => join(runtime, "addresses");
 /** The addresses that were put on an interface in this boot, and not taken away since. Never throws. */
 export function readRecord(file: string, bootId: string): string[] {
   try {
-    const [boot, ...ips] = readFileSync(file, "utf8").trim().split("\n");
+    // Half a line may read as another address, even a stationary one.
+    const [boot, ...ips] = readFileSync(file, "utf8").split("\n").slice(0, -1);
     if (boot !== bootId) return [];
     const ours = new Set<string>();
     for (const line of ips) {

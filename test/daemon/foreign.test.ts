@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -7,7 +8,7 @@ import { checkCluster } from "../../configuration/cluster.ts";
 import { parseYaml } from "../../configuration/yaml.ts";
 import { groupName } from "../../consensus/ledger/types.ts";
 import { blockAndReport, findForeign, reservationsOf, startPatrol } from "../../daemon/machine/foreign.ts";
-import { LINES_MAX, openOwnAddresses } from "../../daemon/machine/ownedaddresses.ts";
+import { LINES_MAX, openOwnAddresses, readRecord } from "../../daemon/machine/ownedaddresses.ts";
 
 const { document } = checkCluster(
   parseYaml(
@@ -123,6 +124,47 @@ test("the record of our own addresses does not grow for ever, and forgets nothin
   assert.ok(lines < LINES_MAX + 10, `${lines} lines`);
   const second = openOwnAddresses(file, "boot-1");
   assert.deepEqual([second.has("10.0.0.1"), second.has("10.0.0.2")], [true, false]);
+});
+
+/** Lets this process write no file beyond `bytes` during `act`, as on a disk that fills up. */
+function withRoomFor(bytes: number, act: () => void): void {
+  const limit = (soft: number | string) =>
+    execFileSync("prlimit", [`--pid=${process.pid}`, `--fsize=${soft}:`]);
+  limit(bytes);
+  try {
+    act();
+  } finally {
+    limit("unlimited");
+  }
+}
+
+test("M5: on a full disk an address is refused until it is recorded, and half a line names none", (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "leasehold-ours-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const file = join(folder, "addresses");
+  const ours = openOwnAddresses(file, "boot-1");
+  withRoomFor("boot-1\n10.0.0.1".length, () => {
+    for (let tries = 0; tries < 2; tries++) assert.throws(() => ours.adding("10.0.0.100"));
+  });
+  assert.deepEqual(readRecord(file, "boot-1"), []);
+  ours.adding("10.0.0.100");
+  assert.deepEqual(readRecord(file, "boot-1"), ["10.0.0.100"]);
+});
+
+test("the record of our own addresses writes to no other file after a failed compaction", (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "leasehold-ours-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const [file, other] = [join(folder, "addresses"), join(folder, "other")];
+  const ours = openOwnAddresses(file, "boot-1");
+  const many = Array.from({ length: LINES_MAX }, (_, n) => `10.1.${n >> 8}.${n & 255}`);
+  ours.adding(...many);
+  mkdirSync(`${file}.new`);
+  assert.throws(() => ours.removed(...many));
+  rmSync(`${file}.new`, { recursive: true });
+  const reused = openSync(other, "w");
+  ours.adding("10.0.0.100");
+  assert.deepEqual([readFileSync(other, "utf8"), readRecord(file, "boot-1")], ["", ["10.0.0.100"]]);
+  closeSync(reused);
 });
 
 test("the record of our own addresses outlives a daemon and not a boot", (t) => {
