@@ -43,6 +43,7 @@ import {
   freshProbe,
   isAddress,
   isService,
+  isUp,
   type LocalAddress,
   type LocalService,
   membersOf,
@@ -142,11 +143,12 @@ function keep(local: LocalGroup, goal: Keep, context: GroupContext): HolderActio
       if (member.spec !== null) actions.push(...run(local, member as LocalService, context));
     }
   }
-  const present = local.members.filter(isAddress).filter(({ resource }) => resource.presence === "present");
+  // A stop may have begun before this goal, and no announcement may follow its removals (M1).
+  const present = local.members.filter(isAddress).filter(isUp);
   if (context.gateLive && !local.carried) {
     for (const member of present) actions.push(...announce(local, member, context));
   }
-  const up = local.members.every((member) => member.resource.presence === "present");
+  const up = local.members.every(isUp);
   const works = !local.carried || local.members.every(hasWorked);
   if (up && works && local.phase !== "running") actions.push(...isRunning(local, context.now));
   return actions;

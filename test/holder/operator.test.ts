@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { holderStatus } from "../../services/holder.ts";
 import { awaits, fails, phaseOf, serving } from "./serving.ts";
-import { OTHER, SELF, spec, TTL, WEB, World } from "./world.ts";
+import { address, OTHER, SELF, spec, TTL, WEB, World } from "./world.ts";
 
 const stepsOf = (lines: readonly string[]) =>
   lines.filter((line) => /^(start|stop|kill|add|remove|propose release)/.test(line));
@@ -73,6 +73,22 @@ test("even under maintenance a lost lease stops everything, and a shutdown stops
   ended.feed({ type: "shutdown" });
   assert.equal(ended.drained, true);
   assert.equal(ended.lease().state, "vacant");
+});
+
+test("M1: under maintenance an address whose removal is pending is neither announced nor called running", () => {
+  const world = serving(spec("web", { members: [address("ip", "10.0.0.10")] }));
+  world.commit({ type: "maintain", group: WEB, on: true, by: "ada" });
+  world.ending = awaits("remove-address");
+  world.pass(TTL + 20, false);
+  world.told();
+  world.pass(TTL);
+  assert.equal(world.later.length, 1);
+  assert.ok(!world.told().includes("announce 10.0.0.10"));
+  assert.equal(phaseOf(world), "stopping");
+  world.finish();
+  world.commit({ type: "maintain", group: WEB, on: false, by: "ada" });
+  world.pass(TTL);
+  assert.deepEqual(world.machine.heard(world.now), ["10.0.0.10"]);
 });
 
 test("a daemon that comes back under maintenance takes over what is there, and starts nothing that is not", () => {
