@@ -150,7 +150,7 @@ export function barrierRefused(apps: AppLeaseClock, barrier: number): ReplicaEff
 export function followEvents(apps: AppLeaseClock, events: readonly LedgerEvent[], now: Millis): void {
   for (const event of events) {
     if (event.type === "acquired") {
-      // A repeated acquire counts too, because the owner may count its TTL from when it sent the repeat.
+      // A repeated acquire counts too, so that an owner who missed the first answer has time for a keep-alive.
       apps.confirmedAt.set(event.lease.name, now);
       apps.checkAt = Math.min(apps.checkAt, now + event.lease.ttl);
     } else if (event.type === "yielded") {

@@ -89,7 +89,7 @@ test("N1: a lease lapses W after its owner was last confirmed, not before", () =
   assert.match((answerOf(play, late) as { reason: string }).reason, /"backup" is no longer held/);
 });
 
-test("a repeated acquire starts the lease anew, as its owner counts from its sending", () => {
+test("a repeated acquire starts the leader's wait anew", () => {
   const play = new Play(PROFILES.fast).leading();
   held(play);
   play.live(200);
