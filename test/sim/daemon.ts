@@ -120,6 +120,7 @@ export function startDaemon(around: DaemonDeps): Daemon {
     document: newestDocument(disk.entries) ?? replica.ledger.document ?? around.file,
     cards: machine.cards,
     predecessor: disk.vetted,
+    ...(scene.bulk && { bulk: scene.bulk }),
   });
 
   const senderFilter = createSenderFilter(replica, around.file);
@@ -277,8 +278,9 @@ export function startDaemon(around: DaemonDeps): Daemon {
     lastTick = now();
     if (handle({ type: "tick", wallClock: Math.floor(timeline.now) })) seen.timers++;
     loop.follow(() => {
-      if (!tickIsDue(pace, rhythm())) return;
-      if (pace.heldBack === null) daemon.feed({ type: "tick" });
+      const hasBacklog = holding.hasBacklog?.() === true;
+      if (!hasBacklog && !tickIsDue(pace, rhythm())) return;
+      if (hasBacklog || pace.heldBack === null) daemon.feed({ type: "tick" });
       else tellSession();
     });
     const due = Math.min(replica.dueAt(lastTick), lastTick + tickGapMax(replica.timing));

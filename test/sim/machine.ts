@@ -39,6 +39,8 @@ export interface Machine {
   boot: number;
   guardWorks: boolean;
   readonly addresses: Map<string, number>;
+  /** These answer, but are on no interface, and the kernel reports no change of them (M6). */
+  readonly provisional: Set<string>;
   /** Addresses that root added. They are excused until the daemon decides to keep them. */
   readonly foreign: Set<string>;
   readonly managed: Set<string>;
@@ -61,6 +63,8 @@ export interface Machine {
    * out.
    */
   armedUntil(): number;
+  /** Whether the address is on an interface or provisional. */
+  has(ip: string): boolean;
   answers(ip: string): boolean;
   /** It would answer a neighbour's question: also for what was set by hand. */
   answersProbe(ip: string): boolean;
@@ -85,6 +89,7 @@ export interface Machine {
   found(): { readonly card: string; readonly ip: string; readonly prefix: number }[];
   links(): { readonly card: string; readonly up: boolean; readonly gone: boolean }[];
   addAddress(ip: string, prefix: number, byHand?: boolean): void;
+  addProvisional(ip: string): void;
   removeAddress(ip: string): void;
   /** Returns the id that `died` later reports, or null if the deadline has passed. */
   spawn(service: string, token: bigint, deadline: number, adopt: boolean): number | null;
@@ -226,6 +231,7 @@ export function createMachine(options: MachineOptions): Machine {
     boot: 1,
     guardWorks: true,
     addresses: new Map(),
+    provisional: new Set(),
     foreign: new Set(),
     managed: new Set(),
     unplugged: new Set(),
@@ -243,9 +249,10 @@ export function createMachine(options: MachineOptions): Machine {
       sleptFor = 0;
       return ms;
     },
+    has: (ip) => machine.addresses.has(ip) || machine.provisional.has(ip),
     answers: (ip) =>
       machine.powered &&
-      machine.addresses.has(ip) &&
+      machine.has(ip) &&
       !machine.foreign.has(ip) &&
       !disturbed &&
       !machine.suspended &&
@@ -332,6 +339,10 @@ export function createMachine(options: MachineOptions): Machine {
       if (news) say({ type: "address-added", card: interfaceOf(ip), ip, prefix });
       changed();
     },
+    addProvisional: (ip) => {
+      machine.provisional.add(ip);
+      changed();
+    },
     removeAddress: (ip) => {
       const prefix = machine.addresses.get(ip);
       if (prefix === undefined) return;
@@ -401,6 +412,7 @@ export function createMachine(options: MachineOptions): Machine {
       sleptFor = 0;
       overslept = 0;
       machine.addresses.clear();
+      machine.provisional.clear();
       machine.foreign.clear();
       tables = false;
       disturbed = false;

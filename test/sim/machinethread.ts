@@ -46,6 +46,8 @@ export class SimulatedThread {
   constructor(daemon: Daemon, around: DaemonDeps) {
     this.#daemon = daemon;
     this.#around = around;
+    // A handover or the next start removes them (M6).
+    around.machine.provisional.clear();
     this.#machine = this.#open();
   }
 
@@ -148,6 +150,10 @@ export class SimulatedThread {
         find: (ips) => machine.found().flatMap((at) => (ips.has(at.ip) ? [{ ...at, primary: false }] : [])),
         removePlaced: ({ ip }) => this.#remove(ip),
       },
+      provisionals: {
+        add: (ip) => this.#add(ip, null),
+        remove: (ip) => void machine.provisional.delete(ip),
+      },
       announcer: {
         announce: (_, ip) => this.#announce(ip),
         probe: async () => null,
@@ -172,12 +178,20 @@ export class SimulatedThread {
     this.#asked.splice(0, place + 1);
   }
 
-  #add(ip: string, prefix: number): void {
-    const { machine, random, trouble, trace } = this.#around;
+  /** Without a prefix, the address is provisional. */
+  #add(ip: string, prefix: number | null): void {
+    const { machine, random, scene, trouble, trace } = this.#around;
     this.#check("adds", ip);
     if (random.chance(trouble.addressFails)) throw new Error("ENOBUFS");
-    trace?.(`add ${ip}`);
+    trace?.(`add ${ip}${prefix === null ? " provisionally" : ""}`);
     this.#removed.delete(ip);
+    if (prefix === null) {
+      machine.addProvisional(ip);
+      if (trouble.threadAils !== true || !random.chance(0.3)) return;
+      trace?.(`the engine is stopped between the two steps of ${ip}`);
+      this.#daemon.loop.pause(random.between(0, 3) * scene.document.timing.ttl);
+      return;
+    }
     machine.addAddress(ip, prefix);
     if (trouble.threadAils !== true || !random.chance(0.25)) return;
     trace?.(`an administrator takes ${ip} before the result has reached the engine`);

@@ -33,7 +33,7 @@ export const NODE_FAULTS = {
     daemon.loop.arrive(() =>
       daemon.shutdown((clean) => {
         const left = machine.addresses.size - machine.foreign.size + machine.services.size;
-        if (clean && left > 0) {
+        if (clean && left + machine.provisional.size > 0) {
           judge.broken("drain", `${node.name} drained, and something is still there`);
         }
         if (node.daemon === daemon) node.crash();

@@ -20,6 +20,7 @@ import {
 } from "../../consensus/ledger/types.ts";
 import type { Compaction } from "../../consensus/types.ts";
 import type { NetworkInterface } from "../../network/port.ts";
+import type { Bulk } from "../../services/state.ts";
 import { asNode } from "./judge.ts";
 import type { KernelSabotage } from "./machine.ts";
 import type { PairEquipment } from "./pair/equipment.ts";
@@ -82,6 +83,8 @@ export interface Scene {
   coreOptions(self: NodeId): CoreOptions;
   /** The machine thread runs beside the engine. Absent: it keeps in step. */
   readonly threads?: boolean;
+  /** Absent: as in production, which a scene's few groups never reach. */
+  readonly bulk?: Bulk;
   /** Absent: no pair. */
   readonly pair?: PairScene;
   /** The fence devices of a larger cluster. Absent: none. */

@@ -60,6 +60,8 @@ export interface SeedResult {
 
 /** Makes another stream of chance of the same seed. */
 const BLUNDERING = 2 ** 41;
+/** Every address is provisional first (M6), and an event takes the steps of one group (M7). */
+const CROWDED = { provisionalFrom: 1, membersPerEvent: 1 };
 /** P4: after the last fault ends, every group is served within this. */
 const HEALED_WITHIN = 30_000;
 
@@ -82,7 +84,13 @@ export function playSeed(seed: number, changes: Partial<SeedOptions> = {}): Seed
     profile: options.profile,
     size: options.size ?? drill?.grows ?? (duel && random.chance(0.5) ? 5 : null),
   });
-  const world = createWorld(scene, options.system, random.fork(), options.trace);
+  const crowded = options.profile === "threads" && seed % 3 === 0;
+  const world = createWorld(
+    crowded ? { ...scene, bulk: CROWDED } : scene,
+    options.system,
+    random.fork(),
+    options.trace,
+  );
   const { judge, timeline } = world;
   const { names } = scene;
   if (names.length === 1) judge.seen.ofOne++;

@@ -74,8 +74,9 @@ function groupFault(world: World, { ledger }: SimulatedReplica, spec: GroupSpec)
   const { machine } = world.node(lease.holder.node);
   for (const { ip } of addressesOf(spec)) {
     if (!machine.answers(ip)) return `${machine.name} holds it and does not answer for ${ip}`;
+    if (machine.provisional.has(ip)) return `${ip} is still provisional on ${machine.name}`;
     if (world.judge.announced.get(ip) !== machine.name) return `${ip} was not announced from ${machine.name}`;
-    const stray = world.nodes.find((n) => n.machine !== machine && n.machine.addresses.has(ip));
+    const stray = world.nodes.find((n) => n.machine !== machine && n.machine.has(ip));
     if (stray !== undefined) return `${ip} was left on ${stray.name}`;
   }
   for (const member of servicesOf(spec)) {

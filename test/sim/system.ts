@@ -14,6 +14,7 @@ import type {
 import type { NetworkInterface } from "../../network/port.ts";
 import { advance, createHolder } from "../../services/holder.ts";
 import { createPlanner } from "../../services/placement/planner.ts";
+import type { Bulk } from "../../services/state.ts";
 import type { HolderAction, HolderEvent } from "../../services/types.ts";
 
 export interface SimulatedReplica {
@@ -40,11 +41,17 @@ export interface HolderStart {
   readonly document: ClusterDocument;
   readonly cards: readonly NetworkInterface[];
   readonly predecessor: number;
+  readonly bulk?: Bulk;
+}
+export interface SimulatedHolder {
+  (event: HolderEvent, now: Millis): readonly HolderAction[];
+  /** Whether groups wait for a tick to take their steps (M7). */
+  readonly hasBacklog?: () => boolean;
 }
 export interface System {
   createReplica(options: ReplicaOptions, start: ReplicaStart, now: Millis): SimulatedReplica;
   createPlanner(): Planner;
-  createHolder(start: HolderStart): (event: HolderEvent, now: Millis) => readonly HolderAction[];
+  createHolder(start: HolderStart): SimulatedHolder;
 }
 
 export const production: System = {
@@ -56,7 +63,9 @@ export const production: System = {
       ttl: start.document.timing.ttl,
       cards: start.cards,
       predecessor: start.predecessor,
+      ...(start.bulk && { bulk: start.bulk }),
     });
-    return (event, now) => advance(holding, event, now);
+    const hasBacklog = (): boolean => holding.dirty.backlog.size > 0;
+    return Object.assign((event: HolderEvent, now: Millis) => advance(holding, event, now), { hasBacklog });
   },
 };

@@ -82,7 +82,7 @@ export function createGateEye({ name, machine, session, broken }: Watched): Gate
   const opens = (operation: Extract<HolderAction, { type: "gate" }>["operation"]) => {
     if (operation.type !== "open" && operation.type !== "renew") return;
     if (groups === null) return;
-    for (const ip of machine.addresses.keys()) {
+    for (const ip of [...machine.addresses.keys(), ...machine.provisional]) {
       if (!isForgotten(ip)) continue;
       broken("G3", `${name} wants to ${operation.type} the gate beside ${ip}, which is not its own`);
       break;

@@ -49,6 +49,8 @@ export const KILLERS: Readonly<Record<string, number>> = {
   "M3 a notification overtakes a result": 2,
   "M4 a lost removal counts as done": 5,
   "M4 a lost addition is never answered": 2,
+  "M6 a removal leaves the route": 75,
+  "M7 the groups of the backlog never take their steps": 6,
   "G1 a timeout is not cut at V": 1,
   "G1 V is counted from now, not from B": 1,
   "G1 B of a renewal that failed is placed too early": 467,

@@ -32,4 +32,9 @@ export const MACHINE_MUTANTS: readonly Mutant[] = [
     "M4 the next thread does not adopt the services",
     edit(PENDING, 'this.#deliver({ type: "machine-restarted" });', ""),
   ),
+  ofThreads("M6 a removal leaves the route", edit(WORK, "options.provisionals?.remove(ip);", "")),
+  ofThreads(
+    "M7 the groups of the backlog never take their steps",
+    edit("services/dirtygroups", "if (dirty.room <= leaving)", "if (true)"),
+  ),
 ];
