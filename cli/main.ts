@@ -9,6 +9,9 @@ function exitCodeOf(error: LeaseholdError): number {
   return error.code === "invalid-argument" ? EXIT.usage : EXIT.refused;
 }
 
+// Without a listener, Node.js opens a debugger that lets every local user run code in this process.
+process.on("SIGUSR1", () => {});
+
 try {
   const code = await runProgram(process.argv.slice(2));
   if (code !== null) process.exitCode = code;

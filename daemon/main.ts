@@ -5,6 +5,9 @@
  */
 import { parseArgs } from "node:util";
 
+// Without a listener, Node.js opens a debugger that lets every local user run code in this process.
+process.on("SIGUSR1", () => {});
+
 const { values } = parseArgs({
   options: {
     config: { type: "string", short: "c" },

@@ -49,3 +49,21 @@ for (const [next, build] of builds) {
 test("the next process reopens a log that was rotated while it got ready", () => {
   assert.ok(handOver("SIGHUP", "letting-go", "this").reopened);
 });
+
+for (const entry of ["daemon/main.js --version", "cli/main.js --version", "services/agents/checks/main.js"])
+  test(`SIGUSR1 opens no debugger: ${entry}`, () => {
+    const [path = "", ...args] = entry.split(" ");
+    const signal = `import { url } from "node:inspector";
+      process.once("exit", () => {
+        process.kill(process.pid, "SIGUSR1");
+        for (const until = Date.now() + 200; url() === undefined && Date.now() < until; );
+        console.log("debugger: " + url());
+      });`;
+    const options = ["--inspect-port=0", "--import", `data:text/javascript,${encodeURIComponent(signal)}`];
+    const file = fileURLToPath(new URL(`../../${path}`, import.meta.url));
+    const ran = spawnSync(process.execPath, [...options, file, ...args], {
+      encoding: "utf8",
+      timeout: 60_000,
+    });
+    assert.match(ran.stdout, /debugger: undefined/);
+  });

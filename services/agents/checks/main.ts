@@ -124,6 +124,9 @@ function sweep(folder: string): void {
   }
 }
 
+// Without a listener, Node.js opens a debugger that lets every local user run code in this process.
+process.on("SIGUSR1", () => {});
+
 const [, , sharedFolder] = process.argv;
 if (process.send !== undefined && sharedFolder !== undefined) {
   process.title = "leasehold-checks";
