@@ -89,14 +89,20 @@ function serve(
   const { out } = opened;
   const underway = new Map<number, Cancellation>();
   const answers: LeaseAnswer[] = [];
+  /** The number of answers in each unread message, oldest first, and their sum. */
+  const sizes: number[] = [];
   let unread = 0;
   const flush = (): void => {
-    unread = out.unread === 0 ? 0 : unread + answers.length;
+    while (sizes.length > out.unread) unread -= sizes.shift()!;
     if (unread > UNREAD_MAX)
       out.fail(
         new LeaseholdError("busy", `${UNREAD_MAX} answers wait to be read, so the stream was dropped`),
       );
-    if (answers.length > 0) out.send({ answers: answers.splice(0) });
+    if (answers.length > 0) {
+      sizes.push(answers.length);
+      unread += answers.length;
+      out.send({ answers: answers.splice(0) });
+    }
     if (stream.readableEnded && underway.size === 0) out.end();
   };
   const settle = (settled: LeaseAnswer): void => {

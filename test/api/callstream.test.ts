@@ -1,8 +1,12 @@
 /** The lasting stream of a client, and its watches. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { Duplex } from "node:stream";
 import { after, test } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { Server, ServerCredentials, type ServerDuplexStream } from "@grpc/grpc-js";
+import type { CallContext } from "../../api/calls.ts";
+import { callStreams } from "../../api/callstream.ts";
 import type { KeepAliveReply, KeepAliveRequest, LeaseAnswer, LeaseCall } from "../../api/messages.ts";
 import { LEASES } from "../../api/methods.ts";
 import { connectCluster } from "../../client/cluster.ts";
@@ -94,6 +98,28 @@ test("a client's waits are limited over all its streams, and never block its kee
   await soon("the next wait", () => view.gone.length === 513);
   wire.close();
   await soon("the end of all waits", () => view.gone.every(({ aborted }) => aborted));
+});
+
+test("a client that reads on keeps its stream although it never catches up, and one that stops loses it", async () => {
+  const unread: (() => void)[] = [];
+  const stream = new Duplex({ objectMode: true, read: () => {}, write: (_, __, done) => unread.push(done) });
+  const refusals: string[] = [];
+  stream.on("error", (error) => refusals.push(Reflect.get(error, "details")));
+  const context = { access: { admit: (_: string, __: object, request: object) => request }, open: new Set() };
+  const serveCalls = callStreams(context as unknown as CallContext, new FixedView());
+  serveCalls(Object.assign(stream, { getPeer: () => "client" }) as never);
+  const release = { name: "job", owner: "12345678", token: "5" };
+  const calls = LEASES.calls.requestSerialize({
+    calls: Array.from({ length: 500 }, (_, id) => ({ id, release })),
+  });
+  for (const reads of [true, false]) {
+    for (let round = 0; round < 20; round++) {
+      stream.push(calls);
+      await nextTurn();
+      if (reads && round > 0) unread.shift()?.();
+    }
+    assert.deepEqual(refusals, reads ? [] : ["8192 answers wait to be read, so the stream was dropped"]);
+  }
 });
 
 test("a lease moves on to an older daemon, which gets the calls that it knows", async (t) => {
