@@ -32,6 +32,9 @@ interface Question {
   readonly resolve: (mac: string | null) => void;
 }
 
+/** A socket holds 50 to 280 frames, depending on the driver, and drops further answers. */
+const PROBES_PER_READ = 16;
+
 /** `claim` extracts the address that a frame claims. `isOwn` recognises this machine's MAC addresses. */
 export function startProbing(
   socket: PacketSocket,
@@ -71,10 +74,12 @@ export function startProbing(
     for (const question of open) end(question, null);
   };
   const startTimers = (): void => {
-    for (const [window, round] of ofThisTurn) round.timer = setTimeout(expire, window, round);
+    for (const [window, round] of ofThisTurn)
+      if (round.open.size > 0) round.timer = setTimeout(expire, window, round);
     ofThisTurn.clear();
   };
   let watch: Watch | null = null;
+  let asked = 0;
   // Between probes, the announcements of a holder with thousands of addresses would keep this thread busy.
   const hearOrRest = (frame: Frame): void => {
     hear(frame);
@@ -94,7 +99,7 @@ export function startProbing(
           if (!tolerating(["ENETDOWN"], drain)) drain();
           watch ??= socket.listen(hearOrRest);
           queueMicrotask(startTimers);
-        }
+        } else if (++asked % PROBES_PER_READ === 0) drain();
         socket.send(frame);
         const round = ofThisTurn.get(window) ?? { open: new Set() };
         const question = { round, key, known, resolve };

@@ -94,6 +94,17 @@ test("a probe returns the owner's MAC address without waiting for the whole wind
   peer.close();
 });
 
+test("G10: no answer is lost when one turn has more probes than the socket has room for answers", async () => {
+  const route = ["local", "10.77.4.0/22", "dev", INTERFACE];
+  inPeer("route", "add", ...route);
+  const announcer = createAnnouncer();
+  const ips = Array.from({ length: 1000 }, (_, n) => `10.77.${4 + (n >> 8)}.${n & 255}`);
+  const owners = await Promise.all(ips.map((ip) => announcer.probe(INTERFACE, ip, PATIENT)));
+  announcer.close();
+  inPeer("route", "del", ...route);
+  assert.equal(owners.filter((owner) => owner === null).length, 0);
+});
+
 test("another interface of this machine that answers in the same network is no conflict", async () => {
   layOther();
   const announcer = createAnnouncer();
