@@ -6,6 +6,7 @@
 import type { Millis } from "../../consensus/core/types.ts";
 import { inSubnet } from "../../consensus/ledger/subnet.ts";
 import { messageOf } from "../../errors.ts";
+import { KernelError } from "../../network/kernel/syscalls.ts";
 import { addressesOn, type LinkState } from "../../network/links.ts";
 import type { Addresses, Announcer, Neighbour, NetworkInterface } from "../../network/port.ts";
 import type { ProvisionalAddresses } from "../../network/provisional.ts";
@@ -173,7 +174,13 @@ export class Machine {
     }
     this.probeAddress(action, iface).then(
       ({ ok, detail }) => feed({ type: "done", action: action.id, ok, detail }),
-      (error: unknown) => feed({ type: "done", action: action.id, ok: false, detail: messageOf(error) }),
+      (error: unknown) => {
+        // Hundreds of probes can fill the transmit queue of a slow or busy link. A failure counts as a conflict.
+        const isFull = error instanceof KernelError && error.errno === "EAGAIN";
+        if (isFull && now() + PROBE_RETRY_MS < action.deadline)
+          setTimeout(() => this.perform(action), PROBE_RETRY_MS).unref();
+        else feed({ type: "done", action: action.id, ok: false, detail: messageOf(error) });
+      },
     );
   }
 
@@ -270,3 +277,4 @@ const OWNERS_PROBED_MAX = 64;
 const OWNERS_VERIFIED_MAX = 8;
 
 const LOOK_RETRY_MS: Millis = 100;
+const PROBE_RETRY_MS: Millis = 10;

@@ -3,9 +3,11 @@ import { test } from "node:test";
 import { groupName } from "../../consensus/ledger/types.ts";
 import { Machine, type MachineAction, type MachineOptions } from "../../daemon/machine/actions.ts";
 import { Dispatch } from "../../daemon/machine/dispatch.ts";
+import { KernelError } from "../../network/kernel/syscalls.ts";
 import type { LinkState } from "../../network/links.ts";
 import type { NetworkInterface } from "../../network/port.ts";
 import type { HolderEvent } from "../../services/types.ts";
+import { until } from "../lab/shell.ts";
 
 const WEB = groupName("web");
 const first = { ip: "10.0.0.1", prefix: 24 };
@@ -225,6 +227,25 @@ test("G10: an answer of the network on behalf of a node is reported, and blocks 
   assert.equal(proxied?.ok, true);
   assert.match(proxied.detail, /answers for 10.0.0.10 with the MAC address of beta/);
   assert.equal(owned?.ok, false);
+});
+
+test("G10: a full transmit queue is no conflict, unless it lasts until the deadline", async () => {
+  for (const [deadline, ok] of [
+    [1000, true],
+    [101, false],
+  ] as const) {
+    let refusals = 2;
+    const probe = async (): Promise<null> => {
+      if (refusals-- > 0) throw new KernelError("sending a frame", "EAGAIN");
+      return null;
+    };
+    const { said, perform } = machineAt(100, {
+      announcer: { announce: () => {}, probe, answeredFor: async () => null },
+    });
+    await perform({ type: "probe", id: 1, group: WEB, ip: "10.0.0.10", window: 10, deadline });
+    await until("the probe's result", 60_000, 5, () => said[0] ?? null);
+    assert.deepEqual(said, [{ type: "done", action: 1, ok, detail: ok ? "" : "sending a frame: EAGAIN" }]);
+  }
 });
 
 test("a bounded number of addresses is probed, none of this machine or of a remote subnet", async () => {
