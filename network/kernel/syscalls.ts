@@ -75,7 +75,8 @@ const REMEDY: Readonly<Record<string, string>> = {
   EEXIST: "it is there already",
   ENOENT: "it is not there",
   EADDRNOTAVAIL: "the interface does not have that address",
-  EOPNOTSUPP: "this kernel does not support it",
+  // Node.js's name for EOPNOTSUPP.
+  ENOTSUP: "this kernel does not support it",
   EAFNOSUPPORT: "this kernel does not support that kind of socket",
   EPROTONOSUPPORT: "this kernel does not support that protocol",
 };
@@ -95,7 +96,9 @@ export class KernelError extends LeaseholdError {
 export function errnoName(errno: number): string {
   if (!Number.isInteger(errno) || errno <= 0 || errno > 4095) return `errno ${errno}`;
   const name = getSystemErrorName(-errno);
-  return /^E[A-Z0-9]+$/.test(name) ? name : `errno ${errno}`;
+  if (/^E[A-Z0-9]+$/.test(name)) return name;
+  // libuv lacks some, such as ESTALE.
+  return Object.entries(constants.errno).find(([, number]) => number === errno)?.[0] ?? `errno ${errno}`;
 }
 
 function check(result: number, what: () => string): number {

@@ -25,6 +25,7 @@ import {
 import { describeNftables, elementChanges, transaction } from "../../network/kernel/nfnetlink.ts";
 import { buildArp, buildEcho, parseArp, parseEchoReply } from "../../network/kernel/packet.ts";
 import { parseAddress, parseLink, RTM_NEWADDR, RTM_NEWLINK } from "../../network/kernel/rtnetlink.ts";
+import { errnoName, KernelError } from "../../network/kernel/syscalls.ts";
 
 function parseEverything(bytes: Buffer): void {
   for (const message of parseMessages(bytes)) {
@@ -220,4 +221,9 @@ test("every timeout of a batch stands where it is said to stand, once for each i
     parseMessages(batch.bytes).map(({ type }) => type),
     [16, 0x0a0e, 0x0a0c, 17],
   );
+});
+
+test("errors that libuv names differently or not at all have their name and remedy", () => {
+  assert.match(new KernelError("adding", errnoName(95)).message, /this kernel does not support it/);
+  assert.deepEqual([116, 999].map(errnoName), ["ESTALE", "errno 999"]);
 });
