@@ -1,6 +1,6 @@
 /**
  * Joins on a standby the multicast groups that programs have joined on its primary. Linux then delivers the
- * groups' packets to those programs, whichever interface they named.
+ * groups' packets to those programs, whichever interface they named, unless they have turned off IP_MULTICAST_ALL.
  */
 import { readFileSync } from "node:fs";
 import { addressBytes, addressText } from "../../kernel/ipv6.ts";
