@@ -72,10 +72,14 @@ export async function etcdLocks(socket: string, ttlMs: number): Promise<(name: s
   };
 }
 
+/** Null if etcd is not installed. */
+export const etcdVersion = async (): Promise<string | null> =>
+  /Version: (\S+)/.exec((await tryRun(["env", "etcd", "--version"])).stdout)?.[1] ?? null;
+
 /** The members have the daemons' disks, network and priority, but no TLS. They end with the lab. */
 export async function raiseEtcd(lab: Lab) {
-  const version = /Version: (\S+)/.exec((await tryRun(["env", "etcd", "--version"])).stdout)?.[1];
-  if (version === undefined)
+  const version = await etcdVersion();
+  if (version === null)
     throw new Error("the locks are measured beside etcd; run `apt-get install etcd-server`");
   const members = lab.plan.nodes.map(({ name, cards }) => ({
     name,

@@ -14,6 +14,8 @@ const TARGETS = [
   [16, 2],
   [64, 2],
 ] as const;
+/** A shared machine changes its speed within seconds, so the ratio is taken from short turns side by side. */
+const TURNS_PER_RUN = 4;
 
 interface System {
   readonly locker: Locker;
@@ -38,12 +40,12 @@ export async function measureLocks({ profile = "default", runs, seconds }: Speed
     const rates = [];
     for (const [atOnce, target] of TARGETS) {
       const done = { ours: [] as Run[], theirs: [] as Run[] };
-      for (let i = 0; i < runs; i++) {
-        done.ours.push(await run(ours, atOnce, seconds));
-        done.theirs.push(await run(theirs, atOnce, seconds));
+      for (let turn = 0; turn < runs * TURNS_PER_RUN; turn++) {
+        done.ours.push(await run(ours, atOnce, seconds / TURNS_PER_RUN));
+        done.theirs.push(await run(theirs, atOnce, seconds / TURNS_PER_RUN));
       }
       const [leasehold, etcd] = [medians(done.ours), medians(done.theirs)];
-      const ratio = rounded(leasehold.per_s / etcd.per_s);
+      const ratio = rounded(median(done.ours.map(({ per_s }, turn) => per_s / done.theirs[turn]!.per_s)));
       note(`locks, ${atOnce} at once: ${leasehold.per_s} a second, etcd ${etcd.per_s}: ${ratio} times`);
       rates.push({ at_once: atOnce, leasehold, etcd, ratio, target });
     }

@@ -1,10 +1,11 @@
 /** `--suite speed`: the promised rates, times and costs. Each part says whether it has met its target. */
 
-import { measureIdle } from "../idle.ts";
 import { measureAddresses, measureMoves, measureSwift } from "./failover.ts";
 import { measureLoad } from "./load.ts";
 import { measureLocks } from "./locks.ts";
-import { IDLE_MIB_MAX, IDLE_PERCENT_MAX, type Note, type SpeedOptions } from "./options.ts";
+import type { Note, SpeedOptions } from "./options.ts";
+import { measurePowerCuts } from "./powercut.ts";
+import { measureRest } from "./rest.ts";
 
 export type Speed = Record<string, { readonly good: boolean }>;
 
@@ -14,6 +15,7 @@ const PARTS: Readonly<Record<string, (options: SpeedOptions, note: Note) => Prom
   move: measureMoves,
   addresses: measureAddresses,
   swift: measureSwift,
+  "power-cut": measurePowerCuts,
   idle: measureRest,
 };
 export const SPEED_PARTS = Object.keys(PARTS);
@@ -35,10 +37,4 @@ export async function measureSpeed(
     speed[name] = result;
   }
   return speed;
-}
-
-async function measureRest({ profile = "default" }: SpeedOptions, note: Note) {
-  const idle = (await measureIdle([profile], note))[profile]!;
-  const frugal = profile !== "default" || idle.cpu_percent_max <= IDLE_PERCENT_MAX;
-  return { good: frugal && idle.rss_mib_max <= IDLE_MIB_MAX, profile, ...idle };
 }
