@@ -37,6 +37,19 @@ test("an earlier incarnation is replayed for ever once a later one was heard (R1
   assert.equal(filter.judge(x, 8, 2, 0).type, "new");
 });
 
+test("a receiver that slept through a peer's restarts reads path after path, and sees no replay", () => {
+  const filter = new ReplayFilter(2);
+  const waiting = [
+    [7, 1000],
+    [8, 1],
+    [9, 1],
+  ] as const;
+  const read = (path: number) => waiting.map(([life, seq]) => filter.judge(x, life, seq, path).type);
+  assert.deepEqual(read(0), ["new", "new", "new"]);
+  assert.deepEqual(read(1), ["stale", "stale", "copy"]);
+  assert.deepEqual(read(1), ["replayed", "replayed", "replayed"]);
+});
+
 test("nodes do not disturb each other, and a path that is not there brings nothing", () => {
   const filter = new ReplayFilter(1);
   filter.judge(x, 9, 9, 0);
