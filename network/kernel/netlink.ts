@@ -220,35 +220,43 @@ export function request(
   }
 }
 
+/** An attempt on 10,000 addresses takes a few milliseconds. */
+const DUMP_ATTEMPTS = 32;
+
 /** All messages of one dump; done again when the kernel says that its table changed meanwhile. */
 export function dump(socket: NetlinkSocket, type: number, body: Buffer, what: string): NetlinkMessage[] {
-  for (let attempt = 0; attempt < 8; attempt++) {
-    const found = dumpOnce(socket, type, body, what);
-    if (found !== null) return found;
+  for (let attempt = 0; attempt < DUMP_ATTEMPTS; attempt++) {
+    const sequence = socket.nextSequence();
+    socket.send(buildMessage(type, NLM_F_REQUEST | NLM_F_DUMP, sequence, body), what);
+    // Parsing takes far longer than reading, and any change between the first part and the last spoils the dump.
+    // The kernel prepares the next part while one is read, so an empty queue is the end.
+    const parts: Buffer[] = [];
+    for (let part = socket.receive(what); part !== null; part = socket.receive(what))
+      parts.push(Buffer.from(part));
+    if (parts.some(isInterrupted)) continue;
+    const messages = parts.flatMap(parseMessages).filter((message) => message.sequence === sequence);
+    for (const message of messages) throwIfDumpFailed(message, what);
+    if (messages.pop()?.type === NLMSG_DONE) return messages;
+    throw new KernelError(`${what}: the kernel did not answer`, "EAGAIN");
   }
   throw new KernelError(`${what}: the kernel's table keeps changing`, "EINTR");
 }
 
-function dumpOnce(socket: NetlinkSocket, type: number, body: Buffer, what: string): NetlinkMessage[] | null {
-  const sequence = socket.nextSequence();
-  socket.send(buildMessage(type, NLM_F_REQUEST | NLM_F_DUMP, sequence, body), what);
-  const found: NetlinkMessage[] = [];
-  let torn = false;
-  for (;;) {
-    const datagram = socket.receive(what);
-    if (datagram === null) throw new KernelError(`${what}: the kernel did not answer`, "EAGAIN");
-    for (const message of parseMessages(Buffer.from(datagram))) {
-      if (message.sequence !== sequence) continue;
-      if ((message.flags & NLM_F_DUMP_INTR) !== 0) torn = true;
-      if (message.type === NLMSG_DONE) {
-        // A dump that ends in an error is incomplete.
-        const errno = message.body.length < 4 ? 0 : -message.body.readInt32LE(0);
-        if (errno > 0) throw new KernelError(what, errnoName(errno));
-        return torn ? null : found;
-      }
-      const answer = parseAcknowledgement(message);
-      if (answer !== null) throw new KernelError(what, answer.errno ?? "EPROTO");
-      found.push(message);
-    }
+/** Reads only the headers, so that a spoilt dump costs little. */
+function isInterrupted(part: Buffer): boolean {
+  for (let at = 0; at + HEADER <= part.length; ) {
+    const length = part.readUInt32LE(at);
+    if (length < HEADER || at + length > part.length) break;
+    if ((part.readUInt16LE(at + 6) & NLM_F_DUMP_INTR) !== 0) return true;
+    at += align(length);
   }
+  return false;
+}
+
+/** The kernel refuses a dump with an error message, or ends an incomplete one with an error number. */
+export function throwIfDumpFailed(message: NetlinkMessage, what: string): void {
+  const refusal = parseAcknowledgement(message);
+  if (refusal !== null) throw new KernelError(what, refusal.errno ?? "EPROTO");
+  const errno = message.type === NLMSG_DONE && message.body.length >= 4 ? -message.body.readInt32LE(0) : 0;
+  if (errno > 0) throw new KernelError(what, errnoName(errno));
 }

@@ -8,6 +8,7 @@ import {
   openNetlink,
   parseMessages,
   request,
+  throwIfDumpFailed,
 } from "./netlink.ts";
 import { familyByte, familyIn } from "./routefields.ts";
 
@@ -55,8 +56,11 @@ export function* listConnections(socket: NetlinkSocket): Generator<Connection[]>
       what,
     );
     // The kernel prepares the next part while one is read, so an empty queue is the end.
-    for (let part = socket.receive(what); part !== null; part = socket.receive(what))
-      yield parseMessages(part).flatMap((message) => parseConnection(message) ?? []);
+    for (let part = socket.receive(what); part !== null; part = socket.receive(what)) {
+      const messages = parseMessages(part);
+      for (const message of messages) throwIfDumpFailed(message, what);
+      yield messages.flatMap((message) => parseConnection(message) ?? []);
+    }
   }
 }
 

@@ -25,6 +25,7 @@ import {
 import { describeNftables, elementChanges, transaction } from "../../network/kernel/nfnetlink.ts";
 import { buildArp, buildEcho, parseArp, parseEchoReply } from "../../network/kernel/packet.ts";
 import { parseAddress, parseLink, RTM_NEWADDR, RTM_NEWLINK } from "../../network/kernel/rtnetlink.ts";
+import { listConnections } from "../../network/kernel/sockdiag.ts";
 import { errnoName, KernelError } from "../../network/kernel/syscalls.ts";
 
 function parseEverything(bytes: Buffer): void {
@@ -63,23 +64,45 @@ test("nearly right messages never crash a parser", () => {
   );
 });
 
-test("an error at the end of a dump is reported: what came before it is not the whole", () => {
-  const answering = (errno: number): NetlinkSocket => {
-    const found = buildMessage(RTM_NEWLINK, 0, 7, Buffer.alloc(16));
-    const end = Buffer.alloc(4);
-    end.writeInt32LE(-errno);
-    const answers = [Buffer.concat([found, buildMessage(3, 2, 7, end)])];
-    return {
-      fd: -1,
-      port: 0,
-      nextSequence: () => 7,
-      send: () => {},
-      receive: () => answers.shift() ?? null,
-      close: () => {},
-    };
+/** A socket that answers each request with the next list of datagrams. */
+function answering(...answers: Buffer[][]): NetlinkSocket {
+  let waiting: Buffer[] = [];
+  return {
+    fd: -1,
+    port: 0,
+    nextSequence: () => 7,
+    send: () => {
+      waiting = [...(answers.shift() ?? [])];
+    },
+    receive: () => waiting.shift() ?? null,
+    close: () => {},
   };
-  assert.equal(dump(answering(0), 18, Buffer.alloc(0), "listing").length, 1);
-  assert.throws(() => dump(answering(105), 18, Buffer.alloc(0), "listing"), { errno: "ENOBUFS" });
+}
+
+function endOfDump(errno: number): Buffer {
+  const body = Buffer.alloc(4);
+  body.writeInt32LE(-errno);
+  return buildMessage(3, 2, 7, body);
+}
+
+test("an error at the end of a dump is reported: what came before it is not the whole", () => {
+  const found = buildMessage(RTM_NEWLINK, 0, 7, Buffer.alloc(16));
+  const ending = (errno: number) => answering([Buffer.concat([found, endOfDump(errno)])]);
+  assert.equal(dump(ending(0), 18, Buffer.alloc(0), "listing").length, 1);
+  assert.throws(() => dump(ending(105), 18, Buffer.alloc(0), "listing"), { errno: "ENOBUFS" });
+  assert.throws(() => dump(answering([found]), 18, Buffer.alloc(0), "listing"), { errno: "EAGAIN" });
+});
+
+test("a dump that other programs' changes spoil again and again is repeated until it is whole", () => {
+  const link = (flags: number) => buildMessage(RTM_NEWLINK, flags, 7, Buffer.alloc(16));
+  const spoilt = [link(0), Buffer.concat([link(0), link(0x10)]), endOfDump(0)];
+  const after = (times: number) => answering(...Array(times).fill(spoilt), [link(0), endOfDump(0)]);
+  assert.equal(dump(after(20), 18, Buffer.alloc(0), "listing").length, 1);
+  assert.throws(() => dump(after(1000), 18, Buffer.alloc(0), "listing"), { errno: "EINTR" });
+});
+
+test("a kernel that cannot list connections says so, and does not seem to have none", () => {
+  assert.throws(() => [...listConnections(answering([endOfDump(2)]))], { errno: "ENOENT" });
 });
 
 test("messages and attributes come back as they were built", () => {
