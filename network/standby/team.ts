@@ -177,7 +177,9 @@ export class Team {
     if (this.#standby === null) return null;
     const [carrier, other] = switched ? [this.#standby, health] : [health, this.#standby];
     // The addresses never go to an interface that was last seen on another net (L5).
-    if (!other.usable(now) || seat.apart > ROUNDS) return null;
+    if (other.fault !== null || seat.apart > ROUNDS) return null;
+    // A flapping interface is better than a failed one: the machine stays reachable.
+    if (!other.usable(now) && carrier.fault === null) return null;
     if (!carrier.usable(now)) {
       const isNoBetter = carrier.hasLink && other.poller.inDoubt && !other.receives;
       return isNoBetter ? null : carrier.trouble(now);

@@ -207,6 +207,25 @@ story("a flapping primary is damped, and the reason is given", { backAfter: 0 },
 });
 
 story(
+  "a flapping primary that works takes the addresses of a dead standby",
+  { backAfter: 0 },
+  (net, node) => {
+    for (let i = 0; i < 3; i++) {
+      net.set(`${node} eth0`, "no-carrier");
+      net.run(100);
+      net.set(`${node} eth0`, null);
+      net.run(DOWN_AFTER);
+    }
+    assert.equal(net.switches.at(-1)?.to, "eth2");
+    net.set(`${node} eth2`, "no-carrier");
+    assert.deepEqual([net.switches.at(-1)?.to, downs(net)], ["eth0", [node]]);
+    net.set(`${node} eth2`, null);
+    net.run(2 * DOWN_AFTER);
+    assert.deepEqual([net.switches.at(-1)?.to, downs(net)], ["eth2", []]);
+  },
+);
+
+story(
   "L4: the only node that is left does not blame its interface",
   { standbys: false, nodes: 2, router: false },
   (net) => {
