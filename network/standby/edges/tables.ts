@@ -3,9 +3,11 @@
  * nothing first, and can tell at any moment whether an address is still there (L2).
  */
 import { listWholeAddresses, parseWholeAddress, type WholeAddress } from "../../kernel/addresscopy.ts";
+import { findLink } from "../../kernel/linkcontrol.ts";
+import { parseLinkFacts } from "../../kernel/linkfacts.ts";
 import { type NetlinkMessage, type NetlinkSocket, openNetlink, parseMessages } from "../../kernel/netlink.ts";
 import { listRoutes, parseRoute, ROUTE_EVENTS, type RouteRecord } from "../../kernel/routes.ts";
-import { type LinkRecord, listLinks, parseLink, RTM_DELADDR, RTM_DELLINK } from "../../kernel/rtnetlink.ts";
+import { type LinkRecord, listLinks, RTM_DELADDR, RTM_DELLINK } from "../../kernel/rtnetlink.ts";
 import { listRules, parseRule, RULE_EVENTS, type RuleRecord } from "../../kernel/rules.ts";
 import { KernelError, makeRoom, type Watch, watchReadable } from "../../kernel/syscalls.ts";
 
@@ -21,6 +23,8 @@ export class KernelTables {
   readonly #watch: Watch;
   #links = new Map<number, LinkRecord>();
   readonly #addresses = new Map<number, Map<string, WholeAddress>>();
+  /** The bridges and bonds of ports that have just lost their carrier, by index. */
+  readonly #doubted = new Set<number>();
   #routes: readonly RouteRecord[] | null = null;
   #rules: readonly RuleRecord[] | null = null;
   #isLost = true;
@@ -48,6 +52,7 @@ export class KernelTables {
         this.#isLost = true;
       }
     }
+    this.#readDoubted();
     if (!this.#isLost) return;
     this.#links = new Map(listLinks(this.#socket).map((link) => [link.index, link]));
     const addresses = listWholeAddresses(this.#socket, this.#named);
@@ -90,6 +95,16 @@ export class KernelTables {
     this.#events.close();
   }
 
+  /** The kernel sends a bridge's own event up to a second after that of its last port. */
+  #readDoubted(): void {
+    for (const index of this.#doubted) {
+      const known = this.#links.get(index);
+      const link = known?.carrier === true ? findLink(this.#socket, known.name) : null;
+      if (link?.index === index && !link.carrier) this.#links.set(index, link);
+      this.#doubted.delete(index);
+    }
+  }
+
   #on(index: number): Map<string, WholeAddress> {
     const addresses = this.#addresses.get(index) ?? new Map<string, WholeAddress>();
     this.#addresses.set(index, addresses);
@@ -98,7 +113,8 @@ export class KernelTables {
 
   #take(message: NetlinkMessage): void {
     this.version += 1;
-    const link = parseLink(message);
+    const link = parseLinkFacts(message);
+    if (link !== null && link.master !== null && !link.carrier) this.#doubted.add(link.master);
     if (link !== null && message.type === RTM_DELLINK) {
       this.#links.delete(link.index);
       this.#addresses.delete(link.index);
