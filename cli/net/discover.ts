@@ -15,6 +15,7 @@ import {
   miswiring,
   netsOf,
   type Proposed,
+  passedOver,
   propose,
   type Surveyed,
 } from "../../network/standby/wiring.ts";
@@ -42,6 +43,7 @@ export async function discover(config: string, isTyped: boolean, json: boolean):
     problems: [...standbys.problems, ...miswiring(cards, links)],
     warnings: [
       ...standbys.warnings,
+      ...passedOver(cards, links),
       ...links.filter(({ name }) => !cards.some(({ standby }) => standby?.name === name)).flatMap(whySkipped),
     ],
   };

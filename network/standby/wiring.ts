@@ -154,6 +154,24 @@ function primariesOf(cards: readonly NetworkInterface[], links: readonly Surveye
   });
 }
 
+/** Why the further interfaces on the net of a primary without a standby are not proposed as one. */
+export function passedOver(cards: readonly NetworkInterface[], links: readonly Surveyed[]): string[] {
+  const proposed = propose(cards, links);
+  const further = links.filter(
+    ({ name }) => !proposed.some((entry) => entry.name === name || entry.standby === name),
+  );
+  return proposed.flatMap(({ name, standby }) => {
+    const primary = links.find((link) => link.name === name);
+    if (standby !== null || primary === undefined) return [];
+    return further
+      .filter((other) => meet(primary, other))
+      .map((other) => {
+        const why = mismatch(primary, other) ?? `it has ${other.addresses.map(cidrText).join(" and ")}`;
+        return `${other.name} is on the net of ${name}, but is not proposed as its standby: ${why}`;
+      });
+  });
+}
+
 /** Keeps each standby that may work, and gives the other primaries a spare interface of their net. */
 export function propose(cards: readonly NetworkInterface[], links: readonly Surveyed[]): Proposed[] {
   const meant = primariesOf(cards, links);

@@ -5,7 +5,13 @@ import { FieldReader } from "../../configuration/fieldreader.ts";
 import { readInterfaces } from "../../configuration/interfaces.ts";
 import { parseYaml } from "../../configuration/yaml.ts";
 import { faultsOf } from "../../network/links.ts";
-import { judgeStandbys, miswiring, propose, type Surveyed } from "../../network/standby/wiring.ts";
+import {
+  judgeStandbys,
+  miswiring,
+  passedOver,
+  propose,
+  type Surveyed,
+} from "../../network/standby/wiring.ts";
 import { judgeVrfs } from "../../network/vrf.ts";
 import {
   describeInterface,
@@ -65,6 +71,14 @@ test("the node file refuses roles that cannot work", () => {
   const twice = [0, 1].map((i) => `name: eth${i}, addresses: [10.${i}.0.1/24, "fe80::1/64"], standby: eth2`);
   assert.match(read(...twice).problems, /eth2 could get fe80::1 twice/);
   assert.match(read(`${PLAIN}, failback: never`).problems, /without a standby/);
+});
+
+test("discovery says why it proposes no standby on a net with a second interface", () => {
+  const why = (more: Partial<Surveyed>): string =>
+    passedOver(read(PLAIN).cards, [link("eth0", ["eth2"]), link("eth2", ["eth0"], more)]).join();
+  assert.equal(why({}), "");
+  assert.match(why({ addresses: [cidr("10.0.0.77")] }), /^eth2 is on the net of eth0.*it has 10.0.0.77\/24$/);
+  assert.match(why({ mtu: 1400 }), /its MTU is only 1400/);
 });
 
 test("the check refuses a standby that cannot work, but not one without a cable", () => {
