@@ -36,19 +36,24 @@ export interface UpkeepDeps extends OnStandbyDeps {
   readonly inOrder: (work: (() => void) | Generator<void>) => void;
   /** Another machine has said that it has `ip`. */
   readonly claimed: (ip: string, mac: string) => void;
+  /** Milliseconds on a monotonic clock. */
+  readonly now?: () => number;
 }
 
 interface Kept {
   setup: AddressSetup;
   plan: RoutePlan;
-  /** A dedicated interface may lose its carrier while it changes its MAC address. That is no failure. */
-  hadCarrier: boolean;
+  /** Until this time a dedicated interface may lack its carrier, because it has changed its MAC address. */
+  renegotiatesUntil: number;
   /** The last problem that was logged. */
   problem: string | null;
 }
 
 /** The link is down, or the subnet or the address is missing. Its return causes an event or an action. */
 const PASSING = ["ENETDOWN", "ENETUNREACH", "EHOSTUNREACH", "ENODEV"];
+
+/** Ends before the announcement at 10 s, which looks at the carrier again. */
+const RENEGOTIATE_MS = 9_000;
 
 /** Acts in the network namespace of its construction. Methods throw KernelError unless they say otherwise. */
 export class Upkeep {
@@ -88,7 +93,10 @@ export class Upkeep {
     // An IPv6 route outlives its source address, and would stay without one.
     this.#dropRoutes(ip);
     const kept = this.#keep(ip, setup);
-    if (kept !== null) tolerating(PASSING, () => this.#route(ip, kept));
+    if (kept !== null) {
+      kept.renegotiatesUntil = this.#now() + RENEGOTIATE_MS;
+      tolerating(PASSING, () => this.#route(ip, kept));
+    }
     return this.#linkOf(ip, setup)?.name ?? card;
   }
 
@@ -104,7 +112,7 @@ export class Upkeep {
     }
     if (kept !== null) this.#logging(ip, kept, () => this.#route(ip, kept));
     const link = this.#linkOf(ip, setup);
-    if (link === null) return;
+    if (link === null || (kept !== null && this.#leavesDeadLink(ip, kept, link))) return;
     announcer.announce(link.name, ip);
     if (setup.mac !== null) restoreSettings(link.name, card, familyOf(ip));
     if (setup.refresh.length > 0)
@@ -177,7 +185,7 @@ export class Upkeep {
       this.#dropRoutes(ip);
       return null;
     }
-    const kept = this.#kept.get(ip) ?? { setup, plan: NO_ROUTES, hadCarrier: false, problem: null };
+    const kept = this.#kept.get(ip) ?? { setup, plan: NO_ROUTES, renegotiatesUntil: 0, problem: null };
     kept.setup = setup;
     this.#kept.set(ip, kept);
     this.#watch ??= watchRouting(() => this.#deps.inOrder(() => this.#restoreAll()));
@@ -267,13 +275,22 @@ export class Upkeep {
     if (!link.up) {
       if (this.#deps.addresses.find(new Set([ip])).length === 0) return false;
       changeLink(this.#socket, link, { up: true });
-    } else if (link.macvlanOf === null && kept.hadCarrier && !link.carrier) {
-      this.#deps.note("warn", `${link.name} has lost its carrier, so ${ip} is taken off it and added anew`);
-      this.#links.vacate(link);
-      return false;
     }
-    kept.hadCarrier = link.carrier;
+    return !this.#leavesDeadLink(ip, kept, link);
+  }
+
+  /** Takes the address off a dedicated interface without carrier. The holder then adds it to a macvlan. */
+  #leavesDeadLink(ip: string, kept: Kept, link: LinkDetails): boolean {
+    if (kept.setup.mac === null || link.macvlanOf !== null || !link.up) return false;
+    if (link.carrier) kept.renegotiatesUntil = 0;
+    if (link.carrier || this.#now() < kept.renegotiatesUntil) return false;
+    this.#deps.note("warn", `${link.name} has lost its carrier, so ${ip} is taken off it and added anew`);
+    this.#links.vacate(link);
     return true;
+  }
+
+  #now(): number {
+    return this.#deps.now?.() ?? performance.now();
   }
 
   /** Logs a lasting problem once. */
