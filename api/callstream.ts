@@ -12,7 +12,7 @@ import type { LeaseView } from "./port.ts";
 import { invalid } from "./validation.ts";
 
 type Stream = ServerDuplexStream<Buffer, Buffer>;
-type Handlers = Omit<LeaseView, "watch">;
+type Handlers = Pick<LeaseView, "acquire" | "release" | "keepAlive">;
 
 /** Calls of one kind under way, over all streams of a client. Waiting for leases never blocks their renewal. */
 const UNDERWAY_MAX = { acquire: 512, release: 512, keepAlive: 1024 };

@@ -1,4 +1,5 @@
 /** leasehold.v1.Leases: leases for applications. */
+import { LeaseholdError } from "../errors.ts";
 import { asBytes, bidirectional, type CallContext, streaming, unary } from "./calls.ts";
 import { callStreams } from "./callstream.ts";
 import { LEASES, type Method } from "./methods.ts";
@@ -37,7 +38,7 @@ function checkToken({ token }: { readonly token: string }): void {
 }
 
 export function leasesService(context: CallContext, view: LeaseView) {
-  const checked: Omit<LeaseView, "watch"> = {
+  const checked: Pick<LeaseView, "acquire" | "release" | "keepAlive"> = {
     acquire: (request, signal) => {
       checkOwned(request);
       const { ttlMs, waitMs } = request;
@@ -67,8 +68,17 @@ export function leasesService(context: CallContext, view: LeaseView) {
     watch: streaming(
       context,
       LEASES.watch,
-      ({ name }, out) =>
-        view.watch(checkName(name, "the name of the lease", true), (state) => out.send(state)),
+      ({ name, needsLeader }, out) => {
+        const stop = view.watch(checkName(name, "the name of the lease", true), (state) => out.send(state));
+        if (!needsLeader) return stop;
+        const unlisten = view.onLeaderless(() =>
+          out.fail(new LeaseholdError("unavailable", "this node has no leader; ask another node")),
+        );
+        return () => {
+          stop();
+          unlisten();
+        };
+      },
       STATES_UNREAD_MAX,
     ),
   };

@@ -251,6 +251,7 @@ export interface AcquireRequest {
   readonly ttlMs: number;
   readonly waitMs: number;
   readonly note: string;
+  readonly needsLeader?: boolean;
   /** Not on the wire: the API adds the name of the client's key. */
   readonly by?: string;
 }

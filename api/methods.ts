@@ -133,7 +133,12 @@ export const LEASES = {
     "both",
   ),
   release: method<ReleaseRequest, ReleaseReply>("Leases/Release", "ReleaseRequest", "ReleaseReply"),
-  watch: method<{ name: string }, LeaseState>("Leases/Watch", "WatchRequest", "LeaseState", "reply"),
+  watch: method<{ name: string; needsLeader?: boolean }, LeaseState>(
+    "Leases/Watch",
+    "WatchRequest",
+    "LeaseState",
+    "reply",
+  ),
   calls: method<{ calls: readonly LeaseCall[] }, { answers: readonly LeaseAnswer[] }>(
     "Leases/Calls",
     "CallsRequest",

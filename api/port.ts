@@ -105,4 +105,6 @@ export interface LeaseView {
   release(request: ReleaseRequest): Promise<ReleaseReply>;
   /** Reports the lease's current state, then each change. An empty name watches all leases. */
   watch(name: string, listener: (state: LeaseState) => void): () => void;
+  /** Calls back every few seconds while this node has no leader. */
+  onLeaderless(listener: () => void): () => void;
 }

@@ -71,6 +71,7 @@ export class BeatLine {
 
   /** Registers a lease and returns a function that unregisters it. */
   join(): () => void {
+    if (this.#users === 0) this.#index = this.#endpoints.first;
     this.#users += 1;
     let gone = false;
     return () => {

@@ -1,6 +1,6 @@
 /**
  * The nodes that a client may call. Calls to one node share a lasting stream. A daemon before 0.5.0 gets
- * unary calls, which share connections.
+ * unary calls. Those and the watches share connections.
  *
  * Each caller rotates through the nodes independently, starting at the one that answered last. With a shared
  * rotation, callers that fail together could return to the same dead node every time.
@@ -68,7 +68,7 @@ export class Endpoints {
 
   /** Opens a separate connection to a node. The caller closes it. */
   open(index: number): Wire {
-    return new Wire(this.#targets[index % this.#targets.length]!, this.#credentials);
+    return new Wire(this.#targets[index % this.#targets.length]!, this.#credentials, this.hasAlternative);
   }
 
   /** Makes one call on the node's stream. Rejects as `Wire.unary` does. */
@@ -147,6 +147,13 @@ export class Endpoints {
     request: Request,
     options: CallOptions,
   ): Promise<Reply> {
+    const reply = await this.share(index, (wire) => wire.unary(method, request, options));
+    this.answered(index);
+    return reply;
+  }
+
+  /** Lends a connection for one call. A node allows a client far fewer connections than calls. */
+  async share<Result>(index: number, call: (wire: Wire) => Promise<Result>): Promise<Result> {
     const target = this.#targets[index % this.#targets.length]!;
     const all = this.#shared.get(target) ?? [];
     this.#shared.set(target, all);
@@ -157,9 +164,7 @@ export class Endpoints {
     }
     shared.calls += 1;
     try {
-      const reply = await shared.wire.unary(method, request, options);
-      this.answered(index);
-      return reply;
+      return await call(shared.wire);
     } finally {
       shared.calls -= 1;
       if (shared.calls === 0) {

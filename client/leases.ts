@@ -61,6 +61,7 @@ export function connectLeases({ endpoints: targets, credentials }: LeasesOptions
   if (targets.length === 0) throw new LeaseholdError("invalid-argument", "expected at least one endpoint");
   const endpoints = new Endpoints(targets, credentials ?? null);
   const line = new BeatLine(endpoints);
+  const needsLeader = endpoints.count > 1;
 
   const acquire = async (name: string, options: AcquireOptions = {}): Promise<Lease> => {
     const { ttl = TTL_MS, wait = 0, note = "", onLost = () => {}, onWaiting = () => {}, signal } = options;
@@ -71,7 +72,7 @@ export function connectLeases({ endpoints: targets, credentials }: LeasesOptions
     for (let failures = 0, left = wait; ; left = giveUpAt - latestNow()) {
       signal?.throwIfAborted();
       const waitMs = Math.min(WAIT_CHUNK_MS, Math.max(0, left));
-      const request = { name, owner, ttlMs: ttl, waitMs: Math.floor(waitMs), note };
+      const request = { name, owner, ttlMs: ttl, waitMs: Math.floor(waitMs), note, needsLeader };
       try {
         const timeoutMs = waitMs + ANSWER_MS;
         const call = signal === undefined ? { timeoutMs } : { timeoutMs, signal };
@@ -149,15 +150,13 @@ async function follow(
       throw error;
     }
   };
+  const request = { name, needsLeader: endpoints.count > 1 };
   for (let index = endpoints.first; !signal.aborted; index += 1) {
-    const wire = endpoints.open(index);
     try {
-      await wire.stream(LEASES.watch, { name }, guarded, { signal });
+      await endpoints.share(index, (wire) => wire.stream(LEASES.watch, request, guarded, { signal }));
     } catch (error) {
       if (thrown.length > 0) throw thrown[0];
       if (!isTransient(error)) throw error;
-    } finally {
-      wire.close();
     }
     // Pause after a clean end too: a node that is shutting down ends every watch at once.
     if (!signal.aborted) await pause(RETRY_MS);

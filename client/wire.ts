@@ -13,6 +13,7 @@ import { checkServerIdentity, connect as connectTls, type PeerCertificate } from
 import type { Method } from "../api/methods.ts";
 import { LeaseholdError, messageOf } from "../errors.ts";
 import { FrameReader, frame } from "./frames.ts";
+import { Silence } from "./silence.ts";
 import { errorOf } from "./status.ts";
 
 /** The authority's certificate and the client's certificate and key, in PEM. */
@@ -43,12 +44,23 @@ interface Call<Request> {
 export class Wire {
   readonly target: string;
   readonly #credentials: Credentials | null;
+  readonly #silence: Silence | null;
   #session: ClientHttp2Session | null = null;
+  #socket: Socket | null = null;
 
-  /** `target`: `unix:/path/of/api.sock`, or `address:port` with credentials. */
-  constructor(target: string, credentials: Credentials | null = null) {
+  /**
+   * `target`: `unix:/path/of/api.sock`, or `address:port` with credentials. With `pings`, calls without a deadline
+   * fail when the node has stopped answering.
+   */
+  constructor(target: string, credentials: Credentials | null = null, pings = !target.startsWith("unix:")) {
     this.target = target;
     this.#credentials = credentials;
+    this.#silence = pings
+      ? new Silence(
+          () => this.#ping(),
+          (why) => this.#socket?.destroy(why),
+        )
+      : null;
     if (!target.startsWith("unix:") && credentials === null) {
       const text = target.startsWith("/")
         ? `${target} is a path; expected unix:${target}`
@@ -97,9 +109,11 @@ export class Wire {
     let timer: NodeJS.Timeout | null = null;
     let ended = false;
     let stream: ClientHttp2Stream | null = null;
+    const silence = timeoutMs === undefined ? this.#silence : null;
     const finish = (error: LeaseholdError | null): void => {
       if (ended) return;
       ended = true;
+      silence?.leave();
       if (timer !== null) clearTimeout(timer);
       signal?.removeEventListener("abort", abort);
       if (error !== null) stream?.close(constants.NGHTTP2_CANCEL);
@@ -109,6 +123,7 @@ export class Wire {
       finish(new LeaseholdError("unavailable", `${this.target}: the call was cancelled`));
     const opened = this.#open(method.path, timeoutMs);
     stream = opened;
+    silence?.join();
     this.#listen(opened, method, onReply, finish);
     if (timeoutMs !== undefined) {
       const late = `${this.target} did not answer within ${timeoutMs} ms; is the daemon there alive?`;
@@ -139,6 +154,13 @@ export class Wire {
     this.#session = null;
   }
 
+  #ping(): void {
+    if (this.#session?.destroyed !== false) return;
+    this.#session.ping((error) => {
+      if (error === null) this.#silence?.heard();
+    });
+  }
+
   #listen<Reply>(
     stream: ClientHttp2Stream,
     method: { responseDeserialize(bytes: Buffer): Reply },
@@ -159,6 +181,7 @@ export class Wire {
       }
     });
     stream.on("data", (chunk: Buffer) => {
+      this.#silence?.heard();
       const messages = reader.push(chunk);
       if (messages === null) {
         finish(
@@ -212,6 +235,7 @@ export class Wire {
     session.on("error", () => session.destroy());
     session.once("goaway", () => session.close());
     this.#session = session;
+    this.#socket = socket;
     return session;
   }
 

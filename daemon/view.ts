@@ -101,7 +101,11 @@ export class NodeView implements ClusterView {
       parts.self,
       options.askOwners,
     );
-    this.leases = new AppLeases(this.proposer, (renewal, done) => loop.keepAlive(renewal, done));
+    this.leases = new AppLeases(
+      this.proposer,
+      (renewal, done) => loop.keepAlive(renewal, done),
+      () => parts.replica.leader !== null,
+    );
   }
 
   close(): void {

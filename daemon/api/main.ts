@@ -41,7 +41,10 @@ async function open(settings: ApiSettings): Promise<void> {
       onChange: sharedChanges(bridge.remote("view").onChange),
       status: async () => unpackStatus(await bridge.remote("view").packedStatus()),
     }),
-    leases: bridge.remote("leases", { watch: sharedWatches(bridge.remote("leases").watch) }),
+    leases: bridge.remote("leases", {
+      watch: sharedWatches(bridge.remote("leases").watch),
+      onLeaderless: sharedChanges(bridge.remote("leases").onLeaderless),
+    }),
     note: daemon.note,
     // Anybody can cause refusals, so they must not pile up here.
     onRefused: (reason, from, why) => {

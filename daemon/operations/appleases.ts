@@ -18,6 +18,7 @@ import type { AppLease, Token } from "../../consensus/ledger/types.ts";
 import { token as tokenFrom } from "../../consensus/ledger/types.ts";
 import type { KeepAliveResult } from "../../consensus/types.ts";
 import { LeaseholdError } from "../../errors.ts";
+import { Leaderless } from "./leaderless.ts";
 import { LeaseWatch } from "./leasewatch.ts";
 import { Pool } from "./pool.ts";
 import { type Proposer, propose, proposeAndWait, refusalIn, requesterOf, type Verdict } from "./proposal.ts";
@@ -48,12 +49,15 @@ export class AppLeases implements LeaseView {
   readonly #proposer: Proposer;
   readonly #keepAlive: KeepAlive;
   readonly #watch: LeaseWatch;
+  readonly #leaderless: Leaderless;
   /** By name, in the order in which they came. */
   readonly #queues = new Map<string, Waiter[]>();
   #waiting = 0;
   #unlisten: (() => void) | null = null;
+  #unlistenLeaderless: (() => void) | null = null;
 
-  constructor(proposer: Proposer, keepAlive: KeepAlive) {
+  constructor(proposer: Proposer, keepAlive: KeepAlive, hasLeader: () => boolean) {
+    this.#leaderless = new Leaderless(hasLeader);
     this.#proposer = new Pool(proposer);
     this.#keepAlive = keepAlive;
     this.#watch = new LeaseWatch(proposer);
@@ -80,6 +84,8 @@ export class AppLeases implements LeaseView {
       this.#queues.set(request.name, queue);
       queue.push(waiter);
       this.#waiting += 1;
+      if (request.needsLeader && waiter.mayWait)
+        this.#unlistenLeaderless ??= this.onLeaderless(() => this.#sendAway());
       // Drop a client that disconnects. A lease granted meanwhile expires.
       signal.addEventListener("abort", () => this.#leave(waiter));
       if (queue.length > 1 || this.#proposer.ledger().appLeases.has(request.name)) this.#wait(waiter);
@@ -129,6 +135,16 @@ export class AppLeases implements LeaseView {
 
   watch(name: string, listener: (state: LeaseState) => void): () => void {
     return this.#watch.join(name, listener);
+  }
+
+  onLeaderless(listener: () => void): () => void {
+    return this.#leaderless.listen(listener);
+  }
+
+  /** From the end of each line, so that no waiter moves up and is proposed for. */
+  #sendAway(): void {
+    for (const waiter of [...this.#queues.values()].flat().reverse())
+      if (waiter.request.needsLeader && waiter.mayWait) this.#leave(waiter, "this node has no leader");
   }
 
   #lookAgain(): void {
@@ -197,10 +213,10 @@ export class AppLeases implements LeaseView {
     this.#settle(waiter, () => waiter.resolve({ acquired: false, token: "", ttlMs: 0, heldBy }));
   }
 
-  #leave(waiter: Waiter): void {
+  #leave(waiter: Waiter, why = "the client has gone"): void {
     waiter.giveUp?.();
     waiter.giveUp = null;
-    this.#settle(waiter, () => waiter.reject(unavailable("the client has gone")));
+    this.#settle(waiter, () => waiter.reject(unavailable(why)));
   }
 
   #settle(waiter: Waiter, finish: () => void): void {
@@ -215,6 +231,8 @@ export class AppLeases implements LeaseView {
     if (this.#waiting === 0) {
       this.#unlisten?.();
       this.#unlisten = null;
+      this.#unlistenLeaderless?.();
+      this.#unlistenLeaderless = null;
     }
     finish();
     this.#serve(name);

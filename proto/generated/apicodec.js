@@ -3091,6 +3091,7 @@ export const leasehold = $root.leasehold = (() => {
             AcquireRequest.prototype.ttlMs = 0;
             AcquireRequest.prototype.waitMs = 0;
             AcquireRequest.prototype.note = "";
+            AcquireRequest.prototype.needsLeader = false;
 
             AcquireRequest.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -3109,6 +3110,8 @@ export const leasehold = $root.leasehold = (() => {
                     writer.uint32(32).uint32(message.waitMs);
                 if (message.note != null && $Object.hasOwnProperty.call(message, "note") && message.note !== "")
                     writer.uint32(42).string(message.note);
+                if (message.needsLeader != null && $Object.hasOwnProperty.call(message, "needsLeader") && message.needsLeader !== false)
+                    writer.uint32(48).bool(message.needsLeader);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3185,6 +3188,15 @@ export const leasehold = $root.leasehold = (() => {
                                 message.note = value;
                             else
                                 delete message.note;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.needsLeader = value;
+                            else
+                                delete message.needsLeader;
                             continue;
                         }
                     }
@@ -3783,6 +3795,7 @@ export const leasehold = $root.leasehold = (() => {
             };
 
             WatchRequest.prototype.name = "";
+            WatchRequest.prototype.needsLeader = false;
 
             WatchRequest.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -3793,6 +3806,8 @@ export const leasehold = $root.leasehold = (() => {
                     throw $Error("max depth exceeded");
                 if (message.name != null && $Object.hasOwnProperty.call(message, "name") && message.name !== "")
                     writer.uint32(10).string(message.name);
+                if (message.needsLeader != null && $Object.hasOwnProperty.call(message, "needsLeader") && message.needsLeader !== false)
+                    writer.uint32(16).bool(message.needsLeader);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3833,6 +3848,15 @@ export const leasehold = $root.leasehold = (() => {
                                 message.name = value;
                             else
                                 delete message.name;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.needsLeader = value;
+                            else
+                                delete message.needsLeader;
                             continue;
                         }
                     }

@@ -277,6 +277,9 @@ export class FixedView implements ClusterView, LeaseView {
     listener({ name: "job", held: true, token: "5", note: "", event: "held" });
     return () => this.watchers.delete(listener);
   }
+  onLeaderless(_: () => void): () => void {
+    return () => {};
+  }
 }
 
 export const authority = await makeAuthority(join(folder, "authority"));

@@ -226,6 +226,7 @@ export function facade(view: InMemory["view"]) {
     keepAlive: view.leases.keepAlive.bind(view.leases),
     release: view.leases.release.bind(view.leases),
     watch: view.leases.watch.bind(view.leases),
+    onLeaderless: view.leases.onLeaderless.bind(view.leases),
   });
 }
 

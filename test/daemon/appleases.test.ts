@@ -24,7 +24,14 @@ function behind(events: readonly LedgerEvent[]) {
     },
     onChange: () => () => {},
   };
-  return { leases: new AppLeases(proposer, () => {}), asked: () => asked };
+  return {
+    leases: new AppLeases(
+      proposer,
+      () => {},
+      () => true,
+    ),
+    asked: () => asked,
+  };
 }
 const request = { name: "job", owner: "the-one-who-asks", ttlMs: 1000, waitMs: 10, note: "" };
 const mine = { name: "job", owner: request.owner, token: token(7n), ttl: 1000, note: "" };
