@@ -33,8 +33,20 @@ export function makeQuiet(iface: string): void {
  */
 export function restoreSettings(iface: string, parent: string, family: Family): void {
   ensure(4, iface, "arp_ignore", [1, 2, 8]);
-  if (family === 4) confineArp(parent);
+  if (family === 4) {
+    confineArp(parent);
+    // The clients of a floating gateway send to this interface. IPv6 forwards on all interfaces or none.
+    ensure(4, iface, "forwarding", [forwardingOf(parent)]);
+  }
   enableFamily(iface, family);
+}
+
+function forwardingOf(iface: string): number {
+  try {
+    return Number(readFileSync(`/proc/sys/net/ipv4/conf/${iface}/forwarding`, "utf8"));
+  } catch {
+    return 0; // the interface is gone
+  }
 }
 
 export function enableFamily(iface: string, family: Family): void {

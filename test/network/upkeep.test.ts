@@ -404,6 +404,17 @@ test("a macvlan's rp_filter is loose again after udev has applied Red Hat's sett
   }
 });
 
+test("a macvlan forwards IPv4 exactly when the interface below it does", async (t) => {
+  const { upkeep } = holder(t);
+  const pathOf = (iface: string): string => `/proc/sys/net/ipv4/conf/${iface}/forwarding`;
+  writeFileSync(pathOf("lan0"), "1");
+  upkeep.add("lan0", FLOATING, 24, OWN);
+  upkeep.announce("lan0", FLOATING, OWN);
+  assert.equal(readFileSync(pathOf(MACVLAN), "utf8"), "1\n");
+  writeFileSync(pathOf("lan0"), "0");
+  await soon("the change", () => readFileSync(pathOf(MACVLAN), "utf8") === "0\n");
+});
+
 test("a route that two addresses name stays until the second has left", (t) => {
   const { upkeep, remove } = holder(t);
   const setup = { ...PLAIN, routes: [{ to: { ip: "10.99.0.0", prefix: 24 }, via: PEER }] };
