@@ -196,6 +196,8 @@ export type NetworkChange =
       readonly gone: boolean;
       readonly polled?: PolledLink["polled"];
     }
+  /** The interface has had no stationary address for some seconds, or has one again. */
+  | { readonly type: "stationary"; readonly card: string; readonly unaddressed: boolean }
   /** One of our nftables tables, chains, sets, rules or managed elements was changed by another process. */
   | { readonly type: "gate-disturbed"; readonly detail: string }
   /** Another machine has sent a frame in which it says that it has an address of this node. */

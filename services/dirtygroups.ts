@@ -53,12 +53,13 @@ function inputsChanged(holder: Holder, now: Millis): boolean {
   record(inputs, gating.openings);
   record(inputs, gating.armed);
   let down = false;
-  for (const { up, gone, polled } of basis.cards) {
+  for (const { up, gone, polled, unaddressed } of basis.cards) {
     record(inputs, up);
     record(inputs, gone);
+    record(inputs, unaddressed);
     // A lost standby changes no link, and must still be reported at once.
     record(inputs, polled);
-    if (up === false) down = true;
+    if (up === false || unaddressed) down = true;
   }
   // The peers and the ledger's copy of our interfaces matter only while an interface is down or a check
   // fails. The peers' probes also matter for resources (X3).

@@ -5,7 +5,7 @@ import { describeResource } from "../consensus/ledger/resources.ts";
 import { type GroupName, NO_TOKEN, type SessionId, type Token } from "../consensus/ledger/types.ts";
 import { describeCheckState } from "./checks.ts";
 import { isLive } from "./gating.ts";
-import { describeInterface } from "./interfaces.ts";
+import { describeInterface, inEffect } from "./interfaces.ts";
 import type { GroupPhase } from "./localgroup.ts";
 import { type LocalMember, type MemberState, stateOf } from "./member.ts";
 import type { Holder } from "./state.ts";
@@ -58,7 +58,7 @@ export function holderStatus(
     validUntil: basis.validUntil,
     gate: isLive(holder.gating, now) ? "open" : "shut",
     groups: [...names].flatMap((group) => localStatus(holder, group, now) ?? []),
-    cards: basis.cards.map((local) => ({
+    cards: basis.cards.map(inEffect).map((local) => ({
       name: local.card.name,
       up: local.up,
       description: local.up === null ? `${local.card.name} has no known state yet` : describeInterface(local),

@@ -34,7 +34,7 @@ import {
 import { bringsAddress, pursue } from "./group.ts";
 import { withHandoffs } from "./handoffs.ts";
 import { handOver, sortLeftovers, takeInheritance } from "./handover.ts";
-import { isInterfaceGone, settleInterfaces, takeLink } from "./interfaces.ts";
+import { isInterfaceGone, settleInterfaces, takeLink, takeStationary } from "./interfaces.ts";
 import {
   adopt,
   deferredNow,
@@ -302,6 +302,8 @@ function takeChange(
       return addressClaimed(holder, change.ip, change.mac);
     case "link":
       return takeLink(holder.basis.cards, change, { now, ttl: holder.basis.ttl });
+    case "stationary":
+      return takeStationary(holder.basis.cards, change);
     case "gate-disturbed":
       holder.externalChanges.count += 1;
       return gateDisturbed(holder.gating, change.detail, now);

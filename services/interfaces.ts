@@ -20,10 +20,18 @@ export interface InterfaceState {
   /** When a link that has regained its carrier will count as up. */
   upAt: Millis | null;
   polled: PolledFact | undefined;
+  unaddressed: boolean;
 }
 
 export const newInterfaces = (interfaces: readonly NetworkInterface[]): InterfaceState[] =>
-  interfaces.map((iface) => ({ card: iface, up: null, gone: false, upAt: null, polled: undefined }));
+  interfaces.map((iface) => ({
+    card: iface,
+    up: null,
+    gone: false,
+    upAt: null,
+    polled: undefined,
+    unaddressed: false,
+  }));
 
 /** A link must be up for this many TTLs before it is used again. */
 const STEADY_TTLS = 2;
@@ -54,6 +62,22 @@ export function takeLink(
   }
   if (!local.up) local.upAt ??= at.now + STEADY_TTLS * at.ttl;
   return [];
+}
+
+export function takeStationary(
+  interfaces: readonly InterfaceState[],
+  { card, unaddressed }: Extract<NetworkChange, { type: "stationary" }>,
+): HolderAction[] {
+  for (const local of interfaces) if (local.card.name === card) local.unaddressed = unaddressed;
+  return [];
+}
+
+/** The state that counts for groups: a working link without a stationary address has failed. */
+export function inEffect(local: InterfaceState): InterfaceState {
+  if (!local.unaddressed || local.up !== true) return local;
+  const fault = `${local.card.name} has no stationary address`;
+  const { standby = "", standbyFault = "" } = local.polled ?? {};
+  return { ...local, up: false, polled: { fault, standby, standbyFault, switched: false } };
 }
 
 /** Marks the links that have been steady for long enough as up. */
@@ -96,10 +120,11 @@ export function brokenInterface(
   spec: GroupSpec,
 ): InterfaceState | null {
   // Fast path: this runs for each group at each turn, and usually no link is down.
-  if (!interfaces.some(({ up }) => up === false)) return null;
+  if (!interfaces.some(({ up, unaddressed }) => up === false || unaddressed)) return null;
   for (const { ip } of subnetsOf(spec)) {
     const local = interfaces.find(({ card }) => subnetsOn(card).some((address) => inSubnet(ip, address)));
-    if (local?.up === false) return local;
+    const state = local && inEffect(local);
+    if (state?.up === false) return state;
   }
   return null;
 }
@@ -107,7 +132,7 @@ export function brokenInterface(
 /** The interfaces as the ledger should record them; null until the kernel has reported them all. */
 export function factsOf(interfaces: readonly InterfaceState[], level: number): InterfaceFact[] | null {
   const facts: InterfaceFact[] = [];
-  for (const { card, up, polled } of interfaces) {
+  for (const { card, up, polled } of interfaces.map(inEffect)) {
     if (up === null) return null;
     facts.push({
       name: card.name,
@@ -127,7 +152,8 @@ export function areShown(
   level: number,
 ): boolean {
   if (facts === null || facts.length !== interfaces.length) return false;
-  return interfaces.every(({ card, up, polled }, index) => {
+  return interfaces.every((local, index) => {
+    const { card, up, polled } = inEffect(local);
     const fact = facts[index]!;
     if (level >= POLLED_FROM && polledText(polled) !== polledText(fact.polled)) return false;
     return card.name === fact.name && up === fact.up && sameAddresses(subnetsOn(card), fact.addresses);

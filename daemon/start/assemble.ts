@@ -32,6 +32,7 @@ import type { ApiThread } from "../api/thread.ts";
 import { inspectOutlet } from "../fence/outlets.ts";
 import { hearOutlets, reportOutlets } from "../fence/peeroutlets.ts";
 import { directPolling } from "../interfaces/engineside.ts";
+import { watchUnaddressed } from "../interfaces/unaddressed.ts";
 import { keepRenewing } from "../keys/renewal.ts";
 import { EventLoop } from "../loop.ts";
 import type { OpenCondition } from "../machine/condition.ts";
@@ -371,6 +372,12 @@ async function startWatchers(deps: StartDeps, opened: Opened, parts: NodeParts) 
   const { streams } = opened.transports;
   const isLocalMove = spotLocalMoves(file.cards, () => addressesOn(readLinks()));
   const teamed = allInterfaceNames(file.cards.filter(({ standby }) => standby !== undefined));
+  const unaddressed = watchUnaddressed({
+    cards: file.cards,
+    addresses: () => watch.addresses(),
+    floats: (ip) => ours.has(ip),
+    report: (change) => actions.notified(change),
+  });
   const watch = openWatch({
     cards: interfaceNames(file),
     gate: gate.watched,
@@ -381,17 +388,21 @@ async function startWatchers(deps: StartDeps, opened: Opened, parts: NodeParts) 
       // The polling reports these, after the local switch (L5).
       if (isLocalMove(change) || (change.type === "link" && teamed.includes(change.card))) return;
       // Reading all interfaces for each of a thousand floating addresses would stall the engine.
-      if (!("ip" in change) || whyStationary(file.cards, change.ip) !== null) condition.changed();
+      if (!("ip" in change) || whyStationary(file.cards, change.ip) !== null) {
+        condition.changed();
+        unaddressed.changed();
+      }
       actions.notified(change);
     },
   });
+  unaddressed.changed();
   const stopPolling = startPolling(deps, opened);
   const foreign = await patrol(file, document, thread, ours, watch.addresses, loop, log);
   const stopCounters = shareCounters(parts);
   const onChange = (listener: () => void) => loop.onChange(listener);
   const stopPeers = opened.paths.stop;
   const stopRemoval = reportRemoval(file.node, replica, onChange, streams, log);
-  return { watch, stopPolling, foreign, stopCounters, stopPeers, stopRemoval };
+  return { watch, unaddressed, stopPolling, foreign, stopCounters, stopPeers, stopRemoval };
 }
 
 function startPolling({ file, log }: StartDeps, opened: Opened): () => void {
@@ -449,6 +460,7 @@ function partsToClose(
         watchers.stopCounters();
         watchers.stopRemoval();
         watchers.watch.close();
+        watchers.unaddressed.close();
         condition.close();
       },
     },

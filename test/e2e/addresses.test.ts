@@ -99,6 +99,16 @@ story(
   },
 );
 
+story("a holder whose DHCP lease has run out gives the group up, and can take it again later", async () => {
+  await members(`{address: ${FLOATING}/24}`);
+  await cluster.bring("alpha", "alpha");
+  await on("alpha", "ip addr change 10.77.0.1/24 dev lan0 valid_lft 1 preferred_lft 1");
+  await soon("the group to move", async () => (await addressOn(cluster, FLOATING, "lan0")) !== "alpha");
+  assert.match(await cluster.order("beta", ["status"]), /alpha: lan0 has no stationary address/);
+  await on("alpha", "ip addr add 10.77.0.1/24 dev lan0");
+  await cluster.bring("alpha", "alpha");
+});
+
 story(
   "a takeover puts the service address on the standby, and either interface backs up the other",
   async () => {
