@@ -58,13 +58,16 @@ const RETRY_MS = 200;
 const ABANDON_MS = 1_000;
 
 export function connectLeases({ endpoints: targets, credentials }: LeasesOptions): Leases {
-  if (targets.length === 0) throw new LeaseholdError("invalid-argument", "expected at least one endpoint");
+  if (!Array.isArray(targets) || targets.length === 0)
+    throw new LeaseholdError("invalid-argument", "expected a list of at least one endpoint");
   const endpoints = new Endpoints(targets, credentials ?? null);
   const line = new BeatLine(endpoints);
   const needsLeader = endpoints.count > 1;
 
   const acquire = async (name: string, options: AcquireOptions = {}): Promise<Lease> => {
-    const { ttl = TTL_MS, wait = 0, note = "", onLost = () => {}, onWaiting = () => {}, signal } = options;
+    const { note = "", onLost = () => {}, onWaiting = () => {}, signal } = options;
+    const ttl = milliseconds("ttl", options.ttl ?? TTL_MS);
+    const wait = milliseconds("wait", options.wait ?? 0);
     const owner = randomUUID();
     const askedAt = earliestNow();
     const giveUpAt = askedAt + wait;
@@ -117,6 +120,13 @@ export function connectLeases({ endpoints: targets, credentials }: LeasesOptions
     return iterate<LeaseState>((listener, left) => follow(endpoints, name, listener, left), second, "all");
   }
   return { acquire, watch };
+}
+
+/** A program in plain JavaScript may pass text, such as the "1m" of the command line. */
+function milliseconds(option: string, given: unknown): number {
+  const value = Number(given);
+  if (!Number.isNaN(value)) return value;
+  throw new LeaseholdError("invalid-argument", `${option} is "${given}"; expected a number of milliseconds`);
 }
 
 /** A grant may cross the cancellation. Repeating the request returns its token, which a release needs. */

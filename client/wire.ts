@@ -67,6 +67,8 @@ export class Wire {
         : `${target} is reached by TLS only; expected the directory with this client's certificate`;
       throw new LeaseholdError("invalid-argument", text);
     }
+    if (!/^unix:|:\d+$/.test(target))
+      throw new LeaseholdError("invalid-argument", `${target} has no port; expected one as in 10.0.0.1:7411`);
   }
 
   async unary<Request, Reply>(
