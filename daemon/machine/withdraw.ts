@@ -12,7 +12,7 @@ import { createAddresses } from "../../network/addresses.ts";
 import { createGate } from "../../network/gate.ts";
 import { addressesOn, readLinks } from "../../network/links.ts";
 import { ProvisionalAddresses } from "../../network/provisional.ts";
-import { withdrawUpkeep } from "../../network/upkeep/withdraw.ts";
+import { deleteRetiredLinks, withdrawUpkeep } from "../../network/upkeep/withdraw.ts";
 import { readRecord, recordIn } from "./ownedaddresses.ts";
 
 /** The runtime folder and the node's name. Each is null if unknown. */
@@ -62,7 +62,6 @@ export function runningDaemon(runtime: string): number | null {
 export function withdraw({ runtime, node }: RuntimeFiles): readonly string[] {
   if (runtime === null || runningDaemon(runtime) !== null) return [];
   const ours = new Set(readRecord(recordIn(runtime), bootId()));
-  if (ours.size === 0) return [];
   const problems: string[] = [];
   const attempt = (act: () => void): void => {
     try {
@@ -71,6 +70,10 @@ export function withdraw({ runtime, node }: RuntimeFiles): readonly string[] {
       problems.push(messageOf(error));
     }
   };
+  if (ours.size === 0) {
+    attempt(deleteRetiredLinks);
+    return problems;
+  }
   attempt(() => {
     const left = addressesOn(readLinks()).filter(({ ip }) => ours.has(ip));
     const addresses = createAddresses();

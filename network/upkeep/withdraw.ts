@@ -16,3 +16,13 @@ export function withdrawUpkeep(ips: Iterable<string>): void {
     socket.close();
   }
 }
+
+/** Deletes the macvlans that were released just before the daemon ended. Throws KernelError. */
+export function deleteRetiredLinks(): void {
+  const socket = openRoute();
+  try {
+    new MacLinks(socket, [], () => {}).close();
+  } finally {
+    socket.close();
+  }
+}

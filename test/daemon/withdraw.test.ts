@@ -11,6 +11,7 @@ import { openOwnAddresses, recordIn } from "../../daemon/machine/ownedaddresses.
 import { leftoverAddresses } from "../../daemon/machine/patrol.ts";
 import { bootId, pidFile, withdraw } from "../../daemon/machine/withdraw.ts";
 import { createGate } from "../../network/gate.ts";
+import { retiredName } from "../../network/mac/marks.ts";
 import { FLOATING, FLOATING6, INTERFACE, inHere, makePair, PREFIX, PREFIX6 } from "../network/pair.ts";
 import { layOther, OTHER } from "../network/ways.ts";
 
@@ -42,6 +43,14 @@ const shown = (): string[] => {
 test("the daemon's addresses are removed from every interface, and no others", () => {
   assert.deepEqual(withdraw({ runtime, node: null }), []);
   assert.deepEqual(shown(), [FOREIGN]);
+});
+
+test("E3: a macvlan that was released just before the exit is deleted, although no address is left", () => {
+  rmSync(recordIn(runtime));
+  const name = retiredName(4242);
+  inHere("link", "add", "link", INTERFACE, "name", name, "index", "4242", "type", "macvlan");
+  assert.deepEqual(withdraw({ runtime, node: null }), []);
+  assert.ok(!execFileSync("ip", ["link"], { encoding: "utf8" }).includes(name));
 });
 
 test("nothing is withdrawn while another daemon of the node runs", async () => {
