@@ -17,7 +17,7 @@ import { daemonProgram, type Options } from "./process/options.ts";
 import { connectServiceManager } from "./process/servicemanager.ts";
 import { listenToSignals } from "./process/signals.ts";
 import { inherit } from "./restart/inherited.ts";
-import { isNextProcess } from "./restart/nextprocess.ts";
+import { isNextProcess, reportFailedStart } from "./restart/nextprocess.ts";
 import { assemble } from "./start/assemble.ts";
 import { forgetFailedStarts, managersFolder, noteFailedStart, standStill } from "./start/backoff.ts";
 import { ownIdentity, type Preflight, preflight, rootProblem } from "./start/preflight.ts";
@@ -147,6 +147,7 @@ main().catch((error: unknown) => {
         ? (error.stack ?? "")
         : String(error);
   process.stderr.write(`leaseholdd (${code}): ${text}\n`);
+  if (error instanceof LeaseholdError) reportFailedStart(text);
   const pause = noteFailedStart(managerFolder, text);
   if (pause > 0) {
     withdrawAddresses();

@@ -10,6 +10,7 @@ import { listAddresses, openRoute } from "../../network/kernel/rtnetlink.ts";
 import { parseMark } from "../../network/mac/marks.ts";
 import { ANSWER_WITHIN_MS, type Survey, survey } from "../../network/mac/survey.ts";
 import type { Cidr } from "../../network/port.ts";
+import { networkOf } from "../../network/upkeep/routeplan.ts";
 import { EXIT, print, table } from "../output.ts";
 
 export interface NeedsMacOptions {
@@ -70,7 +71,9 @@ function chooseSubnet(named: readonly string[], { card, address }: NeedsMacOptio
       for (const subnet of own) {
         const link = links.find(({ index }) => index === subnet.index);
         if (link === undefined || ![first, ...wanted].every((ip) => inSubnet(ip, subnet))) continue;
-        const near = known.filter((ip) => inSubnet(ip, subnet)).slice(0, KNOWN_NEIGHBOURS_MAX);
+        // The pollers of other nodes ask from the subnet's lowest address, which no host has (L6).
+        const isHost = (ip: string): boolean => subnet.prefix === 31 || ip !== networkOf(subnet).ip;
+        const near = known.filter((ip) => inSubnet(ip, subnet) && isHost(ip)).slice(0, KNOWN_NEIGHBOURS_MAX);
         return { link, subnet, neighbours: named.length > 0 ? named : near, own: own.map(({ ip }) => ip) };
       }
     }

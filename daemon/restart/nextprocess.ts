@@ -33,7 +33,9 @@ type FromNextProcess =
       readonly sweeps?: boolean;
       readonly listens?: boolean;
     }
-  | { readonly type: "taken" };
+  | { readonly type: "taken" }
+  /** Instead of `ready`. Earlier builds ignore it. */
+  | { readonly type: "failed"; readonly reason: string };
 /** Early builds, including the first release, exchange the object. Later ones exchange text. */
 type ToNextProcess = { readonly type: "inherit"; readonly state: Inheritance | string };
 
@@ -155,11 +157,13 @@ function readinessOf(child: ChildProcess): Promise<Ready | string> {
       resolve(outcome);
     };
     child.once("error", (error) => end(error.message));
-    child.once("exit", (code, signal) =>
+    // Unlike "exit", this follows the child's last message.
+    child.once("close", (code, signal) =>
       end(`it ended with ${signal ?? `status ${code}`}; its log says why`),
     );
     child.on("message", (message: FromNextProcess) => {
       if (message.type === "ready") end(message);
+      else if (message.type === "failed") end(message.reason);
     });
   });
 }
@@ -174,6 +178,12 @@ const READY = {
 } as const;
 
 export const isNextProcess = (): boolean => process.env[MARK] !== undefined && process.send !== undefined;
+
+/** Tells the previous process why this one cannot start. Does nothing once this one has reported ready. */
+export function reportFailedStart(reason: string): void {
+  if (process.env[MARK] === BY_TEXT && process.connected)
+    process.send?.({ type: "failed", reason } satisfies FromNextProcess);
+}
 
 /**
  * Reports ready and waits for the handover. Exits if the previous process disconnects first: that one either

@@ -62,6 +62,23 @@ story("net needs-mac says what each kind of network needs, and leaves no interfa
   assert.equal(await on("gamma", "ip link show type macvlan"), "");
 });
 
+story("net needs-mac does not take the pollers' sender address for a neighbour", async () => {
+  await on("alpha", `ip neigh replace 10.77.0.0 dev lan0 lladdr ${cluster.lab.node("beta").cards.lan.mac}`);
+  const { stdout } = await cluster.type("alpha", ["net", "needs-mac", "--card", "lan0"], "");
+  await on("alpha", "ip neigh del 10.77.0.0 dev lan0");
+  assert.match(stdout, /^10\.77\.0\.[1-9]/m);
+  assert.doesNotMatch(stdout, /^10\.77\.0\.0 /m);
+});
+
+story("a restart with a mistake in the node file names the mistake", async () => {
+  editNodeFile("beta", (text) => text.replace("cards:", "crads:"));
+  const refusal = await cluster.restart("beta", "beta").catch((error: Error) => error.message);
+  editNodeFile("beta", (text) => text.replace("crads:", "cards:"));
+  assert.match(String(refusal), /did not come up: .*crads/s);
+  await cluster.reload("beta");
+  await cluster.settled(60_000);
+});
+
 story("a MAC address of this node, of another node or of a client is refused", async () => {
   const given = (mac: string) => members(`{address: ${FLOATING}/24, mac: "${mac}"}`);
   await assert.rejects(given(FACTORY), /this node's interface lan0 has the MAC address/);
