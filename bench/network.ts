@@ -8,6 +8,7 @@ export interface Network {
   /** Median outages. Null if the scenario was not played. */
   readonly local_switch_ms: number | null;
   readonly all_nodes_switch_ms: number | null;
+  readonly uplink_failure_ms: number | null;
   readonly silent_failure_ms: number | null;
   /** `downAfter` + 50 ms. */
   readonly silent_failure_bound_ms: number | null;
@@ -29,6 +30,7 @@ export async function measureNetwork(
   return {
     local_switch_ms: of("card-fails")?.outage_ms?.median ?? null,
     all_nodes_switch_ms: of("switch-fails")?.outage_ms?.median ?? null,
+    uplink_failure_ms: of("uplink-fails")?.outage_ms?.median ?? null,
     silent_failure_ms: of("one-way-card")?.outage_ms?.median ?? null,
     silent_failure_bound_ms: of("one-way-card")?.runs[0]?.bound_ms ?? null,
     connections_lost: notes.reduce((sum, text) => sum + Number(CONNECTIONS_LOST.exec(text)?.[1] ?? 0), 0),

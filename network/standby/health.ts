@@ -12,6 +12,7 @@ const DESCRIPTIONS: Readonly<Record<Fault, string>> = {
   mute: "receives but nothing that it sends is answered",
   "no-unicast": "passes broadcasts but no unicast",
   still: "has carrier but no traffic passes",
+  "cut-off": "is cut off from the routers",
 };
 
 /** An interface flaps from this many failures on. */
@@ -27,6 +28,7 @@ export class Health {
   readonly #downAfter: Millis;
   #link: LinkCondition;
   #silence: Fault | null = null;
+  #isCutOff = false;
   /** The round in which the link came up. */
   #upIn: number;
   readonly #isSuspect: boolean;
@@ -51,7 +53,12 @@ export class Health {
   }
 
   get fault(): Fault | null {
-    return this.#link === "up" ? this.#silence : this.#link;
+    if (this.#link !== "up") return this.#link;
+    return this.#silence ?? (this.#isCutOff ? "cut-off" : null);
+  }
+
+  hasHadLinkSince(round: number): boolean {
+    return this.hasLink && this.#upIn <= round;
   }
 
   /** Whether a round trip has succeeded lately, and since the link came up. */
@@ -115,6 +122,15 @@ export class Health {
       if (this.#blamed >= DOUBT_ROUNDS) this.#silence ??= this.#kindOfSilence();
       else if (isLast) this.#silence = null;
     }
+    this.#count(before, now);
+  }
+
+  /** Takes the verdict of L8. Call once a round. */
+  setCutOff(isCutOff: boolean, now: Millis): void {
+    const before = this.fault;
+    // An interface that hears no host at all gets a more exact fault by L4.
+    this.#isCutOff = isCutOff && (this.#isCutOff || !this.poller.inDoubt);
+    if (this.#isCutOff) this.steadySince = null;
     this.#count(before, now);
   }
 

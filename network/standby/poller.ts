@@ -15,6 +15,8 @@ interface Partner {
 }
 
 interface Question {
+  /** At the last question. A neighbour becomes a router when a route names it. */
+  type: Host["type"];
   /** Where the next question goes. Null after one that got no answer, because the address may have moved. */
   mac: string | null;
   open: "unicast" | "broadcast" | null;
@@ -33,6 +35,8 @@ export class Poller {
   /** The last rounds in which any frame came in, and in which one was seen to arrive elsewhere. */
   receivedIn = NEVER;
   sentIn = NEVER;
+  /** The last round in which a router answered. */
+  routedIn = NEVER;
   readonly #firstStamp: number;
   #polledIn = NEVER;
   #packets: number | null = null;
@@ -75,8 +79,11 @@ export class Poller {
     this.round += 1;
   }
 
-  /** The frames of this round. `calling`: another interface of this node needs a broadcast to listen for. */
-  frames(hosts: readonly Host[], calling: boolean): Sending[] {
+  /**
+   * The frames of this round. `calling`: another interface of this node needs a broadcast to listen for.
+   * `isSplit`: the net may have come apart, so each side asks the routers (L8).
+   */
+  frames(hosts: readonly Host[], calling: boolean, isSplit = false): Sending[] {
     const { polls, round, station } = this;
     const frames: Sending[] = [];
     if (calling || this.inDoubt || (polls && round % ROUNDS === 0))
@@ -90,11 +97,10 @@ export class Poller {
     for (const ip of this.#questions.keys()) {
       if (!hosts.some((host) => host.ip === ip)) this.#questions.delete(ip);
     }
-    if (!polls) return frames;
     const isAlone = round - this.provenIn > 1;
     for (const { ip, type } of hosts) {
       const isDue = type === "node" || (type === "router" && round % ROUNDS === 0);
-      if (isDue || isAlone) frames.push(this.#ask(ip, type));
+      if ((polls && (isDue || isAlone)) || (isSplit && type === "router")) frames.push(this.#ask(ip, type));
     }
     return frames;
   }
@@ -121,7 +127,8 @@ export class Poller {
     this.receivedIn = this.round;
     this.sentIn = this.round;
     if (question.open === "unicast") this.provenIn = this.round;
-    this.#questions.set(ip, { mac, open: null, everAnswered: true, unanswered: 0 });
+    if (question.type === "router") this.routedIn = this.round;
+    this.#questions.set(ip, { type: question.type, mac, open: null, everAnswered: true, unanswered: 0 });
   }
 
   /** The round in which this interface used the stamp; -Infinity if it has not. */
@@ -136,8 +143,15 @@ export class Poller {
   }
 
   #ask(ip: string, type: Host["type"]): Sending {
-    const question = this.#questions.get(ip) ?? { mac: null, open: null, everAnswered: false, unanswered: 0 };
+    const question = this.#questions.get(ip) ?? {
+      type,
+      mac: null,
+      open: null,
+      everAnswered: false,
+      unanswered: 0,
+    };
     const to = question.mac;
+    question.type = type;
     question.mac = null;
     question.open = to === null ? "broadcast" : "unicast";
     question.unanswered += 1;

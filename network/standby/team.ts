@@ -38,6 +38,9 @@ interface Seat {
   unconfirmed: { readonly round: number; isLossy: boolean } | null;
 }
 
+/** A standby and its primary hear each other at least this often. */
+const MEETING_ROUNDS = 2;
+
 /** Groups the primaries by their standby. */
 export function teamsOf(primaries: readonly NetworkInterface[]): NetworkInterface[][] {
   const keyOf = ({ name, standby }: NetworkInterface): string => standby?.name ?? name;
@@ -88,8 +91,10 @@ export class Team {
     for (const seat of this.#seats) {
       if (this.#standby?.poller.inDoubt === false && !seat.health.poller.inDoubt) seat.apart += 1;
     }
-    const calling = this.inDoubt || this.#seats.some(({ apart }) => apart > 2);
-    return all.flatMap(({ hasLink, poller }) => (hasLink ? poller.frames(hosts, calling) : []));
+    this.#judgeSplit(now);
+    const isSplit = this.#seats.some((seat) => this.#splitFor(seat) > MEETING_ROUNDS);
+    const calling = this.inDoubt || this.#seats.some(({ apart }) => apart > MEETING_ROUNDS);
+    return all.flatMap(({ hasLink, poller }) => (hasLink ? poller.frames(hosts, calling, isSplit) : []));
   }
 
   heard(on: string, from: string, message: PollMessage): Sending[] {
@@ -140,7 +145,8 @@ export class Team {
   links(now: Millis): PolledLink[] {
     return this.#seats.map((seat) => {
       const { name, standby } = seat.primary;
-      const apart = seat.apart > ROUNDS ? `${standby?.name} is on another net than ${name}` : null;
+      const isApart = seat.apart > ROUNDS && seat.health.fault !== "cut-off";
+      const apart = isApart ? `${standby?.name} is on another net than ${name}` : null;
       const lost = this.#standby?.trouble(now) ?? apart;
       const carrier = this.#carrier(seat);
       return {
@@ -172,12 +178,31 @@ export class Team {
     return switched ? (this.#standby ?? health) : health;
   }
 
+  /** The rounds since primary and standby heard each other. 0 if either may have been replugged since. */
+  #splitFor({ health, metIn }: Seat): number {
+    const isAsWired = health.hasHadLinkSince(metIn) && this.#standby?.hasHadLinkSince(metIn) === true;
+    return isAsWired ? health.poller.round - metIn : 0;
+  }
+
+  /** The side of a split net that has no router has failed (L8). An idle standby is only on another net. */
+  #judgeSplit(now: Millis): void {
+    const standby = this.#standby;
+    if (standby === null) return;
+    const loses = (seat: Seat, { poller }: Health, { poller: partner }: Health): boolean =>
+      this.#splitFor(seat) >= ROUNDS &&
+      poller.routedIn <= seat.metIn + MEETING_ROUNDS &&
+      partner.round - partner.routedIn <= ROUNDS / 2;
+    for (const seat of this.#seats) seat.health.setCutOff(loses(seat, seat.health, standby), now);
+    const isStranded = this.#seats.some((seat) => seat.switched && loses(seat, standby, seat.health));
+    standby.setCutOff(isStranded, now);
+  }
+
   #whySwitch(seat: Seat, now: Millis): string | null {
     const { primary, health, switched } = seat;
     if (this.#standby === null) return null;
     const [carrier, other] = switched ? [this.#standby, health] : [health, this.#standby];
     // The addresses never go to an interface that was last seen on another net (L5).
-    if (other.fault !== null || seat.apart > ROUNDS) return null;
+    if (other.fault !== null || (seat.apart > ROUNDS && carrier.fault !== "cut-off")) return null;
     // A flapping interface is better than a failed one: the machine stays reachable.
     if (!other.usable(now) && carrier.fault === null) return null;
     if (!carrier.usable(now)) {
@@ -192,6 +217,6 @@ export class Team {
 
   /** A cable may come back on the wrong switch, so a switch back needs fresh contact with the standby. */
   #heardLately({ metIn, health }: Seat): boolean {
-    return health.poller.round - metIn <= 2;
+    return health.poller.round - metIn <= MEETING_ROUNDS;
   }
 }

@@ -9,7 +9,7 @@ import { program } from "../lab/documents.ts";
 import { startProber } from "../lab/probing.ts";
 import { inside, ip, run, sleep, tryRun, until } from "../lab/shell.ts";
 import { openConnections } from "../lab/standby/connections.ts";
-import { allWell, carriedBy, grantOf, warningOf } from "../lab/standby/scenarios.ts";
+import { allWell, carriedBy, grantOf, routeByClient, warningOf } from "../lab/standby/scenarios.ts";
 import {
   failSilently,
   makeStandby,
@@ -19,6 +19,7 @@ import {
   STANDBY_FIELDS,
   setPorts,
   standbyPort,
+  UPLINK,
 } from "../lab/standby/wiring.ts";
 
 const OWN_MAC = "10.77.0.110";
@@ -96,6 +97,22 @@ story("M1: a stationary address that returns is put first again, unseen by the h
     aboutGroups("alpha", since).filter((text) => /another program/.test(text)),
     [],
   );
+});
+
+story("L8: a cut between the switches sends every node to the side of its router", async () => {
+  const { lab, names } = cluster;
+  const grant = await grantOf(cluster, "alpha");
+  const unroute = await routeByClient(cluster);
+  const connections = await openConnections(lab, "alpha", [OWN_MAC]);
+  await setPorts(lab, [UPLINK], "down");
+  await carriedBy(cluster, names, STANDBY);
+  await warningOf(cluster, "beta", /^alpha: lan0 is cut off from the routers; its addresses are on lan1/);
+  assert.equal(await connections.lost(), 0);
+  await connections.close();
+  await setPorts(lab, [UPLINK], "up");
+  await allWell(cluster);
+  await unroute();
+  assert.equal(await grantOf(cluster, "alpha"), grant);
 });
 
 story("a dead switch, a restart in place and a deaf interface cost no connection and no token", async () => {

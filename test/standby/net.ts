@@ -8,7 +8,7 @@ export const DOWN_AFTER = 400;
 export const BACK_AFTER = 2000;
 export const SILENT = ["deaf", "mute", "no-unicast", "still"] as const;
 type Trouble = (typeof SILENT)[number] | "no-carrier" | "elsewhere";
-const ROUTER = "10.0.0.254";
+export const ROUTER = "10.0.0.254";
 
 export interface NetOptions {
   readonly seed: number;
@@ -29,6 +29,8 @@ export class Net {
   readonly repeats: string[] = [];
   /** Daemons that do not run. Their kernels still answer ARP. */
   readonly paused = new Set<string>();
+  /** The router answers interfaces that are `elsewhere` too. */
+  isRouterEverywhere = false;
   readonly #options: NetOptions;
   readonly #troubles = new Map<string, Trouble>();
   readonly #packets = new Map<string, number>();
@@ -85,6 +87,7 @@ export class Net {
     const [node = "", name = ""] = mac.split(" ");
     if (trouble === null) this.#troubles.delete(mac);
     else this.#troubles.set(mac, trouble);
+    if (mac === ROUTER) return;
     this.teams
       .get(node)
       ?.members.get(name)
@@ -154,8 +157,10 @@ export class Net {
       trouble === harmless ||
       trouble === "elsewhere" ||
       (trouble === "no-unicast" && !isUnicast);
-    if (!passes(out, "deaf") || !passes(into, "mute") || (out === "elsewhere") !== (into === "elsewhere"))
-      return;
+    const isJoined =
+      (out === "elsewhere") === (into === "elsewhere") ||
+      (this.isRouterEverywhere && [from, to].includes(ROUTER));
+    if (!passes(out, "deaf") || !passes(into, "mute") || !isJoined) return;
     if (this.random.next() < (this.#options.loss ?? 0)) return;
     this.#packets.set(to, (this.#packets.get(to) ?? 0) + 1);
     this.#after(this.whole(3), arrive);

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Poller } from "../../network/standby/poller.ts";
-import { BACK_AFTER, DOWN_AFTER, Net, type NetOptions, SILENT } from "./net.ts";
+import { BACK_AFTER, DOWN_AFTER, Net, type NetOptions, ROUTER, SILENT } from "./net.ts";
 
 const SEEDS = Number(process.env.SEEDS ?? 8);
 
@@ -176,6 +176,18 @@ test("the poller names a stationary address that does not answer", () => {
   );
 });
 
+test("L8: a neighbour's answers count as a router's once a route names it", () => {
+  const address = { ip: "10.0.0.1", prefix: 24 };
+  const poller = new Poller({ node: "alpha", name: "eth0", isStandby: false, address }, 1000);
+  const counted = (["neighbour", "router"] as const).map((type) => {
+    poller.advance(null);
+    poller.frames([{ ip: ROUTER, type, expected: false }], false, true);
+    poller.answered(ROUTER, "router");
+    return poller.routedIn === poller.round;
+  });
+  assert.deepEqual(counted, [false, true]);
+});
+
 story("both nodes switch when their segment fails", { nodes: 2, router: false }, (net) => {
   for (const mac of ["1 eth0", "2 eth0"]) net.set(mac, "still");
   net.run(DOWN_AFTER);
@@ -257,6 +269,60 @@ story("L5: standbys that work, but on another net, get no address", { nodes: 2 }
   net.set("1 eth0", "no-carrier");
   net.run(2 * DOWN_AFTER);
   assert.deepEqual([moves(net), downs(net)], [[], ["1"]]);
+});
+
+/** Puts these interfaces of all nodes on a switch of their own, or back. */
+function split(net: Net, name: string, trouble: "elsewhere" | null = "elsewhere"): void {
+  for (const node of net.teams.keys()) net.set(`${node} ${name}`, trouble);
+}
+const onAll = (net: Net, name: string): string[] => [...net.teams.keys()].map((node) => `${node} ${name}`);
+
+story("L8: when the uplink of the primaries' switch fails, all nodes go to the router's side", {}, (net) => {
+  split(net, "eth0");
+  net.run(DOWN_AFTER + DOWN_AFTER / 8);
+  assert.deepEqual([moves(net), downs(net)], [onAll(net, "eth2"), []]);
+  net.run(2 * BACK_AFTER);
+  if (net.teams.size > 1) {
+    const { fault, standbyFault } = net.link("1").polled!;
+    assert.deepEqual([fault, standbyFault], ["eth0 is cut off from the routers", ""]);
+  }
+  split(net, "eth0", null);
+  net.run(BACK_AFTER - 1);
+  assert.deepEqual(moves(net), onAll(net, "eth2"));
+  net.run(2 * DOWN_AFTER);
+  assert.deepEqual(
+    [...net.teams.keys()].map((node) => net.carrier(node)),
+    onAll(net, "eth0"),
+  );
+});
+
+story(
+  "L8: addresses leave standbys that are cut off, also with failback: never",
+  { backAfter: null },
+  (net) => {
+    for (const mac of onAll(net, "eth0")) net.set(mac, "no-carrier");
+    split(net, "eth0", null);
+    net.run(2 * DOWN_AFTER);
+    split(net, "eth2");
+    net.run(10 * DOWN_AFTER);
+    assert.deepEqual([moves(net), downs(net)], [[...onAll(net, "eth0"), ...onAll(net, "eth2")].sort(), []]);
+  },
+);
+
+story("L8: a router on both sides of a split, or a dead one, moves nothing", { nodes: 3 }, (net, node) => {
+  if (node === "1") net.set(ROUTER, "still");
+  else net.isRouterEverywhere = true;
+  split(net, "eth0");
+  net.run(10 * DOWN_AFTER);
+  assert.deepEqual([moves(net), downs(net)], [[], []]);
+});
+
+story("L8: a standby that was replugged gets no address, whichever router it finds", { nodes: 2 }, (net) => {
+  for (const mac of onAll(net, "eth2")) net.set(mac, "no-carrier");
+  net.run(DOWN_AFTER);
+  for (const mac of [...onAll(net, "eth2"), ROUTER]) net.set(mac, "elsewhere");
+  net.run(10 * DOWN_AFTER);
+  assert.deepEqual([moves(net), downs(net)], [[], []]);
 });
 
 story("after any series of faults, a node that has a working interface uses it", {}, (net) => {

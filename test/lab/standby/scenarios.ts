@@ -4,7 +4,7 @@ import type { Cluster } from "../cluster.ts";
 import { GROUP } from "../documents.ts";
 import type { NodeName } from "../plan.ts";
 import type { Bound, Scenario, Stage } from "../scenarios.ts";
-import { sleep, until } from "../shell.ts";
+import { ip, sleep, until } from "../shell.ts";
 import { openConnections } from "./connections.ts";
 import {
   failSilently,
@@ -14,6 +14,7 @@ import {
   STANDBY,
   setPorts,
   standbyPort,
+  UPLINK,
 } from "./wiring.ts";
 
 const WITHIN_MS = 120_000;
@@ -104,6 +105,16 @@ const pullCables = (stage: Stage, nodes: readonly NodeName[], fault: string, rep
     await carriedBy(cluster, nodes, "lan0");
   });
 
+/** Makes the client, which is on switch B, a gateway of every node. Returns how to undo that. */
+export async function routeByClient({ lab, names }: Cluster): Promise<() => Promise<void>> {
+  const change = async (verb: string): Promise<void> => {
+    const route = `route ${verb} 10.99.0.0/16 via ${lab.plan.client.icmp.ip}`;
+    for (const node of names) await ip([route], lab.node(node).namespace);
+  };
+  await change("add");
+  return () => change("del");
+}
+
 function silentBound({ timing }: Cluster): Bound {
   const downAfter = usualDownAfter(timing.ttl);
   return { ms: downAfter + 50, words: `downAfter ${downAfter} + 50` };
@@ -138,6 +149,28 @@ export const STANDBYS: readonly Scenario[] = [
         "cuts the power of the switch that has every lan0",
         "switches it on again",
       ),
+  },
+  {
+    ...COMMON,
+    name: "uplink-fails",
+    story: "The cable between two switches is cut. Every machine changes to the side that has the router.",
+    bound: silentBound,
+    async prepare(cluster) {
+      await roomFor(1)(cluster);
+      return await routeByClient(cluster);
+    },
+    play: (stage) =>
+      unnoticed(stage, async () => {
+        const { cluster, holder, did, saw } = stage;
+        countFailure(cluster, cluster.names);
+        did("cuts the uplink of the switch that has every lan0");
+        await setPorts(cluster.lab, [UPLINK], "down");
+        await carriedBy(cluster, cluster.names, STANDBY);
+        saw(`status: ${await warningOf(cluster, holder, /^lan0 /)}`);
+        did("repairs it");
+        await setPorts(cluster.lab, [UPLINK], "up");
+        await carriedBy(cluster, cluster.names, "lan0");
+      }),
   },
   {
     ...COMMON,

@@ -12,6 +12,8 @@ const SWITCH_A = "br-lan-a";
 /** Short, so that a scenario ends as it began. */
 export const STANDBY_FIELDS = `standby: ${STANDBY}, failback: {after: 1s}`;
 
+/** Switch A's port towards switch B. */
+export const UPLINK = "trunk-a";
 export const primaryPort = (node: NodeName): string => `${node}-lan`;
 export const standbyPort = (node: NodeName): string => `${node}-standby`;
 export const standbyMac = ({ cards }: NodePlan): string => cards.lan.mac.replace(":00:01:", ":00:11:");
@@ -22,8 +24,8 @@ export async function wireStandbys(lab: Lab): Promise<void> {
   await ip(
     [
       `link add ${SWITCH_A} up type bridge stp_state 0 forward_delay 0 mcast_snooping 0`,
-      "link add trunk-a type veth peer name trunk-b",
-      `link set trunk-a master ${SWITCH_A} up`,
+      `link add ${UPLINK} type veth peer name trunk-b`,
+      `link set ${UPLINK} master ${SWITCH_A} up`,
       `link set trunk-b master ${bridgeOf("lan")} up`,
     ],
     switchNamespace,
