@@ -31,6 +31,7 @@ const BUSY_PAUSE_MS = 1;
 /** The costs of all clients are reset at this interval. */
 const WINDOW_MS = 1000;
 const nothing: Settled = () => {};
+const UNDER_WAY = { cancel: () => {} };
 
 export class Inflow {
   readonly #options: Required<InflowOptions>;
@@ -51,7 +52,7 @@ export class Inflow {
     };
   }
 
-  /** Queues a job. It never runs synchronously. */
+  /** Queues a job. It runs at once if no other waits or has run in this turn. */
   run(client: string, job: () => void, settled: Settled = nothing): void {
     if (this.#closed) return;
     let known = this.#clients.get(client);
@@ -61,7 +62,8 @@ export class Inflow {
     }
     known.pieces.push({ job, settled });
     this.#waiting += 1;
-    this.#schedule();
+    if (this.#next === null && !this.#options.isBusy()) this.#turn();
+    else this.#schedule();
   }
 
   close(): void {
@@ -88,6 +90,8 @@ export class Inflow {
     const began = now();
     if (began >= this.#windowEnds) this.#forget(began);
     const served: { readonly client: Client; readonly piece: Piece }[] = [];
+    // A job may queue another, which must wait for this turn's end.
+    this.#next = UNDER_WAY;
     while (served.length < piecesMax && !isBusy()) {
       const client = this.#cheapest(served.map((each) => each.client));
       const piece = client?.pieces.shift();
@@ -102,13 +106,13 @@ export class Inflow {
   }
 
   #settle(began: number, served: readonly { readonly client: Client; readonly piece: Piece }[]): void {
-    this.#next = null;
     const cost = this.#options.now() - began;
     const share = cost / Math.max(1, served.length);
     for (const { client, piece } of served) {
       client.cost += share;
       piece.settled(share);
     }
+    this.#next = null;
     this.#schedule();
   }
 

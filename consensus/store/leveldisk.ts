@@ -1,5 +1,4 @@
 /** The disk: a LevelDB folder `db` and the file `mark`, in one folder of the store's own. */
-import { constants, write } from "node:fs";
 import { type FileHandle, mkdir, open, readdir, readFile, rename, stat, truncate } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { Level } from "level";
@@ -7,6 +6,7 @@ import { assert, LeaseholdError } from "../../errors.ts";
 import type { Disk, Operation, StoredRecord } from "./disk.ts";
 import { closed, corrupt, unreadable } from "./errors.ts";
 import { decodeJournal } from "./journal.ts";
+import { MarkFile } from "./markfile.ts";
 
 const READ_AHEAD_RECORDS = 512;
 const PROBE_BYTES = 256 * 1024;
@@ -60,7 +60,7 @@ class LevelDisk implements Disk {
   readonly where: string;
   readonly #database: Database;
   readonly #markPath: string;
-  #mark: FileHandle | null = null;
+  #mark: MarkFile | null = null;
 
   constructor(where: string, database: Database, markPath: string) {
     this.where = where;
@@ -140,15 +140,8 @@ class LevelDisk implements Disk {
   }
 
   async writeMark(at: number, pages: Uint8Array, _sync: boolean): Promise<void> {
-    // O_DSYNC writes and syncs in one trip through the thread pool. Only existing blocks change, so no
-    // metadata needs a sync.
-    this.#mark ??= await open(this.#markPath, constants.O_WRONLY | constants.O_DSYNC);
-    const { fd } = this.#mark;
-    const bytesWritten = await new Promise<number>((done, fail) => {
-      write(fd, pages, 0, pages.length, at, (error, count) => (error === null ? done(count) : fail(error)));
-    });
-    if (bytesWritten !== pages.length)
-      throw new Error(`only ${bytesWritten} of ${pages.length} bytes of the high-water mark were written`);
+    this.#mark ??= await MarkFile.open(this.#markPath);
+    await this.#mark.write(at, pages);
   }
 
   async close(): Promise<void> {

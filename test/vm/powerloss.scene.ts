@@ -34,9 +34,9 @@ cards:
 `;
 /** Changes the installed build until the next boot. */
 const NO_SYNC = `set -e
-file=/usr/lib/leasehold/consensus/store/leveldisk.js
-grep -q '{ sync }' $file; grep -q ' | constants.O_DSYNC' $file
-sed -i 's/{ sync }/{ sync: false }/; s/ | constants.O_DSYNC//' $file
+cd /usr/lib/leasehold/consensus/store
+grep -q '{ sync }' leveldisk.js; grep -q ' | constants.O_DSYNC' markfile.js
+sed -i 's/{ sync }/{ sync: false }/; s/ | constants.O_DSYNC//; s/ | constants.O_DIRECT//' leveldisk.js markfile.js
 echo 0 >/proc/sys/vm/dirty_writeback_centisecs`;
 
 const random = createRandom(1);
