@@ -1,6 +1,6 @@
 /**
- * Runs the API's callbacks outside the event loop. The changes of one turn cause one notification in a later
- * turn. A listener therefore cannot delay the answer to a heartbeat, or break the loop by throwing.
+ * Runs the API's callbacks outside the event loop, in a later turn. The changes of one turn cause one
+ * notification. A listener therefore cannot delay the answer to a heartbeat, or break the loop by throwing.
  */
 import type { Command } from "../../consensus/ledger/types.ts";
 import type { Proposer } from "./proposal.ts";
@@ -25,10 +25,8 @@ export class Deferred implements Proposer {
   }
 
   propose(commands: readonly Command[], done: Parameters<Proposer["propose"]>[1]): void {
-    // An outcome waits only for the current callback, because a client waits for it.
-    this.#proposer.propose(commands, (outcome) => {
-      void Promise.resolve().then(() => this.#guarded(() => done(outcome)));
-    });
+    // The outcome follows the notification, so that no cached status lacks an acknowledged write.
+    this.#proposer.propose(commands, (outcome) => setImmediate(() => this.#guarded(() => done(outcome))));
   }
 
   onChange(listener: () => void): () => void {

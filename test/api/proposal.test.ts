@@ -217,3 +217,13 @@ test("a client's listener runs after the loop's turn, once for all of it, and it
   stop();
   assert.equal(alone.listening, 0);
 });
+
+test("a client hears of its write only after the listeners have heard of the change", async () => {
+  const alone = new Alone();
+  const aside = new Deferred(alone, assert.ifError);
+  const heard: string[] = [];
+  const stop = aside.onChange(() => heard.push("change"));
+  await new Promise((resolve) => aside.propose([], () => resolve(heard.push("outcome"))));
+  stop();
+  assert.deepEqual(heard, ["change", "outcome"]);
+});
