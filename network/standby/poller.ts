@@ -58,6 +58,10 @@ export class Poller {
     return this.round - this.provenIn >= DOUBT_ROUNDS;
   }
 
+  get hearsRouter(): boolean {
+    return this.round - this.routedIn <= ROUNDS / 2;
+  }
+
   /** Whether this MAC address has ever sent a signed frame here. */
   knows(mac: string): boolean {
     return this.#known.has(mac);

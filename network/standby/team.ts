@@ -30,6 +30,8 @@ interface Seat {
   readonly primary: NetworkInterface;
   readonly health: Health;
   switched: boolean;
+  /** The last switch was made because the primary was cut off from the routers (L8). */
+  wasCutOff: boolean;
   /** Rounds in which primary and standby both worked, since they last heard each other. */
   apart: number;
   /** The round in which they last heard each other. */
@@ -66,6 +68,7 @@ export class Team {
       primary,
       health: enrol(primary.name, primary),
       switched: isSwitched(primary),
+      wasCutOff: false,
       apart: 0,
       metIn: Number.NEGATIVE_INFINITY,
       unconfirmed: null,
@@ -92,7 +95,7 @@ export class Team {
       if (this.#standby?.poller.inDoubt === false && !seat.health.poller.inDoubt) seat.apart += 1;
     }
     this.#judgeSplit(now);
-    const isSplit = this.#seats.some((seat) => this.#splitFor(seat) > MEETING_ROUNDS);
+    const isSplit = this.#seats.some((seat) => this.#asksRouters(seat));
     const calling = this.inDoubt || this.#seats.some(({ apart }) => apart > MEETING_ROUNDS);
     return all.flatMap(({ hasLink, poller }) => (hasLink ? poller.frames(hosts, calling, isSplit) : []));
   }
@@ -119,6 +122,7 @@ export class Team {
       if (why === null) return [];
       const from = this.#carrier(seat).poller.station.name;
       seat.switched = !seat.switched;
+      seat.wasCutOff = seat.health.fault === "cut-off";
       seat.unconfirmed = { round: seat.health.poller.round, isLossy: false };
       return [{ primary: seat.primary, from, to: this.#carrier(seat).poller.station.name, why }];
     });
@@ -184,14 +188,20 @@ export class Team {
     return isAsWired ? health.poller.round - metIn : 0;
   }
 
+  /** A dead interface also stops the meetings, and may stay dead for weeks. The routers are then asked rarely. */
+  #asksRouters(seat: Seat): boolean {
+    const rounds = this.#splitFor(seat);
+    return rounds > MEETING_ROUNDS && (rounds <= 2 * ROUNDS || !this.inDoubt || rounds % ROUNDS === 0);
+  }
+
   /** The side of a split net that has no router has failed (L8). An idle standby is only on another net. */
   #judgeSplit(now: Millis): void {
     const standby = this.#standby;
     if (standby === null) return;
     const loses = (seat: Seat, { poller }: Health, { poller: partner }: Health): boolean =>
       this.#splitFor(seat) >= ROUNDS &&
-      poller.routedIn <= seat.metIn + MEETING_ROUNDS &&
-      partner.round - partner.routedIn <= ROUNDS / 2;
+      (poller.routedIn <= seat.metIn + MEETING_ROUNDS || poller.round - poller.routedIn > 2 * ROUNDS) &&
+      partner.hearsRouter;
     for (const seat of this.#seats) seat.health.setCutOff(loses(seat, seat.health, standby), now);
     const isStranded = this.#seats.some((seat) => seat.switched && loses(seat, standby, seat.health));
     standby.setCutOff(isStranded, now);
@@ -202,7 +212,9 @@ export class Team {
     if (this.#standby === null) return null;
     const [carrier, other] = switched ? [this.#standby, health] : [health, this.#standby];
     // The addresses never go to an interface that was last seen on another net (L5).
-    if (other.fault !== null || (seat.apart > ROUNDS && carrier.fault !== "cut-off")) return null;
+    const isRoutedAgain = seat.wasCutOff && this.#splitFor(seat) > 0 && health.poller.hearsRouter;
+    const isApart = seat.apart > ROUNDS && carrier.fault !== "cut-off" && !isRoutedAgain;
+    if (other.fault !== null || isApart) return null;
     // A flapping interface is better than a failed one: the machine stays reachable.
     if (!other.usable(now) && carrier.fault === null) return null;
     if (!carrier.usable(now)) {
@@ -211,7 +223,7 @@ export class Team {
     }
     const after = primary.standby?.backAfter ?? null;
     if (!switched || after === null || health.steadySince === null) return null;
-    const isProven = !health.poller.inDoubt && this.#heardLately(seat);
+    const isProven = !health.poller.inDoubt && (this.#heardLately(seat) || isRoutedAgain);
     return isProven && now - health.steadySince >= after ? `${primary.name} works again` : null;
   }
 

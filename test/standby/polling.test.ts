@@ -317,6 +317,19 @@ story("L8: a router on both sides of a split, or a dead one, moves nothing", { n
   assert.deepEqual([moves(net), downs(net)], [[], []]);
 });
 
+story("L8: a router that was heard on both sides is followed when one loses it", { nodes: 3 }, (net) => {
+  const carriers = () => [...net.teams.keys()].map((node) => net.carrier(node));
+  net.isRouterEverywhere = true;
+  split(net, "eth0");
+  net.run(3 * DOWN_AFTER);
+  net.isRouterEverywhere = false;
+  net.run(3 * DOWN_AFTER);
+  assert.deepEqual(carriers(), onAll(net, "eth2"));
+  net.isRouterEverywhere = true;
+  net.run(BACK_AFTER + DOWN_AFTER);
+  assert.deepEqual([carriers(), downs(net)], [onAll(net, "eth0"), []]);
+});
+
 story("L8: a standby that was replugged gets no address, whichever router it finds", { nodes: 2 }, (net) => {
   for (const mac of onAll(net, "eth2")) net.set(mac, "no-carrier");
   net.run(DOWN_AFTER);

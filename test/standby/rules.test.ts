@@ -14,6 +14,7 @@ for (const one of [
   off("L7: a blocked", HEALTH, "&& !this.#shouldBeHeard(linked, hosts)", ""),
   off("L8: when the uplink", TEAM, "this.#judgeSplit(now);", ""),
   off("L8: a router on both sides", TEAM, "poller.routedIn <= seat.metIn + MEETING_ROUNDS", "true"),
+  off("L8: a router that was heard", TEAM, "|| poller.round - poller.routedIn > 2 * ROUNDS", ""),
   off("L8: a standby that was replugged", HEALTH, "&& this.#upIn <= round", ""),
 ])
   mustBeNoticed(one, [program("test/standby/polling.test.js")]);
