@@ -56,6 +56,8 @@ const TEST_PROGRAMS = {
   ipmi_sim: "openipmi",
   ipmitool: "ipmitool",
   "ocf-tester": "resource-agents",
+  // The agent Filesystem needs it, but its package does not depend on it.
+  modprobe: "kmod",
   stonith: "cluster-glue",
   telnet: "telnet",
   pg_virtualenv: "postgresql",

@@ -219,6 +219,8 @@ for (const { v, ip, prefix, here, peer, far, any } of [
   test(`IPv${v}: the connections of a lost address are closed, and no others`, async (t) => {
     const { upkeep, remove } = holder(t);
     upkeep.add("lan0", ip, prefix);
+    // The kernel adds an IPv6 address's local route a moment after its acknowledgement.
+    await soon("the local route", () => show(`route get ${ip}`).startsWith("local"));
     const server = createServer().listen(0, "::");
     await once(server, "listening");
     t.after(() => server.close());
