@@ -21,6 +21,8 @@ export interface Pauses {
   readonly pause_ms_max: number;
   /** The longest that really happened. A busy machine ends a pause late. */
   readonly pause_ms_seen: number;
+  /** The client's own longest pause. A stall of the whole machine shows here, and adds to the daemons' pauses. */
+  readonly client_paused_ms_max: number;
   /** Changes of holder or of fencing token. */
   readonly takeovers: number;
   readonly lost: number;
@@ -72,16 +74,19 @@ export async function measurePauses(
     let lost = 0;
     let dual = 0;
     let moved = 0;
+    let stalled = 0;
     while (performance.now() < end) {
       const prober = await startProber(cluster.lab);
       await sleep(Math.min(STRETCH_MS, Math.max(1000, end - performance.now())));
       const result = await prober.stop();
       lost += result.lost;
+      stalled = Math.max(stalled, result.paused_ms_max);
       dual += result.dual_active_ms;
       const owners = result.owners.flatMap((each) => each.owners.map((mac) => whoHas(cluster.lab.plan, mac)));
       moved += owners.filter((owner) => owner !== before.holder).length;
       const left = Math.max(0, Math.round((end - performance.now()) / 1000));
-      note(`pauses: ${pauses} so far, ${result.lost} requests lost in this stretch, ${left} s to go`);
+      const stretch = `${result.lost} requests lost, the client paused for up to ${result.paused_ms_max} ms`;
+      note(`pauses: ${pauses} so far, ${left} s to go; in this stretch ${stretch}`);
     }
     await Promise.all(loops);
     const after = webOf(await cluster.settled(30_000));
@@ -94,6 +99,7 @@ export async function measurePauses(
       pauses,
       pause_ms_max: longest,
       pause_ms_seen: Math.round(longestSeen),
+      client_paused_ms_max: stalled,
       takeovers: again + (again === 0 ? moved : 0),
       lost,
       dual_active_ms: dual,
