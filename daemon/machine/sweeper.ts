@@ -38,9 +38,13 @@ sub ask {
   while (1) {
     return unless defined recv($kernel, my $said, 1 << 17, 0);
     for (my $at = 0; $at + 16 <= length $said; ) {
-      my ($length, $type) = unpack('L S', substr($said, $at, 6));
-      return if $length < 16 || $type == 2 || $type == 3;
-      $take->(substr($said, $at + 16, $length - 16)) if $take;
+      my ($length, $type, $to) = unpack('L S x2 L', substr($said, $at, 12));
+      return if $length < 16;
+      # A failed recv leaves an answer behind. Taken for the next one, it would shift all later answers.
+      if ($to == $sequence) {
+        return if $type == 2 || $type == 3;
+        $take->(substr($said, $at + 16, $length - 16)) if $take;
+      }
       $at += ($length + 3) & ~3;
     }
   }

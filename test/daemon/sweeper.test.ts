@@ -1,7 +1,8 @@
 /** The sweeper removes a frozen daemon's addresses, also when the gate is gone (G11). Needs root. */
 import assert from "node:assert/strict";
-import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { type ChildProcess, execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { afterEach, before, type TestContext, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { stopped, until } from "../lab/shell.ts";
@@ -51,7 +52,29 @@ const shown = (): string => execFileSync("ip", ["addr"], { encoding: "utf8" });
 const gone = (...ips: string[]): Promise<true> =>
   until("the addresses to go", SWEPT_MS, 20, () =>
     ips.some((ip) => shown().includes(`${ip}/`)) ? null : true,
-  );
+  ).catch((error: Error) => {
+    // A sweeper ends with its daemon, and a thawed daemon postpones it. Either looks like a sweeper that fails.
+    const pid = String(daemon.pid);
+    const state = spawnSync("ps", ["-o", "pid,stat,wchan,comm", "-p", pid, "--ppid", pid], {
+      encoding: "utf8",
+    });
+    throw new Error(
+      `${error.message}; the daemon ended by ${daemon.signalCode ?? daemon.exitCode}\n${state.stdout}`,
+    );
+  });
+
+/** Leaves the end of a dump unread in each rtnetlink socket here, as a dump does that ran out of memory. */
+function leaveAnswersUnread(): void {
+  const ports = readFileSync("/proc/thread-self/net/netlink", "utf8")
+    .split("\n")
+    .map((line) => line.split(/\s+/))
+    .filter(([, protocol, port, groups]) => protocol === "0" && port !== "0" && Number(groups) === 0)
+    .map(([, , port]) => port!);
+  const send = `socket(my $s, 16, 3, 0) or die;
+    send($s, pack('L S S L L l', 20, 3, 2, 0, 0, 0), 0, pack('S S L L', 16, 0, $_, 0)) or die for @ARGV`;
+  assert.ok(ports.length > 0);
+  execFileSync("perl", ["-e", send, ...ports]);
+}
 
 test("a flush of the packet filter under a frozen daemon: the address ends with the lease", async () => {
   await serving(`${FLOATING}/${PREFIX}`, `${FLOATING6}/64`);
@@ -93,6 +116,17 @@ test("a frozen daemon's address is removed from any interface, however often it 
   await gone(FLOATING);
   inHere("addr", "add", `${FLOATING}/${PREFIX}`, "dev", INTERFACE);
   await gone(FLOATING);
+});
+
+test("an answer that was left unread does not end the sweeping", async () => {
+  await serving(`${FLOATING}/${PREFIX}`);
+  daemon.kill("SIGSTOP");
+  await gone(FLOATING);
+  leaveAnswersUnread();
+  for (const iface of [INTERFACE, OTHER]) {
+    inHere("addr", "add", `${FLOATING}/${PREFIX}`, "dev", iface);
+    await gone(FLOATING);
+  }
 });
 
 test("the stationary address stays where the floating one is the first of its subnet", async () => {
