@@ -5,6 +5,7 @@ import { runningVersion } from "../configuration/running.ts";
 import { version } from "../configuration/version.ts";
 import { type Where, withCluster } from "./connect.ts";
 import { table } from "./output.ts";
+import { keepFollowing } from "./reconnect.ts";
 import { describeUpgrade } from "./upgradetext.ts";
 
 export function addStatus(program: Command): void {
@@ -34,9 +35,19 @@ function showStatus(where: Where, { json = false, watch = false }: StatusOptions
       show(await cluster.status());
       return;
     }
-    await cluster.watch((status) => {
-      if (!json && process.stdout.isTTY) process.stdout.write("\u001b[H\u001b[2J");
-      show(status);
+    await keepFollowing(async (answered) => {
+      let hasAnswered = false;
+      try {
+        await cluster.watch((status) => {
+          answered();
+          hasAnswered = true;
+          if (!json && process.stdout.isTTY) process.stdout.write("\u001b[H\u001b[2J");
+          show(status);
+        });
+      } finally {
+        if (hasAnswered)
+          process.stderr.write("The daemon has ended the connection. This status is out of date.\n");
+      }
     });
   });
 }

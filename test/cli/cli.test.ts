@@ -353,6 +353,25 @@ test("log -f goes on with each decision once, also over a restart of the daemon"
   );
 });
 
+test("status --watch goes on over a restart of the daemon", async () => {
+  const [own, next] = [new FixedView(), new FixedView()];
+  const first = await serve(own);
+  next.status = () => ({ ...STATUS, term: STATUS.term + 1 });
+  let restarted: Promise<unknown> | null = null;
+  const lines = await follow(
+    2,
+    () => {
+      restarted ??= first.api.close().then(() => serve(next, { socket: first.socket }));
+    },
+    ...["--socket", first.socket, "status", "--watch", "--json"],
+  );
+  await restarted;
+  assert.deepEqual(
+    lines.map((line) => JSON.parse(line).term),
+    [STATUS.term, STATUS.term + 1],
+  );
+});
+
 test("leases --watch goes on over a restart of the daemon, and says what has changed meanwhile", async () => {
   const own = new FixedView();
   const first = await serve(own);

@@ -1,7 +1,7 @@
 /** A suspend is detected from the distance of two clocks, and closes the gate first (T1). */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { watchForSuspend } from "../../daemon/machine/suspend.ts";
+import { distanceOf, watchForSuspend } from "../../daemon/machine/suspend.ts";
 import { gateAfterSuspend, gateAnswered, newGuard, nextGateOperation } from "../../network/guard.ts";
 
 /** Two clocks; each reading may take a while. */
@@ -25,6 +25,14 @@ test("T1: a suspend shows as the time by which the boot-time clock ran ahead of 
   clocks.asleep += 300;
   assert.ok(Math.abs(slept() - 300) < 0.1);
   assert.equal(slept(), 0, "told once");
+});
+
+test("H6: the next process of a restart sees a suspend during the gap", () => {
+  const clocks = new Clocks();
+  const handedOver = distanceOf(clocks.boot, clocks.timers);
+  clocks.asleep += 300;
+  const slept = watchForSuspend(clocks.boot, clocks.timers, handedOver);
+  assert.ok(Math.abs(slept() - 300) < 0.1);
 });
 
 test("a process that is stopped between two readings of its clocks was not suspended", () => {

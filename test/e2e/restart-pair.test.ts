@@ -27,19 +27,22 @@ test("H5: a node that returns from a reload later than `suspectAfter` is not swi
   assert.deepEqual(cluster.rack.throws, [], cluster.logTails());
 });
 
-/** Reloads alpha with a long gap, and resolves when its previous process is about to let go. */
-async function beginSlowReload(
-  gap = cluster.timing.suspectAfter / 2,
-): Promise<{ readonly ended: Promise<unknown> }> {
-  await cluster.order("alpha", ["move", "web", "alpha"]);
-  const stall = join(cluster.lab.disk("alpha"), "stall");
+/** Reloads a node with a long gap, and resolves when its previous process is about to let go. */
+async function stallReload(node: string, gap: number): Promise<{ readonly ended: Promise<unknown> }> {
+  const stall = join(cluster.lab.disk(node), "stall");
   writeFileSync(stall, `${gap}`);
   const since = Date.now();
-  const ended = reloadAndRead(cluster, "alpha").finally(() => rmSync(stall));
-  await until("alpha to hand over", SETTLED_MS, 10, () =>
-    cluster.log("alpha", since).some(({ msg }) => msg.includes("is handing over")) ? true : null,
+  const ended = reloadAndRead(cluster, node).finally(() => rmSync(stall));
+  await until(`${node} to hand over`, SETTLED_MS, 10, () =>
+    cluster.log(node, since).some(({ msg }) => msg.includes("is handing over")) ? true : null,
   );
   return { ended };
+}
+
+/** The same for alpha as the holder. */
+async function beginSlowReload(gap = cluster.timing.suspectAfter / 2): ReturnType<typeof stallReload> {
+  await cluster.order("alpha", ["move", "web", "alpha"]);
+  return await stallReload("alpha", gap);
 }
 
 test("H4: a reload during the peer's long gap waits for it, and is announced", async () => {
@@ -62,6 +65,20 @@ test("H6: a peer that is stopped in order during the gap is not switched off", a
   );
   assert.deepEqual(cluster.rack.throws, [], cluster.logTails());
   await cluster.start("beta");
+  await cluster.settled(SETTLED_MS);
+});
+
+test("H6: a holder that is stopped in order during its peer's gap hands its group over without a shot", async () => {
+  await cluster.order("alpha", ["move", "web", "alpha"]);
+  const { ended } = await stallReload("beta", 5000);
+  await cluster.end("alpha");
+  await ended;
+  await until("beta to run web", SETTLED_MS, 100, async () => {
+    const web = (await cluster.status("beta"))?.groups[0];
+    return web?.holder === "beta" && web.state === "running" ? true : null;
+  });
+  assert.deepEqual(cluster.rack.throws, [], cluster.logTails());
+  await cluster.start("alpha");
   await cluster.settled(SETTLED_MS);
 });
 
