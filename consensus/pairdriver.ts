@@ -441,7 +441,8 @@ export class PairDriver {
       const verdict = judgeNow(this.pair, facts);
       return verdict.ok ? verdict.why : verdict.reason;
     }
-    if (facts.watchdog !== null && facts.levels.length === 0) return "this node waits for its watchdog";
+    const isUnderWatchdog = facts.watchdog?.mustDieOnSilence?.incarnation === facts.peerIncarnation;
+    if (isUnderWatchdog && facts.levels.length === 0) return "this node waits for its watchdog";
     const shot = judgeShotNow(this.pair, facts, now);
     if (!shot.ok) return shot.reason;
     if (turnOf(this.pair, facts, now).mine) return "this node is fencing it";

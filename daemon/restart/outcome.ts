@@ -53,11 +53,18 @@ export function watchArrival(deps: ArrivalDeps, inherited: Inheritance): Arrival
       const awaited = [...interrupted, ...unfinished.stopped];
       const isSettled = (): boolean =>
         currentSession(replica.ledger, replica.self)?.ready != null &&
+        !awaitsWatchdog(replica) &&
         awaited.every((group) => runsOrRests(replica, group));
       if (hasAdopted(replica)) await changed(loop, awaited.length > 0 ? START_MS : LEADER_MS, isSettled);
       return describeOutcome(replica, interrupted, unfinished);
     },
   };
+}
+
+/** The record of the previous process proves nothing about this one (F6). */
+function awaitsWatchdog({ ledger, self, session }: Replica): boolean {
+  const record = ledger.watchdogs.get(self);
+  return record?.armed != null && record.incarnation !== session.incarnation;
 }
 
 const runsOrRests = ({ ledger }: Replica, name: string): boolean => {

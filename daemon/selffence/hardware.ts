@@ -9,6 +9,8 @@ import { whyKernelIsShared } from "./ownkernel.ts";
 export interface Watchdog {
   feed(): void;
   disarm(): void;
+  /** Leaves it running, and free for the next process. The kernel feeds it once more. */
+  release(): void;
 }
 
 /** Both methods throw an error that says why they cannot act. */
@@ -88,7 +90,8 @@ export const resetHardware: ResetHardware = {
       else disarm();
       throw error;
     }
-    return { feed: () => controlDevice(fd, WDIOC_KEEPALIVE, Buffer.alloc(4), "feeding it"), disarm };
+    const feed = (): void => controlDevice(fd, WDIOC_KEEPALIVE, Buffer.alloc(4), "feeding it");
+    return { feed, disarm, release: () => closeSync(fd) };
   },
   sysrq() {
     const fd = openOnOwnMachine("/proc/sysrq-trigger");

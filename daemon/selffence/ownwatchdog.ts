@@ -1,6 +1,7 @@
 /** Performs the acts of `fencing/watchdog.ts` on this machine's device. */
 import type { Millis } from "../../consensus/core/types.ts";
-import type { Command } from "../../consensus/ledger/types.ts";
+import { currentSession } from "../../consensus/ledger/query.ts";
+import { type Command, sameSession } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
 import { messageOf } from "../../errors.ts";
 import { type Armed, considerWatchdog, type WatchdogAct } from "../../fencing/watchdog.ts";
@@ -38,25 +39,45 @@ export class OwnWatchdog {
     return this.#open !== null || this.#isOnRecord();
   }
 
+  /** Whether this process can take the device over now, and has not tried yet. */
+  get isDueToInherit(): boolean {
+    const { replica, now } = this.#deps;
+    const isUntried = this.#open === null && this.#busySince === null && !this.#unusable;
+    if (!isUntried || !this.#isOnRecord() || now() >= replica.confirmedUntil) return false;
+    return sameSession(currentSession(replica.ledger, replica.session.node)?.id ?? null, replica.session);
+  }
+
   tick(): void {
-    const { replica, now, note } = this.#deps;
-    const { ledger, session, confirmedUntil } = replica;
     const armed = this.#open?.armed ?? null;
-    const facts = { ledger, session, confirmedUntil, armed, unusable: this.#unusable, leaving: this.leaving };
-    const acts = considerWatchdog(facts, now());
+    const acts = this.#consider();
     let trouble: string | null = null;
     if (armed !== null && acts.length === 0)
       trouble = `this node has no valid session, so its watchdog resets the machine within ${armed.spec.timeout} ms`;
     try {
       for (const act of acts) this.#perform(act);
+      // It proves nothing about this process until it is on record, so that follows at once.
+      if (armed === null && this.#open !== null) for (const act of this.#consider()) this.#perform(act);
     } catch (error) {
       const busy = (error as NodeJS.ErrnoException).code === "EBUSY";
       this.#unusable = !busy || this.#isFedByAnother();
       const why = busy ? "another process has it, such as systemd with RuntimeWatchdogSec" : messageOf(error);
-      trouble = `this node cannot use its watchdog: ${why}`;
+      if (this.#unusable) trouble = `this node cannot use its watchdog: ${why}`;
     }
-    if (trouble !== null && trouble !== this.trouble) note("warn", trouble);
+    if (trouble !== null && trouble !== this.trouble) this.#deps.note("warn", trouble);
     this.trouble = trouble;
+  }
+
+  /** Leaves the device running for the next process. */
+  release(): void {
+    this.#open?.device.release();
+    this.#open = null;
+  }
+
+  #consider(): WatchdogAct[] {
+    const { ledger, session, confirmedUntil } = this.#deps.replica;
+    const armed = this.#open?.armed ?? null;
+    const facts = { ledger, session, confirmedUntil, armed, unusable: this.#unusable, leaving: this.leaving };
+    return considerWatchdog(facts, this.#deps.now());
   }
 
   /** Call while the device is busy. The previous daemon does not keep it for a whole timeout (F6). */

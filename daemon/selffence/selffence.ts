@@ -31,6 +31,7 @@ export class SelfFence {
   readonly #watchdog: OwnWatchdog;
   #timer: NodeJS.Timeout | null = null;
   #reset: Reset | null = null;
+  #closed = false;
 
   constructor(deps: SelfFenceDeps) {
     this.#deps = deps;
@@ -39,6 +40,8 @@ export class SelfFence {
 
   /** Call when the ledger has changed. No timer runs unless the document asks for one of the two. */
   follow(): void {
+    if (this.#closed) return;
+    if (this.#reset === null && this.#watchdog.isDueToInherit) this.#watchdog.tick();
     if (this.#timer !== null) return;
     const { ledger, session } = this.#deps.replica;
     const wanted = wantedWatchdog(ledger, session.node) !== null || this.#watchdog.mayRun;
@@ -92,10 +95,11 @@ export class SelfFence {
       );
   }
 
-  /** Leaves the device as it is. In a restart in place the next process takes it over. */
+  /** For a restart in place. This process may stay for a while, so it frees the running device for the next one. */
   close(): void {
-    // The timer stays set, so that `follow` starts no other.
+    this.#closed = true;
     if (this.#timer !== null) clearTimeout(this.#timer);
+    this.#watchdog.release();
   }
 
   #isAsked(): boolean {

@@ -1,5 +1,5 @@
 /** The files of each service in the daemon's runtime folder. */
-import { rmSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { LeaseholdError } from "../../errors.ts";
 
@@ -26,6 +26,21 @@ export function filesOf(folder: string, name: string): ServiceFiles {
     main: `${path}.main`,
     output: `${path}.output`,
   };
+}
+
+const BOOT_MARK = "@boot-";
+
+/** The file that says in which boot the permits were given, as systemd spells it. A disk keeps them over a boot. */
+export const bootMarkIn = (folder: string): string => join(folder, `${BOOT_MARK}%b`);
+
+/** Withdraws the permits of an earlier boot, and then marks the folder as this boot's (G9). */
+export function markBoot(folder: string): void {
+  const own = BOOT_MARK + readFileSync("/proc/sys/kernel/random/boot_id", "utf8").replace(/[-\n]/g, "");
+  const files = readdirSync(folder);
+  const earlier = files.filter((file) => file.startsWith(BOOT_MARK) && file !== own);
+  const permits = earlier.length === 0 ? [] : files.filter((file) => file.endsWith(".env"));
+  for (const file of [...permits, ...earlier]) rmSync(join(folder, file), { force: true });
+  if (!files.includes(own)) writeFileSync(join(folder, own), "", { mode: 0o600 });
 }
 
 /** Permits one start. The guard, which starts next, removes the permit at the deadline. */

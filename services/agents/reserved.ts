@@ -17,7 +17,7 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Millis } from "../../consensus/core/types.ts";
-import { filesOf, groupOf } from "./files.ts";
+import { bootMarkIn, filesOf, groupOf } from "./files.ts";
 import { hasSystemd, RUNTIME_UNITS, reloadSystemd, type UnitState, unitStates } from "./unit.ts";
 import { behindDaemon } from "./unitorder.ts";
 
@@ -54,6 +54,7 @@ so it runs only where that group runs.
 If Leasehold is gone from this machine, delete it and
 # run: systemctl daemon-reload
 [Unit]
+ConditionPathExists=${bootMarkIn(runtimeDirectory)}
 ConditionPathExists=${permit}
 ${order}[Service]
 Restart=no

@@ -55,7 +55,7 @@ class Node {
         sysrq: () => act("sysrq"),
         arm({ timeout }) {
           act(`arm ${timeout}`);
-          return { feed: () => act("feed"), disarm: () => act("disarm") };
+          return { feed: () => act("feed"), disarm: () => act("disarm"), release: () => act("release") };
         },
       },
     });
@@ -105,6 +105,25 @@ test("F6: the next process waits for the device, and keeps the recorded timeout 
   await node.live(3);
   node.broken = null;
   assert.deepEqual(await node.live(6), ["arm 5000", "feed", "disarm", "arm 60000", "feed"]);
+});
+
+test("F6: a handover frees the running device, and the next process records it as soon as it has a session", async () => {
+  const node = new Node(withWatchdog());
+  await node.live(3);
+  const previous = node.fence;
+  previous.close();
+  previous.follow();
+  assert.deepEqual(await node.live(0), ["release"]);
+  node.replica.session = session("alpha", 2);
+  const next = node.process();
+  next.follow();
+  assert.deepEqual(await node.live(0), []);
+  node.world.open(node.replica.session);
+  next.follow();
+  assert.deepEqual(await node.live(0), ["arm 5000", "feed"]);
+  node.world.entry(...node.proposed.splice(0));
+  assert.equal(node.world.ledger.watchdogs.get(node.replica.session.node)?.incarnation, 2);
+  next.close();
 });
 
 test("F7: a failed stop resets nothing unless the document asks, and status says so", async () => {

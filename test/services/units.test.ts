@@ -259,6 +259,23 @@ test("a reserved unit starts only under its lease, whatever activates it (R15)",
   await machine.run(["sh", "-c", "rm /etc/init.d/asked /etc/rc?.d/S01asked"]);
 });
 
+test("a permit that a disk has kept from an earlier boot starts nothing (G9)", async () => {
+  const driver = newDriver();
+  await driver.ask("reserve", { unit: "demo.service" });
+  await driver.ask("start", { unit: "demo.service" });
+  await machine.run(["cp", "-a", "/run/leasehold-test", "/run/kept"]);
+  await driver.ask("stop");
+  const asAfterPowerCut = `cd /run; rm -r leasehold-test; mv kept leasehold-test; cd leasehold-test; : > group.unit.unit
+    boot=$(tr -d - < /proc/sys/kernel/random/boot_id)
+    for file in $(ls | grep $boot); do mv $file $(echo $file | sed s/$boot/earlier/); done`;
+  await machine.run(["sh", "-ec", asAfterPowerCut]);
+  await machine.run(["systemctl", "start", "demo.service"]);
+  assert.equal(await property("ActiveState"), "inactive", "before the daemon has started");
+  await newDriver().up;
+  await machine.run(["systemctl", "start", "demo.service"]);
+  assert.equal(await property("ActiveState"), "inactive", "and afterwards");
+});
+
 test("every user can read a reservation, as systemd expects of a drop-in", async () => {
   await machine.write("/etc/systemd/system/read.service", ONCE);
   await newDriver().ask("reserve", { unit: "read.service" });

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, rmdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { cgroupMount, isPopulated, removeCgroup } from "../cgroup.ts";
 import { forgetMain } from "../exec.ts";
-import { checkedName, filesOf, forbidStart, forgetStart, type ServiceFiles } from "../files.ts";
+import { checkedName, filesOf, forbidStart, forgetStart, markBoot, type ServiceFiles } from "../files.ts";
 import { ownTurn } from "../spawnqueue.ts";
 import { type UnguardedProcess, unguardedOf } from "../unguarded.ts";
 import { runs, unitStates } from "../unit.ts";
@@ -24,6 +24,7 @@ export class ServicePlaces {
     this.#unitCgroups = recallUnitCgroups(runtimeDirectory);
     // Withdraw old permits, since their guards may be gone. An adopted unit gets a new permit.
     for (const name of this.#unitCgroups.keys()) forbidStart(this.files(name));
+    markBoot(runtimeDirectory);
   }
 
   unitOf(name: string): UnitCgroup | undefined {

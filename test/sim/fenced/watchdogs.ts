@@ -30,6 +30,7 @@ export function fitWatchdog(world: World, node: SimulatedNode, tell: (text: stri
           running = { boot: machine.boot, timeout, by: daemon, fedAt: timeline.now };
           return {
             feed,
+            release: feed,
             disarm() {
               if (daemon.replica.ledger.watchdogs.get(daemon.replica.session.node)?.armed)
                 judge.broken("F6", `${name} disarms a watchdog that is on record`);
