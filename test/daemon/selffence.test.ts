@@ -107,7 +107,7 @@ test("F6: the next process waits for the device, and keeps the recorded timeout 
   assert.deepEqual(await node.live(6), ["arm 5000", "feed", "disarm", "arm 60000", "feed"]);
 });
 
-test("F6: a handover frees the running device, and the next process records it as soon as it has a session", async () => {
+test("F6: a handover frees the device, and the next process records it with its first session", async () => {
   const node = new Node(withWatchdog());
   await node.live(3);
   const previous = node.fence;
