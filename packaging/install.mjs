@@ -111,6 +111,8 @@ function install() {
     if (path === "" || found.dev || found.devOptional || !existsSync(join(source, path))) continue;
     cpSync(join(source, path), join(next, path), { recursive: true, dereference: true });
   }
+  // A restart in place starts this Node.js. The package puts its own there.
+  if (node !== "/usr/lib/leasehold/node") symlinkSync(node, join(next, "node"));
   rmSync(`${program}.old`, { recursive: true, force: true });
   if (existsSync(program)) renameSync(program, `${program}.old`);
   renameSync(next, program);

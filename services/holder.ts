@@ -321,7 +321,9 @@ function takeForeign(holder: Holder, findings: readonly Finding[]): HolderAction
   return news.map(({ group, text }) => ({ type: "note", level: "warn", group, text }));
 }
 
+/** A repeated shutdown tries the releases again that could not commit. */
 function takeShutdown(holder: Holder): HolderAction[] {
+  holder.drained = false;
   if (holder.basis.draining) return [];
   holder.basis = basisWith(holder.basis, { draining: true });
   const held = [...holder.basis.view.leases].filter(([, lease]) => isOurs(holder.basis, lease));

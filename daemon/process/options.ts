@@ -19,7 +19,7 @@ export const daemonProgram = (): Command =>
     .requiredOption("-c, --config <file>", "this node's file")
     .option("--check", "check the configuration and this machine, and exit")
     .option("--withdraw", "remove the addresses that an exited daemon of this node has left, and exit")
-    .option("--stop", "stop this node's daemon in order, wait for its exit, and exit")
+    .option("--stop", "stop this node's daemon in order, and wait for its exit (for its unit)")
     .option("--set-aside", "take floating factory MAC addresses off their interfaces, and exit (at boot)")
     .option("--survey", "print a summary of this node's store as JSON, and exit")
     .option("--recover", "write a forced recovery, and exit (used by `leasehold recover`)")

@@ -114,17 +114,24 @@ export const hasAdopted = (replica: Replica): boolean =>
       state !== "held" || holder?.node !== replica.self || sameSession(holder, replica.session),
   );
 
-/** A pair's node hears no farewell during its gap, and would fire at a peer that has stopped in order (H6). */
+/**
+ * A pair's node hears no farewell during its gap, and would fire at a peer that has stopped in order (H6). Resolves
+ * with true if this node has waited, and can commit its releases again.
+ */
 export async function awaitRestartingPeer(
   loop: Pick<EventLoop, "onChange">,
   replica: Replica,
-): Promise<void> {
+): Promise<boolean> {
   const isAwaited = (): boolean => {
     const { peer, phase } = replica.arbitration;
     // A peer that has failed in its gap stays on record as restarting.
     return peer !== null && (phase === "together" || phase === "apart") && isRestarting(replica.ledger, peer);
   };
-  await changed(loop, RETURN_GRACE_MS, () => !isAwaited());
+  if (!isAwaited() || !(await changed(loop, RETURN_GRACE_MS, () => !isAwaited()))) return false;
+  // This node's own session may have lapsed during the gap.
+  const isValid = (): boolean => replica.validUntil - bootNow() > replica.timing.ttl / 2;
+  for (const end = bootNow() + 3 * replica.timing.ttl; !isValid() && bootNow() < end; ) await sleep(5);
+  return isValid();
 }
 
 const HURRY_MS = 5;

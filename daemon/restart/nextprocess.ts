@@ -4,6 +4,8 @@
  * while it keeps its session alive (H1), and last the groups (G4).
  */
 import { type ChildProcess, fork } from "node:child_process";
+import { existsSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import type { Millis } from "../../consensus/core/types.ts";
 import { FIRST_LEVEL, NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
 import { LeaseholdError } from "../../errors.ts";
@@ -133,6 +135,12 @@ export type NextProcess =
 
 export type ReadyProcess = Extract<NextProcess, { ok: true }>;
 
+/** The package's own Node.js, or the installer's link. A newer one may be in another folder than the running one. */
+const INSTALLED_NODE = fileURLToPath(new URL("../../node", import.meta.url));
+const NODE_IS_GONE =
+  `this daemon's Node.js, ${process.execPath}, has been removed; put it back, ` +
+  "or start the daemon with the new one, as `systemctl restart leaseholdd` does";
+
 /** Starts this same program anew, as installed now, and waits until it is ready to inherit. */
 export async function prepareNextProcess(
   environment: Readonly<Record<string, string>>,
@@ -141,10 +149,12 @@ export async function prepareNextProcess(
     child.kill("SIGKILL");
     return { ok: false, reason };
   };
-  const why = await whyNotUnderstood(process.execPath);
+  const node = [INSTALLED_NODE, process.execPath].find((path) => existsSync(path));
+  if (node === undefined) return { ok: false, reason: NODE_IS_GONE };
+  const why = await whyNotUnderstood(node);
   // Every Node.js reads JSON. Tokens are bigints, which the text format encodes.
   const startedAt = bootNow();
-  const child = spawnPromptly(() => start(environment, why === null ? "advanced" : "json"));
+  const child = spawnPromptly(() => start(node, environment, why === null ? "advanced" : "json"));
   const readiness = await readinessOf(child);
   if (typeof readiness === "string") return refused(`the next incarnation did not come up: ${readiness}`);
   const { speaks = FIRST_LEVEL, text: byText = false } = readiness;
@@ -212,11 +222,13 @@ function exchange(
 }
 
 function start(
+  execPath: string,
   environment: Readonly<Record<string, string>>,
   serialization: "json" | "advanced",
 ): ChildProcess {
   const [, program = "", ...args] = process.argv;
   return fork(program, args, {
+    execPath,
     execArgv: process.execArgv,
     env: { ...process.env, ...environment, [MARK]: BY_TEXT, [PLANNER]: `${process.pid}` },
     stdio: ["ignore", "inherit", "inherit", "ipc"],

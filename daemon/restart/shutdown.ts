@@ -118,7 +118,8 @@ async function shutDown(parts: Shutdown, why: string): Promise<void> {
   log.info(`${why}: stopping this node's groups, in reverse order`);
   // No release commits during the gap of a pair's peer. That gap may also begin during the stops.
   await awaitRestartingPeer(loop, parts.replica);
-  const clean = await drain(parts);
+  const clean =
+    (await drain(parts)) || ((await awaitRestartingPeer(loop, parts.replica)) && (await drain(parts)));
   await parts.selfFence?.leave();
   if (clean) {
     await awaitRestartingPeer(loop, parts.replica);

@@ -70,8 +70,10 @@ test("H6: a peer that is stopped in order during the gap is not switched off", a
 
 test("H6: a holder that is stopped in order during its peer's gap hands its group over without a shot", async () => {
   await cluster.order("alpha", ["move", "web", "alpha"]);
-  const { ended } = await stallReload("beta", 5000);
+  // The holder's own session lapses meanwhile.
+  const { ended } = await stallReload("beta", 2 * cluster.timing.ttl);
   await cluster.end("alpha");
+  assert.equal(cluster.log("alpha", 0).at(-1)?.msg, "everything is stopped and released");
   await ended;
   await until("beta to run web", SETTLED_MS, 100, async () => {
     const web = (await cluster.status("beta"))?.groups[0];

@@ -1,6 +1,6 @@
 /** Reloads from and to the last release, which knows nothing of H2 to H5. The newer process does its part. */
 import assert from "node:assert/strict";
-import { rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, readlinkSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Cluster } from "../lab/cluster.ts";
@@ -87,4 +87,16 @@ test("H5: the last release does not fire at a peer that returns late from its up
   await cluster.reload("beta");
   await cluster.settled(SETTLED_MS);
   assert.deepEqual(cluster.rack.throws, [], cluster.logTails());
+});
+
+test("a reload starts the Node.js that is installed now, also from another folder", async (t) => {
+  const cluster = await Cluster.raise({ profile: "default", patient: true, installed: CHECKOUT });
+  t.after(() => cluster.close());
+  const [disk, node] = [cluster.lab.disk("gamma"), join(cluster.lab.folder, "newer-node")];
+  copyFileSync(process.execPath, node);
+  await run([process.execPath, join(CHECKOUT, "packaging/install.mjs"), "--root", disk, "--node", node], {
+    timeoutMs: SETTLED_MS,
+  });
+  await reloadAndRead(cluster, "gamma");
+  assert.equal(readlinkSync(`/proc/${cluster.pid("gamma")}/exe`), node);
 });
