@@ -14,7 +14,7 @@ import { distanceOf } from "../machine/suspend.ts";
 import type { Sweeper } from "../machine/sweeper.ts";
 import type { MachineThread } from "../machine/thread/handle.ts";
 import type { ServiceManager } from "../process/servicemanager.ts";
-import { drain } from "./drain.ts";
+import { declineGrants, drain } from "./drain.ts";
 import { awaitFreshEcho, awaitOperations, awaitRestartingPeer, shortenLog } from "./handover.ts";
 import {
   type NextProcess,
@@ -116,10 +116,7 @@ function settingsInUse({ file, replica, document, keys }: Shutdown): Settings {
 async function shutDown(parts: Shutdown, why: string): Promise<void> {
   const { loop, log } = parts;
   log.info(`${why}: stopping this node's groups, in reverse order`);
-  // No release commits during the gap of a pair's peer. That gap may also begin during the stops.
-  await awaitRestartingPeer(loop, parts.replica);
-  const clean =
-    (await drain(parts)) || ((await awaitRestartingPeer(loop, parts.replica)) && (await drain(parts)));
+  const clean = await releaseAll(parts);
   await parts.selfFence?.leave();
   if (clean) {
     await awaitRestartingPeer(loop, parts.replica);
@@ -145,6 +142,15 @@ async function shutDown(parts: Shutdown, why: string): Promise<void> {
   parts.gate.close();
   if (clean) parts.sweeper.close();
   process.exit(0);
+}
+
+/** Resolves to whether everything is stopped and released. */
+async function releaseAll(parts: Shutdown): Promise<boolean> {
+  const { loop, replica } = parts;
+  // No release commits during the gap of a pair's peer. That gap may also begin during the stops.
+  await awaitRestartingPeer(loop, replica);
+  const clean = (await drain(parts)) || ((await awaitRestartingPeer(loop, replica)) && (await drain(parts)));
+  return clean && (await declineGrants(loop, replica)) ? await drain(parts) : clean;
 }
 
 /** Closes the store with the commit index in it, so that the next process need not learn that from a leader. */
