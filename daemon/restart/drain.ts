@@ -48,8 +48,9 @@ export function drain({ loop, replica, manager, document }: DrainDeps): Promise<
       const left = releasesLeft();
       idle = left < fewest ? 0 : idle + LOOK_MS;
       fewest = Math.min(fewest, left);
-      if (idle === 0) manager.stopping(patience + CLOSING_MS);
-      else if (idle >= patience) end(false);
+      // At every look, because a reload of systemd forgets the extension.
+      if (idle < patience) manager.stopping(patience - idle + CLOSING_MS);
+      else end(false);
     }, LOOK_MS);
     void loop.drain().then(end);
   });

@@ -182,8 +182,9 @@ async function handOver(
   const { loop, replica, log, bootId, guard } = parts;
   // Read while the loop still watches for a suspend, so that the two watches overlap.
   const clockDistance = distanceOf(bootNow, timerNow);
-  // The service goes on, so its manager hears of no stop.
-  if (stopsFirst) await drain({ ...parts, manager: { stopping: () => {} } });
+  // The service goes on, so its manager hears of a stop only if it has asked for one meanwhile.
+  const stopping = (ms: number): void => (stoppedBy() === null ? undefined : parts.manager.stopping(ms));
+  if (stopsFirst) await drain({ ...parts, manager: { stopping } });
   // All of this happens while heartbeats still go out (H1).
   await shortenLog(loop, replica);
   await awaitOperations(parts.holder);

@@ -65,6 +65,14 @@ test("a stop gives up five seconds after the last release, and asks for no more 
   assert.deepEqual([seen.clean, seen.killedAt], [false, killedAt]);
 });
 
+test("a slow stop asks again for the time that a reload of systemd has forgotten", async (t) => {
+  const { seen, pass } = stopping(t, [{ type: "command", name: "db", stopTimeout: 300_000 }]);
+  await pass(5);
+  seen.killedAt = 120_000;
+  await pass(1);
+  assert.ok(seen.killedAt > 300_000);
+});
+
 test("grants and releases in a circle are no progress", async (t) => {
   const { seen, pass, grant, free } = stopping(t);
   for (let round = 0; round < 4; round++) {
