@@ -364,7 +364,9 @@ const plansOf = ({ levels }: PairFacts) =>
 /** Whether this node should shoot, apart from the turn. It shoots only if it could go solo afterwards. */
 export function judgeShotNow(pair: Pair, facts: PairFacts, now: Millis): Verdict {
   const { self, peer, timing, heard, peerIncarnation, levels } = facts;
-  if (levels.length === 0)
+  const patient = pair.apartSince !== null && now - pair.apartSince < RETURN_GRACE_MS;
+  const returns = facts.restarting && patient;
+  if (levels.length === 0 && !returns)
     return refuse(
       `no device can switch ${peer} off: check that it is down, then confirm that (leasehold fence confirm ${peer})`,
     );
@@ -373,11 +375,9 @@ export function judgeShotNow(pair: Pair, facts: PairFacts, now: Millis): Verdict
   const left = farewellEvidence(farewellOf(facts), now);
   if (left.ok) return refuse(`${peer} has shut down in order, and is not shot for that`);
   if (facts.maintained) return refuse("the cluster is under maintenance, so no node is fenced");
-  const patient = pair.apartSince !== null && now - pair.apartSince < RETURN_GRACE_MS;
   if (heard?.report?.farewell === true && patient)
     return refuse(`${peer} has shut down in order, and gets time to come back: ${left.reason}`);
-  if (facts.restarting && patient)
-    return refuse(`${peer} has announced a restart: it gets time to come back`);
+  if (returns) return refuse(`${peer} has announced a restart: it gets time to come back`);
   const eligible = eligibleNow(pair, facts);
   if (!eligible.ok) return eligible;
   const pingQuorum = takeoverPingQuorum(pair, facts);

@@ -85,7 +85,8 @@ export function commandToWire(c: Command): leasehold.v1.LedgerCommand.$Propertie
       const revision = toUint64(c.revision, "a revision");
       const { guard, reason, unfit = [] } = c;
       const groups = unfit.map(unfitToWire);
-      return { ready: { session: sessionToWire(c.session), revision, guard, reason, unfit: groups } };
+      const ready = { session: sessionToWire(c.session), revision, guard, reason, unfit: groups };
+      return { ready: c.leaving ? { ...ready, leaving: true } : ready };
     }
     case "suspect":
       return { suspect: { session: sessionToWire(c.session), reason: c.reason } };
@@ -198,7 +199,7 @@ export function commandFromWire(wire: leasehold.v1.LedgerCommand): Command {
       return generation === "" ? open : { ...open, generation };
     }
     case "ready": {
-      const { session, revision, guard, reason, unfit } = body(wire.ready);
+      const { session, revision, guard, reason, unfit, leaving } = body(wire.ready);
       const known = fromUint64(revision, "a revision");
       const ready = {
         type: "ready",
@@ -206,6 +207,7 @@ export function commandFromWire(wire: leasehold.v1.LedgerCommand): Command {
         revision: known,
         guard,
         reason,
+        ...(leaving && { leaving }),
       } as const;
       return unfit.length === 0 ? ready : { ...ready, unfit: unfit.map(unfitFromWire) };
     }

@@ -284,6 +284,7 @@ function sessionStateFromWire(wire: leasehold.v1.LedgerStateRecord.SessionState)
           guard: ready.guard,
           reason: ready.reason,
           ...(ready.unfit.length === 0 ? {} : { unfit: ready.unfit.map(unfitFromWire) }),
+          ...(ready.leaving && { leaving: true }),
         }
       : null,
     suspect: suspect

@@ -5,7 +5,7 @@
 
 import type { Millis } from "../consensus/core/types.ts";
 import { CAUSES_FROM, type Cause, causeAt, hasCause, PHRASES } from "../consensus/ledger/causes.ts";
-import { FAILING_FROM } from "../consensus/ledger/levels.ts";
+import { FAILING_FROM, LEAVING_FROM } from "../consensus/ledger/levels.ts";
 import { polledText } from "../consensus/ledger/polled.ts";
 import { acceptedFor, sameUnfit } from "../consensus/ledger/query.ts";
 import { continuesStore } from "../consensus/ledger/stores.ts";
@@ -142,7 +142,8 @@ const isAdoptPending = (context: ReportContext): boolean => context.holder.propo
 export function reportReady(context: ReportContext): HolderAction[] {
   const { basis } = context.holder;
   const record = openRecord(basis.view, basis.session);
-  if (record === null || basis.view.document === null || basis.draining) return [];
+  if (basis.draining) return reportLeaving(context);
+  if (record === null || basis.view.document === null) return [];
   const armed = readiness(context.holder);
   if (armed === null || (isAdoptPending(context) && record.ready === null)) return [];
   // A finding that is not limited to one group makes the node unfit for all (R15).
@@ -166,6 +167,21 @@ export function reportReady(context: ReportContext): HolderAction[] {
   return propose(context, "ready", content, [
     { type: "ready", session: record.id, revision, ...state, ...unfit },
   ]);
+}
+
+/** The Ready that takes a stopping node out of placement, while one is due. It repeats what else is on record. */
+function leavingDue({ view, session }: ServingBasis): Extract<Command, { type: "ready" }> | null {
+  const record = openRecord(view, session);
+  if (view.level < LEAVING_FROM || record?.ready?.revision !== view.revision || record.ready.leaving)
+    return null;
+  return { type: "ready", session: record.id, ...record.ready, reason: "shutting down", leaving: true };
+}
+
+function reportLeaving(context: ReportContext): HolderAction[] {
+  const due = leavingDue(context.holder.basis);
+  if (due !== null) return propose(context, "ready", "leaving", [due]);
+  settled(context.holder.proposals, "ready");
+  return [];
 }
 
 /** Groups with a member here that no lease covers (R15). They keep running, but are not granted again. */
@@ -377,9 +393,10 @@ function releaseOf(
   };
   const record = openRecord(basis.view, basis.session);
   const regranted = basis.draining && holder.drainTokens?.get(group) !== lease.token;
-  if (!regranted || isInherited(basis, lease) || record === null) return [release];
-  // The group was granted again during shutdown, as no other node can take it. Withdrawing the guard in the
-  // same entry ends that loop. The other leases must be released first, or they could be orphaned.
+  if (!regranted || basis.view.level >= LEAVING_FROM) return [release];
+  if (isInherited(basis, lease) || record === null) return [release];
+  // Below that level, a node is granted groups during its shutdown. Withdrawing the guard in the same entry ends
+  // that loop. The other leases must be released first, or they could be orphaned.
   if ((holder.drainTokens?.size ?? 0) > 0) return null;
   const { revision } = basis.view;
   return [{ type: "ready", session: record.id, revision, guard: false, reason: "shutting down" }, release];
@@ -478,7 +495,8 @@ export function isDrained(context: ReportContext): { readonly clean: boolean } |
   if (holder.strays.some((stray) => stray.removing !== null || stray.retryAt < now)) return null;
   const held = [...basis.view.leases.values()].some((lease) => holderHere(holder, lease) !== null);
   const stopped = holder.strays.length === 0 && [...holder.localGroups.values()].every(isStopped);
-  if (!held) return { clean: stopped };
+  // A Grant after the last release would void the farewell of a pair's node.
+  if (!held) return leavingDue(basis) !== null && now < basis.validUntil ? null : { clean: stopped };
   // Without a majority no Release can commit: the leases end by themselves.
   return now >= basis.validUntil || !stopped ? { clean: false } : null;
 }

@@ -260,6 +260,7 @@ export function takerOf(view: LedgerView, spec: GroupSpec): NodeId | null {
       !standby &&
       record.suspect === null &&
       record.ready?.revision === view.revision &&
+      record.ready.leaving !== true &&
       (record.ready.guard || !needsGuard(spec)) &&
       record.ready.unfit?.some(({ group }) => group === spec.name) !== true &&
       failedOn?.has(node) !== true &&

@@ -18,6 +18,8 @@ export interface Readiness {
   readonly guard: boolean;
   readonly reason: string;
   readonly unfit?: readonly Unfit[];
+  /** Its daemon is shutting down, so the session is granted nothing more. */
+  readonly leaving?: true;
 }
 
 /** The recorded evidence that the previous holder has stopped. */
@@ -185,6 +187,7 @@ export type Command =
       readonly guard: boolean;
       readonly reason: string;
       readonly unfit?: readonly Unfit[];
+      readonly leaving?: true;
     }
   | { readonly type: "suspect"; readonly session: SessionId; readonly reason: string }
   | {

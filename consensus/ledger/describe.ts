@@ -71,6 +71,7 @@ export function describe(event: LedgerEvent, ledger: Ledger): string {
         `${event.session.incarnation}.`
       );
     case "readied":
+      if (event.leaving) return `${event.session.node} is shutting down, and takes no more groups.`;
       return (
         `${event.session.node} is ready for revision ${event.revision}, ` +
         `${event.guard ? "its kernel guard armed" : "without a kernel guard"}.`

@@ -48,6 +48,7 @@ export type LedgerEvent =
       readonly session: SessionId;
       readonly revision: number;
       readonly guard: boolean;
+      readonly leaving?: true;
     }
   | {
       readonly type: "suspected";

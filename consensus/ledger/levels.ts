@@ -28,6 +28,9 @@ export const FAILING_FROM = 2;
 /** From this level on, a node reports its standby interfaces. */
 export const POLLED_FROM = 3;
 
+/** From this level on, a Ready may say that its node is shutting down. */
+export const LEAVING_FROM = 4;
+
 /** The lowest level that allows this command. */
 export function levelNeeded(command: Command): number {
   switch (command.type) {
@@ -53,6 +56,7 @@ export function levelNeeded(command: Command): number {
     case "cards":
       return command.cards.some(({ polled }) => polled !== undefined) ? POLLED_FROM : FIRST_LEVEL;
     case "ready":
+      if (command.leaving) return LEAVING_FROM;
       return command.unfit?.some(({ cause }) => cause !== undefined) ? CAUSES_FROM : FIRST_LEVEL;
     case "release":
       return command.cause === undefined ? FIRST_LEVEL : CAUSES_FROM;

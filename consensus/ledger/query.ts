@@ -171,6 +171,7 @@ export const sameUnfit = (a: readonly Unfit[], b: readonly Unfit[]): boolean =>
 export function unreadiness(ledger: Ledger, record: SessionRecord, spec: GroupSpec): string | null {
   const because = record.ready?.reason ? ` (${record.ready.reason})` : "";
   if (record.ready === null) return `has not said that it is ready for revision ${ledger.revision}`;
+  if (record.ready.leaving) return "is shutting down";
   if (record.ready.revision !== ledger.revision) {
     return `is ready for revision ${record.ready.revision}, not yet for ${ledger.revision}`;
   }

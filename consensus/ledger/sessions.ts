@@ -105,13 +105,15 @@ export function ready(ledger: Ledger, command: CommandOf<"ready">): LedgerEvent[
   }
   const { revision, guard, reason, unfit = [] } = command;
   const known = record.ready;
+  if (known?.leaving) return refuse(command, "duplicate", `${record.id.node} is shutting down.`);
+  const leaving = command.leaving && { leaving: command.leaving };
   const same =
     known !== null && known.revision === revision && known.guard === guard && known.reason === reason;
-  if (same && sameUnfit(known.unfit ?? [], unfit)) {
+  if (same && !leaving && sameUnfit(known.unfit ?? [], unfit)) {
     return refuse(command, "duplicate", `${record.id.node} has said so already.`);
   }
   const said = unfit.length === 0 ? {} : { unfit };
-  putSession(ledger, { ...record, ready: { revision, guard, reason, ...said } });
+  putSession(ledger, { ...record, ready: { revision, guard, reason, ...said, ...leaving } });
   for (const lease of heldBy(ledger, record.id)) {
     // The holder knows this revision, so its accepted proofs apply from here on (N10).
     const spec = groupSpecOf(ledger, lease.group);
@@ -123,7 +125,7 @@ export function ready(ledger: Ledger, command: CommandOf<"ready">): LedgerEvent[
       putLease(ledger, { ...lease, heir: { ...heir, accepts: spec.accepts } });
   }
   forgetTimings(ledger);
-  return [{ type: "readied", session: record.id, revision, guard }];
+  return [{ type: "readied", session: record.id, revision, guard, ...leaving }];
 }
 
 export function suspect(ledger: Ledger, at: EntryPosition, command: CommandOf<"suspect">): LedgerEvent[] {

@@ -1,8 +1,6 @@
 /** Waits for a stopping daemon to release its groups, for as long as the releases make progress. */
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
-import { currentSession } from "../../consensus/ledger/query.ts";
 import { type ClusterDocument, type Lease, servicesOf } from "../../consensus/ledger/types.ts";
-import type { Replica } from "../../consensus/replica.ts";
 import type { EventLoop } from "../loop.ts";
 import type { ServiceManager } from "../process/servicemanager.ts";
 
@@ -53,26 +51,6 @@ export function drain({ loop, replica, manager, document }: DrainDeps): Promise<
       else end(false);
     }, LOOK_MS);
     void loop.drain().then(end);
-  });
-}
-
-/**
- * Takes a node of a pair out of placement while a group waits for a holder. A Grant after the last release would void
- * its farewell. Resolves with true if it has proposed that, and a Grant may have come just before.
- */
-export function declineGrants(loop: Pick<EventLoop, "propose">, replica: Replica): Promise<boolean> {
-  const { ledger, self, session, arbitration, timing } = replica;
-  const ready = currentSession(ledger, self)?.ready;
-  const mayBeGranted = [...ledger.leases.values()].some(
-    ({ state, holder }) => state !== "held" || holder?.node === self,
-  );
-  if (arbitration.peer === null || ready?.guard !== true || !mayBeGranted) return Promise.resolve(false);
-  return new Promise((resolve) => {
-    setTimeout(resolve, timing.ttl, true);
-    const { revision } = ready;
-    loop.propose([{ type: "ready", session, revision, guard: false, reason: "shutting down" }], () =>
-      resolve(true),
-    );
   });
 }
 

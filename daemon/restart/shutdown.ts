@@ -14,7 +14,7 @@ import { distanceOf } from "../machine/suspend.ts";
 import type { Sweeper } from "../machine/sweeper.ts";
 import type { MachineThread } from "../machine/thread/handle.ts";
 import type { ServiceManager } from "../process/servicemanager.ts";
-import { declineGrants, drain } from "./drain.ts";
+import { drain } from "./drain.ts";
 import { awaitFreshEcho, awaitOperations, awaitRestartingPeer, shortenLog } from "./handover.ts";
 import {
   type NextProcess,
@@ -149,8 +149,7 @@ async function releaseAll(parts: Shutdown): Promise<boolean> {
   const { loop, replica } = parts;
   // No release commits during the gap of a pair's peer. That gap may also begin during the stops.
   await awaitRestartingPeer(loop, replica);
-  const clean = (await drain(parts)) || ((await awaitRestartingPeer(loop, replica)) && (await drain(parts)));
-  return clean && (await declineGrants(loop, replica)) ? await drain(parts) : clean;
+  return (await drain(parts)) || ((await awaitRestartingPeer(loop, replica)) && (await drain(parts)));
 }
 
 /** Closes the store with the commit index in it, so that the next process need not learn that from a leader. */

@@ -2726,6 +2726,9 @@ export namespace leasehold {
                 /** Ready unfit. */
                 unfit: leasehold.v1.LedgerUnfit[];
 
+                /** Ready leaving. */
+                leaving: boolean;
+
                 /**
                  * Creates a new Ready instance using the specified properties.
                  * @param [properties] Properties to set
@@ -2793,6 +2796,9 @@ export namespace leasehold {
 
                     /** Ready unfit */
                     unfit?: leasehold.v1.LedgerUnfit.$Properties[];
+
+                    /** Ready leaving */
+                    leaving?: boolean;
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];
@@ -9037,6 +9043,9 @@ export namespace leasehold {
                 /** Readiness unfit. */
                 unfit: leasehold.v1.LedgerUnfit[];
 
+                /** Readiness leaving. */
+                leaving: boolean;
+
                 /**
                  * Creates a new Readiness instance using the specified properties.
                  * @param [properties] Properties to set
@@ -9101,6 +9110,9 @@ export namespace leasehold {
 
                     /** Readiness unfit */
                     unfit?: leasehold.v1.LedgerUnfit.$Properties[];
+
+                    /** Readiness leaving */
+                    leaving?: boolean;
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

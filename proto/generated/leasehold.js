@@ -7771,6 +7771,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {boolean} [guard] Ready guard
                  * @property {string} [reason] Ready reason
                  * @property {Array.<leasehold.v1.LedgerUnfit.$Properties>} [unfit] Ready unfit
+                 * @property {boolean} [leaving] Ready leaving
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
 
@@ -7844,6 +7845,14 @@ export const leasehold = $root.leasehold = (() => {
                 Ready.prototype.unfit = $util.emptyArray;
 
                 /**
+                 * Ready leaving.
+                 * @member {boolean} leaving
+                 * @memberof leasehold.v1.LedgerCommand.Ready
+                 * @instance
+                 */
+                Ready.prototype.leaving = false;
+
+                /**
                  * Creates a new Ready instance using the specified properties.
                  * @function create
                  * @memberof leasehold.v1.LedgerCommand.Ready
@@ -7886,6 +7895,8 @@ export const leasehold = $root.leasehold = (() => {
                     if (message.unfit != null && message.unfit.length)
                         for (let i = 0; i < message.unfit.length; ++i)
                             $root.leasehold.v1.LedgerUnfit.encode(message.unfit[i], writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+                    if (message.leaving != null && $Object.hasOwnProperty.call(message, "leaving") && message.leaving !== false)
+                        writer.uint32(/* id 6, wireType 0 =*/48).bool(message.leaving);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -7971,6 +7982,15 @@ export const leasehold = $root.leasehold = (() => {
                                 message.unfit.push($root.leasehold.v1.LedgerUnfit.decode(reader, reader.size(), $undefined, _depth + 1));
                                 continue;
                             }
+                        case 6: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.leaving = value;
+                                else
+                                    delete message.leaving;
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -8037,6 +8057,9 @@ export const leasehold = $root.leasehold = (() => {
                             message.unfit[i] = $root.leasehold.v1.LedgerUnfit.fromObject(object.unfit[i], _depth + 1);
                         }
                     }
+                    if (object.leaving != null)
+                        if (object.leaving)
+                            message.leaving = $Boolean(object.leaving);
                     return message;
                 };
 
@@ -8068,6 +8091,7 @@ export const leasehold = $root.leasehold = (() => {
                             object.revision = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
                         object.guard = false;
                         object.reason = "";
+                        object.leaving = false;
                     }
                     if (message.session != null && $Object.hasOwnProperty.call(message, "session"))
                         object.session = $root.leasehold.v1.LedgerSession.toObject(message.session, options, _depth + 1);
@@ -8087,6 +8111,8 @@ export const leasehold = $root.leasehold = (() => {
                         for (let j = 0; j < message.unfit.length; ++j)
                             object.unfit[j] = $root.leasehold.v1.LedgerUnfit.toObject(message.unfit[j], options, _depth + 1);
                     }
+                    if (message.leaving != null && $Object.hasOwnProperty.call(message, "leaving"))
+                        object.leaving = message.leaving;
                     return object;
                 };
 
@@ -26594,6 +26620,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {boolean} [guard] Readiness guard
                  * @property {string} [reason] Readiness reason
                  * @property {Array.<leasehold.v1.LedgerUnfit.$Properties>} [unfit] Readiness unfit
+                 * @property {boolean} [leaving] Readiness leaving
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
 
@@ -26659,6 +26686,14 @@ export const leasehold = $root.leasehold = (() => {
                 Readiness.prototype.unfit = $util.emptyArray;
 
                 /**
+                 * Readiness leaving.
+                 * @member {boolean} leaving
+                 * @memberof leasehold.v1.LedgerStateRecord.Readiness
+                 * @instance
+                 */
+                Readiness.prototype.leaving = false;
+
+                /**
                  * Creates a new Readiness instance using the specified properties.
                  * @function create
                  * @memberof leasehold.v1.LedgerStateRecord.Readiness
@@ -26699,6 +26734,8 @@ export const leasehold = $root.leasehold = (() => {
                     if (message.unfit != null && message.unfit.length)
                         for (let i = 0; i < message.unfit.length; ++i)
                             $root.leasehold.v1.LedgerUnfit.encode(message.unfit[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
+                    if (message.leaving != null && $Object.hasOwnProperty.call(message, "leaving") && message.leaving !== false)
+                        writer.uint32(/* id 5, wireType 0 =*/40).bool(message.leaving);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -26778,6 +26815,15 @@ export const leasehold = $root.leasehold = (() => {
                                 message.unfit.push($root.leasehold.v1.LedgerUnfit.decode(reader, reader.size(), $undefined, _depth + 1));
                                 continue;
                             }
+                        case 5: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.leaving = value;
+                                else
+                                    delete message.leaving;
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -26839,6 +26885,9 @@ export const leasehold = $root.leasehold = (() => {
                             message.unfit[i] = $root.leasehold.v1.LedgerUnfit.fromObject(object.unfit[i], _depth + 1);
                         }
                     }
+                    if (object.leaving != null)
+                        if (object.leaving)
+                            message.leaving = $Boolean(object.leaving);
                     return message;
                 };
 
@@ -26869,6 +26918,7 @@ export const leasehold = $root.leasehold = (() => {
                             object.revision = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
                         object.guard = false;
                         object.reason = "";
+                        object.leaving = false;
                     }
                     if (message.revision != null && $Object.hasOwnProperty.call(message, "revision"))
                         if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
@@ -26886,6 +26936,8 @@ export const leasehold = $root.leasehold = (() => {
                         for (let j = 0; j < message.unfit.length; ++j)
                             object.unfit[j] = $root.leasehold.v1.LedgerUnfit.toObject(message.unfit[j], options, _depth + 1);
                     }
+                    if (message.leaving != null && $Object.hasOwnProperty.call(message, "leaving"))
+                        object.leaving = message.leaving;
                     return object;
                 };
 

@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import type { Command } from "../../consensus/ledger/types.ts";
-import { type DrainDeps, declineGrants, drain } from "../../daemon/restart/drain.ts";
-import { alpha, beta, heldWorld, session, type World } from "../ledger/world.ts";
+import { type DrainDeps, drain } from "../../daemon/restart/drain.ts";
 
 const GROUPS = 20;
 
@@ -91,21 +89,4 @@ test("a stop without any release waits for the slowest group", async (t) => {
   assert.equal(seen.clean, null);
   await pass(1);
   assert.equal(seen.clean, false);
-});
-
-function decline(world: World, peer: string | null): Promise<boolean> {
-  const propose = (commands: Command[], done: () => void): void => {
-    world.entry(...commands);
-    done();
-  };
-  const replica = { ledger: world.ledger, self: alpha, session: session("alpha"), timing: { ttl: 1 } };
-  return declineGrants({ propose } as never, { ...replica, arbitration: { peer } } as never);
-}
-
-test("H6: a pair's node is granted nothing between its last release and its farewell", async () => {
-  const world = heldWorld();
-  world.release(session("alpha"));
-  assert.equal(await decline(world, null), false, "a larger cluster needs no farewell");
-  assert.equal(await decline(world, beta), true);
-  assert.throws(() => world.give(session("alpha")), /not-ready|guard/);
 });

@@ -214,7 +214,29 @@ test("shutdown stops in reverse, releases, and says drained", () => {
   assert.equal(world.drained, true);
 });
 
-test("a group that comes back during the shutdown goes back untouched, and does not come again", () => {
+test("a stopping node leaves placement at once, and gives a late grant back before its slow stop ends", () => {
+  const world = serving(spec("web"), spec("db"));
+  world.commit({ type: "raise-level", to: 4, by: "" });
+  world.ending = (action) =>
+    action.type === "stop-service" && action.group !== "web" ? "later" : { ok: true, detail: "" };
+  world.commits = false;
+  world.feed({ type: "shutdown" });
+  const { token, holder } = world.ledger.leases.get(WEB)!;
+  world.commit({ type: "release", group: WEB, session: holder!, token, failed: false, evidence: "" });
+  world.grant("web");
+  const late = world.ledger.leases.get(WEB)?.token;
+  assert.notEqual(late, token);
+  world.commits = true;
+  world.pass(2 * TTL);
+  assert.equal(world.ledger.leases.get(WEB)?.state, "vacant");
+  world.grant("web");
+  assert.equal(world.ledger.leases.get(WEB)?.token, late, "no further grant");
+  world.finish();
+  world.pass(10);
+  assert.equal(world.drained, true);
+});
+
+test("below level 4, a group that comes back during the shutdown goes back untouched, and only once", () => {
   const world = serving(spec("web"), spec("db"));
   world.ending = (action) =>
     action.type === "stop-service" && action.group !== "web" ? "later" : { ok: true, detail: "" };

@@ -124,6 +124,7 @@ export const commands: {
       guard: fc.boolean(),
       reason: text,
       unfit: fc.array(unfit, { minLength: 1, maxLength: 3 }),
+      leaving: fc.constant(true as const),
     }),
   ),
   suspect: record({ type: fc.constant("suspect"), session: anySession, reason: text }),
