@@ -101,6 +101,9 @@ export class Replica {
   /**
    * For the last write before a stop. Otherwise the commit index reaches the disk only with the next entry.
    */
+  get lastIndex(): LogIndex {
+    return this.core.lastIndex;
+  }
   get hardState(): HardState {
     return this.core.hardState;
   }

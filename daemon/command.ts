@@ -122,7 +122,7 @@ async function run(file: NodeFile): Promise<void> {
   if (takesOver) {
     closeInheritedFiles();
     checkFolders(file, process.ppid);
-    checkRoom(file);
+    await checkRoom(file);
     checkInterfaces(file);
     await checkSettings(file, identity, previousSettings());
   }

@@ -15,6 +15,8 @@ export interface OwnWatchdogFacts {
   /** The session's deadline by the voters' echoes, without jeopardy. */
   readonly confirmedUntil: Millis;
   readonly armed: Armed | null;
+  /** What the previous process has left running, until this one has the device. */
+  readonly inherited?: Armed | null;
   /** The device could not be armed, and not just because the previous process still has it. */
   readonly unusable: boolean;
   /** The daemon shuts down. */
@@ -31,7 +33,7 @@ export type WatchdogAct =
 export const wantedWatchdog = (ledger: Ledger, node: SessionId["node"]): WatchdogSpec | null =>
   ledger.maintained.has(null) ? null : (nodeSpecOf(ledger, node)?.watchdog ?? null);
 
-const isSame = (a: WatchdogSpec, b: WatchdogSpec | null): boolean =>
+export const isSame = (a: WatchdogSpec, b: WatchdogSpec | null): boolean =>
   a.device === b?.device && a.timeout === b.timeout && a.software === b.software;
 
 /** Returns the acts that are due, in order. Call it several times within a timeout. */
@@ -54,6 +56,8 @@ export function considerWatchdog(facts: OwnWatchdogFacts, now: Millis): Watchdog
   });
   if (armed === null) {
     if (facts.unusable && recorded !== null) return [put(null)];
+    // Its record may have ended since. Only a process that has the device can disarm it.
+    if (recorded === null && facts.inherited) return [{ type: "arm", armed: facts.inherited }];
     // The previous process may have left it running, and the others wait by its timeout (F6).
     const spec = recorded ?? wanted;
     return spec === null ? [] : [{ type: "arm", armed: { spec, after: replaces } }];

@@ -165,7 +165,10 @@ export function serviceReturned(local: LocalGroup, name: string): HolderAction[]
 export function threadReplaced(local: LocalGroup): void {
   for (const member of local.members) {
     if (isAddress(member)) member.announced = NOT_ANNOUNCED;
-    else if (member.resource.presence === "present") member.resource.presence = "left";
+    else if (member.resource.presence === "present") {
+      member.resource.presence = "left";
+      member.handed = true;
+    }
   }
 }
 

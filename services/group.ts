@@ -206,7 +206,9 @@ function startMembers(local: LocalGroup, goal: Serve, context: GroupContext): Ho
         if (next !== null) actions.push(next);
       }
     } else {
-      if (!up && below && member.spec !== null && context.guarded) {
+      // The old guards of a handover all end at one time, so their services do not wait for each other (G4).
+      const isDue = below || (member.handed && member.resource.presence === "left");
+      if (!up && isDue && member.spec !== null && context.guarded) {
         actions.push(...run(local, member as LocalService, context));
       }
       serviceBelow &&= up;

@@ -159,6 +159,8 @@ export function describe(event: LedgerEvent, ledger: Ledger): string {
         ? `${what} is under maintenance, by ${event.by}: it is watched and not touched.`
         : `The maintenance of ${event.group ?? "every group"} is over, by ${event.by}.`;
     }
+    case "restart-withdrawn":
+      return `The daemon of ${event.node} does not restart after all.`;
     case "restart-wanted":
       return (
         `The daemon of ${event.node} is to restart and keep what it holds, ` +

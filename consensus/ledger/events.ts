@@ -158,6 +158,7 @@ export type LedgerEvent =
       readonly lost: readonly NodeId[];
       readonly by: string;
     }
+  | { readonly type: "restart-withdrawn"; readonly node: NodeId }
   | { readonly type: "watchdog-recorded"; readonly node: NodeId; readonly timeout: number | null }
   | { readonly type: "readmitted"; readonly node: NodeId; readonly generation: string; readonly by: string }
   | { readonly type: "level-raised"; readonly level: number; readonly by: string }

@@ -72,12 +72,19 @@ export function maintain(ledger: Ledger, command: CommandOf<"maintain">): Ledger
 }
 
 /** The event names the session that must hand over, so that replaying the log causes no second restart. */
+/** From this level on, a Restart without a request withdraws the one on record (H5). */
+export const WITHDRAWAL_FROM = 4;
+
 export function restart(ledger: Ledger, command: CommandOf<"restart">): LedgerEvent[] {
   const { node, requestId, by } = command;
   if (nodeSpecOf(ledger, node) === null) {
     return refuse(command, "unknown-node", `${node} is not a node of revision ${ledger.revision}.`);
   }
   const known = ledger.restarts.get(node);
+  if (requestId === "" && ledger.level >= WITHDRAWAL_FROM) {
+    if (!ledger.restarts.delete(node)) return refuse(command, "duplicate", `${node} is not restarting.`);
+    return [{ type: "restart-withdrawn", node }];
+  }
   if (known?.requestId === requestId) {
     return refuse(
       command,

@@ -142,6 +142,8 @@ export function reservationsOf({ nodes, groups }: ClusterDocument, self: string)
 }
 
 export interface PatrolOptions {
+  /** The findings of the previous process. The start then waits for no scan, which may wait for systemd. */
+  readonly known?: readonly Finding[];
   readonly document: () => ClusterDocument;
   readonly sources: ForeignSources;
   /** Calls back after anything of the node has changed; returns how to stop. */
@@ -159,7 +161,9 @@ const RETRY_MS = 10_000;
 
 /** Scans before anything is started, when the document changes, and periodically while there are findings. */
 export async function startPatrol(options: PatrolOptions): Promise<{ close(): void }> {
-  let last = "";
+  const textOf = (findings: readonly Finding[]): string =>
+    findings.map(({ group, text }) => `${group} ${text}`).join("\n");
+  let last = textOf(options.known ?? []);
   let seen: ClusterDocument | null = null;
   let scanning = false;
   let closed = false;
@@ -179,7 +183,7 @@ export async function startPatrol(options: PatrolOptions): Promise<{ close(): vo
       if (closed) return;
       const findings = blockAndReport(foreign, options.bar);
       seen = document;
-      const now = findings.map(({ group, text }) => `${group} ${text}`).join("\n");
+      const now = textOf(findings);
       if (now === last) return;
       last = now;
       options.found(findings);
@@ -192,7 +196,8 @@ export async function startPatrol(options: PatrolOptions): Promise<{ close(): vo
     void scan().catch(() => {
       seen = null;
     });
-  await scan();
+  if (options.known === undefined) await scan();
+  else rescan();
   const stop = options.onChange(() => {
     if (options.document() !== seen) rescan();
   });

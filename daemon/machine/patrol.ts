@@ -52,12 +52,13 @@ export async function patrol(
   watched: () => Iterable<string>,
   loop: EventLoop,
   log: Logger,
+  inherited?: readonly Finding[],
 ): Promise<{ close(): void }> {
   const interfaces = allInterfaceNames(file.cards);
   const block = createAddressBlock(file.node, interfaces, file.guard);
   // An earlier daemon may have left a block.
   let mayBlock = true;
-  let found: readonly Finding[] = [];
+  let found: readonly Finding[] = inherited ?? [];
   let outside: readonly Finding[] = [];
   const report = (): void =>
     loop.toHolder({
@@ -81,6 +82,7 @@ export async function patrol(
   thread.onRestart(() => reserve(document()));
   const patrolling = await startPatrol({
     document,
+    ...(inherited && { known: inherited }),
     sources: {
       unitStates: (units) => thread.call("unitStates", units),
       ourUnits: () => thread.call("units"),
@@ -119,6 +121,7 @@ export async function patrol(
       report();
     },
   });
+  if (inherited !== undefined) report();
   const outsiders = watchUnguarded({ outsiders: () => thread.call("outsiders") }, (findings) => {
     outside = findings;
     report();

@@ -2,6 +2,7 @@
 import type { Logger } from "pino";
 import type { NodeFile } from "../../configuration/node.ts";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
+import { WITHDRAWAL_FROM } from "../../consensus/ledger/operations.ts";
 import { timingsInUse } from "../../consensus/ledger/query.ts";
 import { type GroupName, groupName, type Ledger } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
@@ -74,7 +75,7 @@ function waits(self: NodeId, cost: string): RestartStep {
 export async function depart(deps: DepartureDeps, departure: Departure): Promise<RestartStep> {
   const { replica, holder } = deps;
   const { ending } = departure;
-  checkRoom(deps.file);
+  await checkRoom(deps.file);
   await takeTurn(departure);
   await awaitCompletion(() => isCompleting(holder));
   if (ending.signal.aborted) return toldToStop(replica.self);
@@ -130,6 +131,8 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
       await moveAway(deps, departure, plan.moves, facts, stayed);
       continue;
     }
+    const early = next.whyUnfit(replica.levelInLog);
+    if (early !== null) return failed(self, early);
     // The other nodes hold their fire for a restart that is in the log (H5).
     const { requestId, by } = requests[0]!;
     const announcement = { type: "restart", node: self, requestId, by } as const;
@@ -141,7 +144,11 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
     if (ending.signal.aborted) return toldToStop(self);
     // This is the last point at which the restart can be abandoned.
     const unfit = next.whyUnfit(replica.levelInLog);
-    if (unfit !== null) return failed(self, unfit);
+    if (unfit !== null) {
+      if (replica.ledger.level >= WITHDRAWAL_FROM)
+        await commitSoon(proposer, { ...announcement, requestId: "" });
+      return failed(self, unfit);
+    }
     if (hasCost(plan)) say(going("handing-over", describeCost(plan, facts)), "warn");
     say(going("handing-over", `${self} is handing over to its next daemon`));
     const stopped = plan.stops ? plan.stuck.map(({ group }) => group) : [];

@@ -20,19 +20,21 @@ export interface Measures {
   readonly members: number;
   readonly groups: number;
   readonly served: number;
+  /** The served members that need a new service guard. */
+  readonly services: number;
 }
 
 /** The record of the start on the disk, the Open and the Adopt. */
 const COMMITS = 3;
 /** The work of a handover, in rehearsals. */
-const WORK = { fixed: 2.5, store: 1.5, member: 0.0003, served: 0.0016, group: 0.011 };
+const WORK = { fixed: 2.5, store: 1.5, member: 0.0003, served: 0.0016, group: 0.011, service: 0.25 };
 /** An older release runs its code for the first time in the gap. */
 const REHEARSALS_PER_LOADING = 0.05;
 
 export function expectedGap(measures: Measures): Millis {
-  const { loading, rehearsal, opensAhead, commit, election, members, groups, served } = measures;
+  const { loading, rehearsal, opensAhead, commit, election, members, groups, served, services } = measures;
   const size = WORK.member * members + WORK.group * groups + WORK.served * served;
-  const work = WORK.fixed + size + (opensAhead ? 0 : WORK.store + size);
+  const work = WORK.fixed + size + WORK.service * services + (opensAhead ? 0 : WORK.store + size);
   return work * (rehearsal ?? REHEARSALS_PER_LOADING * loading) + COMMITS * commit + election;
 }
 
@@ -42,14 +44,15 @@ export const expectedWithoutApi = (gap: Millis, opensAhead: boolean): Millis => 
 export function sizeOf(
   { document, leases }: Ledger,
   self: NodeId,
-): Pick<Measures, "members" | "groups" | "served"> {
-  const size = { members: 0, groups: 0, served: 0 };
+): Pick<Measures, "members" | "groups" | "served" | "services"> {
+  const size = { members: 0, groups: 0, served: 0, services: 0 };
   for (const { name, members } of document?.groups ?? []) {
     const lease = leases.get(name);
     size.members += members.length;
     if (lease?.state !== "held" || lease.holder?.node !== self) continue;
     size.groups += 1;
     size.served += members.length;
+    size.services += members.filter(({ type }) => type !== "address").length;
   }
   return size;
 }

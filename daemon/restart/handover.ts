@@ -114,6 +114,26 @@ export const hasAdopted = (replica: Replica): boolean =>
       state !== "held" || holder?.node !== replica.self || sameSession(holder, replica.session),
   );
 
+/** A peer that has used up its time gets no more from the same shutdown. */
+const waitedInVain = new WeakSet<Replica>();
+
+function isPeerRestarting(replica: Replica): boolean {
+  const { peer, phase } = replica.arbitration;
+  if (peer === null || waitedInVain.has(replica)) return false;
+  // A peer that has failed in its gap stays on record as restarting.
+  return (phase === "together" || phase === "apart") && isRestarting(replica.ledger, peer);
+}
+
+/** Whether a pair's peer would hear a farewell now, and accept it. An unapplied entry may be a Restart or a Grant. */
+export function farewellCounts(replica: Replica): boolean {
+  const { arbitration, ledger, self, lastIndex } = replica;
+  if (arbitration.phase !== "together") return !isPeerRestarting(replica);
+  const holds = [...ledger.leases.values()].some(
+    ({ state, holder }) => state === "held" && holder?.node === self,
+  );
+  return !holds && ledger.applied === lastIndex && !isPeerRestarting(replica);
+}
+
 /**
  * A pair's node hears no farewell during its gap, and would fire at a peer that has stopped in order (H6). Resolves
  * with true if this node has waited, and can commit its releases again.
@@ -122,12 +142,11 @@ export async function awaitRestartingPeer(
   loop: Pick<EventLoop, "onChange">,
   replica: Replica,
 ): Promise<boolean> {
-  const isAwaited = (): boolean => {
-    const { peer, phase } = replica.arbitration;
-    // A peer that has failed in its gap stays on record as restarting.
-    return peer !== null && (phase === "together" || phase === "apart") && isRestarting(replica.ledger, peer);
-  };
-  if (!isAwaited() || !(await changed(loop, RETURN_GRACE_MS, () => !isAwaited()))) return false;
+  if (!isPeerRestarting(replica)) return false;
+  if (!(await changed(loop, RETURN_GRACE_MS, () => !isPeerRestarting(replica)))) {
+    waitedInVain.add(replica);
+    return false;
+  }
   // This node's own session may have lapsed during the gap.
   const isValid = (): boolean => replica.validUntil - bootNow() > replica.timing.ttl / 2;
   for (const end = bootNow() + 3 * replica.timing.ttl; !isValid() && bootNow() < end; ) await sleep(5);

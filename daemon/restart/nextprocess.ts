@@ -10,10 +10,11 @@ import type { Millis } from "../../consensus/core/types.ts";
 import { FIRST_LEVEL, NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
 import { LeaseholdError } from "../../errors.ts";
 import type { PairHandover } from "../../fencing/pair-handover.ts";
+import type { Armed } from "../../fencing/watchdog.ts";
 import type { GuardCheck } from "../../network/gate.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
 import { spawnPromptly } from "../../network/kernel/priority.ts";
-import type { HandedOver } from "../../services/types.ts";
+import type { Finding, HandedOver } from "../../services/types.ts";
 import type { RestartRequest, RestartStep } from "../operations/restart.ts";
 import type { Away } from "./detour.ts";
 import { fromText, toText, whyNotUnderstood } from "./handovertext.ts";
@@ -35,6 +36,12 @@ export interface Inheritance {
   readonly pair?: PairHandover | null;
   /** Shows the next process a suspend during the gap (T1). Absent in 0.5.0 and before. */
   readonly clockDistance?: Millis;
+  /** The deadline that all service guards have at least. Absent in 0.5.0 and before. */
+  readonly guardedUntil?: Millis;
+  /** What keeps groups from this machine (R15). It counts until the next scan. Absent in 0.5.0 and before. */
+  readonly findings?: readonly Finding[];
+  /** The watchdog that was left running. It may be off the record by now (F6). Absent in 0.5.0 and before. */
+  readonly watchdog?: Armed | null;
 }
 
 /** What the next process needs to finish the restart. */

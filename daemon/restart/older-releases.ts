@@ -102,7 +102,8 @@ async function giveWay(
   const { node: self, groups } = status;
   const held = groups.filter(({ holder }) => holder === self);
   const membersOf = (of: typeof groups): number => of.reduce((sum, { parts }) => sum + parts.length, 0);
-  const size = { members: membersOf(groups), groups: held.length, served: membersOf(held) };
+  const services = held.flatMap(({ parts }) => parts).filter(({ type }) => type !== "address").length;
+  const size = { members: membersOf(groups), groups: held.length, served: membersOf(held), services };
   const expected = expectedGap({ ...measures, ...size, loading: 0, election: 0, opensAhead: false });
   const away: Away[] = [];
   const unfinished = { ...UNPLANNED, away, expected };

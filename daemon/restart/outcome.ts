@@ -1,10 +1,13 @@
 /** Finds out, in the next process, what a restart has cost. */
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger } from "pino";
+import type { Millis } from "../../consensus/core/types.ts";
 import { currentSession, maintainedBy } from "../../consensus/ledger/query.ts";
 import { groupName, sameSession } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
 import type { Holder } from "../../services/holder.ts";
+import { isService, type LocalMember } from "../../services/member.ts";
 import type { EventLoop } from "../loop.ts";
 import { list } from "../operations/names.ts";
 import { done, undone, whereNow } from "../operations/requests.ts";
@@ -44,11 +47,15 @@ export function watchArrival(deps: ArrivalDeps, inherited: Inheritance): Arrival
     const keptOpen = holding.gateDies === null || holder.gating.openings === 0;
     return adopted && bootNow() < deadline && keptOpen;
   });
+  const lateServices = awaitGuards(
+    holder,
+    inherited.guardedUntil ?? holding.validUntil - replica.timing.ttl / 10,
+  );
   return {
     unfinished,
     outcome: async () => {
       const isInTime = await inTime;
-      const late = isInTime ? [] : holding.groups.map(({ spec }) => spec.name);
+      const late = isInTime ? await lateServices : holding.groups.map(({ spec }) => spec.name);
       const interrupted = [...new Set([...unfinished.lapsed, ...late])];
       const awaited = [...interrupted, ...unfinished.stopped];
       const isSettled = (): boolean =>
@@ -59,6 +66,22 @@ export function watchArrival(deps: ArrivalDeps, inherited: Inheritance): Arrival
       return describeOutcome(replica, interrupted, unfinished);
     },
   };
+}
+
+const LOOK_MS = 10;
+
+/** Resolves with the groups that have a service whose old guard has fired before a new one replaced it. */
+async function awaitGuards({ localGroups }: Holder, guardedUntil: Millis): Promise<string[]> {
+  const isWaiting = (member: LocalMember): boolean =>
+    isService(member) && member.handed && member.resource.presence !== "present";
+  const waiting = new Set([...localGroups.values()].flatMap((local) => local.members.filter(isWaiting)));
+  while (waiting.size > 0 && bootNow() < guardedUntil) {
+    await sleep(LOOK_MS);
+    for (const member of waiting) if (member.resource.presence === "present") waiting.delete(member);
+  }
+  return [...localGroups.values()].flatMap(({ name, members }) =>
+    members.some((each) => waiting.has(each)) ? [name] : [],
+  );
 }
 
 /** The record of the previous process proves nothing about this one (F6). */

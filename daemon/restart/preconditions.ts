@@ -1,5 +1,7 @@
 /** Finds what would fail after the handover, while the previous process can still keep running. */
+import { randomBytes } from "node:crypto";
 import { closeSync, readdirSync, readlinkSync, statfsSync, statSync } from "node:fs";
+import { rm, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import type { NodeFile } from "../../configuration/node.ts";
 import { LeaseholdError } from "../../errors.ts";
@@ -14,7 +16,7 @@ const FREE_BYTES_MIN = 256 * 1024;
  * Throws LeaseholdError "refused" if a folder is too full for a restart. A daemon with open files may serve on for
  * long there, but its next process must create some.
  */
-export function checkRoom({ data, runtime }: Pick<NodeFile, "data" | "runtime">): void {
+export async function checkRoom({ data, runtime }: Pick<NodeFile, "data" | "runtime">): Promise<void> {
   const database = join(data, "store", "db");
   const logs =
     identify(database) === null ? [] : readdirSync(database).filter((name) => name.endsWith(".log"));
@@ -24,12 +26,27 @@ export function checkRoom({ data, runtime }: Pick<NodeFile, "data" | "runtime">)
     [runtime, FREE_BYTES_MIN],
   ] as const) {
     // Some file systems count neither blocks nor files.
-    const { blocks, bfree, bsize, files, ffree } = statfsSync(folder);
-    if ((blocks > 0 && bfree * bsize < needed) || (files > 0 && ffree < FREE_FILES_MIN))
+    const { blocks, bavail, bsize, files, ffree } = statfsSync(folder);
+    const isTight = blocks > 0 && bavail * bsize < needed;
+    if ((isTight && !(await canReserve(folder, needed))) || (files > 0 && ffree < FREE_FILES_MIN))
       throw new LeaseholdError(
         "refused",
         `the file system of ${folder} is full; make room, and restart again`,
       );
+  }
+}
+
+/** Root may use some of the blocks that others may not, and only a trial tells how many. */
+async function canReserve(folder: string, bytes: number): Promise<boolean> {
+  const trial = join(folder, `room-${process.pid}`);
+  try {
+    // Random bytes, because some file systems compress.
+    await writeFile(trial, randomBytes(bytes), { flush: true });
+    return true;
+  } catch {
+    return false;
+  } finally {
+    await rm(trial, { force: true });
   }
 }
 

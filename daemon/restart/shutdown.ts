@@ -1,4 +1,5 @@
 /** Ends a daemon: it either stops and releases its groups, or hands them to its next incarnation (G4). */
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger } from "pino";
 import type { NodeFile } from "../../configuration/node.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
@@ -14,8 +15,15 @@ import { distanceOf } from "../machine/suspend.ts";
 import type { Sweeper } from "../machine/sweeper.ts";
 import type { MachineThread } from "../machine/thread/handle.ts";
 import type { ServiceManager } from "../process/servicemanager.ts";
+import type { SelfFence } from "../selffence/selffence.ts";
 import { drain } from "./drain.ts";
-import { awaitFreshEcho, awaitOperations, awaitRestartingPeer, shortenLog } from "./handover.ts";
+import {
+  awaitFreshEcho,
+  awaitOperations,
+  awaitRestartingPeer,
+  farewellCounts,
+  shortenLog,
+} from "./handover.ts";
 import {
   type NextProcess,
   prepareNextProcess,
@@ -75,10 +83,10 @@ export interface Shutdown {
   readonly gate: Pick<KernelGate, "close" | "remove" | "keepNetdevTablesOnly">;
   readonly sweeper: Pick<Sweeper, "handOn" | "close">;
   /** The machine thread. */
-  readonly thread: Pick<MachineThread, "close">;
+  readonly thread: Pick<MachineThread, "call" | "close">;
   /** The sockets on the interfaces. */
   readonly sockets: readonly Closes[];
-  readonly selfFence?: Closes & { leave(): Promise<void> };
+  readonly selfFence?: Pick<SelfFence, "close" | "leave" | "settle">;
   readonly bootId: string;
   readonly guard: GuardCheck;
   /** Aborted when the end begins. Snapshot failures are expected afterwards. */
@@ -116,14 +124,15 @@ function settingsInUse({ file, replica, document, keys }: Shutdown): Settings {
 async function shutDown(parts: Shutdown, why: string): Promise<void> {
   const { loop, log } = parts;
   log.info(`${why}: stopping this node's groups, in reverse order`);
-  const clean = await releaseAll(parts);
+  let clean = await releaseAll(parts);
   await parts.selfFence?.leave();
-  if (clean) {
-    await awaitRestartingPeer(loop, parts.replica);
+  for (let tries = 1; clean; tries++) {
     // Let packets in flight arrive first. One that arrived after the farewell would void it (R1).
-    await new Promise((resolve) => setTimeout(resolve, FAREWELL_DELAY_MS));
-    loop.toReplica({ type: "farewell" });
+    await sleep(FAREWELL_DELAY_MS);
+    if (tries === FAREWELL_TRIES || farewellCounts(parts.replica)) break;
+    clean = await releaseAll(parts);
   }
+  if (clean) loop.toReplica({ type: "farewell" });
   loop.stop();
   log[clean ? "info" : "warn"](
     clean
@@ -185,6 +194,7 @@ async function handOver(
   const stopping = (ms: number): void => (stoppedBy() === null ? undefined : parts.manager.stopping(ms));
   if (stopsFirst) await drain({ ...parts, manager: { stopping } });
   // All of this happens while heartbeats still go out (H1).
+  await parts.selfFence?.settle();
   await shortenLog(loop, replica);
   await awaitOperations(parts.holder);
   if (opensAhead) await passOnAhead(parts, next);
@@ -193,13 +203,16 @@ async function handOver(
     await closeStore(parts);
   }
   await awaitFreshEcho(loop, replica);
+  // The thread drops what is queued when it halts. Its answer shows that the guards have their last extension.
+  const guardedUntil = parts.holder.extendedTo;
+  await Promise.race([parts.thread.call("units").catch(() => {}), sleep(replica.timing.ttl / 4)]);
   const holding = await loop.handOver();
   loop.stop();
   const [letGoAt, restart] = [bootNow(), unfinished()];
   const pair = replica.handOverPair(letGoAt);
   const halted = parts.thread.close(); // before the next process looks at the machine (M5)
   parts.listeners.close();
-  parts.selfFence?.close();
+  const watchdog = parts.selfFence?.close() ?? null;
   // The sockets close by the next turn. Do not wait for the peers.
   for (const transport of parts.transports) void transport.close();
   if (!opensAhead) void parts.streams.close();
@@ -211,7 +224,16 @@ async function handOver(
   await Promise.all([halted, new Promise(setImmediate)]);
   // The service manager signals the main process. That would kill an earlier build while it takes over.
   parts.manager.mainProcess(next.listens ? next.pid : process.pid);
-  if (await next.take({ bootId, guard, holding, sweeper, restart, letGoAt, pair, clockDistance })) {
+  const machine = {
+    bootId,
+    guard,
+    sweeper,
+    clockDistance,
+    guardedUntil,
+    watchdog,
+    findings: parts.holder.foreign,
+  };
+  if (await next.take({ ...machine, holding, restart, letGoAt, pair })) {
     if (!next.listens) parts.manager.mainProcess(next.pid);
     // Let pending signal handlers run.
     await new Promise(setImmediate);
@@ -236,3 +258,4 @@ async function handOver(
 }
 
 const FAREWELL_DELAY_MS = 50;
+const FAREWELL_TRIES = 3;

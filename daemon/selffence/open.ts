@@ -8,10 +8,15 @@ import { resetHardware } from "./hardware.ts";
 import { admitReset } from "./resets.ts";
 import { SelfFence } from "./selffence.ts";
 
-export function openSelfFence({ file, loop, note }: StartDeps, replica: Replica, holder: Holder): SelfFence {
+export function openSelfFence(
+  { file, loop, note, inherited }: StartDeps,
+  replica: Replica,
+  holder: Holder,
+): SelfFence {
   const selfFence = new SelfFence({
     replica,
     hardware: resetHardware,
+    inherited: inherited?.watchdog ?? null,
     now: bootNow,
     note,
     // A lost proposal is repeated at the next tick.

@@ -4,12 +4,20 @@ import { currentSession } from "../../consensus/ledger/query.ts";
 import { type Command, sameSession } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
 import { messageOf } from "../../errors.ts";
-import { type Armed, considerWatchdog, type WatchdogAct } from "../../fencing/watchdog.ts";
+import {
+  type Armed,
+  considerWatchdog,
+  isSame,
+  type WatchdogAct,
+  wantedWatchdog,
+} from "../../fencing/watchdog.ts";
 import type { ResetHardware, Watchdog } from "./hardware.ts";
 
 export interface OwnWatchdogDeps {
   readonly replica: Pick<Replica, "ledger" | "session" | "confirmedUntil">;
   readonly hardware: Pick<ResetHardware, "arm">;
+  /** What the previous process has left running. */
+  readonly inherited?: Armed | null;
   readonly now: () => Millis;
   readonly propose: (commands: readonly Command[]) => void;
   readonly note: (level: "info" | "warn", text: string) => void;
@@ -22,11 +30,13 @@ export class OwnWatchdog {
   leaving = false;
   readonly #deps: OwnWatchdogDeps;
   #open: { readonly armed: Armed; readonly device: Watchdog } | null = null;
+  #inherited: Armed | null;
   #unusable = false;
   #busySince: Millis | null = null;
 
   constructor(deps: OwnWatchdogDeps) {
     this.#deps = deps;
+    this.#inherited = deps.inherited ?? null;
   }
 
   /** Null unless this process has armed the device. */
@@ -36,14 +46,21 @@ export class OwnWatchdog {
 
   /** Whether the device may be running, for this process or the one before. */
   get mayRun(): boolean {
-    return this.#open !== null || this.#isOnRecord();
+    return this.#open !== null || this.#inherited !== null || this.#isOnRecord();
+  }
+
+  /** Whether the device runs although the document no longer wants it so. */
+  get isOutdated(): boolean {
+    const { ledger, session } = this.#deps.replica;
+    const running = this.#open?.armed ?? this.#inherited;
+    return running !== null && !isSame(running.spec, wantedWatchdog(ledger, session.node));
   }
 
   /** Whether this process can take the device over now, and has not tried yet. */
   get isDueToInherit(): boolean {
     const { replica, now } = this.#deps;
     const isUntried = this.#open === null && this.#busySince === null && !this.#unusable;
-    if (!isUntried || !this.#isOnRecord() || now() >= replica.confirmedUntil) return false;
+    if (!isUntried || !this.mayRun || now() >= replica.confirmedUntil) return false;
     return sameSession(currentSession(replica.ledger, replica.session.node)?.id ?? null, replica.session);
   }
 
@@ -61,23 +78,26 @@ export class OwnWatchdog {
       const busy = (error as NodeJS.ErrnoException).code === "EBUSY";
       this.#unusable = !busy || this.#isFedByAnother();
       const why = busy ? "another process has it, such as systemd with RuntimeWatchdogSec" : messageOf(error);
+      if (this.#unusable) this.#inherited = null;
       if (this.#unusable) trouble = `this node cannot use its watchdog: ${why}`;
     }
     if (trouble !== null && trouble !== this.trouble) this.#deps.note("warn", trouble);
     this.trouble = trouble;
   }
 
-  /** Leaves the device running for the next process. */
-  release(): void {
+  /** Leaves the device running for the next process, and returns how it runs. */
+  release(): Armed | null {
+    const running = this.#open?.armed ?? this.#inherited;
     this.#open?.device.release();
     this.#open = null;
+    return running;
   }
 
   #consider(): WatchdogAct[] {
     const { ledger, session, confirmedUntil } = this.#deps.replica;
     const armed = this.#open?.armed ?? null;
     const facts = { ledger, session, confirmedUntil, armed, unusable: this.#unusable, leaving: this.leaving };
-    return considerWatchdog(facts, this.#deps.now());
+    return considerWatchdog({ ...facts, inherited: this.#inherited }, this.#deps.now());
   }
 
   /** Call while the device is busy. The previous daemon does not keep it for a whole timeout (F6). */
@@ -99,6 +119,7 @@ export class OwnWatchdog {
     switch (act.type) {
       case "arm":
         this.#open = { armed: act.armed, device: hardware.arm(act.armed.spec, this.#isOnRecord()) };
+        this.#inherited = null;
         this.#busySince = null;
         note("info", `the watchdog ${act.armed.spec.device} is armed`);
         return;

@@ -4,7 +4,7 @@ import type { Millis } from "../../consensus/core/types.ts";
 import { fencesItself } from "../../consensus/ledger/fencepolicy.ts";
 import { messageOf } from "../../errors.ts";
 import { hopelessStop, type Stop } from "../../fencing/selffence.ts";
-import { wantedWatchdog } from "../../fencing/watchdog.ts";
+import { type Armed, wantedWatchdog } from "../../fencing/watchdog.ts";
 import type { LocalGroup } from "../../services/localgroup.ts";
 import type { ResetHardware } from "./hardware.ts";
 import { OwnWatchdog, type OwnWatchdogDeps } from "./ownwatchdog.ts";
@@ -25,6 +25,7 @@ type Reset =
 const TICK_MS = 1_000;
 /** How often a stopping daemon looks whether its watchdog is off the record, and for how long. */
 const LEAVING = { everyMs: 100, times: 100 };
+const SETTLING_TIMES = 10;
 
 export class SelfFence {
   readonly #deps: SelfFenceDeps;
@@ -95,11 +96,19 @@ export class SelfFence {
       );
   }
 
+  /** Call before a handover. A next process of 0.5.0 would not disarm a device whose record has just ended. */
+  async settle(): Promise<void> {
+    for (let i = 0; i < SETTLING_TIMES && this.#watchdog.isOutdated; i++) {
+      this.tick();
+      await sleep(LEAVING.everyMs);
+    }
+  }
+
   /** For a restart in place. This process may stay for a while, so it frees the running device for the next one. */
-  close(): void {
+  close(): Armed | null {
     this.#closed = true;
     if (this.#timer !== null) clearTimeout(this.#timer);
-    this.#watchdog.release();
+    return this.#watchdog.release();
   }
 
   #isAsked(): boolean {

@@ -437,7 +437,16 @@ async function startWatchers(deps: StartDeps, opened: Opened, parts: NodeParts) 
   });
   unaddressed.changed();
   const stopPolling = startPolling(deps, opened);
-  const foreign = await patrol(file, document, thread, ours, watch.addresses, loop, log);
+  const foreign = await patrol(
+    file,
+    document,
+    thread,
+    ours,
+    watch.addresses,
+    loop,
+    log,
+    deps.inherited?.findings,
+  );
   const stopCounters = shareCounters(parts);
   const onChange = (listener: () => void) => loop.onChange(listener);
   const stopPeers = opened.paths.stop;

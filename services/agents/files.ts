@@ -1,5 +1,5 @@
 /** The files of each service in the daemon's runtime folder. */
-import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { LeaseholdError } from "../../errors.ts";
 
@@ -28,6 +28,7 @@ export function filesOf(folder: string, name: string): ServiceFiles {
   };
 }
 
+const BOOT_ID = "/proc/sys/kernel/random/boot_id";
 const BOOT_MARK = "@boot-";
 
 /** The file that says in which boot the permits were given, as systemd spells it. A disk keeps them over a boot. */
@@ -35,7 +36,8 @@ export const bootMarkIn = (folder: string): string => join(folder, `${BOOT_MARK}
 
 /** Withdraws the permits of an earlier boot, and then marks the folder as this boot's (G9). */
 export function markBoot(folder: string): void {
-  const own = BOOT_MARK + readFileSync("/proc/sys/kernel/random/boot_id", "utf8").replace(/[-\n]/g, "");
+  if (!existsSync(BOOT_ID)) return; // No reserved unit starts then.
+  const own = BOOT_MARK + readFileSync(BOOT_ID, "utf8").replace(/[-\n]/g, "");
   const files = readdirSync(folder);
   const earlier = files.filter((file) => file.startsWith(BOOT_MARK) && file !== own);
   const permits = earlier.length === 0 ? [] : files.filter((file) => file.endsWith(".env"));

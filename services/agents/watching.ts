@@ -1,5 +1,5 @@
 /** Detects the exit of a service that is not the daemon's child. Each function returns its cancellation. */
-import { type Cgroups, followEvents } from "./cgroup.ts";
+import { type Cgroups, followEvents, isPopulated } from "./cgroup.ts";
 import { isAlive, type MainProcess } from "./exec.ts";
 import { unitState, whyEnded } from "./unit.ts";
 
@@ -46,6 +46,7 @@ export function watchUnit(cgroups: Cgroups, unit: string, changed: (why: string 
     }
   };
   const stop = keepLooking(cgroups, ASK_UNIT_MS, () => void look());
+  if (!isPopulated(cgroups)) void look(); // it may have ended just before
   return () => {
     stopped = true;
     stop();

@@ -5,7 +5,7 @@
  * sweeper.
  */
 import { mkdtempSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { setPriority, tmpdir } from "node:os";
 import { join } from "node:path";
 import { openOwnAddresses } from "../../daemon/machine/ownedaddresses.ts";
 import { type Sweeper, startSweeper } from "../../daemon/machine/sweeper.ts";
@@ -17,6 +17,8 @@ import { bootNow } from "../../network/kernel/clock.ts";
 import { ProvisionalAddresses } from "../../network/provisional.ts";
 import { STUB_READINESS, stubShutdown } from "./stubshutdown.ts";
 
+// As the real daemon does. On a busy machine the gate would close between two renewals.
+setPriority(-20);
 const [iface = "", ttl = "", next = "", ...cidrs] = process.argv.slice(2);
 const addresses = cidrs.map((cidr) => cidr.split("/") as [string, string]);
 const ips = addresses.map(([ip]) => ip);

@@ -10,6 +10,7 @@ import { setImmediate as settle } from "node:timers/promises";
 import type { ClusterDocument, Command, GroupSpec } from "../../consensus/ledger/types.ts";
 import { admitReset } from "../../daemon/selffence/resets.ts";
 import { SelfFence } from "../../daemon/selffence/selffence.ts";
+import type { Armed } from "../../fencing/watchdog.ts";
 import type { GroupPhase } from "../../services/localgroup.ts";
 import { document, heldWorld, session, web } from "../ledger/world.ts";
 import { groupWith } from "../services/resources/documents.ts";
@@ -39,13 +40,14 @@ class Node {
     this.world.configure(document(more));
   }
 
-  process(): SelfFence {
+  process(inherited: Armed | null = null): SelfFence {
     const act = (what: string): void => {
       if (this.broken !== null) throw this.broken;
       this.#done.push(what);
     };
     return new SelfFence({
       replica: this.replica,
+      inherited,
       now: () => this.#now,
       note: () => {},
       propose: (commands) => this.proposed.push(...commands),
@@ -124,6 +126,17 @@ test("F6: a handover frees the device, and the next process records it with its 
   node.world.entry(...node.proposed.splice(0));
   assert.equal(node.world.ledger.watchdogs.get(node.replica.session.node)?.incarnation, 2);
   next.close();
+});
+
+test("F6: the next process disarms a watchdog whose record has ended around the handover", async () => {
+  const node = new Node(withWatchdog());
+  await node.live(3);
+  node.world.done({ type: "maintain", group: null, on: true, by: "root" });
+  await node.live(1);
+  node.fence = node.process(node.fence.close());
+  node.replica.session = session("alpha", 2);
+  node.world.open(node.replica.session);
+  assert.deepEqual(await node.live(3), ["release", "arm 5000", "disarm"]);
 });
 
 test("F7: a failed stop resets nothing unless the document asks, and status says so", async () => {

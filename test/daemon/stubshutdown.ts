@@ -12,6 +12,7 @@ import { createHolder } from "../../services/holder.ts";
 
 const part = {
   close: () => {},
+  call: async () => {},
   flush: async () => {},
   write: async () => {},
   keepNetdevTablesOnly: () => {},

@@ -34,6 +34,18 @@ test("what is handed over is served on, the gate open, nothing touched; the Adop
   assert.ok(world.machine.services.has("web.server"));
 });
 
+test("the services of a handover are taken over together, also after the Adopt", () => {
+  const members = Array.from({ length: 7 }, (_, i) => command(`app${i}`));
+  const world = serving(spec("web", { members }));
+  world.pass(100);
+  world.echo();
+  world.ending = (action) => (action.type === "start-service" ? "later" : { ok: true, detail: "" });
+  world.handOver();
+  world.contact();
+  world.pass(50);
+  assert.equal(world.told().filter((line) => line.endsWith("(adopt)")).length, members.length);
+});
+
 test("a second restart in place serves on while its ledger has not got to the first one's Adopt", () => {
   const world = serving();
   const before = structuredClone(world.ledger);

@@ -1,7 +1,7 @@
 /** Operator requests about nodes and groups, and the nodes' reports of their interfaces. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { interfaceFault, unwantedOn } from "../../consensus/ledger/query.ts";
+import { interfaceFault, isRestarting, unwantedOn } from "../../consensus/ledger/query.ts";
 import type { Command, InterfaceFact } from "../../consensus/ledger/types.ts";
 import {
   address,
@@ -97,6 +97,18 @@ test("under maintenance, of a group or of all, nothing is granted, moved or unwa
     world.give(session("beta"));
   }
   heldWorld().refused(maintain(true, "nothing" as never), "unknown-group");
+});
+
+test("H5: a restart that was withdrawn delays no shot, and the next one is taken", () => {
+  const world = readyWorld();
+  world.ledger.level = 4;
+  const restart = (requestId: string): Command => ({ type: "restart", node: alpha, requestId, by });
+  world.done(restart("r1"));
+  assert.ok(isRestarting(world.ledger, alpha));
+  world.done(restart(""));
+  assert.ok(!isRestarting(world.ledger, alpha));
+  world.refused(restart(""), "duplicate");
+  world.done(restart("r2"));
 });
 
 test("a restart names the session that is to hand over, and the same request is taken once", () => {

@@ -412,6 +412,20 @@ test("a restarted daemon adopts the unit: the same process goes on, under a new 
   await until("one guard", async () => (await machine.tryRun(alive)).stdout === "1\n");
 });
 
+test("a running unit is adopted while systemd does not answer", async (t) => {
+  const first = newDriver();
+  await first.ask("start", { unit: "demo.service" });
+  first.process.kill("SIGKILL");
+  const next = newDriver();
+  await next.up;
+  await machine.run(["sh", "-c", "printf '#!/bin/sh\\nexit 1\\n' > /run/silent; chmod +x /run/silent"]);
+  await machine.run(["mount", "--bind", "/run/silent", "/usr/bin/systemctl"]);
+  t.after(() => machine.tryRun(["umount", "/usr/bin/systemctl"]));
+  const adopted = await next.ask("start", { unit: "demo.service", adopt: true });
+  await machine.run(["umount", "-l", "/usr/bin/systemctl"]);
+  assert.deepEqual([adopted.ok, adopted.value], [true, null]);
+});
+
 test("a unit that is active without a process is ours, is adopted, and is stopped at its deadline", async () => {
   await machine.write("/etc/systemd/system/once.service", ONCE);
   await machine.run(["systemctl", "daemon-reload"]);

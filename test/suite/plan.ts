@@ -43,6 +43,7 @@ const QUICK = {
   root: [
     "e2e/promises.test.ts",
     "daemon/condition.test.ts",
+    "daemon/room.test.ts",
     "daemon/sweeper.test.ts",
     "daemon/takingover.test.ts",
     "daemon/withdraw.test.ts",

@@ -45,11 +45,16 @@ interface RunningService {
   readonly guard: ServiceGuard;
   readonly unwatch: (() => void)[];
   /** For a unit: the sockets, timers and paths that start it. */
-  readonly triggers: readonly string[];
+  triggers: readonly string[];
   /** Null when adopted. */
   child: ChildProcess | null;
   /** A stop was requested, or a final exit was reported. A unit's exit is not final while its guard lives. */
   over: boolean;
+}
+
+/** Without an answer, a stop leaves the triggers open. The unit's reservation still refuses their starts. */
+async function learnTriggers(service: RunningService, unit: string): Promise<void> {
+  service.triggers = (await unitState(unit).catch(() => null))?.triggers ?? [];
 }
 
 export class CgroupRunner implements ServiceRunner {
@@ -81,7 +86,9 @@ export class CgroupRunner implements ServiceRunner {
 
   async #start(spec: ServiceSpec, token: bigint, deadline: Millis, adopt: boolean): Promise<void> {
     if (!adopt) this.#retire(spec.name); // the end of the old guard is no failure of this start
-    const found = await this.#locate(spec);
+    // The old guard cannot be extended, and systemd answers nothing while it reloads.
+    const isKnown = adopt && this.#runsAsRecorded(spec);
+    const found = isKnown ? null : await this.#locate(spec);
     const own = spec.type === "unit" ? this.#services.get(spec.name) : undefined;
     if (adopt && spec.type === "unit" && own !== undefined && this.#isGuarded(own)) {
       if (found !== null && whyEnded(found) === null) return this.#runUnit(spec, deadline, own, true);
@@ -89,7 +96,7 @@ export class CgroupRunner implements ServiceRunner {
     const left = adopt && own === undefined ? this.#adoptable(spec, found) : null;
     if (left === null) await this.#clear(spec.name);
     else this.#retire(spec.name);
-    let state = await this.#locate(spec);
+    let state = isKnown && left !== null ? null : await this.#locate(spec);
     if (spec.type === "unit" && state !== null && left === null) {
       // After a reload the unit may be in another slice, and the guard needs the right cgroup.
       if (await this.#reservations.ensure(spec.unit, spec.name, state)) state = await this.#locate(spec);
@@ -120,6 +127,7 @@ export class CgroupRunner implements ServiceRunner {
     guard.extend(this.#latest(spec.name, deadline));
     guard.onEnd((why, atDeadline) => this.#guardEnded(spec.name, service, why, atDeadline));
     if (spec.type === "resource") return; // its agent starts it
+    if (state === null && unit !== "") void learnTriggers(service, unit);
     try {
       if (spec.type === "unit") return await this.#runUnit(spec, deadline, service, left !== null);
       const output = await opening!;
@@ -133,6 +141,12 @@ export class CgroupRunner implements ServiceRunner {
       await this.#clear(spec.name);
       throw error;
     }
+  }
+
+  /** Whether an earlier daemon's unit has processes in the cgroups on record. */
+  #runsAsRecorded(spec: ServiceSpec): boolean {
+    if (spec.type !== "unit" || this.#services.has(spec.name)) return false;
+    return this.#places.unitOf(spec.name)?.unit === spec.unit && isPopulated(this.#places.cgroups(spec.name));
   }
 
   /** Records a unit's cgroups and returns its state. First ends a different unit of the same service name. */
