@@ -142,15 +142,25 @@ export async function awaitRestartingPeer(
   loop: Pick<EventLoop, "onChange">,
   replica: Replica,
 ): Promise<boolean> {
-  if (!isPeerRestarting(replica)) return false;
-  if (!(await changed(loop, RETURN_GRACE_MS, () => !isPeerRestarting(replica)))) {
+  const wasRestarting = isPeerRestarting(replica);
+  if (wasRestarting && !(await changed(loop, RETURN_GRACE_MS, () => !isPeerRestarting(replica))))
     waitedInVain.add(replica);
-    return false;
-  }
-  // This node's own session may have lapsed during the gap.
+  // This node's own session may have lapsed during the gap, also if that has just ended.
   const isValid = (): boolean => replica.validUntil - bootNow() > replica.timing.ttl / 2;
+  if (isValid() || replica.arbitration.phase !== "together") return wasRestarting && isValid();
   for (const end = bootNow() + 3 * replica.timing.ttl; !isValid() && bootNow() < end; ) await sleep(5);
   return isValid();
+}
+
+/** A process that has sent fewer heartbeats may still lack its eligibility certificate. */
+const YOUNG_BEATS = 100;
+/** It asks for one every four heartbeats, and gets it once the log is at rest (R3). */
+const CERTIFYING_BEATS = 6;
+
+/** A peer without eligibility could not go solo on this node's farewell (R7). */
+export async function letPeerBeCertified({ arbitration, liveness, timing }: Replica): Promise<void> {
+  const heard = arbitration.phase === "together" ? heardOf(liveness, arbitration.peer!) : null;
+  if (heard !== null && heard.newest.seq < YOUNG_BEATS) await sleep(CERTIFYING_BEATS * timing.heartbeat);
 }
 
 const HURRY_MS = 5;

@@ -61,6 +61,7 @@ export function watchArrival(deps: ArrivalDeps, inherited: Inheritance): Arrival
       const isSettled = (): boolean =>
         currentSession(replica.ledger, replica.self)?.ready != null &&
         !awaitsWatchdog(replica) &&
+        (replica.arbitration.phase !== "together" || replica.arbitration.eligible.ok) &&
         awaited.every((group) => runsOrRests(replica, group));
       if (hasAdopted(replica)) await changed(loop, awaited.length > 0 ? START_MS : LEADER_MS, isSettled);
       return describeOutcome(replica, interrupted, unfinished);

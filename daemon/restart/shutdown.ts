@@ -22,6 +22,7 @@ import {
   awaitOperations,
   awaitRestartingPeer,
   farewellCounts,
+  letPeerBeCertified,
   shortenLog,
 } from "./handover.ts";
 import {
@@ -127,6 +128,7 @@ async function shutDown(parts: Shutdown, why: string): Promise<void> {
   let clean = await releaseAll(parts);
   await parts.selfFence?.leave();
   for (let tries = 1; clean; tries++) {
+    await letPeerBeCertified(parts.replica);
     // Let packets in flight arrive first. One that arrived after the farewell would void it (R1).
     await sleep(FAREWELL_DELAY_MS);
     if (tries === FAREWELL_TRIES || farewellCounts(parts.replica)) break;

@@ -71,7 +71,8 @@ test("H6: a peer that is stopped in order during the gap is not switched off", a
 test("H6: a holder that is stopped in order during its peer's gap hands its group over without a shot", async () => {
   await cluster.order("alpha", ["move", "web", "alpha"]);
   // The holder's own session lapses meanwhile.
-  const { ended } = await stallReload("beta", 2 * cluster.timing.ttl);
+  // The gap is also too long for beta to inherit its eligibility.
+  const { ended } = await stallReload("beta", 11_000);
   await cluster.end("alpha");
   assert.equal(cluster.log("alpha", 0).at(-1)?.msg, "everything is stopped and released");
   await ended;
