@@ -8,6 +8,7 @@ import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
 import { addressesOf, type Batch } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
 import { createAddressBlock } from "../../network/addressblock.ts";
+import { bootNow } from "../../network/kernel/clock.ts";
 import { addressesOn, readLinks } from "../../network/links.ts";
 import { allInterfaceNames } from "../../network/port.ts";
 import { describeOrderingCycle } from "../../services/agents/unitorder.ts";
@@ -15,6 +16,7 @@ import { WITHDRAWN } from "../../services/externalchanges.ts";
 import type { Finding, FoundAddress } from "../../services/types.ts";
 import type { EventLoop } from "../loop.ts";
 import { ResourceProbes } from "../resources/probes.ts";
+import type { Inheritance } from "../restart/nextprocess.ts";
 import { reservationsOf, startPatrol } from "./foreign.ts";
 import type { OwnAddresses } from "./ownedaddresses.ts";
 import { findings, missingChecks, missingPrograms } from "./programs.ts";
@@ -52,13 +54,13 @@ export async function patrol(
   watched: () => Iterable<string>,
   loop: EventLoop,
   log: Logger,
-  inherited?: readonly Finding[],
+  inherited: Pick<Inheritance, "findings" | "holding"> | null = null,
 ): Promise<{ close(): void }> {
   const interfaces = allInterfaceNames(file.cards);
   const block = createAddressBlock(file.node, interfaces, file.guard);
   // An earlier daemon may have left a block.
   let mayBlock = true;
-  let found: readonly Finding[] = inherited ?? [];
+  let found: readonly Finding[] = inherited?.findings ?? [];
   let outside: readonly Finding[] = [];
   const report = (): void =>
     loop.toHolder({
@@ -73,16 +75,24 @@ export async function patrol(
     retune: (specs) => void thread.call("retune", specs).catch(() => {}),
     changed: report,
   });
-  const reserve = (wanted: ClusterDocument): void => {
-    probes.follow(wanted);
+  const reserveUnits = (wanted: ClusterDocument): void => {
     thread.call("reserve", reservationsOf(wanted, file.node)).catch((error: unknown) => {
       log.warn(`units of groups may be started without a lease: ${messageOf(error)}`);
     });
   };
+  let postponed: NodeJS.Timeout | undefined;
+  const reserve = (wanted: ClusterDocument): void => {
+    probes.follow(wanted);
+    // A reload of systemd would hold up the adoption of a unit without processes. The old reservations stand.
+    const left = (inherited?.holding.validUntil ?? 0) - bootNow();
+    clearTimeout(postponed);
+    if (left > 0) postponed = setTimeout(reserveUnits, left, wanted);
+    else reserveUnits(wanted);
+  };
   thread.onRestart(() => reserve(document()));
   const patrolling = await startPatrol({
     document,
-    ...(inherited && { known: inherited }),
+    ...(inherited?.findings && { known: inherited.findings }),
     sources: {
       unitStates: (units) => thread.call("unitStates", units),
       ourUnits: () => thread.call("units"),
@@ -121,13 +131,14 @@ export async function patrol(
       report();
     },
   });
-  if (inherited !== undefined) report();
+  if (inherited?.findings !== undefined) report();
   const outsiders = watchUnguarded({ outsiders: () => thread.call("outsiders") }, (findings) => {
     outside = findings;
     report();
   });
   return {
     close: () => {
+      clearTimeout(postponed);
       patrolling.close();
       probes.close();
       outsiders.close();

@@ -146,7 +146,7 @@ export type ReadyProcess = Extract<NextProcess, { ok: true }>;
 const INSTALLED_NODE = fileURLToPath(new URL("../../node", import.meta.url));
 const NODE_IS_GONE =
   `this daemon's Node.js, ${process.execPath}, has been removed; put it back, ` +
-  "or start the daemon with the new one, as `systemctl restart leaseholdd` does";
+  "or run packaging/install.mjs with the new one. The daemon could not start otherwise (docs/upgrades.md)";
 
 /** Starts this same program anew, as installed now, and waits until it is ready to inherit. */
 export async function prepareNextProcess(

@@ -8,8 +8,11 @@ import { resetHardware } from "./hardware.ts";
 import { admitReset } from "./resets.ts";
 import { SelfFence } from "./selffence.ts";
 
+/** Read while the previous process still waits for this one to get ready. */
+const PARENT_AT_START = process.ppid;
+
 export function openSelfFence(
-  { file, loop, note, inherited }: StartDeps,
+  { file, loop, note, inherited, ending }: StartDeps,
   replica: Replica,
   holder: Holder,
 ): SelfFence {
@@ -25,5 +28,17 @@ export function openSelfFence(
     admit: (why) => admitReset(join(file.data, "resets.log"), why, wallClock()),
   });
   loop.onChange(() => selfFence.follow());
+  if (inherited !== null && inherited.watchdog === undefined) endOlderPrevious(replica, ending);
   return selfFence;
+}
+
+/**
+ * During a stop, a previous process of 0.5.0 waits for this one's exit. It keeps the device open and unfed
+ * meanwhile, so this process could not disarm it (F6).
+ */
+function endOlderPrevious({ ledger, self }: Replica, ending: AbortSignal): void {
+  ending.addEventListener("abort", () => {
+    if (ledger.watchdogs.get(self)?.armed && process.ppid === PARENT_AT_START)
+      process.kill(process.ppid, "SIGKILL");
+  });
 }

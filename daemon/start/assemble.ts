@@ -65,6 +65,7 @@ import { openSelfFence } from "../selffence/open.ts";
 import { shareCounters } from "../status/droppedtraffic.ts";
 import { summaryOf } from "../status/status.ts";
 import { Snapshots } from "../storage/snapshots.ts";
+import { followDocument } from "../storage/storedstate.ts";
 import { alsoOverSerial, createFencing } from "../twonodes/fencing.ts";
 import type { IpReachability } from "../twonodes/ipreachability.ts";
 import { createIpReachability } from "../twonodes/ipreachability.ts";
@@ -117,7 +118,7 @@ export async function assemble(prepared: Prepared, takeover: Takeover | null): P
     file: withCurrentAddresses(file, storage.document, () => addressesOn(readLinks())),
   };
   const replica = restoreReplica(deps, storage);
-  const document = (): ClusterDocument => replica.ledger.document ?? storage.document;
+  const document = followDocument(replica, storage);
   const machine = openMachine(
     deps,
     gate,
@@ -232,7 +233,7 @@ function openRestarts(
 interface Opened {
   readonly storage: Storage;
   readonly replica: Replica;
-  /** The document in force, or the stored one until the ledger has one. */
+  /** The document in force, or the stored one until the log is replayed. */
   readonly document: () => ClusterDocument;
   readonly machine: MachineParts;
   readonly transports: Transports;
@@ -437,16 +438,7 @@ async function startWatchers(deps: StartDeps, opened: Opened, parts: NodeParts) 
   });
   unaddressed.changed();
   const stopPolling = startPolling(deps, opened);
-  const foreign = await patrol(
-    file,
-    document,
-    thread,
-    ours,
-    watch.addresses,
-    loop,
-    log,
-    deps.inherited?.findings,
-  );
+  const foreign = await patrol(file, document, thread, ours, watch.addresses, loop, log, deps.inherited);
   const stopCounters = shareCounters(parts);
   const onChange = (listener: () => void) => loop.onChange(listener);
   const stopPeers = opened.paths.stop;

@@ -82,7 +82,7 @@ export async function rerunInUserNamespace(): Promise<number> {
   for (const signal of signals) process.on(signal, () => child.kill(signal));
   // The usual folder of the labs may belong to another user. Inside, /run is another one.
   // A socket's path has room for 107 bytes.
-  const isFit = !tmpdir().startsWith("/run/") && tmpdir().length <= 20;
+  const isFit = !tmpdir().startsWith("/run/") && tmpdir().length <= 20 && allows(tmpdir(), constants.W_OK);
   const folder = mkdtempSync(join(isFit ? tmpdir() : "/tmp", "leasehold-demo-"));
   const child = spawn(
     "unshare",
