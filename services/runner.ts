@@ -1,4 +1,5 @@
 /** Joins the runners of processes and of resources into the one that the daemon uses. */
+import type { Millis } from "../consensus/core/types.ts";
 import { ServiceOutputs } from "./agents/output.ts";
 import { CgroupRunner, type RunnerOptions } from "./agents/processes/cgrouprunner.ts";
 import { ServicePlaces } from "./agents/processes/places.ts";
@@ -9,7 +10,7 @@ import type { ServiceRunner } from "./port.ts";
 
 export interface Runner extends ServiceRunner, Pick<ResourceRunner, "probe" | "retune"> {
   /** Reserves the document's units, so only Leasehold starts them (R15). Throws LeaseholdError "service". */
-  reserve(units: readonly Reservation[]): Promise<void>;
+  reserve(units: readonly Reservation[], reloadAfter?: Millis): Promise<void>;
   /** Units that Leasehold has started, or is about to, and that it has not seen stopped. */
   units(): ReadonlySet<string>;
   /** Processes that services, even stopped ones, have started outside the guarded cgroups. */
@@ -35,7 +36,7 @@ export function createRunner(options: RunnerOptions): Runner {
     onExit: (listener) => services.onExit(listener),
     probe: (spec) => services.probe(spec),
     retune: (specs) => services.retune(specs),
-    reserve: (units) => processes.reserve(units),
+    reserve: (units, reloadAfter) => processes.reserve(units, reloadAfter),
     units: () => places.units(),
     outsiders: () => places.outsiders(),
     onReturn: (listener) => processes.onReturn(listener),

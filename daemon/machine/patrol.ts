@@ -75,19 +75,13 @@ export async function patrol(
     retune: (specs) => void thread.call("retune", specs).catch(() => {}),
     changed: report,
   });
-  const reserveUnits = (wanted: ClusterDocument): void => {
-    thread.call("reserve", reservationsOf(wanted, file.node)).catch((error: unknown) => {
-      log.warn(`units of groups may be started without a lease: ${messageOf(error)}`);
-    });
-  };
-  let postponed: NodeJS.Timeout | undefined;
   const reserve = (wanted: ClusterDocument): void => {
     probes.follow(wanted);
-    // A reload of systemd would hold up the adoption of a unit without processes. The old reservations stand.
-    const left = (inherited?.holding.validUntil ?? 0) - bootNow();
-    clearTimeout(postponed);
-    if (left > 0) postponed = setTimeout(reserveUnits, left, wanted);
-    else reserveUnits(wanted);
+    // A reload of systemd would hold up the adoption of a unit without processes.
+    const reloadAfter = Math.max(0, (inherited?.holding.validUntil ?? 0) - bootNow());
+    thread.call("reserve", reservationsOf(wanted, file.node), reloadAfter).catch((error: unknown) => {
+      log.warn(`units of groups may be started without a lease: ${messageOf(error)}`);
+    });
   };
   thread.onRestart(() => reserve(document()));
   const patrolling = await startPatrol({
@@ -138,7 +132,6 @@ export async function patrol(
   });
   return {
     close: () => {
-      clearTimeout(postponed);
       patrolling.close();
       probes.close();
       outsiders.close();

@@ -16,6 +16,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { bootMarkIn, filesOf, groupOf } from "./files.ts";
 import { hasSystemd, RUNTIME_UNITS, reloadSystemd, type UnitState, unitStates } from "./unit.ts";
@@ -75,9 +76,10 @@ export class Reservations {
   }
 
   /**
-   * Reserves `units`, and frees all others except those `inUse`. Throws errors of the disk and of systemd.
+   * Reserves `units`, and frees all others except those `inUse`. It reloads systemd no sooner than `reloadAfter`.
+   * Throws errors of the disk and of systemd.
    */
-  async set(units: readonly Reservation[], inUse: ReadonlySet<string>): Promise<void> {
+  async set(units: readonly Reservation[], inUse: ReadonlySet<string>, reloadAfter: Millis): Promise<void> {
     this.#wanted = new Map(units.map((each) => [each.unit, each]));
     if (!hasSystemd()) return;
     // Write before asking systemd, because an activator could start the units meanwhile.
@@ -96,7 +98,9 @@ export class Reservations {
       remove(file);
       changed = true;
     }
-    if (changed) await this.#reload();
+    if (!changed) return;
+    if (reloadAfter > 0) await sleep(reloadAfter);
+    await this.#reload();
   }
 
   /**

@@ -114,7 +114,7 @@ function open({ node, runtime, bootId, cards, macTakeover = [], urgent }: Machin
   });
   const calls: MachineCalls = {
     running: () => runner.running(),
-    reserve: (units) => runner.reserve(units),
+    reserve: (units, reloadAfter) => runner.reserve(units, reloadAfter),
     units: () => runner.units(),
     outsiders: () => runner.outsiders(),
     probe: runner.probe,

@@ -279,8 +279,8 @@ export class CgroupRunner implements ServiceRunner {
     return this.#places.running();
   }
 
-  reserve(units: readonly Reservation[]): Promise<void> {
-    return this.#reservations.set(units, this.#places.units());
+  reserve(units: readonly Reservation[], reloadAfter: Millis = 0): Promise<void> {
+    return this.#reservations.set(units, this.#places.units(), reloadAfter);
   }
 
   onExit(listener: (name: string, why: string, byGuard: boolean) => void): void {
