@@ -33,6 +33,15 @@ export type WatchdogAct =
 export const wantedWatchdog = (ledger: Ledger, node: SessionId["node"]): WatchdogSpec | null =>
   ledger.maintained.has(null) ? null : (nodeSpecOf(ledger, node)?.watchdog ?? null);
 
+/** The watchdog that a previous process may have left running, if it did not say. The newest revision may drop it. */
+export function mayBeLeft({ revisions, watchdogs }: Ledger, node: SessionId["node"]): Armed | null {
+  const specs = revisions
+    .slice(-2)
+    .map(({ document }) => document.nodes.find(({ name }) => name === node)?.watchdog);
+  const spec = specs.findLast((each) => each !== undefined);
+  return spec === undefined || !watchdogs.has(node) ? null : { spec, after: logIndex(0) };
+}
+
 export const isSame = (a: WatchdogSpec, b: WatchdogSpec | null): boolean =>
   a.device === b?.device && a.timeout === b.timeout && a.software === b.software;
 

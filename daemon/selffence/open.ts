@@ -1,6 +1,7 @@
 /** Connects the watchdog and self-fencing to the real machine and the event loop. */
 import { join } from "node:path";
 import type { Replica } from "../../consensus/replica.ts";
+import { mayBeLeft } from "../../fencing/watchdog.ts";
 import { bootNow, wallClock } from "../../network/kernel/clock.ts";
 import type { Holder } from "../../services/holder.ts";
 import type { StartDeps } from "../start/open.ts";
@@ -16,10 +17,11 @@ export function openSelfFence(
   replica: Replica,
   holder: Holder,
 ): SelfFence {
+  const isAfterOlder = inherited !== null && inherited.watchdog === undefined;
   const selfFence = new SelfFence({
     replica,
     hardware: resetHardware,
-    inherited: inherited?.watchdog ?? null,
+    inherited: isAfterOlder ? "unknown" : (inherited?.watchdog ?? null),
     now: bootNow,
     note,
     // A lost proposal is repeated at the next tick.
@@ -28,7 +30,7 @@ export function openSelfFence(
     admit: (why) => admitReset(join(file.data, "resets.log"), why, wallClock()),
   });
   loop.onChange(() => selfFence.follow());
-  if (inherited !== null && inherited.watchdog === undefined) endOlderPrevious(replica, ending);
+  if (isAfterOlder) endOlderPrevious(replica, ending);
   return selfFence;
 }
 
@@ -38,7 +40,7 @@ export function openSelfFence(
  */
 function endOlderPrevious({ ledger, self }: Replica, ending: AbortSignal): void {
   ending.addEventListener("abort", () => {
-    if (ledger.watchdogs.get(self)?.armed && process.ppid === PARENT_AT_START)
+    if (mayBeLeft(ledger, self) !== null && process.ppid === PARENT_AT_START)
       process.kill(process.ppid, "SIGKILL");
   });
 }

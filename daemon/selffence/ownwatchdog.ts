@@ -8,6 +8,7 @@ import {
   type Armed,
   considerWatchdog,
   isSame,
+  mayBeLeft,
   type WatchdogAct,
   wantedWatchdog,
 } from "../../fencing/watchdog.ts";
@@ -16,8 +17,8 @@ import type { ResetHardware, Watchdog } from "./hardware.ts";
 export interface OwnWatchdogDeps {
   readonly replica: Pick<Replica, "ledger" | "session" | "confirmedUntil">;
   readonly hardware: Pick<ResetHardware, "arm">;
-  /** What the previous process has left running. */
-  readonly inherited?: Armed | null;
+  /** What the previous process has left running. One of 0.5.0 does not say. */
+  readonly inherited?: Armed | "unknown" | null;
   readonly now: () => Millis;
   readonly propose: (commands: readonly Command[]) => void;
   readonly note: (level: "info" | "warn", text: string) => void;
@@ -30,13 +31,18 @@ export class OwnWatchdog {
   leaving = false;
   readonly #deps: OwnWatchdogDeps;
   #open: { readonly armed: Armed; readonly device: Watchdog } | null = null;
-  #inherited: Armed | null;
+  #left: Armed | "unknown" | null;
   #unusable = false;
   #busySince: Millis | null = null;
 
   constructor(deps: OwnWatchdogDeps) {
     this.#deps = deps;
-    this.#inherited = deps.inherited ?? null;
+    this.#left = deps.inherited ?? null;
+  }
+
+  get #inherited(): Armed | null {
+    const { ledger, session } = this.#deps.replica;
+    return this.#left === "unknown" ? mayBeLeft(ledger, session.node) : this.#left;
   }
 
   /** Null unless this process has armed the device. */
@@ -78,7 +84,7 @@ export class OwnWatchdog {
       const busy = (error as NodeJS.ErrnoException).code === "EBUSY";
       this.#unusable = !busy || this.#isFedByAnother();
       const why = busy ? "another process has it, such as systemd with RuntimeWatchdogSec" : messageOf(error);
-      if (this.#unusable) this.#inherited = null;
+      if (this.#unusable) this.#left = null;
       if (this.#unusable) trouble = `this node cannot use its watchdog: ${why}`;
     }
     if (trouble !== null && trouble !== this.trouble) this.#deps.note("warn", trouble);
@@ -104,9 +110,8 @@ export class OwnWatchdog {
   #isFedByAnother(): boolean {
     const { replica, now } = this.#deps;
     this.#busySince ??= now();
-    return (
-      now() - this.#busySince >= (replica.ledger.watchdogs.get(replica.session.node)?.armed?.timeout ?? 0)
-    );
+    const running = replica.ledger.watchdogs.get(replica.session.node)?.armed ?? this.#inherited?.spec;
+    return now() - this.#busySince >= (running?.timeout ?? 0);
   }
 
   #isOnRecord(): boolean {
@@ -119,7 +124,7 @@ export class OwnWatchdog {
     switch (act.type) {
       case "arm":
         this.#open = { armed: act.armed, device: hardware.arm(act.armed.spec, this.#isOnRecord()) };
-        this.#inherited = null;
+        this.#left = null;
         this.#busySince = null;
         note("info", `the watchdog ${act.armed.spec.device} is armed`);
         return;

@@ -40,7 +40,7 @@ class Node {
     this.world.configure(document(more));
   }
 
-  process(inherited: Armed | null = null): SelfFence {
+  process(inherited: Armed | "unknown" | null = null): SelfFence {
     const act = (what: string): void => {
       if (this.broken !== null) throw this.broken;
       this.#done.push(what);
@@ -137,6 +137,20 @@ test("F6: the next process disarms a watchdog whose record has ended around the 
   node.replica.session = session("alpha", 2);
   node.world.open(node.replica.session);
   assert.deepEqual(await node.live(3), ["release", "arm 5000", "disarm"]);
+});
+
+test("F6: it does so after 0.5.0 too, which says nothing and keeps the device for a moment", async () => {
+  const node = new Node(withWatchdog());
+  await node.live(3);
+  node.world.configure(document({}));
+  await node.live(1);
+  node.fence = node.process("unknown");
+  node.replica.session = session("alpha", 2);
+  node.world.open(node.replica.session);
+  node.broken = Object.assign(new Error("busy"), { code: "EBUSY" });
+  await node.live(2);
+  node.broken = null;
+  assert.deepEqual(await node.live(5), ["arm 5000", "disarm"]);
 });
 
 test("F7: a failed stop resets nothing unless the document asks, and status says so", async () => {
