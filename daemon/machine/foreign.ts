@@ -2,6 +2,7 @@
  * Finds units that systemd starts by itself and addresses that another program has configured. They would
  * serve a group without a lease (R15). They are reported and left in place, but the addresses are blocked.
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   addressesOf,
   type ClusterDocument,
@@ -141,6 +142,9 @@ export function reservationsOf({ nodes, groups }: ClusterDocument, self: string)
   );
 }
 
+/** After a handover, the new service guards need the processors first. */
+const FIRST_SCAN_MS = 1000;
+
 export interface PatrolOptions {
   /** The findings of the previous process. The start then waits for no scan, which may wait for systemd. */
   readonly known?: readonly Finding[];
@@ -173,6 +177,7 @@ export async function startPatrol(options: PatrolOptions): Promise<{ close(): vo
     try {
       let document = options.document();
       if (document !== seen) options.reserve(document);
+      if (options.known !== undefined && seen === null) await sleep(FIRST_SCAN_MS, null, { ref: false });
       let foreign = await findForeign(document, options.sources);
       // The document changed during the scan, and that notification was ignored.
       while (!closed && options.document() !== document) {

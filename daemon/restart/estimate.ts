@@ -27,7 +27,7 @@ export interface Measures {
 /** The record of the start on the disk, the Open and the Adopt. */
 const COMMITS = 3;
 /** The work of a handover, in rehearsals. */
-const WORK = { fixed: 2.5, store: 1.5, member: 0.0003, served: 0.0016, group: 0.011, service: 0.25 };
+const WORK = { fixed: 2.5, store: 1.5, member: 0.0003, served: 0.0016, group: 0.011, service: 0.5 };
 /** An older release runs its code for the first time in the gap. */
 const REHEARSALS_PER_LOADING = 0.05;
 

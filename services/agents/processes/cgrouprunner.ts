@@ -44,8 +44,8 @@ const GUARDS = "@guards";
 interface RunningService {
   readonly guard: ServiceGuard;
   readonly unwatch: (() => void)[];
-  /** For a unit: the sockets, timers and paths that start it. */
-  triggers: readonly string[];
+  /** For a unit: the sockets, timers and paths that start it. Null if it was adopted without asking systemd. */
+  readonly triggers: readonly string[] | null;
   /** Null when adopted. */
   child: ChildProcess | null;
   /** A stop was requested, or a final exit was reported. A unit's exit is not final while its guard lives. */
@@ -53,9 +53,10 @@ interface RunningService {
 }
 
 /** Without an answer, a stop leaves the triggers open. The unit's reservation still refuses their starts. */
-async function learnTriggers(service: RunningService, unit: string): Promise<void> {
-  service.triggers = (await unitState(unit).catch(() => null))?.triggers ?? [];
-}
+const triggersOf = async (service: RunningService | undefined, unit: string): Promise<readonly string[]> =>
+  service === undefined
+    ? []
+    : (service.triggers ?? (await unitState(unit).catch(() => null))?.triggers ?? []);
 
 export class CgroupRunner implements ServiceRunner {
   readonly #options: RunnerOptions;
@@ -119,7 +120,7 @@ export class CgroupRunner implements ServiceRunner {
     const service: RunningService = {
       guard,
       unwatch: [],
-      triggers: state?.triggers ?? [],
+      triggers: state?.triggers ?? null,
       child: null,
       over: false,
     };
@@ -127,7 +128,6 @@ export class CgroupRunner implements ServiceRunner {
     guard.extend(this.#latest(spec.name, deadline));
     guard.onEnd((why, atDeadline) => this.#guardEnded(spec.name, service, why, atDeadline));
     if (spec.type === "resource") return; // its agent starts it
-    if (state === null && unit !== "") void learnTriggers(service, unit);
     try {
       if (spec.type === "unit") return await this.#runUnit(spec, deadline, service, left !== null);
       const output = await opening!;
@@ -191,7 +191,7 @@ export class CgroupRunner implements ServiceRunner {
       if (service.over || this.#options.now() >= deadline) {
         throw new LeaseholdError("service", `${name} was not started: its deadline has passed`);
       }
-      await reopen(service.triggers).catch(() => {}); // the unit's own start tells whether it needs them
+      await reopen(service.triggers ?? []).catch(() => {}); // the unit's own start tells whether it needs them
       await startUnit(unit, spec.startTimeout);
     }
     if (!isPopulated(this.#places.cgroups(name))) service.guard.letStop();
@@ -252,13 +252,15 @@ export class CgroupRunner implements ServiceRunner {
       this.#extended.delete(name);
       this.#retire(name);
       const unit = this.#places.unitOf(name)?.unit;
-      const triggers = this.#services.get(name)?.triggers ?? [];
+      const service = this.#services.get(name);
       // If the orderly stop fails, `#end` kills the service and verifies that it is gone.
       if (unit !== undefined) {
         await stopUnit(unit, timeout).catch((error: Error) => {
           this.#options.onTrouble(name, `${unit} was not stopped in order and is killed: ${error.message}`);
         });
-        await close(triggers).catch((error: Error) => this.#options.onTrouble(name, error.message));
+        await close(await triggersOf(service, unit)).catch((error: Error) =>
+          this.#options.onTrouble(name, error.message),
+        );
       } else {
         signalAll(cgroup, "SIGTERM");
         if (!(await waitEmpty(cgroup, timeout)))
