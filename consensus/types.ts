@@ -253,7 +253,7 @@ export type ReplicaEvent =
       readonly typed: string;
       readonly by: string;
     }
-  /** The daemon has stopped and released everything. Sends the farewell; no event may follow. */
+  /** The daemon has stopped and released everything. Sends the farewell; no other event may follow. */
   | { readonly type: "farewell" }
   /** Sends an extra heartbeat, so that the next echo confirms this moment instead of an earlier one. */
   | { readonly type: "beat" }

@@ -114,6 +114,13 @@ export class EventLoop {
     this.lines.writeAll();
   }
 
+  /** Call after `stop`. It sends heartbeats and nothing else. */
+  repeatFarewell(): void {
+    const { replica, now } = this.parts;
+    for (const effect of replica.handle({ type: "farewell" }, now()))
+      if (effect.type === "beat") this.performEffect(effect);
+  }
+
   toReplica(event: ReplicaEvent): void {
     this.enqueue({ to: "replica", event });
   }

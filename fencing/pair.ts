@@ -366,13 +366,14 @@ export function judgeShotNow(pair: Pair, facts: PairFacts, now: Millis): Verdict
   const { self, peer, timing, heard, peerIncarnation, levels } = facts;
   const patient = pair.apartSince !== null && now - pair.apartSince < RETURN_GRACE_MS;
   const returns = facts.restarting && patient;
-  if (levels.length === 0 && !returns)
-    return refuse(
-      `no device can switch ${peer} off: check that it is down, then confirm that (leasehold fence confirm ${peer})`,
-    );
+  const left = farewellEvidence(farewellOf(facts), now);
+  if (levels.length === 0 && !returns) {
+    const farewell = heard?.report?.farewell === true && !left.ok ? `${left.reason}, and ` : "";
+    const remedy = `check that it is down, then confirm that (leasehold fence confirm ${peer})`;
+    return refuse(`${farewell}no device can switch ${peer} off: ${remedy}`);
+  }
   const start = judgeStart(peer, heard !== null, false, allow(""));
   if (!start.ok) return start;
-  const left = farewellEvidence(farewellOf(facts), now);
   if (left.ok) return refuse(`${peer} has shut down in order, and is not shot for that`);
   if (facts.maintained) return refuse("the cluster is under maintenance, so no node is fenced");
   if (heard?.report?.farewell === true && patient)

@@ -129,13 +129,18 @@ async function shutDown(parts: Shutdown, why: string): Promise<void> {
   await parts.selfFence?.leave();
   for (let tries = 1; clean; tries++) {
     await letPeerBeCertified(parts.replica);
-    // Let packets in flight arrive first. One that arrived after the farewell would void it (R1).
+    // The leader may be about to grant a group, and has yet to tell the peer of its last commit.
     await sleep(FAREWELL_DELAY_MS);
     if (tries === FAREWELL_TRIES || farewellCounts(parts.replica)) break;
     clean = await releaseAll(parts);
   }
   if (clean) loop.toReplica({ type: "farewell" });
   loop.stop();
+  if (clean && parts.replica.arbitration.peer !== null) {
+    // A message that was in flight may arrive after the farewell, and would void it (R1).
+    await sleep(FAREWELL_DELAY_MS);
+    loop.repeatFarewell();
+  }
   log[clean ? "info" : "warn"](
     clean
       ? "everything is stopped and released"
