@@ -7,6 +7,7 @@ import { timingsInUse } from "../../consensus/ledger/query.ts";
 import { type GroupName, groupName, type Ledger } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
 import { heardByMajority } from "../../consensus/sessions/suspicion.ts";
+import { PAIR_HANDOVER_FROM } from "../../fencing/pair-handover.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
 import { isCompleting } from "../../services/handover.ts";
 import type { Holder } from "../../services/holder.ts";
@@ -179,6 +180,8 @@ function measure(
   const measures = { loading, rehearsal, opensAhead, election, commit: commit ?? 0, ...sizeOf(ledger, self) };
   const gap = expectedGap(measures);
   log.info({ measures }, `the handover is expected to take ${Math.round(gap)} ms`);
+  const acceptsRisk = ledger.document?.arbitration?.acceptNonTransitiveRisk === true;
+  const passesEligibility = ledger.level >= PAIR_HANDOVER_FROM && !acceptsRisk;
   const facts: RestartFacts = {
     ledger,
     self,
@@ -195,6 +198,10 @@ function measure(
     stayed,
     blocked,
     shooter: rehearsal === null ? olderShooter(replica) : null,
+    lostPeer:
+      arbitration.phase === "apart" && arbitration.eligible.ok && !passesEligibility
+        ? arbitration.peer
+        : null,
     renewed: [...ledger.appLeases.values()].filter((lease) => loop.renewedHere.has(lease)),
   };
   return { facts, opensAhead };

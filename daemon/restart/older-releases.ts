@@ -23,7 +23,7 @@ import { unreachedPeers } from "./connections.ts";
 import { type Away, type Move, moveAll, returnsOf } from "./detour.ts";
 import { expectedGap } from "./estimate.ts";
 import { UNPLANNED, type Unfinished } from "./nextprocess.ts";
-import { describeGap, fits } from "./plan.ts";
+import { describeForfeit, describeGap, fits } from "./plan.ts";
 import { differenceOf, settingsOf } from "./settings.ts";
 import { LEADER_MS, turnOf } from "./turn.ts";
 
@@ -64,6 +64,8 @@ export async function planForPrevious(
       file.secrets,
     );
     if (difference !== null) throw new LeaseholdError("refused", difference);
+    if (status.pair?.phase === "apart" && status.pair.eligible)
+      throw new LeaseholdError("refused", describeForfeit(file.node, status.pair.peer));
     // A node without a session holds nothing, and must be able to load a corrected file.
     if (status.session.validForMs <= 0) return UNPLANNED;
     const unreached = await unreachedPeers(file, identity, status);
@@ -162,7 +164,7 @@ async function giveWay(
 /** A stop, or the start of an agent. A starting command or unit is adopted. */
 const hasOperation = ({ state, parts }: StatusReply["groups"][number]): boolean =>
   state === "stopping" ||
-  parts.some((part) => part.state === "starting" && !["address", "command", "unit"].includes(part.type));
+  parts.some((part) => part.state === "starting" && !["address", "command"].includes(part.type));
 
 const SAMPLES = 5;
 

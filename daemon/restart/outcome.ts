@@ -44,7 +44,8 @@ export function watchArrival(deps: ArrivalDeps, inherited: Inheritance): Arrival
     if (adopted) log.info({ gap, expected }, `the handover took ${gap} ms; ${expected} ms were expected`);
     // The service guards are up to a tenth of the TTL behind V. A gate that was opened had closed.
     const deadline = holding.validUntil - replica.timing.ttl / 10;
-    const keptOpen = holding.gateDies === null || holder.gating.openings === 0;
+    const keptOpen =
+      holding.gateDies === null || !holding.groups.some(hasAddressUp) || holder.gating.openings === 0;
     return adopted && bootNow() < deadline && keptOpen;
   });
   const lateServices = awaitGuards(
@@ -68,6 +69,9 @@ export function watchArrival(deps: ArrivalDeps, inherited: Inheritance): Arrival
     },
   };
 }
+
+const hasAddressUp = ({ spec, members }: Inheritance["holding"]["groups"][number]): boolean =>
+  members.some(({ up }, i) => up && spec.members[i]?.type === "address");
 
 const LOOK_MS = 10;
 

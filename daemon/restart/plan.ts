@@ -59,6 +59,8 @@ export interface RestartFacts {
   readonly renewed: readonly Pick<AppLease, "name" | "ttl">[];
   /** A peer that may not hold its fire for the next process, because both are of an older release. */
   readonly shooter: NodeId | null;
+  /** The lost peer of a pair, from which this process could take over and the next one could not (R7, H6). */
+  readonly lostPeer: NodeId | null;
   /** New peer streams that would not come about. */
   readonly blocked: readonly BlockedConnection[];
 }
@@ -81,6 +83,7 @@ export interface RestartPlan {
   readonly orphans: readonly GroupName[];
   readonly blocked: RestartFacts["blocked"];
   readonly shooter: RestartFacts["shooter"];
+  readonly lostPeer: RestartFacts["lostPeer"];
   /** The applications' leases that may run out while this node's API is closed. */
   readonly tooShort: readonly string[];
 }
@@ -93,12 +96,13 @@ export const IN_PLACE: RestartPlan = {
   orphans: [],
   blocked: [],
   shooter: null,
+  lostPeer: null,
   tooShort: [],
 };
 
 export function planRestart(facts: RestartFacts): RestartPlan {
-  const { ledger, self, ttl, gap, blocked, shooter } = facts;
-  const always = { orphans: orphansOf(facts), blocked, shooter, tooShort: tooShortOf(facts) };
+  const { ledger, self, ttl, gap, blocked, shooter, lostPeer } = facts;
+  const always = { orphans: orphansOf(facts), blocked, shooter, lostPeer, tooShort: tooShortOf(facts) };
   const held = [...ledger.leases.values()].filter(({ state }) => state === "held");
   if (!facts.commits) {
     const own = facts.serves ? held.filter(({ holder }) => holder?.node === self) : [];
@@ -195,8 +199,13 @@ function whyNowhere(ledger: Ledger, self: NodeId, lease: Lease, { alive }: Place
   return reasons.join(", ") || "there is no other node";
 }
 
-export const hasCost = ({ stuck, dependent, orphans, blocked, shooter, tooShort }: RestartPlan): boolean =>
-  shooter !== null || stuck.length + dependent.length + orphans.length + blocked.length + tooShort.length > 0;
+export const hasCost = ({ shooter, lostPeer, ...plan }: RestartPlan): boolean =>
+  (shooter ?? lostPeer) !== null ||
+  [plan.stuck, plan.dependent, plan.orphans, plan.blocked, plan.tooShort].some(({ length }) => length > 0);
+
+export const describeForfeit = (self: string, peer: string): string =>
+  `${self} has lost ${peer}, and could not take over from it after a restart. ` +
+  `Bring ${peer} back first, or if it is off, run \`leasehold fence confirm ${peer}\``;
 
 export const describeGap = (gap: Millis, ttl: Millis): string =>
   `the handover may take ${Math.round(MARGIN * gap)} ms, and the lease allows ${Math.round(usableOf(ttl))} ms`;
@@ -240,6 +249,7 @@ export function describeCost(
         "the cluster; check the firewall and the clocks",
     );
   }
+  if (facts.lostPeer !== null) sentences.push(describeForfeit(self, facts.lostPeer));
   if (facts.shooter !== null)
     sentences.push(
       `${facts.shooter} runs the older version too, and may switch ${self} off, unless you first run ` +

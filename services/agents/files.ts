@@ -11,6 +11,8 @@ export interface ServiceFiles {
   readonly permit: string;
   /** The environment of a unit's processes, including its stop commands. */
   readonly environment: string;
+  /** Exists while a unit's start job may be running. */
+  readonly starting: string;
   /** The identity of the main process. */
   readonly main: string;
   /** The named pipe for stdout and stderr. */
@@ -23,6 +25,7 @@ export function filesOf(folder: string, name: string): ServiceFiles {
   return {
     permit: `${path}.env`,
     environment: `${path}.environment`,
+    starting: `${path}.starting`,
     main: `${path}.main`,
     output: `${path}.output`,
   };
@@ -54,7 +57,9 @@ export function permitStart(files: ServiceFiles, environment: Readonly<Record<st
 
 export const forbidStart = ({ permit }: ServiceFiles): void => rmSync(permit, { force: true });
 
-export const forgetStart = ({ environment }: ServiceFiles): void => rmSync(environment, { force: true });
+export function forgetStart({ environment, starting }: ServiceFiles): void {
+  for (const file of [environment, starting]) rmSync(file, { force: true });
+}
 
 /** A service's name is "GROUP.MEMBER". */
 export const groupOf = (name: string): string => name.split(".")[0] ?? name;

@@ -9,6 +9,7 @@ const LOOK_MS = 200;
 const ASK_UNIT_MS = 5000;
 /** The polling interval while a unit is stopping or restarting. */
 const BUSY_MS = 100;
+const FIRST_LOOK_MS = 1000;
 
 /** Calls back when `main`, which an earlier daemon started, is gone. */
 export function watchMain(cgroups: Cgroups, main: MainProcess, ended: (why: string) => void): () => void {
@@ -46,7 +47,8 @@ export function watchUnit(cgroups: Cgroups, unit: string, changed: (why: string 
     }
   };
   const stop = keepLooking(cgroups, ASK_UNIT_MS, () => void look());
-  if (!isPopulated(cgroups)) void look(); // it may have ended just before
+  // It may have ended just before. After a handover, the other units' guards need the processors first.
+  if (!isPopulated(cgroups)) setTimeout(() => void look(), FIRST_LOOK_MS).unref();
   return () => {
     stopped = true;
     stop();

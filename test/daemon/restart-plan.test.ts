@@ -50,6 +50,7 @@ function scene(dbOn: string, doc: ClusterDocument = document({ groups })) {
     stayed: new Map(),
     blocked: [],
     shooter: null,
+    lostPeer: null,
     renewed: [],
     ...more,
   });
@@ -173,4 +174,12 @@ test("H3: an application's lease that would not outlast the closed API is a cost
   );
   assert.equal(hasCost(planRestart(facts(FITS, renewed(600)))), true);
   assert.equal(hasCost(planRestart(facts(FITS, renewed(700)))), false);
+});
+
+test("H3: a restart has a cost if it ends the right of a pair's survivor to take over", () => {
+  const { facts } = scene(beta);
+  const survivor = facts(FITS, { commits: false, serves: false });
+  assert.equal(hasCost(planRestart(survivor)), false);
+  assert.ok(hasCost(planRestart({ ...survivor, lostPeer: beta })));
+  assert.match(costOf({ ...survivor, lostPeer: beta }), /fence confirm beta/);
 });

@@ -412,10 +412,23 @@ test("a restarted daemon adopts the unit: the same process goes on, under a new 
   await until("one guard", async () => (await machine.tryRun(alive)).stdout === "1\n");
 });
 
+test("a unit that is adopted during its start counts as started only when systemd says so", async () => {
+  const slow = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/sleep 4\n";
+  await machine.write("/etc/systemd/system/slow.service", slow);
+  const stateOf = async () =>
+    (await machine.tryRun(["systemctl", "is-active", "slow.service"])).stdout.trim();
+  const [first, next] = [newDriver(), { unit: "slow.service", adopt: true }];
+  void first.ask("start", { unit: "slow.service" });
+  await until("its start", async () => (await stateOf()) === "activating");
+  await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+  assert.equal((await newDriver().ask("start", next)).value, null);
+  assert.equal(await stateOf(), "active");
+});
+
 test("a running unit is adopted while systemd does not answer", async (t) => {
   const first = newDriver();
   await first.ask("start", { unit: "demo.service" });
-  first.process.kill("SIGKILL");
+  await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
   const next = newDriver();
   await next.up;
   await machine.run(["sh", "-c", "printf '#!/bin/sh\\nexit 1\\n' > /run/silent; chmod +x /run/silent"]);

@@ -4,6 +4,7 @@
  */
 
 import type { ChildProcess } from "node:child_process";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { LeaseholdError } from "../../../errors.ts";
@@ -88,16 +89,17 @@ export class CgroupRunner implements ServiceRunner {
   async #start(spec: ServiceSpec, token: bigint, deadline: Millis, adopt: boolean): Promise<void> {
     if (!adopt) this.#retire(spec.name); // the end of the old guard is no failure of this start
     // The old guard cannot be extended, and systemd answers nothing while it reloads.
-    const isKnown = adopt && this.#runsAsRecorded(spec);
+    const isNew = adopt && !this.#services.has(spec.name);
+    const isKnown = isNew && spec.type === "unit" && this.#places.takeRunning(spec.name, spec.unit);
     const found = isKnown ? null : await this.#locate(spec);
     const own = spec.type === "unit" ? this.#services.get(spec.name) : undefined;
     if (adopt && spec.type === "unit" && own !== undefined && this.#isGuarded(own)) {
       if (found !== null && whyEnded(found) === null) return this.#runUnit(spec, deadline, own, true);
     }
-    const left = adopt && own === undefined ? this.#adoptable(spec, found) : null;
+    const left = isKnown ? { main: null } : adopt && own === undefined ? this.#adoptable(spec, found) : null;
     if (left === null) await this.#clear(spec.name);
     else this.#retire(spec.name);
-    let state = isKnown && left !== null ? null : await this.#locate(spec);
+    let state = isKnown ? null : await this.#locate(spec);
     if (spec.type === "unit" && state !== null && left === null) {
       // After a reload the unit may be in another slice, and the guard needs the right cgroup.
       if (await this.#reservations.ensure(spec.unit, spec.name, state)) state = await this.#locate(spec);
@@ -143,12 +145,6 @@ export class CgroupRunner implements ServiceRunner {
     }
   }
 
-  /** Whether an earlier daemon's unit has processes in the cgroups on record. */
-  #runsAsRecorded(spec: ServiceSpec): boolean {
-    if (spec.type !== "unit" || this.#services.has(spec.name)) return false;
-    return this.#places.unitOf(spec.name)?.unit === spec.unit && isPopulated(this.#places.cgroups(spec.name));
-  }
-
   /** Records a unit's cgroups and returns its state. First ends a different unit of the same service name. */
   async #locate(spec: ServiceSpec): Promise<UnitState | null> {
     const known = this.#places.unitOf(spec.name);
@@ -185,14 +181,18 @@ export class CgroupRunner implements ServiceRunner {
     adopted: boolean,
   ): Promise<void> {
     const { name, unit } = spec;
-    if (!adopted) {
+    const { starting } = this.#places.files(name);
+    // A start job outlives the daemon that asked for it. Later members must wait for its end, and a second start does.
+    if (!adopted || existsSync(starting)) {
       const deadline = this.#latest(name, granted);
       // No service starts after its deadline (T4).
       if (service.over || this.#options.now() >= deadline) {
         throw new LeaseholdError("service", `${name} was not started: its deadline has passed`);
       }
       await reopen(service.triggers ?? []).catch(() => {}); // the unit's own start tells whether it needs them
+      writeFileSync(starting, "", { mode: 0o600 });
       await startUnit(unit, spec.startTimeout);
+      rmSync(starting, { force: true });
     }
     if (!isPopulated(this.#places.cgroups(name))) service.guard.letStop();
     for (const unwatch of service.unwatch.splice(0)) unwatch();

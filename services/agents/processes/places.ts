@@ -15,6 +15,10 @@ export class ServicePlaces {
   readonly #node: string;
   readonly #runtimeDirectory: string;
   readonly #unitCgroups: Map<string, UnitCgroup>;
+  /** The units whose old guard had not fired when this daemon began. */
+  readonly #wereGuarded = new Set<string>();
+  /** Those of them that `running` has found active. */
+  readonly #found = new Set<string>();
 
   constructor(node: string, runtimeDirectory: string) {
     this.#node = node;
@@ -23,12 +27,21 @@ export class ServicePlaces {
     mkdirSync(runtimeDirectory, { recursive: true, mode: 0o700 });
     this.#unitCgroups = recallUnitCgroups(runtimeDirectory);
     // Withdraw old permits, since their guards may be gone. An adopted unit gets a new permit.
-    for (const name of this.#unitCgroups.keys()) forbidStart(this.files(name));
     markBoot(runtimeDirectory);
+    for (const name of this.#unitCgroups.keys()) {
+      if (existsSync(this.files(name).permit)) this.#wereGuarded.add(name);
+      forbidStart(this.files(name));
+    }
   }
 
   unitOf(name: string): UnitCgroup | undefined {
     return this.#unitCgroups.get(name);
+  }
+
+  /** Whether an earlier daemon's unit is known to run, without a question to systemd. */
+  takeRunning(name: string, unit: string): boolean {
+    if (this.unitOf(name)?.unit !== unit) return false;
+    return this.#found.delete(name) || isPopulated(this.cgroups(name));
   }
 
   recordUnit(name: string, place: UnitCgroup): void {
@@ -45,6 +58,7 @@ export class ServicePlaces {
       forgetStart(this.files(name));
       forgetUnitCgroup(this.#runtimeDirectory, name);
       this.#unitCgroups.delete(name);
+      this.#found.delete(name);
     }
   }
 
@@ -66,7 +80,9 @@ export class ServicePlaces {
       : [];
     const names = [...new Set([...commands, ...this.#unitCgroups.keys()])];
     const populated = names.filter((name) => isPopulated(this.cgroups(name)));
-    return [...populated, ...(await this.#exited(names.filter((name) => !populated.includes(name))))];
+    const exited = await this.#exited(names.filter((name) => !populated.includes(name)));
+    for (const name of exited) if (this.#wereGuarded.delete(name)) this.#found.add(name);
+    return [...populated, ...exited];
   }
 
   /** Units that are active without a process (RemainAfterExit=). If systemd does not answer, all units. */
