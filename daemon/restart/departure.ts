@@ -31,6 +31,7 @@ import {
   type PlannedMove,
   planRestart,
   type RestartFacts,
+  starvesWatchdog,
 } from "./plan.ts";
 import { checkRoom } from "./preconditions.ts";
 import type { Ending } from "./shutdown.ts";
@@ -91,6 +92,9 @@ export async function depart(deps: DepartureDeps, departure: Departure): Promise
   }
 }
 
+const NO_FEEDING =
+  "the cluster commits nothing, so the next process could not feed the watchdog; check the other nodes' disks";
+
 function isBetweenHolders({ leases }: Ledger, group: string): boolean {
   const lease = leases.get(groupName(group));
   return lease?.state === "vacant" || lease?.report?.state === "stopping";
@@ -125,6 +129,7 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
     await yieldLeadership(loop, replica);
     if (ending.signal.aborted) return toldToStop(self);
     const { facts, opensAhead } = measure(deps, next, commit, { stayed, blocked });
+    if (starvesWatchdog(facts)) return failed(self, NO_FEEDING);
     const plan = planRestart(facts);
     if (hasCost(plan) && requests.every(({ unattended }) => unattended))
       return waits(self, describeCost(plan, facts));

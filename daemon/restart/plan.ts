@@ -107,7 +107,16 @@ export function planRestart(facts: RestartFacts): RestartPlan {
   if (!facts.commits) {
     const own = facts.serves ? held.filter(({ holder }) => holder?.node === self) : [];
     const stuck = own.map(({ group }) => ({ group, why: "there is no majority" }));
-    return { ...IN_PLACE, stuck, stops: stuck.length > 0, ...always };
+    // A disk that hangs stops commits and no echoes. The next process could not take part until it is back.
+    const others =
+      facts.serves && !hasMajorityWithout(facts) ? held.filter((lease) => !own.includes(lease)) : [];
+    return {
+      ...IN_PLACE,
+      stuck,
+      stops: stuck.length > 0,
+      dependent: others.map(({ group }) => group),
+      ...always,
+    };
   }
   if (fits(gap, ttl)) return { ...IN_PLACE, ...always };
   const needsVote = !hasMajorityWithout(facts);
@@ -128,6 +137,10 @@ export function planRestart(facts: RestartFacts): RestartPlan {
   }
   return { moves, stuck, stops: stuck.length > 0 && gap > usableOf(ttl), dependent, ...always };
 }
+
+/** Whether a restart is sure to reset the machine. Only a process with a session feeds the watchdog (F5). */
+export const starvesWatchdog = ({ ledger, self, commits, serves }: RestartFacts): boolean =>
+  serves && !commits && ledger.watchdogs.get(self)?.armed != null;
 
 const tooShortOf = ({ renewed, apiClosed }: RestartFacts): string[] =>
   renewed
@@ -218,6 +231,8 @@ export function describeCost(
   const { ledger, self, gap, ttl } = facts;
   const names = stuck.map(({ group }) => group);
   const sentences = facts.commits && stuck.length + dependent.length > 0 ? [describeGap(gap, ttl)] : [];
+  if (stuck.length === 0 && dependent.length > 0 && !facts.commits)
+    sentences.push("the cluster commits nothing");
   if (stuck.length > 0 && !facts.commits)
     sentences.push(
       `${self} has no majority, so ${list(names)} will be stopped, and stay down until it has one again`,

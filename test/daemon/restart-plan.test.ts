@@ -9,6 +9,7 @@ import {
   IN_PLACE,
   planRestart,
   type RestartFacts,
+  starvesWatchdog,
 } from "../../daemon/restart/plan.ts";
 import { DETOUR, isPinned, place, RESTART_TURN } from "../../services/placement/place.ts";
 import {
@@ -182,4 +183,20 @@ test("H3: a restart has a cost if it ends the right of a pair's survivor to take
   assert.equal(hasCost(planRestart(survivor)), false);
   assert.ok(hasCost(planRestart({ ...survivor, lostPeer: beta })));
   assert.match(costOf({ ...survivor, lostPeer: beta }), /fence confirm beta/);
+});
+
+test("H3: while nothing commits, a node's echoes still carry other holders, and its session its watchdog", () => {
+  const { world, facts } = scene(beta);
+  const stalled = facts(FITS, { commits: false, self: gamma, configurations: voters(beta, gamma) });
+  assert.deepEqual(planRestart(stalled).dependent, [web, db]);
+  assert.equal(
+    hasCost(planRestart({ ...stalled, serves: false })),
+    false,
+    "it must be able to load a new file",
+  );
+  assert.equal(starvesWatchdog(stalled), false);
+  world.ledger.level = 3;
+  const armed = { device: "/dev/watchdog", timeout: 5000, software: false };
+  world.done({ type: "watchdog", session: session("gamma"), replaces: 0 as never, armed });
+  assert.ok(starvesWatchdog(stalled));
 });
