@@ -33,7 +33,7 @@ import {
   type RestartFacts,
   starvesWatchdog,
 } from "./plan.ts";
-import { checkRoom } from "./preconditions.ts";
+import { checkRoom, timeSync } from "./preconditions.ts";
 import type { Ending } from "./shutdown.ts";
 import { commitSoon, LEADER_MS, type Turn } from "./turn.ts";
 
@@ -120,6 +120,7 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
   const stayed = new Map<GroupName, string>();
   await awaitShorterTtl(deps, say);
   const blocked = await deps.tryConnections();
+  const sync = await timeSync(deps.file.data);
   for (let commit = await takeTurn(departure); ; ) {
     await awaitOperations(holder, (groups) =>
       say(going("wanted", `waiting for the stop or start of ${list(groups)}`)),
@@ -128,7 +129,7 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
     await changed(loop, LEADER_MS, () => !away.some(({ group }) => isBetweenHolders(replica.ledger, group)));
     await yieldLeadership(loop, replica);
     if (ending.signal.aborted) return toldToStop(self);
-    const { facts, opensAhead } = measure(deps, next, commit, { stayed, blocked });
+    const { facts, opensAhead } = measure(deps, next, commit, { stayed, blocked, sync });
     if (starvesWatchdog(facts)) return failed(self, NO_FEEDING);
     const plan = planRestart(facts);
     if (hasCost(plan) && requests.every(({ unattended }) => unattended))
@@ -173,7 +174,7 @@ function measure(
   { replica, holder, loop, log }: DepartureDeps,
   { loading, rehearsal }: ReadyProcess,
   commit: Millis | null,
-  { stayed, blocked }: Pick<RestartFacts, "stayed" | "blocked">,
+  { stayed, blocked, sync }: Pick<RestartFacts, "stayed" | "blocked"> & { readonly sync: Millis },
 ): { readonly facts: RestartFacts; readonly opensAhead: boolean } {
   const { ledger, self, session, timing, configurations, liveness, arbitration } = replica;
   const now = bootNow();
@@ -182,7 +183,15 @@ function measure(
   const opensAhead = rehearsal !== null && !isAwaited({ ledger, self, configurations, alive });
   const leadsOthers = replica.role === "leader" && configurations.some(({ voters }) => voters.length > 1);
   const election = leadsOthers ? timing.electionMax : 0;
-  const measures = { loading, rehearsal, opensAhead, election, commit: commit ?? 0, ...sizeOf(ledger, self) };
+  const measures = {
+    loading,
+    rehearsal,
+    opensAhead,
+    election,
+    commit: commit ?? 0,
+    sync,
+    ...sizeOf(ledger, self),
+  };
   const gap = expectedGap(measures);
   log.info({ measures }, `the handover is expected to take ${Math.round(gap)} ms`);
   const acceptsRisk = ledger.document?.arbitration?.acceptNonTransitiveRisk === true;

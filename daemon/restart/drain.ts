@@ -1,12 +1,14 @@
 /** Waits for a stopping daemon to release its groups, for as long as the releases make progress. */
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import { type ClusterDocument, type Lease, servicesOf } from "../../consensus/ledger/types.ts";
+import type { Holder } from "../../services/holder.ts";
 import type { EventLoop } from "../loop.ts";
 import type { ServiceManager } from "../process/servicemanager.ts";
 
 export interface DrainDeps {
   readonly loop: Pick<EventLoop, "drain" | "ledger">;
   readonly replica: { readonly self: NodeId };
+  readonly holder: Pick<Holder, "localGroups">;
   readonly manager: Pick<ServiceManager, "stopping">;
   /** The document in force. */
   readonly document: () => ClusterDocument;
@@ -22,11 +24,11 @@ const LOOK_MS: Millis = 500;
  * Stops and releases this node's groups. Resolves to whether all are released. Without a majority a release
  * never commits, so it gives up when none has committed for the slowest group's stop and a margin.
  */
-export function drain({ loop, replica, manager, document }: DrainDeps): Promise<boolean> {
-  const patience = slowestStop(document()) + RELEASE_MS;
+export function drain({ loop, replica, holder, manager, document }: DrainDeps): Promise<boolean> {
+  const patience = slowestStart(holder) + slowestStop(document()) + RELEASE_MS;
   const held = (): Lease[] =>
     [...loop.ledger().leases.values()].filter(
-      ({ state, holder }) => state === "held" && holder?.node === replica.self,
+      (lease) => lease.state === "held" && lease.holder?.node === replica.self,
     );
   const first = new Map(held().map(({ group, token }) => [group, token]));
   // A group that no other node can take is granted here once more, so its first grant counts twice.
@@ -53,6 +55,15 @@ export function drain({ loop, replica, manager, document }: DrainDeps): Promise<
     void loop.drain().then(end);
   });
 }
+
+/** A stop waits for a start that is under way. */
+const slowestStart = ({ localGroups }: DrainDeps["holder"]): Millis =>
+  [...localGroups.values()]
+    .flatMap(({ members }) => members)
+    .reduce((most, { spec, resource }) => {
+      const isStarting = spec !== null && spec.type !== "address" && resource.making.size > 0;
+      return isStarting ? Math.max(most, spec.startTimeout) : most;
+    }, 0);
 
 const slowestStop = ({ groups }: ClusterDocument): Millis =>
   Math.max(

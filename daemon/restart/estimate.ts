@@ -14,6 +14,8 @@ export interface Measures {
   readonly opensAhead: boolean;
   /** How long the cluster has just taken to commit an entry. */
   readonly commit: Millis;
+  /** How long this node's disk has just taken for a sync. A commit may not wait for it. */
+  readonly sync: Millis;
   /** The time for an election, if this node leads others and could not pass that on. */
   readonly election: Millis;
   /** The members in the document, and the groups and members that this node serves. */
@@ -26,16 +28,20 @@ export interface Measures {
 
 /** The record of the start on the disk, the Open and the Adopt. */
 const COMMITS = 3;
+/** The record of the start, and more if the store is closed and opened in the gap. */
+const SYNCS = { ahead: 1, inGap: 6 };
 /** The work of a handover, in rehearsals. */
 const WORK = { fixed: 2.5, store: 1.5, member: 0.0003, served: 0.0016, group: 0.011, service: 0.5 };
 /** An older release runs its code for the first time in the gap. */
 const REHEARSALS_PER_LOADING = 0.05;
 
 export function expectedGap(measures: Measures): Millis {
-  const { loading, rehearsal, opensAhead, commit, election, members, groups, served, services } = measures;
+  const { loading, rehearsal, opensAhead, commit, sync, election, members, groups, served, services } =
+    measures;
   const size = WORK.member * members + WORK.group * groups + WORK.served * served;
   const work = WORK.fixed + size + WORK.service * services + (opensAhead ? 0 : WORK.store + size);
-  return work * (rehearsal ?? REHEARSALS_PER_LOADING * loading) + COMMITS * commit + election;
+  const waits = COMMITS * commit + (opensAhead ? SYNCS.ahead : SYNCS.inGap) * sync;
+  return work * (rehearsal ?? REHEARSALS_PER_LOADING * loading) + waits + election;
 }
 
 /** The API closes before the streams are passed on, and opens after the adoption. */

@@ -24,6 +24,7 @@ import { type Away, type Move, moveAll, returnsOf } from "./detour.ts";
 import { expectedGap } from "./estimate.ts";
 import { UNPLANNED, type Unfinished } from "./nextprocess.ts";
 import { describeForfeit, describeGap, fits } from "./plan.ts";
+import { timeSync } from "./preconditions.ts";
 import { differenceOf, settingsOf } from "./settings.ts";
 import { LEADER_MS, turnOf } from "./turn.ts";
 
@@ -106,7 +107,8 @@ async function giveWay(
   const membersOf = (of: typeof groups): number => of.reduce((sum, { parts }) => sum + parts.length, 0);
   const services = held.flatMap(({ parts }) => parts).filter(({ type }) => type !== "address").length;
   const size = { members: membersOf(groups), groups: held.length, served: membersOf(held), services };
-  const expected = expectedGap({ ...measures, ...size, loading: 0, election: 0, opensAhead: false });
+  const sync = await timeSync(file.data);
+  const expected = expectedGap({ ...measures, ...size, sync, loading: 0, election: 0, opensAhead: false });
   const away: Away[] = [];
   const unfinished = { ...UNPLANNED, away, expected };
   const busy = held.find(hasOperation);

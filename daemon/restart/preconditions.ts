@@ -4,6 +4,7 @@ import { closeSync, readdirSync, readlinkSync, statfsSync, statSync } from "node
 import { rm, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import type { NodeFile } from "../../configuration/node.ts";
+import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { addressesOn, readLinks } from "../../network/links.ts";
 import { runningDaemon } from "../machine/withdraw.ts";
@@ -33,6 +34,24 @@ export async function checkRoom({ data, runtime }: Pick<NodeFile, "data" | "runt
         "refused",
         `the file system of ${folder} is full; make room, and restart again`,
       );
+  }
+}
+
+/** The quickest of three syncs in the folder, so that one hiccup moves no group. 0 if it cannot be written. */
+export async function timeSync(folder: string): Promise<Millis> {
+  const trial = join(folder, `sync-${process.pid}`);
+  const times: Millis[] = [];
+  try {
+    while (times.length < 3) {
+      const began = performance.now();
+      await writeFile(trial, "trial", { flush: true });
+      times.push(performance.now() - began);
+    }
+    return Math.min(...times);
+  } catch {
+    return 0;
+  } finally {
+    await rm(trial, { force: true });
   }
 }
 

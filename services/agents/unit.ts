@@ -7,6 +7,7 @@ import { existsSync } from "node:fs";
 import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { cgroupMount } from "./cgroup.ts";
+import { DAEMON } from "./unitorder.ts";
 import {
   PROPERTIES,
   paragraphsOf,
@@ -25,6 +26,7 @@ export const RUNTIME_UNITS = "/run/systemd/system";
 const ASK_MS = 10_000;
 /** A stop job that has not begun after this time is waiting for another job. */
 const HELD_BACK_MS = 300;
+const START_HELD_BACK_MS = 1000;
 /** A reload is slow, because it runs every generator of the machine. */
 const RELOAD_MS = 90_000;
 
@@ -72,7 +74,8 @@ export async function reloadSystemd(): Promise<void> {
 /** Resolves once the unit is active. Throws LeaseholdError "service" with systemd's message. */
 export async function startUnit(unit: string, timeout: Millis): Promise<void> {
   await systemctl(["reset-failed", "--", unit]).catch(() => {}); // it had not failed
-  await systemctl(["start", "--", unit], timeout);
+  const watch = setInterval(() => void cancelHeldBack(unit).catch(() => {}), START_HELD_BACK_MS);
+  await systemctl(["start", "--", unit], timeout).finally(() => clearInterval(watch));
   const state = await unitState(unit);
   const why = whyEnded(state);
   if (state.active === "active" && why === null) return;
@@ -80,6 +83,22 @@ export async function startUnit(unit: string, timeout: Millis): Promise<void> {
     "service",
     `the unit ${unit} was started and ${why ?? `is ${state.active}`}; see: journalctl -u ${unit}`,
   );
+}
+
+/** systemd begins no start of a reserved unit while it stops this daemon, and the daemon waits for that start. */
+async function cancelHeldBack(unit: string): Promise<void> {
+  const states = await unitStates([unit, DAEMON]);
+  const state = states.get(unit);
+  if (states.get(DAEMON)?.active !== "deactivating" || state === undefined) return;
+  const waiting = [[unit, state] as const, ...state.parts].filter(([, each]) => each.busy && !runs(each));
+  if (waiting.length === 0) return;
+  await systemctl([
+    "stop",
+    "--no-block",
+    "--job-mode=ignore-dependencies",
+    "--",
+    ...waiting.map(([name]) => name),
+  ]);
 }
 
 /** What is the matter with a unit ("failed (signal)"); null while it runs with all its parts. */

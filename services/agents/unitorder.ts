@@ -1,6 +1,6 @@
 /** Finds the units that systemd orders after the daemon. Ordering them before it too would make a cycle. */
 
-const DAEMON = "leaseholdd.service";
+export const DAEMON = "leaseholdd.service";
 /** Targets that bring up the daemon, and so wait for it. */
 const BEHIND: readonly string[] = [DAEMON, "multi-user.target", "graphical.target"];
 /** The daemon waits for these. Nothing that they wait for can wait for the daemon. */

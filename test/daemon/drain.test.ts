@@ -5,7 +5,7 @@ import { type DrainDeps, drain } from "../../daemon/restart/drain.ts";
 const GROUPS = 20;
 
 /** A node that stops while it holds `GROUPS` groups. The test plays the ledger and the clock. */
-function stopping(t: TestContext, members: readonly object[] = []) {
+function stopping(t: TestContext, members: readonly object[] = [], local: readonly object[] = []) {
   t.mock.timers.enable({ apis: ["setInterval"] });
   const leases = new Map<number, object>();
   let token = 0;
@@ -17,6 +17,7 @@ function stopping(t: TestContext, members: readonly object[] = []) {
   const deps = {
     loop: { ledger: () => ({ leases }), drain: () => new Promise((resolve) => (drained = resolve)) },
     replica: { self: "a" },
+    holder: { localGroups: new Map([["db", { members: local }]]) },
     manager: { stopping: (ms: number) => (seen.killedAt = seen.now + ms) },
     document: () => ({ groups: [{ members }] }),
   };
@@ -69,6 +70,13 @@ test("a slow stop asks again for the time that a reload of systemd has forgotten
   seen.killedAt = 120_000;
   await pass(1);
   assert.ok(seen.killedAt > 300_000);
+});
+
+test("a stop waits for a slow start that is under way", async (t) => {
+  const starting = { spec: { type: "unit", startTimeout: 300_000 }, resource: { making: new Set([1]) } };
+  const { seen, pass } = stopping(t, [], [starting]);
+  await pass(290);
+  assert.equal(seen.clean, null);
 });
 
 test("grants and releases in a circle are no progress", async (t) => {

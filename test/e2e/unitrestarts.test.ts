@@ -97,3 +97,29 @@ test("a unit that is stopped and started under maintenance runs on, and ends wit
   await succeeds("! systemctl is-active db");
   await machine.tryRun(["systemctl", "kill", "--kill-whom=main", "--signal=CONT", "leaseholdd"]);
 });
+
+test("a stop of the daemon cancels a start job that systemd holds back for that stop", async () => {
+  await machine.write(
+    "/etc/systemd/system/slow.service",
+    "[Service]\nType=oneshot\nExecStart=/bin/sleep 3\n",
+  );
+  const waits = "[Unit]\nWants=slow.service\nAfter=slow.service\n[Service]\nExecStart=/bin/sleep 1000\n";
+  await machine.write("/etc/systemd/system/app.service", waits);
+  await machine.write(
+    "/run/next.yaml",
+    `${CLUSTER}  - {name: app, members: [{unit: app.service, startTimeout: 10m}]}\n`,
+  );
+  await sh("systemctl daemon-reload; leasehold apply -f /run/next.yaml > /dev/null 2>&1 &");
+  await until(
+    "the start job",
+    60_000,
+    100,
+    async () => /app.service +start/.test(await sh("systemctl list-jobs")) || null,
+  );
+  await sh("systemctl stop --no-block leaseholdd");
+  await until("the daemon to stop", 90_000, 300, async () =>
+    (await sh("journalctl -u leaseholdd -o cat")).includes("everything is stopped and released")
+      ? true
+      : null,
+  );
+});
