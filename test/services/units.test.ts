@@ -425,6 +425,19 @@ test("a unit that is adopted during its start counts as started only when system
   assert.equal(await stateOf(), "active");
 });
 
+test("a unit that its guard has ended is freed when the document drops it", async () => {
+  const first = newDriver();
+  await first.ask("reserve", { unit: "demo.service" });
+  await first.ask("start", { unit: "demo.service", deadline: 2000, renewed: true });
+  await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+  await until("its end", async () => /^(inactive|failed)$/.test(await property("ActiveState")));
+  await machine.write("/etc/systemd/system/other.service", ONCE);
+  const next = newDriver();
+  assert.deepEqual((await next.ask("running")).value, []);
+  await next.ask("reserve", { unit: "other.service" });
+  assert.equal(await property("DropInPaths"), "");
+});
+
 test("a running unit is adopted while systemd does not answer", async (t) => {
   const first = newDriver();
   await first.ask("start", { unit: "demo.service" });

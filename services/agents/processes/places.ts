@@ -19,6 +19,8 @@ export class ServicePlaces {
   readonly #wereGuarded = new Set<string>();
   /** Those of them that `running` has found active. */
   readonly #found = new Set<string>();
+  /** The other units of an earlier daemon. No stop follows for one that is over, so `running` forgets it. */
+  readonly #unguarded = new Set<string>();
 
   constructor(node: string, runtimeDirectory: string) {
     this.#node = node;
@@ -29,7 +31,7 @@ export class ServicePlaces {
     // Withdraw old permits, since their guards may be gone. An adopted unit gets a new permit.
     markBoot(runtimeDirectory);
     for (const name of this.#unitCgroups.keys()) {
-      if (existsSync(this.files(name).permit)) this.#wereGuarded.add(name);
+      (existsSync(this.files(name).permit) ? this.#wereGuarded : this.#unguarded).add(name);
       forbidStart(this.files(name));
     }
   }
@@ -47,6 +49,7 @@ export class ServicePlaces {
   recordUnit(name: string, place: UnitCgroup): void {
     recordUnitCgroup(this.#runtimeDirectory, name, place);
     this.#unitCgroups.set(name, place);
+    this.#unguarded.delete(name);
   }
 
   /** Call when the service's cgroups are empty. `place` is that of a unit. */
@@ -82,7 +85,10 @@ export class ServicePlaces {
     const populated = names.filter((name) => isPopulated(this.cgroups(name)));
     const exited = await this.#exited(names.filter((name) => !populated.includes(name)));
     for (const name of exited) if (this.#wereGuarded.delete(name)) this.#found.add(name);
-    return [...populated, ...exited];
+    const running = [...populated, ...exited];
+    for (const name of this.#unguarded) if (!running.includes(name)) this.forget(name, this.unitOf(name));
+    this.#unguarded.clear();
+    return running;
   }
 
   /** Units that are active without a process (RemainAfterExit=). If systemd does not answer, all units. */
