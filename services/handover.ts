@@ -29,12 +29,13 @@ import type { FoundAddress, HandedOver, HolderAction } from "./types.ts";
 export const isCompleting = ({ localGroups }: Holder): boolean =>
   [...localGroups.values()].some(({ members }) => members.some(awaitsCompletion));
 
-/** Whether a handover would cut short a stop, or an agent's start. A starting command or unit is adopted. */
+/** Whether a stop is under way, or the start of an agent or a unit. 0.5.0 would take such a unit for started. */
 export const hasOperation = ({ phase, members }: LocalGroup): boolean =>
   phase === "stopping" ||
   members.some(
     ({ spec, resource }) =>
-      resource.undoing !== null || (spec?.type === "resource" && resource.making.size > 0),
+      resource.undoing !== null ||
+      ((spec?.type === "resource" || spec?.type === "unit") && resource.making.size > 0),
   );
 
 /** Hands over every group that this daemon may serve. The holder emits no action afterwards. */

@@ -93,7 +93,7 @@ export async function depart(deps: DepartureDeps, departure: Departure): Promise
 }
 
 const NO_FEEDING =
-  "the cluster commits nothing, so the next process could not feed the watchdog; check the other nodes' disks";
+  "the watchdog might reset this machine before the next process has a session; check the disks of all nodes";
 
 function isBetweenHolders({ leases }: Ledger, group: string): boolean {
   const lease = leases.get(groupName(group));
@@ -130,8 +130,8 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
     await yieldLeadership(loop, replica);
     if (ending.signal.aborted) return toldToStop(self);
     const { facts, opensAhead } = measure(deps, next, commit, { stayed, blocked, sync });
-    if (starvesWatchdog(facts)) return failed(self, NO_FEEDING);
     const plan = planRestart(facts);
+    if (plan.moves.length === 0 && starvesWatchdog(facts)) return failed(self, NO_FEEDING);
     if (hasCost(plan) && requests.every(({ unattended }) => unattended))
       return waits(self, describeCost(plan, facts));
     if (plan.moves.length > 0) {

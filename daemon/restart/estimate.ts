@@ -24,14 +24,18 @@ export interface Measures {
   readonly served: number;
   /** The served members that need a new service guard. */
   readonly services: number;
+  /** Those of them that are units. */
+  readonly units?: number;
 }
 
 /** The record of the start on the disk, the Open and the Adopt. */
 const COMMITS = 3;
-/** The record of the start, and more if the store is closed and opened in the gap. */
-const SYNCS = { ahead: 1, inGap: 6 };
+/** The record of the start behind an append, and more if the store is closed and opened in the gap. */
+const SYNCS = { ahead: 2, inGap: 7 };
 /** The work of a handover, in rehearsals. */
 const WORK = { fixed: 2.5, store: 1.5, member: 0.0003, served: 0.0016, group: 0.011, service: 0.5 };
+/** An older release rewrites the units' drop-ins, and waits for a reload of systemd before it guards them. */
+const RELOAD_MS = 1000;
 /** An older release runs its code for the first time in the gap. */
 const REHEARSALS_PER_LOADING = 0.05;
 
@@ -41,7 +45,8 @@ export function expectedGap(measures: Measures): Millis {
   const size = WORK.member * members + WORK.group * groups + WORK.served * served;
   const work = WORK.fixed + size + WORK.service * services + (opensAhead ? 0 : WORK.store + size);
   const waits = COMMITS * commit + (opensAhead ? SYNCS.ahead : SYNCS.inGap) * sync;
-  return work * (rehearsal ?? REHEARSALS_PER_LOADING * loading) + waits + election;
+  const reload = rehearsal === null && (measures.units ?? 0) > 0 ? RELOAD_MS : 0;
+  return work * (rehearsal ?? REHEARSALS_PER_LOADING * loading) + waits + reload + election;
 }
 
 /** The API closes before the streams are passed on, and opens after the adoption. */
@@ -50,8 +55,8 @@ export const expectedWithoutApi = (gap: Millis, opensAhead: boolean): Millis => 
 export function sizeOf(
   { document, leases }: Ledger,
   self: NodeId,
-): Pick<Measures, "members" | "groups" | "served" | "services"> {
-  const size = { members: 0, groups: 0, served: 0, services: 0 };
+): Pick<Measures, "members" | "groups" | "served" | "services" | "units"> {
+  const size = { members: 0, groups: 0, served: 0, services: 0, units: 0 };
   for (const { name, members } of document?.groups ?? []) {
     const lease = leases.get(name);
     size.members += members.length;
@@ -59,6 +64,7 @@ export function sizeOf(
     size.groups += 1;
     size.served += members.length;
     size.services += members.filter(({ type }) => type !== "address").length;
+    size.units += members.filter(({ type }) => type === "unit").length;
   }
   return size;
 }

@@ -19,7 +19,7 @@ export async function awaitCompletion(isCompleting: () => boolean): Promise<void
 }
 
 /**
- * A handover would cut a stop or an agent's start short. Waits for those for as long as they may take, and tells
+ * A handover would cut a stop or a start short. Waits for those for as long as they may take, and tells
  * `waits` their groups.
  */
 export async function awaitOperations(

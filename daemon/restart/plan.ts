@@ -138,9 +138,11 @@ export function planRestart(facts: RestartFacts): RestartPlan {
   return { moves, stuck, stops: stuck.length > 0 && gap > usableOf(ttl), dependent, ...always };
 }
 
-/** Whether a restart is sure to reset the machine. Only a process with a session feeds the watchdog (F5). */
-export const starvesWatchdog = ({ ledger, self, commits, serves }: RestartFacts): boolean =>
-  serves && !commits && ledger.watchdogs.get(self)?.armed != null;
+/** Whether a restart may reset the machine. Only a process with a session feeds the watchdog (F5). */
+export function starvesWatchdog({ ledger, self, commits, serves, gap }: RestartFacts): boolean {
+  const timeout = ledger.watchdogs.get(self)?.armed?.timeout;
+  return timeout !== undefined && serves && (!commits || MARGIN * gap > timeout);
+}
 
 const tooShortOf = ({ renewed, apiClosed }: RestartFacts): string[] =>
   renewed

@@ -37,12 +37,12 @@ export async function checkRoom({ data, runtime }: Pick<NodeFile, "data" | "runt
   }
 }
 
-/** The quickest of three syncs in the folder, so that one hiccup moves no group. 0 if it cannot be written. */
+/** The quickest of up to three syncs in the folder, so that one hiccup moves no group. 0 if it cannot be written. */
 export async function timeSync(folder: string): Promise<Millis> {
   const trial = join(folder, `sync-${process.pid}`);
   const times: Millis[] = [];
   try {
-    while (times.length < 3) {
+    for (const end = performance.now() + 1000; times.length < 3 && performance.now() < end; ) {
       const began = performance.now();
       await writeFile(trial, "trial", { flush: true });
       times.push(performance.now() - began);

@@ -199,4 +199,8 @@ test("H3: while nothing commits, a node's echoes still carry other holders, and 
   const armed = { device: "/dev/watchdog", timeout: 5000, software: false };
   world.done({ type: "watchdog", session: session("gamma"), replaces: 0 as never, armed });
   assert.ok(starvesWatchdog(stalled));
+  assert.deepEqual(
+    [2000, 3000].map((gap) => starvesWatchdog(facts(gap, { self: gamma }))),
+    [false, true],
+  );
 });

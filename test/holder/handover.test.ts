@@ -1,9 +1,14 @@
 /** After a restart in place, groups are served under the old session until its V and no longer (G4). */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { MemberSpec } from "../../consensus/ledger/types.ts";
 import { WITHDRAWN } from "../../services/externalchanges.ts";
+import { hasOperation } from "../../services/handover.ts";
+import { newLocalGroup } from "../../services/localgroup.ts";
+import { newMember } from "../../services/member.ts";
+import { beginMaking } from "../../services/resourcestate.ts";
 import { awaits, phaseOf, serving } from "./serving.ts";
-import { address, command, spec, TTL } from "./world.ts";
+import { address, command, spec, TTL, WEB } from "./world.ts";
 
 const stepsOf = (lines: readonly string[]) =>
   lines.filter((line) =>
@@ -44,6 +49,16 @@ test("the services of a handover are taken over together, also after the Adopt",
   world.contact();
   world.pass(50);
   assert.equal(world.told().filter((line) => line.endsWith("(adopt)")).length, members.length);
+});
+
+test("H3: a restart waits for the start of a unit, and not for that of a command", () => {
+  const unit = { ...command("db"), type: "unit", unit: "db.service" } as never;
+  const starting = (spec: MemberSpec) => {
+    const member = newMember("db", spec);
+    beginMaking(member.resource, 1);
+    return hasOperation({ ...newLocalGroup(WEB, 0, 0), members: [member] });
+  };
+  assert.deepEqual([starting(unit), starting(command("db"))], [true, false]);
 });
 
 test("a second restart in place serves on while its ledger has not got to the first one's Adopt", () => {
