@@ -26,12 +26,13 @@ import { olderShooter } from "./older-peer.ts";
 import {
   describeCost,
   describeGap,
+  describeStarving,
   hasCost,
   isAwaited,
   type PlannedMove,
   planRestart,
   type RestartFacts,
-  starvesWatchdog,
+  starvedWatchdogs,
 } from "./plan.ts";
 import { checkRoom, timeSync } from "./preconditions.ts";
 import type { Ending } from "./shutdown.ts";
@@ -92,9 +93,6 @@ export async function depart(deps: DepartureDeps, departure: Departure): Promise
   }
 }
 
-const NO_FEEDING =
-  "the watchdog might reset this machine before the next process has a session; check the disks of all nodes";
-
 function isBetweenHolders({ leases }: Ledger, group: string): boolean {
   const lease = leases.get(groupName(group));
   return lease?.state === "vacant" || lease?.report?.state === "stopping";
@@ -131,7 +129,8 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
     if (ending.signal.aborted) return toldToStop(self);
     const { facts, opensAhead } = measure(deps, next, commit, { stayed, blocked, sync });
     const plan = planRestart(facts);
-    if (plan.moves.length === 0 && starvesWatchdog(facts)) return failed(self, NO_FEEDING);
+    const starved = plan.moves.length === 0 ? starvedWatchdogs(facts) : [];
+    if (starved.length > 0) return failed(self, describeStarving(starved, facts));
     if (hasCost(plan) && requests.every(({ unattended }) => unattended))
       return waits(self, describeCost(plan, facts));
     if (plan.moves.length > 0) {

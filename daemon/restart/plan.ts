@@ -138,10 +138,26 @@ export function planRestart(facts: RestartFacts): RestartPlan {
   return { moves, stuck, stops: stuck.length > 0 && gap > usableOf(ttl), dependent, ...always };
 }
 
-/** Whether a restart may reset the machine. Only a process with a session feeds the watchdog (F5). */
-export function starvesWatchdog({ ledger, self, commits, serves, gap }: RestartFacts): boolean {
-  const timeout = ledger.watchdogs.get(self)?.armed?.timeout;
-  return timeout !== undefined && serves && (!commits || MARGIN * gap > timeout);
+/**
+ * The nodes that a restart may reset, because only a valid session feeds a watchdog (F5). The others lose theirs too
+ * if they are no majority.
+ */
+export function starvedWatchdogs(facts: RestartFacts): NodeId[] {
+  const { ledger, self, commits, serves, gap, blocked } = facts;
+  const absence = commits && blocked.length === 0 ? MARGIN * gap : Number.POSITIVE_INFINITY;
+  const isAtStake = (node: NodeId): boolean =>
+    node === self || (currentSession(ledger, node) !== null && !hasMajorityWithout(facts));
+  return [...ledger.watchdogs].flatMap(([node, { armed }]) =>
+    serves && armed !== null && absence > armed.timeout && isAtStake(node) ? [node] : [],
+  );
+}
+
+export function describeStarving(nodes: readonly NodeId[], { blocked, commits }: RestartFacts): string {
+  const cause =
+    blocked.length > 0
+      ? "new connections to the peer port are blocked; check the firewall and the clocks"
+      : `the cluster commits ${commits ? "too slowly" : "nothing"}; check the disks of all nodes`;
+  return `the watchdog might reset ${list(nodes)} before the next process has a session, because ${cause}`;
 }
 
 const tooShortOf = ({ renewed, apiClosed }: RestartFacts): string[] =>

@@ -128,9 +128,9 @@ async function shutDown(parts: Shutdown, why: string): Promise<void> {
   let clean = await releaseAll(parts);
   await parts.selfFence?.leave();
   for (let tries = 1; clean; tries++) {
-    await letPeerBeCertified(parts.replica);
     // The leader may be about to grant a group, and has yet to tell the peer of its last commit.
     await sleep(FAREWELL_DELAY_MS);
+    if (farewellCounts(parts.replica)) await letPeerBeCertified(parts.replica);
     if (tries === FAREWELL_TRIES || farewellCounts(parts.replica)) break;
     clean = await releaseAll(parts);
   }

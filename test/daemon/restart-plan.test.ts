@@ -9,7 +9,7 @@ import {
   IN_PLACE,
   planRestart,
   type RestartFacts,
-  starvesWatchdog,
+  starvedWatchdogs,
 } from "../../daemon/restart/plan.ts";
 import { DETOUR, isPinned, place, RESTART_TURN } from "../../services/placement/place.ts";
 import {
@@ -194,13 +194,14 @@ test("H3: while nothing commits, a node's echoes still carry other holders, and 
     false,
     "it must be able to load a new file",
   );
-  assert.equal(starvesWatchdog(stalled), false);
+  assert.deepEqual(starvedWatchdogs(stalled), []);
   world.ledger.level = 3;
   const armed = { device: "/dev/watchdog", timeout: 5000, software: false };
   world.done({ type: "watchdog", session: session("gamma"), replaces: 0 as never, armed });
-  assert.ok(starvesWatchdog(stalled));
-  assert.deepEqual(
-    [2000, 3000].map((gap) => starvesWatchdog(facts(gap, { self: gamma }))),
-    [false, true],
-  );
+  assert.deepEqual(starvedWatchdogs(stalled), [gamma]);
+  assert.deepEqual(starvedWatchdogs(facts(2000, { self: gamma })), []);
+  assert.deepEqual(starvedWatchdogs(facts(3000, { self: gamma })), [gamma], "the gap outlasts its timeout");
+  assert.deepEqual(starvedWatchdogs(facts(3000)), [], "it has a majority without alpha");
+  const walled = facts(FITS, { blocked: [{ from: alpha, to: gamma }], configurations: voters(alpha, gamma) });
+  assert.deepEqual(starvedWatchdogs(walled), [gamma]);
 });
