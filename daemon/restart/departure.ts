@@ -127,9 +127,9 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
     await changed(loop, LEADER_MS, () => !away.some(({ group }) => isBetweenHolders(replica.ledger, group)));
     await yieldLeadership(loop, replica);
     if (ending.signal.aborted) return toldToStop(self);
-    const { facts, opensAhead } = measure(deps, next, commit, { stayed, blocked, sync });
+    const { facts, opensAhead, gapAfterMoves } = measure(deps, next, commit, { stayed, blocked, sync });
     const plan = planRestart(facts);
-    const starved = plan.moves.length === 0 ? starvedWatchdogs(facts) : [];
+    const starved = starvedWatchdogs(plan.moves.length === 0 ? facts : { ...facts, gap: gapAfterMoves });
     if (starved.length > 0) return failed(self, describeStarving(starved, facts));
     if (hasCost(plan) && requests.every(({ unattended }) => unattended))
       return waits(self, describeCost(plan, facts));
@@ -174,7 +174,7 @@ function measure(
   { loading, rehearsal }: ReadyProcess,
   commit: Millis | null,
   { stayed, blocked, sync }: Pick<RestartFacts, "stayed" | "blocked"> & { readonly sync: Millis },
-): { readonly facts: RestartFacts; readonly opensAhead: boolean } {
+): { readonly facts: RestartFacts; readonly opensAhead: boolean; readonly gapAfterMoves: Millis } {
   const { ledger, self, session, timing, configurations, liveness, arbitration } = replica;
   const now = bootNow();
   const alive: RestartFacts["alive"] = (id) =>
@@ -217,7 +217,8 @@ function measure(
         : null,
     renewed: [...ledger.appLeases.values()].filter((lease) => loop.renewedHere.has(lease)),
   };
-  return { facts, opensAhead };
+  const gapAfterMoves = expectedGap({ ...measures, groups: 0, served: 0, services: 0, units: 0 });
+  return { facts, opensAhead, gapAfterMoves };
 }
 
 /** Each group is tried once. One that fails there or comes back counts as stuck. */

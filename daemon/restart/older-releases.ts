@@ -11,10 +11,14 @@ import { fileURLToPath } from "node:url";
 import type { Logger } from "pino";
 import type { StatusReply } from "../../api/messages.ts";
 import type { ClusterClient } from "../../client/cluster.ts";
+import { checkCluster } from "../../configuration/cluster.ts";
 import type { NodeFile } from "../../configuration/node.ts";
 import { runningVersion } from "../../configuration/running.ts";
+import { parseYaml } from "../../configuration/yaml.ts";
 import type { Millis } from "../../consensus/core/types.ts";
+import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { LeaseholdError } from "../../errors.ts";
+import { HARD_PROOFS } from "../../fencing/jeopardy.ts";
 import type { Identity } from "../../identity/identity.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
 import { DETOUR, FAILBACK } from "../../services/placement/place.ts";
@@ -23,7 +27,7 @@ import { unreachedPeers } from "./connections.ts";
 import { type Away, type Move, moveAll, returnsOf } from "./detour.ts";
 import { expectedGap } from "./estimate.ts";
 import { UNPLANNED, type Unfinished } from "./nextprocess.ts";
-import { describeForfeit, describeGap, fits } from "./plan.ts";
+import { describeForfeit, describeGap, fits, MARGIN } from "./plan.ts";
 import { timeSync } from "./preconditions.ts";
 import { differenceOf, settingsOf } from "./settings.ts";
 import { LEADER_MS, turnOf } from "./turn.ts";
@@ -129,7 +133,14 @@ async function giveWay(
       "refused",
       `${describeGap(expected, ttl)}; ${why}. When an interruption suits you, run \`systemctl restart leaseholdd\``,
     );
-  if (needsVote(status) && groups.some(({ holder }) => holder !== ""))
+  const document = await documentInForce(cluster);
+  const starved = document.nodes.filter(
+    ({ name, watchdog }) =>
+      watchdog !== undefined && MARGIN * expected > watchdog.timeout && (name === self || needsVote(status)),
+  );
+  if (starved.length > 0)
+    throw refusal(`the watchdog might reset ${list(starved.map(({ name }) => name))} meanwhile`);
+  if (needsVote(status) && !servesOn(status, document) && groups.some(({ holder }) => holder !== ""))
     throw refusal(`the other nodes have no majority without ${self}`);
   if (held.length === 0) return unfinished;
   const kept = held.find(({ maintained }) => maintained !== "");
@@ -163,7 +174,7 @@ async function giveWay(
   throw refusal(`${failure[0]} cannot move (${failure[1]})`);
 }
 
-/** A stop, or the start of an agent. A starting command or unit is adopted. */
+/** A stop, or the start of an agent or a unit. A starting command is adopted. */
 const hasOperation = ({ state, parts }: StatusReply["groups"][number]): boolean =>
   state === "stopping" ||
   parts.some((part) => part.state === "starting" && !["address", "command"].includes(part.type));
@@ -188,12 +199,20 @@ async function statusWithTtl(
   return { status, ttl: ttl >= 0.7 * written ? Math.max(ttl, written) : ttl };
 }
 
-/** One of a pair with fence devices serves on without its peer. */
-function needsVote({ node, members, pair }: StatusReply): boolean {
+function needsVote({ node, members }: StatusReply): boolean {
   const voters = members.filter(({ voter }) => voter);
-  return (
-    pair === null && 2 * voters.filter(({ name, alive }) => alive && name !== node).length <= voters.length
-  );
+  return 2 * voters.filter(({ name, alive }) => alive && name !== node).length <= voters.length;
+}
+
+/** Whether a holder of a pair serves on without its peer, in jeopardy. */
+const servesOn = ({ pair }: StatusReply, { groups }: ClusterDocument): boolean =>
+  pair?.gate === true &&
+  groups.every(({ accepts }) => accepts.every((kind) => kind === "never-held" || HARD_PROOFS.includes(kind)));
+
+/** This node's file may be outdated. */
+async function documentInForce(cluster: ClusterClient): Promise<ClusterDocument> {
+  const { yaml, revision } = await cluster.document(0);
+  return checkCluster(parseYaml(`revision ${revision}`, yaml), new Map()).document;
 }
 
 /** Puts the restart into the log (H5). The first step comes once it is there. */

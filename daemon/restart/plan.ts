@@ -29,7 +29,7 @@ import type { BlockedConnection } from "./connections.ts";
 export const usableOf = (ttl: Millis): Millis => 0.7 * ttl;
 
 /** The gap may take this many times as long as expected. */
-const MARGIN = 2;
+export const MARGIN = 2;
 
 export const fits = (gap: Millis, ttl: Millis): boolean => MARGIN * gap <= usableOf(ttl);
 
