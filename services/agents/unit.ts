@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { cgroupMount } from "./cgroup.ts";
-import { DAEMON } from "./unitorder.ts";
+import { HeldBackJobs } from "./heldback.ts";
 import {
   PROPERTIES,
   paragraphsOf,
@@ -24,11 +24,13 @@ export type { UnitState } from "./unitstate.ts";
 export const RUNTIME_UNITS = "/run/systemd/system";
 /** How long systemd may take to answer a question. */
 const ASK_MS = 10_000;
-/** A stop job that has not begun after this time is waiting for another job. */
-const HELD_BACK_MS = 300;
-const START_HELD_BACK_MS = 1000;
 /** A reload is slow, because it runs every generator of the machine. */
 const RELOAD_MS = 90_000;
+
+const heldBack = new HeldBackJobs({
+  states: (units) => unitStates(units),
+  stopNow: (units) => systemctl(["stop", "--no-block", "--job-mode=ignore-dependencies", "--", ...units]),
+});
 
 /** Whether systemd runs this machine at all. */
 export const hasSystemd = (): boolean => existsSync(RUNTIME_UNITS);
@@ -74,8 +76,7 @@ export async function reloadSystemd(): Promise<void> {
 /** Resolves once the unit is active. Throws LeaseholdError "service" with systemd's message. */
 export async function startUnit(unit: string, timeout: Millis): Promise<void> {
   await systemctl(["reset-failed", "--", unit]).catch(() => {}); // it had not failed
-  const watch = setInterval(() => void cancelHeldBack(unit).catch(() => {}), START_HELD_BACK_MS);
-  await systemctl(["start", "--", unit], timeout).finally(() => clearInterval(watch));
+  await heldBack.during("start", [unit], systemctl(["start", "--", unit], timeout));
   const state = await unitState(unit);
   const why = whyEnded(state);
   if (state.active === "active" && why === null) return;
@@ -83,22 +84,6 @@ export async function startUnit(unit: string, timeout: Millis): Promise<void> {
     "service",
     `the unit ${unit} was started and ${why ?? `is ${state.active}`}; see: journalctl -u ${unit}`,
   );
-}
-
-/** systemd begins no start of a reserved unit while it stops this daemon, and the daemon waits for that start. */
-async function cancelHeldBack(unit: string): Promise<void> {
-  const states = await unitStates([unit, DAEMON]);
-  const state = states.get(unit);
-  if (states.get(DAEMON)?.active !== "deactivating" || state === undefined) return;
-  const waiting = [[unit, state] as const, ...state.parts].filter(([, each]) => each.busy && !runs(each));
-  if (waiting.length === 0) return;
-  await systemctl([
-    "stop",
-    "--no-block",
-    "--job-mode=ignore-dependencies",
-    "--",
-    ...waiting.map(([name]) => name),
-  ]);
 }
 
 /** What is the matter with a unit ("failed (signal)"); null while it runs with all its parts. */
@@ -111,7 +96,7 @@ export function whyEnded(state: UnitState): string | null {
 
 /**
  * Stops the unit by its ExecStop=, and rejects after `timeout` ms. During a machine's shutdown, systemd
- * delays the stop until this daemon exits, while the daemon waits for the unit. `stopHeldBack` breaks that
+ * delays the stop until this daemon exits, while the daemon waits for the unit. `HeldBackJobs` breaks that
  * deadlock by ignoring the ordering.
  */
 export async function stopUnit(unit: string, timeout: Millis): Promise<void> {
@@ -119,27 +104,12 @@ export async function stopUnit(unit: string, timeout: Millis): Promise<void> {
   if ([own, ...parts.values()].every(isOver)) return;
   // systemctl waits for the parts only if they are named.
   const all = [unit, ...parts.keys()];
-  const hurry = setInterval(() => void stopHeldBack(all).catch(() => {}), HELD_BACK_MS);
-  try {
-    await systemctl(["stop", "--", ...all], timeout);
-  } finally {
-    clearInterval(hurry);
-  }
+  await heldBack.during("stop", all, systemctl(["stop", "--", ...all], timeout));
 }
 
 /** Nothing of it runs, and nothing is about to. */
 const isOver = ({ active, busy }: Pick<UnitState, "active" | "busy">): boolean =>
   (active === "inactive" || active === "failed") && !busy;
-
-async function stopHeldBack(units: readonly string[]): Promise<void> {
-  const states = await unitStates(units);
-  const waiting = units.filter((unit) => {
-    const state = states.get(unit);
-    return state?.busy === true && state.active !== "deactivating";
-  });
-  if (waiting.length > 0)
-    await systemctl(["stop", "--no-block", "--job-mode=ignore-dependencies", "--", ...waiting]);
-}
 
 /** Includes a unit that is active without a process (RemainAfterExit=). */
 export const runs = ({ active }: UnitState): boolean =>
