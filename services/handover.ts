@@ -29,14 +29,20 @@ import type { FoundAddress, HandedOver, HolderAction } from "./types.ts";
 export const isCompleting = ({ localGroups }: Holder): boolean =>
   [...localGroups.values()].some(({ members }) => members.some(awaitsCompletion));
 
-/** Whether a stop is under way, or the start of an agent or a unit. 0.5.0 would take such a unit for started. */
-export const hasOperation = ({ phase, members }: LocalGroup): boolean =>
-  phase === "stopping" ||
-  members.some(
-    ({ spec, resource }) =>
-      resource.undoing !== null ||
-      ((spec?.type === "resource" || spec?.type === "unit") && resource.making.size > 0),
-  );
+/**
+ * Whether a stop is under way, or a start that has an agent or a unit still before it. 0.5.0 would take a starting
+ * unit for started.
+ */
+export function hasOperation({ phase, members }: LocalGroup): boolean {
+  if (phase === "stopping" || members.some(({ resource }) => resource.undoing !== null)) return true;
+  const isSlow = ({ spec, resource }: LocalMember): boolean =>
+    (spec?.type === "resource" || spec?.type === "unit") &&
+    (resource.presence !== "present" || resource.making.size > 0);
+  const isUnderWay = ({ resource, probe }: LocalMember): boolean =>
+    resource.making.size > 0 || (probe.id !== null && resource.presence !== "present");
+  const first = members.findIndex(isUnderWay);
+  return first >= 0 && members.slice(first).some(isSlow);
+}
 
 /** Hands over every group that this daemon may serve. The holder emits no action afterwards. */
 export function handOver(holder: Holder, now: Millis): HolderAction[] {

@@ -53,12 +53,16 @@ test("the services of a handover are taken over together, also after the Adopt",
 
 test("H3: a restart waits for the start of a unit, and not for that of a command", () => {
   const unit = { ...command("db"), type: "unit", unit: "db.service" } as never;
-  const starting = (spec: MemberSpec) => {
+  const starting = (spec: MemberSpec, ...later: MemberSpec[]) => {
     const member = newMember("db", spec);
     beginMaking(member.resource, 1);
-    return hasOperation({ ...newLocalGroup(WEB, 0, 0), members: [member] });
+    return hasOperation({
+      ...newLocalGroup(WEB, 0, 0),
+      members: [member, ...later.map((each) => newMember("app", each))],
+    });
   };
   assert.deepEqual([starting(unit), starting(command("db"))], [true, false]);
+  assert.ok(starting(command("db"), unit), "its API would be closed by the time that the unit starts");
 });
 
 test("a second restart in place serves on while its ledger has not got to the first one's Adopt", () => {
