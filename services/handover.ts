@@ -30,13 +30,13 @@ export const isCompleting = ({ localGroups }: Holder): boolean =>
   [...localGroups.values()].some(({ members }) => members.some(awaitsCompletion));
 
 /**
- * Whether a stop is under way, or a start that has an agent or a unit still before it. 0.5.0 would take a starting
- * unit for started.
+ * Whether a stop is under way, or a start that has an agent or a unit still before it. A starting unit can be
+ * adopted, but 0.5.0 would take it for started.
  */
-export function hasOperation({ phase, members }: LocalGroup): boolean {
+export function hasOperation({ phase, members }: LocalGroup, unitsToo = true): boolean {
   if (phase === "stopping" || members.some(({ resource }) => resource.undoing !== null)) return true;
   const isSlow = ({ spec, resource }: LocalMember): boolean =>
-    (spec?.type === "resource" || spec?.type === "unit") &&
+    (spec?.type === "resource" || (unitsToo && spec?.type === "unit")) &&
     (resource.presence !== "present" || resource.making.size > 0);
   const isUnderWay = ({ resource, probe }: LocalMember): boolean =>
     resource.making.size > 0 || (probe.id !== null && resource.presence !== "present");

@@ -25,8 +25,9 @@ export async function awaitCompletion(isCompleting: () => boolean): Promise<void
 export async function awaitOperations(
   holder: Holder,
   waits?: (groups: readonly string[]) => void,
+  unitsToo = true,
 ): Promise<void> {
-  const busy = () => [...holder.localGroups.values()].filter(hasOperation);
+  const busy = () => [...holder.localGroups.values()].filter((local) => hasOperation(local, unitsToo));
   const first = busy();
   if (first.length === 0) return;
   waits?.(first.map(({ name }) => name));

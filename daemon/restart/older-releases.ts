@@ -177,7 +177,7 @@ async function giveWay(
 /** A stop, or the start of an agent or a unit. A starting command is adopted. */
 const hasOperation = ({ state, parts }: StatusReply["groups"][number]): boolean =>
   state === "stopping" ||
-  parts.some((part) => part.state === "starting" && !["address", "command"].includes(part.type));
+  parts.some((part) => /^(re)?starting$/.test(part.state) && !["address", "command"].includes(part.type));
 
 const SAMPLES = 5;
 

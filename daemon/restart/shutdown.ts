@@ -181,8 +181,9 @@ async function passOnAhead(parts: Shutdown, next: ReadyProcess): Promise<void> {
   await closeStore(parts);
   const hasStore = await next.openAhead("store");
   await Promise.all([parts.front.close(), parts.streams.close()]);
-  // A stop may have begun meanwhile.
-  if (hasStore && (await next.openAhead("streams"))) return await awaitOperations(parts.holder);
+  // A stop may have begun meanwhile. This node has no vote now, so a starting unit is left to the next process.
+  if (hasStore && (await next.openAhead("streams")))
+    return await awaitOperations(parts.holder, undefined, false);
   parts.log.warn(
     "the next process did not open the store or the peer port, and has logged why; this daemon exits",
   );

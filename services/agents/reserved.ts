@@ -121,6 +121,10 @@ export class Reservations {
     return again;
   }
 
+  stopTimeoutOf(unit: string): Millis | undefined {
+    return this.#wanted.get(unit)?.times?.stop;
+  }
+
   /** Frees stopped units that the document no longer names. */
   release(units: readonly string[]): void {
     const owners = units.filter((unit) => !this.#wanted.has(unit));

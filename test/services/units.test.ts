@@ -438,6 +438,21 @@ test("a unit that its guard has ended is freed when the document drops it", asyn
   assert.equal(await property("DropInPaths"), "");
 });
 
+test("a unit whose start job is cancelled ends in order", async () => {
+  const script =
+    "trap 'sleep 1; echo saved > /run/saved; exit 0' TERM; touch /run/trapped; sleep 1000 & wait";
+  await machine.write("/run/saving.sh", script);
+  await machine.write(
+    "/etc/systemd/system/saving.service",
+    "[Service]\nType=notify\nKillMode=mixed\nExecStart=/bin/sh /run/saving.sh\n",
+  );
+  const started = newDriver().ask("start", { unit: "saving.service" });
+  await until("its trap", async () => (await machine.tryRun(["test", "-e", "/run/trapped"])).status === 0);
+  await machine.run(["systemctl", "stop", "--no-block", "saving.service"]);
+  assert.equal((await started).ok, false);
+  assert.equal((await machine.tryRun(["cat", "/run/saved"])).stdout, "saved\n");
+});
+
 test("a running unit is adopted while systemd does not answer", async (t) => {
   const first = newDriver();
   await first.ask("start", { unit: "demo.service" });

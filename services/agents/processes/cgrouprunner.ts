@@ -191,7 +191,13 @@ export class CgroupRunner implements ServiceRunner {
       }
       await reopen(service.triggers ?? []).catch(() => {}); // the unit's own start tells whether it needs them
       writeFileSync(starting, "", { mode: 0o600 });
-      await startUnit(unit, spec.startTimeout);
+      const timeoutAt = this.#options.now() + spec.startTimeout;
+      await startUnit(unit, spec.startTimeout).catch(async (error: unknown) => {
+        // A stop or a shutdown may have cancelled the job. What has come up by then ends in order.
+        if (this.#options.now() < timeoutAt && !service.over)
+          await stopUnit(unit, this.#reservations.stopTimeoutOf(unit) ?? KILL_MS).catch(() => {});
+        throw error;
+      });
       rmSync(starting, { force: true });
     }
     if (!isPopulated(this.#places.cgroups(name))) service.guard.letStop();
