@@ -58,8 +58,9 @@ async function until(what: string, condition: () => Promise<boolean>): Promise<v
 const running = async (): Promise<boolean> => {
   const ran = await machine.tryRun(["leasehold", "status", "--json"]);
   if (ran.status !== 0) return false;
-  const { groups } = JSON.parse(ran.stdout) as { groups: { state: string }[] };
-  return groups[0]?.state === "running";
+  const { groups, leader } = JSON.parse(ran.stdout) as { groups: { state: string }[]; leader: string | null };
+  // Until a daemon that has just started has a leader, it shows the last state that it knows.
+  return leader !== null && groups[0]?.state === "running";
 };
 
 before(async () => {
