@@ -81,8 +81,8 @@ async function awaitGuards({ localGroups }: Holder, guardedUntil: Millis): Promi
     isService(member) && member.handed && member.resource.presence !== "present";
   const waiting = new Set([...localGroups.values()].flatMap((local) => local.members.filter(isWaiting)));
   while (waiting.size > 0 && bootNow() < guardedUntil) {
-    await sleep(LOOK_MS);
     for (const member of waiting) if (member.resource.presence === "present") waiting.delete(member);
+    if (waiting.size > 0) await sleep(LOOK_MS);
   }
   return [...localGroups.values()].flatMap(({ name, members }) =>
     members.some((each) => waiting.has(each)) ? [name] : [],
