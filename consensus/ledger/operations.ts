@@ -71,10 +71,10 @@ export function maintain(ledger: Ledger, command: CommandOf<"maintain">): Ledger
   return [{ type: "maintained", group, on, by }];
 }
 
-/** The event names the session that must hand over, so that replaying the log causes no second restart. */
 /** From this level on, a Restart without a request withdraws the one on record (H5). */
 export const WITHDRAWAL_FROM = 4;
 
+/** The event names the session that must hand over, so that replaying the log causes no second restart. */
 export function restart(ledger: Ledger, command: CommandOf<"restart">): LedgerEvent[] {
   const { node, requestId, by } = command;
   if (nodeSpecOf(ledger, node) === null) {

@@ -21,18 +21,17 @@ import type { BlockedConnection } from "./connections.ts";
 import { type Away, moveAll, moveBy } from "./detour.ts";
 import { expectedGap, expectedWithoutApi, sizeOf } from "./estimate.ts";
 import { awaitCompletion, awaitOperations, changed, watchForLapse, yieldLeadership } from "./handover.ts";
+import { hazardOf } from "./hazards.ts";
 import type { ReadyProcess } from "./nextprocess.ts";
 import { olderShooter } from "./older-peer.ts";
 import {
   describeCost,
   describeGap,
-  describeStarving,
   hasCost,
   isAwaited,
   type PlannedMove,
   planRestart,
   type RestartFacts,
-  starvedWatchdogs,
 } from "./plan.ts";
 import { checkRoom, timeSync } from "./preconditions.ts";
 import type { Ending } from "./shutdown.ts";
@@ -119,6 +118,15 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
   await awaitShorterTtl(deps, say);
   const blocked = await deps.tryConnections();
   const sync = await timeSync(deps.file.data);
+  const { requestId, by } = requests[0]!;
+  const announcement = { type: "restart", node: self, requestId, by } as const;
+  let isProposed = false;
+  /** An announcement without an answer may yet commit, and would delay a shot for as long as this process runs. */
+  const abandon = async (step: RestartStep): Promise<RestartStep> => {
+    if (isProposed && replica.ledger.level >= WITHDRAWAL_FROM)
+      await commitSoon(proposer, { ...announcement, requestId: "" });
+    return step;
+  };
   for (let commit = await takeTurn(departure); ; ) {
     await awaitOperations(holder, (groups) =>
       say(going("wanted", `waiting for the stop or start of ${list(groups)}`)),
@@ -129,19 +137,18 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
     if (ending.signal.aborted) return toldToStop(self);
     const { facts, opensAhead, gapAfterMoves } = measure(deps, next, commit, { stayed, blocked, sync });
     const plan = planRestart(facts);
-    const starved = starvedWatchdogs(plan.moves.length === 0 ? facts : { ...facts, gap: gapAfterMoves });
-    if (starved.length > 0) return failed(self, describeStarving(starved, facts));
+    const hazard = hazardOf(plan.moves.length === 0 ? facts : { ...facts, gap: gapAfterMoves }, plan.moves);
+    if (hazard !== null) return await abandon(failed(self, hazard));
     if (hasCost(plan) && requests.every(({ unattended }) => unattended))
-      return waits(self, describeCost(plan, facts));
+      return await abandon(waits(self, describeCost(plan, facts)));
     if (plan.moves.length > 0) {
       await moveAway(deps, departure, plan.moves, facts, stayed);
       continue;
     }
     const early = next.whyUnfit(replica.levelInLog);
-    if (early !== null) return failed(self, early);
+    if (early !== null) return await abandon(failed(self, early));
     // The other nodes hold their fire for a restart that is in the log (H5).
-    const { requestId, by } = requests[0]!;
-    const announcement = { type: "restart", node: self, requestId, by } as const;
+    isProposed = true;
     // A majority may have returned since the turn was asked for.
     if (!(await commitSoon(proposer, announcement)).ok && commit !== null) {
       commit = null;
@@ -150,11 +157,7 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
     if (ending.signal.aborted) return toldToStop(self);
     // This is the last point at which the restart can be abandoned.
     const unfit = next.whyUnfit(replica.levelInLog);
-    if (unfit !== null) {
-      if (replica.ledger.level >= WITHDRAWAL_FROM)
-        await commitSoon(proposer, { ...announcement, requestId: "" });
-      return failed(self, unfit);
-    }
+    if (unfit !== null) return await abandon(failed(self, unfit));
     if (hasCost(plan)) say(going("handing-over", describeCost(plan, facts)), "warn");
     say(going("handing-over", `${self} is handing over to its next daemon`));
     const stopped = plan.stops ? plan.stuck.map(({ group }) => group) : [];

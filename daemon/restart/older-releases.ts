@@ -26,6 +26,7 @@ import { list } from "../operations/names.ts";
 import { unreachedPeers } from "./connections.ts";
 import { type Away, type Move, moveAll, returnsOf } from "./detour.ts";
 import { expectedGap } from "./estimate.ts";
+import { outlastsGrace } from "./hazards.ts";
 import { UNPLANNED, type Unfinished } from "./nextprocess.ts";
 import { describeForfeit, describeGap, fits, MARGIN } from "./plan.ts";
 import { timeSync } from "./preconditions.ts";
@@ -140,6 +141,9 @@ async function giveWay(
   );
   if (starved.length > 0)
     throw refusal(`the watchdog might reset ${list(starved.map(({ name }) => name))} meanwhile`);
+  const isFenced = document.nodes.some(({ name, power }) => name === self && power !== undefined);
+  if (status.pair != null && isFenced && outlastsGrace(MARGIN * expected, ttl, true))
+    throw refusal(`${status.pair.peer} might switch ${self} off meanwhile`);
   if (needsVote(status) && !servesOn(status, document) && groups.some(({ holder }) => holder !== ""))
     throw refusal(`the other nodes have no majority without ${self}`);
   if (held.length === 0) return unfinished;

@@ -138,28 +138,6 @@ export function planRestart(facts: RestartFacts): RestartPlan {
   return { moves, stuck, stops: stuck.length > 0 && gap > usableOf(ttl), dependent, ...always };
 }
 
-/**
- * The nodes that a restart may reset, because only a valid session feeds a watchdog (F5). The others lose theirs too
- * if they are no majority.
- */
-export function starvedWatchdogs(facts: RestartFacts): NodeId[] {
-  const { ledger, self, commits, serves, gap, blocked } = facts;
-  const absence = commits && blocked.length === 0 ? MARGIN * gap : Number.POSITIVE_INFINITY;
-  const isAtStake = (node: NodeId): boolean =>
-    node === self || (currentSession(ledger, node) !== null && !hasMajorityWithout(facts));
-  return [...ledger.watchdogs].flatMap(([node, { armed }]) =>
-    serves && armed !== null && absence > armed.timeout && isAtStake(node) ? [node] : [],
-  );
-}
-
-export function describeStarving(nodes: readonly NodeId[], { blocked, commits }: RestartFacts): string {
-  const cause =
-    blocked.length > 0
-      ? "new connections to the peer port are blocked; check the firewall and the clocks"
-      : `the cluster commits ${commits ? "too slowly" : "nothing"}; check the disks of all nodes`;
-  return `the watchdog might reset ${list(nodes)} before the next process has a session, because ${cause}`;
-}
-
 const tooShortOf = ({ renewed, apiClosed }: RestartFacts): string[] =>
   renewed
     .filter(({ name, ttl }) => name !== RESTART_TURN && ttl < MARGIN * apiClosed)
@@ -182,7 +160,7 @@ type Voters = Pick<RestartFacts, "ledger" | "self" | "configurations" | "alive">
 export const isAwaited = (facts: Voters): boolean =>
   facts.configurations.some(({ voters }) => voters.length > 1) && !hasMajorityWithout(facts);
 
-function hasMajorityWithout({ ledger, self, configurations, alive }: Voters): boolean {
+export function hasMajorityWithout({ ledger, self, configurations, alive }: Voters): boolean {
   const echoes = (voter: NodeId): boolean => {
     const record = currentSession(ledger, voter);
     return voter !== self && record !== null && record.suspect === null && alive(record.id);

@@ -2,14 +2,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeId } from "../../consensus/core/types.ts";
-import type { ClusterDocument } from "../../consensus/ledger/types.ts";
+import type { ClusterDocument, GroupSpec } from "../../consensus/ledger/types.ts";
+import { hazardOf, mayBeShot, starvedWatchdogs } from "../../daemon/restart/hazards.ts";
 import {
   describeCost,
   hasCost,
   IN_PLACE,
   planRestart,
   type RestartFacts,
-  starvedWatchdogs,
 } from "../../daemon/restart/plan.ts";
 import { DETOUR, isPinned, place, RESTART_TURN } from "../../services/placement/place.ts";
 import {
@@ -204,4 +204,39 @@ test("H3: while nothing commits, a node's echoes still carry other holders, and 
   assert.deepEqual(starvedWatchdogs(facts(3000)), [], "it has a majority without alpha");
   const walled = facts(FITS, { blocked: [{ from: alpha, to: gamma }], configurations: voters(alpha, gamma) });
   assert.deepEqual(starvedWatchdogs(walled), [gamma]);
+});
+
+/** Every node has an outlet, and the groups accept `accepts`. */
+function fenced(accepts: GroupSpec["accepts"], ...nodes: NodeId[]) {
+  const base = document({ groups: groups.map((group) => ({ ...group, accepts })) });
+  const made = scene("beta", base);
+  const powered = base.nodes.map((node) => ({ ...node, power: [[{ device: "pdu", outlet: node.name }]] }));
+  made.world.ledger.level = 3;
+  made.world.ledger.document = {
+    ...base,
+    devices: [],
+    nodes: powered.filter(({ name }) => nodes.includes(name)),
+  };
+  return made;
+}
+
+test("H5: a pair's node does not restart if its peer's patience may end first", () => {
+  const { world, facts } = fenced(["released", "fenced"], alpha, beta);
+  const pair = { configurations: voters(alpha, beta), isArbitrated: true };
+  assert.equal(hazardOf(facts(7000, pair), []), null);
+  assert.match(hazardOf(facts(8000, pair), [])!, /^another node might switch alpha off .* check the disks/);
+  assert.equal(mayBeShot(facts(FITS, { ...pair, commits: false }), []), false, "it can load a new file");
+  assert.equal(mayBeShot(facts(TOO_LONG, { ...pair, commits: false }), []), true, "it cannot announce");
+  world.done({ type: "maintain", group: null, on: true, by: "test" });
+  assert.equal(mayBeShot(facts(8000, pair), []), false);
+});
+
+test("H5: nor does a holder whose successor would have to switch it off", () => {
+  const { facts } = fenced(["released", "fenced"], alpha, beta, gamma);
+  const walled = facts(FITS, { blocked: [{ from: alpha, to: gamma }] });
+  assert.match(hazardOf(walled, [])!, /switch alpha off .* check the firewall/);
+  assert.equal(mayBeShot(facts(8000), []), true);
+  assert.equal(mayBeShot(facts(8000), [{ group: web, to: gamma }]), false);
+  assert.equal(mayBeShot(facts(8000, { self: gamma }), []), false, "it holds nothing");
+  assert.equal(mayBeShot(fenced(["released", "guard", "fenced"], alpha, beta, gamma).facts(8000), []), false);
 });
