@@ -195,7 +195,7 @@ export class CgroupRunner implements ServiceRunner {
       await startUnit(unit, spec.startTimeout).catch(async (error: unknown) => {
         // A stop or a shutdown may have cancelled the job. What has come up by then ends in order.
         if (this.#options.now() < timeoutAt && !service.over)
-          await stopUnit(unit, this.#reservations.stopTimeoutOf(unit) ?? KILL_MS).catch(() => {});
+          await this.#stopInOrder(name, unit, this.#reservations.stopTimeoutOf(unit) ?? KILL_MS);
         throw error;
       });
       rmSync(starting, { force: true });
@@ -259,11 +259,8 @@ export class CgroupRunner implements ServiceRunner {
       this.#retire(name);
       const unit = this.#places.unitOf(name)?.unit;
       const service = this.#services.get(name);
-      // If the orderly stop fails, `#end` kills the service and verifies that it is gone.
       if (unit !== undefined) {
-        await stopUnit(unit, timeout).catch((error: Error) => {
-          this.#options.onTrouble(name, `${unit} was not stopped in order and is killed: ${error.message}`);
-        });
+        await this.#stopInOrder(name, unit, timeout);
         await close(await triggersOf(service, unit)).catch((error: Error) =>
           this.#options.onTrouble(name, error.message),
         );
@@ -322,6 +319,13 @@ export class CgroupRunner implements ServiceRunner {
   #stopWatching(service: RunningService): void {
     service.over = true;
     for (const unwatch of service.unwatch.splice(0)) unwatch();
+  }
+
+  /** Never throws. The caller goes on to `#clear`, which kills the service and verifies that it is gone. */
+  async #stopInOrder(name: string, unit: string, timeout: Millis): Promise<void> {
+    await stopUnit(unit, timeout).catch((error: Error) => {
+      this.#options.onTrouble(name, `${unit} was not stopped in order and is killed: ${error.message}`);
+    });
   }
 
   async #end(name: string): Promise<void> {
