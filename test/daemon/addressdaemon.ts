@@ -38,7 +38,7 @@ async function begin(): Promise<Sweeper> {
   const sweeper = startSweeper(trouble);
   await gate.arm(ips, false);
   for (const type of ["arm", "open"] as const) renew(type, sweeper);
-  const record = openOwnAddresses(join(mkdtempSync(join(tmpdir(), "standing-")), "addresses"), bootId());
+  const record = openOwnAddresses(join(mkdtempSync(join(tmpdir(), "record-")), "addresses"), bootId());
   sweeper.following(record).adding(...ips);
   const interfaces = createAddresses();
   for (const [ip, prefix] of addresses) {

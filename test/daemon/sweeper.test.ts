@@ -2,8 +2,10 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
-import { afterEach, before, type TestContext, test } from "node:test";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, afterEach, before, type TestContext, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { stopped, until } from "../lab/shell.ts";
 import {
@@ -23,6 +25,8 @@ import { layOther, macOf, OTHER } from "../network/ways.ts";
 const TTL = 1_000;
 const SWEPT_MS = 30_000;
 const program = fileURLToPath(new URL("./addressdaemon.js", import.meta.url));
+/** The stub is killed, and cannot remove its files. */
+const scratch = mkdtempSync(join(tmpdir(), "sweeper-"));
 let daemon: ChildProcess;
 
 before(() => {
@@ -30,6 +34,7 @@ before(() => {
   layOther();
 });
 afterEach(() => daemon.kill("SIGKILL"));
+after(() => rmSync(scratch, { recursive: true, force: true }));
 
 async function serving(...cidrs: string[]): Promise<void> {
   await begin("awake", ...cidrs);
@@ -37,6 +42,7 @@ async function serving(...cidrs: string[]): Promise<void> {
 async function begin(next: "awake" | "frozen", ...cidrs: string[]): Promise<void> {
   daemon = spawn(process.execPath, [program, INTERFACE, String(TTL), next, ...cidrs], {
     stdio: ["ignore", "pipe", "inherit"],
+    env: { ...process.env, TMPDIR: scratch },
   });
   await once(daemon.stdout!, "data");
 }
