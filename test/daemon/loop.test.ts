@@ -135,3 +135,11 @@ test("H1: after it has left its store, the loop writes and confirms nothing, and
   await new Promise(setImmediate);
   assert.deepEqual([seen, sent, broken], [["read"], ["beat"], []]);
 });
+
+test("a stopped loop repeats its farewell, and sends nothing else", () => {
+  const envelope = { type: "send", to: self, envelope: { type: "raft" } } as unknown as ReplicaEffect;
+  const { node, sent } = nodeWith(({ type }) => (type === "farewell" ? [envelope, beat] : []));
+  node.stop();
+  node.repeatFarewell();
+  assert.deepEqual(sent, ["beat"]);
+});

@@ -1,8 +1,9 @@
 /** One node of a pair shuts down in order: what its farewell allows, and when it is void. */
 import assert from "node:assert/strict";
 import test from "node:test";
-import { logIndex } from "../../consensus/core/types.ts";
+import { logIndex, type Term } from "../../consensus/core/types.ts";
 import type { Command } from "../../consensus/ledger/types.ts";
+import type { ReplicaEvent } from "../../consensus/types.ts";
 import { a, b, leaseOn, Pair, votersOf, web } from "./pair.ts";
 
 test("a farewell lets the peer go solo without a shot, and the node returns as a learner", async () => {
@@ -63,6 +64,12 @@ test("a farewell allows a takeover when its release is in the log but not known 
   assert.deepEqual(pair.asked, [], "nobody is shot");
 });
 
+function strayAnswer(term: Term): ReplicaEvent {
+  const refused = { ok: false, rejected: logIndex(1), hintIndex: logIndex(1), hintTerm: term } as const;
+  const message = { type: "append-response", term, round: 0, result: refused } as const;
+  return { type: "envelope", from: b, envelope: { type: "raft", message, ages: [] } };
+}
+
 test("R1: a stray packet voids a farewell, but does not block the survivor forever", async () => {
   const pair = await new Pair().together();
   pair.give(pair.at("b"), { type: "farewell" });
@@ -70,9 +77,19 @@ test("R1: a stray packet voids a farewell, but does not block the survivor forev
   const { term } = pair.at("a").replica;
   await pair.stop("b");
   await pair.live(5);
-  const refused = { ok: false, rejected: logIndex(1), hintIndex: logIndex(1), hintTerm: term } as const;
-  const message = { type: "append-response", term, round: 0, result: refused } as const;
-  pair.give(pair.at("a"), { type: "envelope", from: b, envelope: { type: "raft", message, ages: [] } });
+  pair.give(pair.at("a"), strayAnswer(term));
   await pair.until("a goes on alone", () => votersOf(pair, "a") === "a");
   assert.equal(pair.asked[0], "a: off b");
+});
+
+test("R1: a farewell that is repeated after the stray packet counts", async () => {
+  const pair = await new Pair().together();
+  pair.give(pair.at("b"), { type: "farewell" });
+  await pair.live(5);
+  pair.give(pair.at("a"), strayAnswer(pair.at("a").replica.term));
+  await pair.live(5);
+  pair.give(pair.at("b"), { type: "farewell" });
+  await pair.stop("b");
+  await pair.until("a goes on alone", () => votersOf(pair, "a") === "a");
+  assert.deepEqual(pair.asked, []);
 });

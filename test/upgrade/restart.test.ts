@@ -67,6 +67,15 @@ test("H5: the last release does not fire at a peer that returns late from its up
   t.after(() => cluster.close());
   await cluster.order("alpha", ["move", "web", "alpha"]);
   await cluster.install("beta", CHECKOUT);
+  const slow = join(cluster.lab.disk("beta"), "slow");
+  writeFileSync(slow, "2500");
+  process.kill(cluster.pid("beta"), "SIGUSR2");
+  await until("the refusal of a gap that outlasts the grace", SETTLED_MS, 100, () =>
+    cluster.log("beta", 0).some(({ msg }) => /keeps running: .*alpha might switch beta off/.test(msg))
+      ? true
+      : null,
+  );
+  rmSync(slow);
   // The holder may fire only at the start of its turn, which begins with the split.
   for (const [stall, pause] of [
     [600, 0],

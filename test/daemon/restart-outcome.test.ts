@@ -1,0 +1,47 @@
+/** What a restart says of a service whose guard is replaced in time, or too late (H2). */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { watchArrival } from "../../daemon/restart/outcome.ts";
+import { bootNow } from "../../network/kernel/clock.ts";
+import { alpha, readyWorld, session, web } from "../ledger/world.ts";
+
+const FAR = 3_600_000;
+
+/** The lease is adopted in time. The old guard of web's service fires at `guardedUntil`. */
+function arrive(guardedUntil: number) {
+  const world = readyWorld();
+  world.give(session("alpha"), web);
+  world.ledger.stopped.set(web, "root" as never); // so that the outcome does not wait for a start
+  const member = { spec: { type: "command" }, handed: true, resource: { presence: "left" } };
+  const validUntil = bootNow() + FAR;
+  const replica = {
+    self: alpha,
+    session: session("alpha"),
+    ledger: world.ledger,
+    timing: { ttl: 1000 },
+    validUntil,
+    arbitration: { phase: "off" },
+  };
+  const holder = { localGroups: new Map([[web, { name: web, members: [member] }]]) };
+  const deps = { loop: { onChange: () => () => {} }, replica, holder, log: { info: () => {} } };
+  const holding = { session: null, validUntil, gateDies: null, groups: [] };
+  const { outcome } = watchArrival(deps as never, { holding, guardedUntil } as never);
+  return { outcome, takeOver: () => Object.assign(member.resource, { presence: "present" }) };
+}
+
+test("H2: a service that is taken over before its old guard fires is kept", async () => {
+  const { outcome, takeOver } = arrive(bootNow() + FAR);
+  takeOver();
+  const { ok, text } = await outcome();
+  assert.deepEqual([ok, text], [true, "alpha has restarted and keeps web"]);
+});
+
+test("H2: one that is seen to be taken over only after that counts as interrupted", async () => {
+  const guardedUntil = bootNow() + 5;
+  const { outcome, takeOver } = arrive(guardedUntil);
+  while (bootNow() <= guardedUntil); // a stall of the process
+  takeOver();
+  const { ok, text } = await outcome();
+  assert.equal(ok, false);
+  assert.match(text, /too late to serve web without a break/);
+});
