@@ -12,7 +12,8 @@ import {
 import { messageOf } from "../../errors.ts";
 import type { Cidr } from "../../network/port.ts";
 import type { Reservation } from "../../services/agents/reserved.ts";
-import { foreignUnit, hasSystemd, type UnitState } from "../../services/agents/unit.ts";
+import { hasSystemd } from "../../services/agents/systemctl.ts";
+import { foreignUnit, type UnitState } from "../../services/agents/unit.ts";
 import type { Finding } from "../../services/types.ts";
 
 export interface ForeignSources {

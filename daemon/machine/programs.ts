@@ -16,7 +16,8 @@ import { messageOf } from "../../errors.ts";
 import { findProgram } from "../../services/agents/exec.ts";
 import { NO_PERL } from "../../services/agents/guard.ts";
 import { belongsToSystem, missingAgent } from "../../services/agents/resources/kinds.ts";
-import { hasSystemd, missingUnit, type UnitState } from "../../services/agents/unit.ts";
+import { hasSystemd } from "../../services/agents/systemctl.ts";
+import { missingUnit, type UnitState } from "../../services/agents/unit.ts";
 import type { Foreign } from "./foreign.ts";
 
 /** `text` says what is missing and how to fix it. */

@@ -4,7 +4,8 @@
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { systemctl, type UnitState, unitStates } from "./unit.ts";
+import { systemctl } from "./systemctl.ts";
+import { type UnitState, unitStates } from "./unit.ts";
 
 /** The folders of D-Bus activation files. */
 const BUS_FOLDERS = ["/etc", "/run", "/usr/local/share", "/usr/share", "/lib"].map((folder) =>

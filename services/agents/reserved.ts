@@ -19,7 +19,8 @@ import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { bootMarkIn, filesOf, groupOf } from "./files.ts";
-import { hasSystemd, RUNTIME_UNITS, reloadSystemd, type UnitState, unitStates } from "./unit.ts";
+import { hasSystemd, RUNTIME_UNITS } from "./systemctl.ts";
+import { reloadSystemd, type UnitState, unitStates } from "./unit.ts";
 import { behindDaemon } from "./unitorder.ts";
 
 export interface Reservation {

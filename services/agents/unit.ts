@@ -2,12 +2,11 @@
  * Runs a systemd unit as a service. systemd starts and stops it, and a service guard enforces the deadline as
  * for a command. Only Leasehold can start it (`reserved.ts`).
  */
-import { execFile } from "node:child_process";
-import { existsSync } from "node:fs";
 import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { cgroupMount } from "./cgroup.ts";
 import { HeldBackJobs } from "./heldback.ts";
+import { systemctl } from "./systemctl.ts";
 import {
   PROPERTIES,
   paragraphsOf,
@@ -20,10 +19,6 @@ import {
 
 export type { UnitState } from "./unitstate.ts";
 
-/** Unit files here last until the next boot. */
-export const RUNTIME_UNITS = "/run/systemd/system";
-/** How long systemd may take to answer a question. */
-const ASK_MS = 10_000;
 /** A reload is slow, because it runs every generator of the machine. */
 const RELOAD_MS = 90_000;
 
@@ -31,9 +26,6 @@ const heldBack = new HeldBackJobs({
   states: (units) => unitStates(units),
   stopNow: (units) => systemctl(["stop", "--no-block", "--job-mode=ignore-dependencies", "--", ...units]),
 });
-
-/** Whether systemd runs this machine at all. */
-export const hasSystemd = (): boolean => existsSync(RUNTIME_UNITS);
 
 /** What systemd says of a unit. Throws LeaseholdError "service". */
 export async function unitState(unit: string): Promise<UnitState> {
@@ -141,20 +133,4 @@ export function foreignUnit(unit: string, state: UnitState, ours: boolean): stri
   return running === undefined || ours
     ? null
     : `the unit ${running[0]} runs already, started outside Leasehold; run: systemctl stop ${running[0]}`;
-}
-
-/** Runs systemctl and returns its output. Throws LeaseholdError "service" with its error message. */
-export function systemctl(args: readonly string[], timeout: Millis = ASK_MS): Promise<string> {
-  if (!hasSystemd()) {
-    const text = "no systemd runs this machine, so it cannot run units; use a command member instead";
-    return Promise.reject(new LeaseholdError("service", text));
-  }
-  return new Promise((resolve, reject) => {
-    const env = { PATH: process.env.PATH ?? "/usr/bin:/bin", LC_ALL: "C", SYSTEMD_COLORS: "0" };
-    execFile("systemctl", [...args], { timeout, killSignal: "SIGKILL", env }, (error, stdout, stderr) => {
-      if (error === null) return resolve(stdout);
-      const why = error.killed ? `no answer in ${timeout} ms` : stderr.trim().split("\n")[0] || error.message;
-      reject(new LeaseholdError("service", `systemctl ${args.join(" ")}: ${why}`));
-    });
-  });
 }

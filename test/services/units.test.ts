@@ -566,3 +566,21 @@ test("a unit that was started by hand is adopted, and cannot be started once its
   await machine.run(["systemctl", "restart", "demo"]);
   assert.equal(await property("MainPID"), "0");
 });
+
+test("a start and an orderly stop go on while systemd executes itself anew, as in its upgrade", async () => {
+  const step = (name: string): string =>
+    `/bin/sh -c 'touch /run/${name}; sleep 3; echo ${name} >> /run/steps'`;
+  await machine.write(
+    "/etc/systemd/system/patient.service",
+    `[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=${step("start")}\nExecStop=${step("stop")}\n`,
+  );
+  const driver = newDriver();
+  for (const order of ["start", "stop"]) {
+    const answer = driver.ask(order, { unit: "patient.service", timeout: 60_000 });
+    await until(order, async () => (await machine.tryRun(["test", "-e", `/run/${order}`])).status === 0);
+    await machine.run(["systemctl", "daemon-reexec"]);
+    assert.equal((await answer).value, null);
+  }
+  assert.equal((await machine.tryRun(["cat", "/run/steps"])).stdout, "start\nstop\n");
+  assert.deepEqual(driver.troubles, []);
+});
