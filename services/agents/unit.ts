@@ -7,6 +7,7 @@ import { LeaseholdError } from "../../errors.ts";
 import { cgroupMount } from "./cgroup.ts";
 import { HeldBackJobs } from "./heldback.ts";
 import { systemctl } from "./systemctl.ts";
+import { type AskUnits, sharedPoll } from "./unitpoll.ts";
 import {
   PROPERTIES,
   paragraphsOf,
@@ -55,6 +56,9 @@ export async function unitStates(units: readonly string[]): Promise<Map<string, 
     }),
   );
 }
+
+/** The same for a question that is asked again and again. */
+export const pollUnits: AskUnits = sharedPoll(unitStates);
 
 /** The output of `systemctl show` for each unit. */
 const describe = async (units: readonly string[]): Promise<Map<string, string>> =>

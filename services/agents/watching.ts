@@ -1,14 +1,14 @@
 /** Detects the exit of a service that is not the daemon's child. Each function returns its cancellation. */
+import type { Millis } from "../../consensus/core/types.ts";
 import { type Cgroups, followEvents, isPopulated } from "./cgroup.ts";
 import { isAlive, type MainProcess } from "./exec.ts";
-import { unitState, whyEnded } from "./unit.ts";
+import { pollUnits, type UnitState, whyEnded } from "./unit.ts";
+import type { AskUnits } from "./unitpoll.ts";
 
 /** How often an adopted main process is polled. */
 const LOOK_MS = 200;
 /** How often a unit is polled. An empty cgroup is noticed at once. */
 const ASK_UNIT_MS = 5000;
-/** The polling interval while a unit is stopping or restarting. */
-const BUSY_MS = 100;
 const FIRST_LOOK_MS = 1000;
 
 /** Calls back when `main`, which an earlier daemon started, is gone. */
@@ -18,33 +18,45 @@ export function watchMain(cgroups: Cgroups, main: MainProcess, ended: (why: stri
   });
 }
 
-/** Calls back when systemd says that `unit` has ended, with the reason, and with null when it runs again. */
-export function watchUnit(cgroups: Cgroups, unit: string, changed: (why: string | null) => void): () => void {
+/** Calls back when systemd says that the unit has ended, with the reason, and with null when it runs again. */
+export function watchUnit(
+  cgroups: Cgroups,
+  { unit, startTimeout }: { readonly unit: string; readonly startTimeout: Millis },
+  changed: (why: string | null) => void,
+  poll: AskUnits = pollUnits,
+): () => void {
   let asking = false;
-  let missed = false;
+  let again = false;
   let down = false;
   let stopped = false;
+  /** Since when the unit is down and its start job has not begun. */
+  let waitingSince: Millis | null = null;
+  const isOnItsWay = ({ active, busy }: UnitState): boolean => {
+    // After a crash systemd runs ExecStopPost= without a job. Wait for it, or the next start would kill it.
+    // TimeoutStopSec= bounds that wait. Nothing bounds a job that waits for another.
+    if (active === "deactivating") return true;
+    waitingSince ??= performance.now();
+    return busy && performance.now() - waitingSince < startTimeout;
+  };
   const look = async (): Promise<void> => {
-    missed = asking;
+    again = asking; // the answer may be older than the last change
     if (asking || stopped) return;
     asking = true;
-    try {
-      const state = await unitState(unit);
+    // Without an answer, the unit's guard holds the deadline all the same.
+    const state = (await poll([unit]).catch(() => null))?.get(unit);
+    asking = false;
+    if (state !== undefined && !stopped) {
       const why = whyEnded(state);
-      if (down === (why !== null) || stopped) return;
-      // After a crash systemd runs ExecStopPost= without a job. Wait for it, or the next start would kill it.
-      // TimeoutStopSec= bounds the wait.
-      if (state.busy || state.active === "deactivating") setTimeout(() => void look(), BUSY_MS).unref();
-      else {
-        down = why !== null;
-        changed(down ? `its unit ${why}` : null);
+      if (why === null) waitingSince = null;
+      if (down !== (why !== null)) {
+        if (why === null ? state.busy : isOnItsWay(state)) again = true;
+        else {
+          down = why !== null;
+          changed(down ? `its unit ${why}` : null);
+        }
       }
-    } catch {
-      // systemd did not answer; its guard holds the deadline all the same.
-    } finally {
-      asking = false;
-      if (missed) void look(); // the answer may be older than the last change
     }
+    if (again) void look();
   };
   const stop = keepLooking(cgroups, ASK_UNIT_MS, () => void look());
   // It may have ended just before. After a handover, the other units' guards need the processors first.

@@ -9,7 +9,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import type { CheckAnswer, CheckRequest } from "../../port.ts";
 import { killAll, removeCgroup } from "../cgroup.ts";
-import { type UnitState, unitStates } from "../unit.ts";
+import { pollUnits, type UnitState } from "../unit.ts";
 import { plain } from "./answers.ts";
 import { checkByCommand } from "./command.ts";
 import { checkByHttp } from "./http.ts";
@@ -88,8 +88,8 @@ function wasRestarted(units: readonly string[], since: Millis): Promise<boolean>
     active === "activating" ||
     startedAt > since ||
     [...parts.values()].some(restarted);
-  const answer = unitStates(units).then(
-    (states) => [...states.values()].some(restarted),
+  const answer = pollUnits(units).then(
+    (states) => [...states].some(([unit, state]) => units.includes(unit) && restarted(state)),
     () => false,
   );
   return Promise.race([answer, wait(ASK_MS, false, { ref: false })]);

@@ -203,7 +203,7 @@ export class CgroupRunner implements ServiceRunner {
     if (!isPopulated(this.#places.cgroups(name))) service.guard.letStop();
     for (const unwatch of service.unwatch.splice(0)) unwatch();
     service.unwatch.push(
-      watchUnit(this.#places.cgroups(name), unit, (why) => this.#unitChanged(name, service, why)),
+      watchUnit(this.#places.cgroups(name), spec, (why) => this.#unitChanged(name, service, why)),
     );
   }
 

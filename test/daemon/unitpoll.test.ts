@@ -1,0 +1,40 @@
+/** Watching units that an operator restarts leaves systemd time to run their jobs. */
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { sharedPoll } from "../../services/agents/unitpoll.ts";
+import { watchUnit } from "../../services/agents/watching.ts";
+import { until } from "../lab/shell.ts";
+
+const WAITING = { active: "inactive", result: "success", busy: true, parts: new Map() } as never;
+
+/** Watches units whose start jobs never begin. */
+function watchWaiting(t: TestContext, count: number, startTimeout: number) {
+  const seen = { questions: [] as number[], pending: 0, mostPending: 0, changes: [] as (string | null)[] };
+  const poll = sharedPoll(async (units) => {
+    seen.questions.push(units.length);
+    seen.mostPending = Math.max(seen.mostPending, ++seen.pending);
+    await sleep(20);
+    seen.pending--;
+    return new Map(units.map((unit) => [unit, WAITING]));
+  });
+  for (let i = 0; i < count; i++) {
+    const spec = { unit: `app${i}.service`, startTimeout };
+    t.after(watchUnit([`/nowhere/${spec.unit}`], spec, (why) => seen.changes.push(why), poll));
+  }
+  return seen;
+}
+
+test("many units that wait for their start jobs are asked about by one question at a time", async (t) => {
+  const seen = watchWaiting(t, 50, 3_600_000);
+  await until("questions about all", 30_000, 20, () =>
+    seen.questions.filter((units) => units === 50).length >= 3 ? true : null,
+  );
+  assert.deepEqual([seen.mostPending, seen.changes], [1, []]);
+});
+
+test("a unit whose start job does not begin within `startTimeout` is down", async (t) => {
+  const seen = watchWaiting(t, 1, 300);
+  await until("its end", 30_000, 20, () => seen.changes[0] ?? null);
+  assert.deepEqual(seen.changes, ["its unit is inactive (success)"]);
+});
