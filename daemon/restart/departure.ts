@@ -202,6 +202,7 @@ function measure(
     ledger,
     self,
     ttl: timing.ttl,
+    suspectAfter: timing.suspectAfter,
     gap,
     apiClosed: expectedWithoutApi(gap, opensAhead),
     commits: commit !== null,

@@ -40,14 +40,14 @@ export function starvedWatchdogs(facts: RestartFacts): NodeId[] {
 }
 
 /** Whether a peer's patience may end first. It has only its own timers for a restart that is not in the log (H5). */
-export const outlastsGrace = (absence: Millis, ttl: Millis, isAnnounced: boolean): boolean =>
-  absence > ttl + (isAnnounced ? RETURN_GRACE_MS : 0);
+export const outlastsGrace = (absence: Millis, suspectAfter: Millis, isAnnounced: boolean): boolean =>
+  absence > suspectAfter + (isAnnounced ? RETURN_GRACE_MS : 0);
 
 /** The peer of a pair fires when the heartbeats stay away. A successor fires when it needs the proof for a group. */
 export function mayBeShot(facts: RestartFacts, moves: readonly PlannedMove[]): boolean {
-  const { ledger, self, ttl, gap, commits } = facts;
+  const { ledger, self, suspectAfter, gap, commits } = facts;
   if (nodeSpecOf(ledger, self)?.power === undefined || ledger.maintained.has(null)) return false;
-  if (facts.isArbitrated) return outlastsGrace(MARGIN * gap, ttl, commits);
+  if (facts.isArbitrated) return outlastsGrace(MARGIN * gap, suspectAfter, commits);
   if (!firesByClaim(ledger) || !commits || !hasMajorityWithout(facts)) return false;
   const needsShot = [...ledger.leases.values()].some((lease) => {
     const { group, state, holder } = lease;
@@ -56,5 +56,5 @@ export function mayBeShot(facts: RestartFacts, moves: readonly PlannedMove[]): b
     const proofs = acceptedFor(lease, groupSpecOf(ledger, group));
     return proofs.includes("fenced") && !proofs.includes("guard");
   });
-  return needsShot && outlastsGrace(absenceOf(facts), ttl, true);
+  return needsShot && outlastsGrace(absenceOf(facts), suspectAfter, true);
 }

@@ -142,7 +142,7 @@ async function giveWay(
   if (starved.length > 0)
     throw refusal(`the watchdog might reset ${list(starved.map(({ name }) => name))} meanwhile`);
   const isFenced = document.nodes.some(({ name, power }) => name === self && power !== undefined);
-  if (status.pair != null && isFenced && outlastsGrace(MARGIN * expected, ttl, true))
+  if (status.pair != null && isFenced && outlastsGrace(MARGIN * expected, document.timing.suspectAfter, true))
     throw refusal(`${status.pair.peer} might switch ${self} off meanwhile`);
   if (needsVote(status) && !servesOn(status, document) && groups.some(({ holder }) => holder !== ""))
     throw refusal(`the other nodes have no majority without ${self}`);

@@ -37,6 +37,7 @@ export interface RestartFacts {
   readonly ledger: Ledger;
   readonly self: NodeId;
   readonly ttl: Millis;
+  readonly suspectAfter: Millis;
   /** The expected time without this node's heartbeats. */
   readonly gap: Millis;
   /** The expected time without this node's API. */

@@ -39,6 +39,7 @@ function scene(dbOn: string, doc: ClusterDocument = document({ groups })) {
     ledger: world.ledger,
     self: alpha,
     ttl: 200,
+    suspectAfter: 60,
     gap,
     apiClosed: 350,
     commits: true,
@@ -225,8 +226,8 @@ test("H5: a pair's node does not restart if its peer's patience may end first", 
   const pair = { configurations: voters(alpha, beta), isArbitrated: true };
   assert.equal(hazardOf(facts(7000, pair), []), null);
   assert.match(hazardOf(facts(8000, pair), [])!, /^another node might switch alpha off .* check the disks/);
-  assert.equal(mayBeShot(facts(FITS, { ...pair, commits: false }), []), false, "it can load a new file");
-  assert.equal(mayBeShot(facts(TOO_LONG, { ...pair, commits: false }), []), true, "it cannot announce");
+  assert.equal(mayBeShot(facts(30, { ...pair, commits: false }), []), false, "it can load a new file");
+  assert.equal(mayBeShot(facts(31, { ...pair, commits: false }), []), true, "it cannot announce");
   world.done({ type: "maintain", group: null, on: true, by: "test" });
   assert.equal(mayBeShot(facts(8000, pair), []), false);
 });
