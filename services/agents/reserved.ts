@@ -71,6 +71,8 @@ export class Reservations {
   /** Units that wait for the daemon; null: not known. */
   #behind: ReadonlySet<string> | null = null;
   #reloading: Promise<void> = Promise.resolve();
+  /** The reload that has not begun yet. */
+  #queued: Promise<void> | null = null;
 
   constructor(runtimeDirectory: string) {
     this.#runtimeDirectory = runtimeDirectory;
@@ -158,11 +160,14 @@ export class Reservations {
     return true;
   }
 
-  /** Queues a reload. One that is already running may miss the latest files. */
+  /** A reload that is running may miss the latest files. All share the next, because systemd runs no job meanwhile. */
   #reload(): Promise<void> {
-    const next = this.#reloading.then(reloadSystemd);
-    this.#reloading = next.catch(() => {});
-    return next;
+    this.#queued ??= this.#reloading.then(() => {
+      this.#queued = null;
+      return reloadSystemd();
+    });
+    this.#reloading = this.#queued.catch(() => {});
+    return this.#queued;
   }
 }
 

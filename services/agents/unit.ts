@@ -28,6 +28,9 @@ const heldBack = new HeldBackJobs({
   stopNow: (units) => systemctl(["stop", "--no-block", "--job-mode=ignore-dependencies", "--", ...units]),
 });
 
+/** The clock of systemd's timestamps. */
+export const monotonicNow = (): Millis => Number(process.hrtime.bigint() / 1_000_000n);
+
 /** What systemd says of a unit. Throws LeaseholdError "service". */
 export async function unitState(unit: string): Promise<UnitState> {
   const [state] = (await unitStates([unit])).values();
@@ -100,8 +103,25 @@ export async function stopUnit(unit: string, timeout: Millis): Promise<void> {
   if ([own, ...parts.values()].every(isOver)) return;
   // systemctl waits for the parts only if they are named.
   const all = [unit, ...parts.keys()];
-  await heldBack.during("stop", all, systemctl(["stop", "--", ...all], timeout));
+  const stop = (ms: Millis) => heldBack.during("stop", all, systemctl(["stop", "--", ...all], ms));
+  await stop(timeout).catch(async (error: unknown) => {
+    // A busy systemd begins the stop late. The service gets its time from then on, up to twice `timeout` in all.
+    const left = await unitState(unit).then(
+      (state) => timeLeft(state, timeout),
+      () => 0,
+    );
+    if (left <= 0) throw error;
+    await stop(left).catch(() => Promise.reject(error));
+  });
 }
+
+const timeLeft = ({ parts, ...own }: UnitState, timeout: Millis): Millis =>
+  Math.max(
+    ...[own, ...parts.values()].map((state) => {
+      if (isOver(state)) return 0;
+      return state.active === "deactivating" ? state.stoppedAt + timeout - monotonicNow() : timeout;
+    }),
+  );
 
 /** Nothing of it runs, and nothing is about to. */
 const isOver = ({ active, busy }: Pick<UnitState, "active" | "busy">): boolean =>

@@ -14,6 +14,8 @@ export interface UnitState {
   readonly busy: boolean;
   /** When its last start began, in milliseconds of the monotonic clock; 0: never. */
   readonly startedAt: number;
+  /** When it last ceased to be active, on the same clock. */
+  readonly stoppedAt: number;
   /** The drop-ins that systemd has read. */
   readonly dropIns: readonly string[];
   /** The unit's files have changed since systemd loaded them. */
@@ -49,6 +51,7 @@ export const PROPERTIES = [
   "After",
   "Job",
   "InactiveExitTimestampMonotonic",
+  "ActiveExitTimestampMonotonic",
   "ExecStart",
   ...["Wants", "Requires", "BindsTo", "ConsistsOf", "BoundBy"],
 ];
@@ -108,6 +111,7 @@ export function stateOf(
     cgroup: join(mount, value("ControlGroup") || join(root, place)),
     busy: value("Job") !== "",
     startedAt: Number(value("InactiveExitTimestampMonotonic")) / 1000,
+    stoppedAt: Number(value("ActiveExitTimestampMonotonic")) / 1000,
     dropIns: listProperty(output, "DropInPaths"),
     outdated: value("NeedDaemonReload") === "yes",
     names: listProperty(output, "Names"),

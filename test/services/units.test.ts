@@ -73,6 +73,15 @@ const ASKING = {
     "systemctl start asked.socket; perl -MIO::Socket::UNIX -e 'IO::Socket::UNIX->new(Peer => \"/run/asked\")'",
 } as const;
 
+const LATE_STOP = `#!/bin/sh
+if [ "$1" = stop ] && mkdir /run/late 2>/dev/null; then sleep 6; fi
+exec /usr/bin/systemctl "$@"
+`;
+const COUNTED_RELOADS = `#!/bin/sh
+[ "$1" != daemon-reload ] || echo >> /run/reloads
+exec /usr/bin/systemctl "$@"
+`;
+
 class Driver {
   readonly process: ChildProcess;
   readonly exits: { readonly why: string; readonly byGuard: boolean }[] = [];
@@ -583,4 +592,33 @@ test("a start and an orderly stop go on while systemd executes itself anew, as i
   }
   assert.equal((await machine.tryRun(["cat", "/run/steps"])).stdout, "start\nstop\n");
   assert.deepEqual(driver.troubles, []);
+});
+
+test("a stop that systemd begins late has its whole timeout from then on", async () => {
+  await machine.write(
+    "/etc/systemd/system/flushing.service",
+    "[Service]\nExecStart=/bin/sleep 1000\nExecStop=/bin/sh -c 'sleep 3; echo flushed > /run/flushed'\n",
+  );
+  const driver = newDriver();
+  await driver.ask("start", { unit: "flushing.service" });
+  // It lets the question before the stop pass, and holds the stop itself back.
+  await machine.write("/usr/local/bin/systemctl", LATE_STOP);
+  await machine.run(["chmod", "755", "/usr/local/bin/systemctl"]);
+  await driver.ask("stop", { timeout: 8000 });
+  await machine.run(["rm", "/usr/local/bin/systemctl"]);
+  assert.deepEqual(driver.troubles, []);
+  assert.equal((await machine.tryRun(["cat", "/run/flushed"])).stdout, "flushed\n");
+});
+
+test("units that are freed at once share a reload of systemd", async () => {
+  const count = async (): Promise<number> =>
+    (await machine.tryRun(["cat", "/run/reloads"])).stdout.split("\n").length - 1;
+  await machine.write("/usr/local/bin/systemctl", COUNTED_RELOADS);
+  await machine.run(["chmod", "755", "/usr/local/bin/systemctl"]);
+  const script = `const { Reservations } = await import("${built}/services/agents/reserved.js");
+    const reservations = new Reservations("/run/other");
+    for (let i = 0; i < 20; i++) reservations.release([\`app\${i}.service\`]);`;
+  await machine.run([process.execPath, "--input-type=module", "-e", script]);
+  await machine.run(["rm", "/usr/local/bin/systemctl"]);
+  assert.equal(await count(), 1);
 });

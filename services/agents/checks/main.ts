@@ -9,7 +9,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import type { CheckAnswer, CheckRequest } from "../../port.ts";
 import { killAll, removeCgroup } from "../cgroup.ts";
-import { pollUnits, type UnitState } from "../unit.ts";
+import { monotonicNow, pollUnits, type UnitState } from "../unit.ts";
 import { plain } from "./answers.ts";
 import { checkByCommand } from "./command.ts";
 import { checkByHttp } from "./http.ts";
@@ -74,9 +74,6 @@ const inSeconds = (ms: Millis): string => (ms % 1000 === 0 ? `${ms / 1000} s` : 
 
 /** Fits between the end of the slowest check and the daemon's timeout (`../checkrunner.ts`). */
 const ASK_MS: Millis = 2_500;
-
-/** The clock of systemd's timestamps. */
-const monotonicNow = (): Millis => Number(process.hrtime.bigint() / 1_000_000n);
 
 /**
  * Whether a unit or one of its parts is stopping, is starting, or started after `since`. False if systemd
