@@ -38,6 +38,8 @@ export function drain({ loop, replica, holder, manager, document }: DrainDeps): 
   let fewest = releasesLeft();
   // Looks are counted, not timed: while this process is stalled, no release can commit.
   let idle: Millis = 0;
+  // systemd may begin a unit's stop late, which then takes up to twice its timeout.
+  let spare = slowestStop(document());
   manager.stopping(patience + CLOSING_MS);
   return new Promise((resolve) => {
     const end = (clean: boolean): void => {
@@ -46,7 +48,9 @@ export function drain({ loop, replica, holder, manager, document }: DrainDeps): 
     };
     const timer = setInterval(() => {
       const left = releasesLeft();
-      idle = left < fewest ? 0 : idle + LOOK_MS;
+      if (left < fewest) idle = 0;
+      else if (spare > 0 && isStoppingUnit(holder)) spare -= LOOK_MS;
+      else idle += LOOK_MS;
       fewest = Math.min(fewest, left);
       // At every look, because a reload of systemd forgets the extension.
       if (idle < patience) manager.stopping(patience - idle + CLOSING_MS);
@@ -64,6 +68,11 @@ const slowestStart = ({ localGroups }: DrainDeps["holder"]): Millis =>
       const isStarting = spec !== null && spec.type !== "address" && resource.making.size > 0;
       return isStarting ? Math.max(most, spec.startTimeout) : most;
     }, 0);
+
+const isStoppingUnit = ({ localGroups }: DrainDeps["holder"]): boolean =>
+  [...localGroups.values()].some(({ members }) =>
+    members.some(({ spec, resource }) => spec?.type === "unit" && resource.undoing !== null),
+  );
 
 const slowestStop = ({ groups }: ClusterDocument): Millis =>
   Math.max(

@@ -98,3 +98,12 @@ test("a stop without any release waits for the slowest group", async (t) => {
   await pass(1);
   assert.equal(seen.clean, false);
 });
+
+test("a unit whose stop systemd has begun late gets twice its timeout", async (t) => {
+  const spec = { type: "unit", name: "db", stopTimeout: 10_000 };
+  const { seen, pass } = stopping(t, [spec], [{ spec, resource: { making: new Set(), undoing: 1 } }]);
+  await pass(24);
+  assert.equal(seen.clean, null);
+  await pass(2);
+  assert.equal(seen.clean, false);
+});
