@@ -209,6 +209,7 @@ function measure(
     serves: replica.validUntil > now,
     configurations,
     alive,
+    hearsPeer: arbitration.phase === "together",
     isArbitrated: arbitration.phase === "together" && arbitration.pingQuorum.ok,
     incarnation: session.incarnation,
     predecessor: holder.predecessor,

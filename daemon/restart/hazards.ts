@@ -47,11 +47,11 @@ export const outlastsGrace = (absence: Millis, suspectAfter: Millis, isAnnounced
 export function mayBeShot(facts: RestartFacts, moves: readonly PlannedMove[]): boolean {
   const { ledger, self, suspectAfter, gap, commits } = facts;
   if (nodeSpecOf(ledger, self)?.power === undefined || ledger.maintained.has(null)) return false;
-  if (facts.isArbitrated) return outlastsGrace(MARGIN * gap, suspectAfter, commits);
-  if (!firesByClaim(ledger) || !commits || !hasMajorityWithout(facts)) return false;
+  if (facts.hearsPeer) return outlastsGrace(MARGIN * gap, suspectAfter, commits);
+  if (!firesByClaim(ledger) || !facts.serves || !hasMajorityWithout(facts)) return false;
   const needsShot = [...ledger.leases.values()].some((lease) => {
     const { group, state, holder } = lease;
-    if (state !== "held" || holder?.node !== self || maintainedBy(ledger, group) !== null) return false;
+    if (state === "vacant" || holder?.node !== self || maintainedBy(ledger, group) !== null) return false;
     if (moves.some((move) => move.group === group)) return false;
     const proofs = acceptedFor(lease, groupSpecOf(ledger, group));
     return proofs.includes("fenced") && !proofs.includes("guard");

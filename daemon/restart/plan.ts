@@ -49,7 +49,9 @@ export interface RestartFacts {
   readonly configurations: readonly Configuration[];
   /** Whether a majority hears the session now. */
   readonly alive: PlaceContext["alive"];
-  /** This node is one of a pair, and reaches its ping targets. */
+  /** This node is one of a pair that is together. */
+  readonly hearsPeer: boolean;
+  /** It also reaches its ping targets. */
   readonly isArbitrated: boolean;
   /** This process, and the last certified one before it on this store. */
   readonly incarnation: Incarnation;

@@ -46,6 +46,7 @@ function scene(dbOn: string, doc: ClusterDocument = document({ groups })) {
     serves: true,
     configurations: voters(alpha, beta, gamma),
     alive: () => true,
+    hearsPeer: false,
     isArbitrated: false,
     incarnation: session("alpha").incarnation,
     predecessor: null,
@@ -223,7 +224,7 @@ function fenced(accepts: GroupSpec["accepts"], ...nodes: NodeId[]) {
 
 test("H5: a pair's node does not restart if its peer's patience may end first", () => {
   const { world, facts } = fenced(["released", "fenced"], alpha, beta);
-  const pair = { configurations: voters(alpha, beta), isArbitrated: true };
+  const pair = { configurations: voters(alpha, beta), hearsPeer: true };
   assert.equal(hazardOf(facts(7000, pair), []), null);
   assert.match(hazardOf(facts(8000, pair), [])!, /^another node might switch alpha off .* check the disks/);
   assert.equal(mayBeShot(facts(30, { ...pair, commits: false }), []), false, "it can load a new file");
@@ -237,6 +238,12 @@ test("H5: nor does a holder whose successor would have to switch it off", () => 
   const walled = facts(FITS, { blocked: [{ from: alpha, to: gamma }] });
   assert.match(hazardOf(walled, [])!, /switch alpha off .* check the firewall/);
   assert.equal(mayBeShot(facts(8000), []), true);
+  assert.equal(mayBeShot(facts(FITS, { commits: false }), []), true, "only its own streams may be cut");
+  assert.equal(
+    mayBeShot(facts(FITS, { commits: false, serves: false }), []),
+    false,
+    "it can load a new file",
+  );
   assert.equal(mayBeShot(facts(8000), [{ group: web, to: gamma }]), false);
   assert.equal(mayBeShot(facts(8000, { self: gamma }), []), false, "it holds nothing");
   assert.equal(mayBeShot(fenced(["released", "guard", "fenced"], alpha, beta, gamma).facts(8000), []), false);
