@@ -22,6 +22,7 @@ export type { UnitState } from "./unitstate.ts";
 
 /** A reload is slow, because it runs every generator of the machine. */
 const RELOAD_MS = 90_000;
+const POLL_PAUSE_MS = 100;
 
 const heldBack = new HeldBackJobs({
   states: (units) => unitStates(units),
@@ -33,7 +34,7 @@ export const monotonicNow = (): Millis => Number(process.hrtime.bigint() / 1_000
 
 /** What systemd says of a unit. Throws LeaseholdError "service". */
 export async function unitState(unit: string): Promise<UnitState> {
-  const [state] = (await unitStates([unit])).values();
+  const state = (await askUnits([unit])).get(unit);
   if (state === undefined)
     throw new LeaseholdError("service", `systemd reports no state for the unit ${unit}`);
   return state;
@@ -60,8 +61,9 @@ export async function unitStates(units: readonly string[]): Promise<Map<string, 
   );
 }
 
-/** The same for a question that is asked again and again. */
-export const pollUnits: AskUnits = sharedPoll(unitStates);
+const askUnits = sharedPoll(unitStates, 0);
+/** For a question that is asked again and again. */
+export const pollUnits: AskUnits = sharedPoll(unitStates, POLL_PAUSE_MS);
 
 /** The output of `systemctl show` for each unit. */
 const describe = async (units: readonly string[]): Promise<Map<string, string>> =>

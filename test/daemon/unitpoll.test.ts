@@ -17,7 +17,7 @@ function watchWaiting(t: TestContext, count: number, startTimeout: number) {
     await sleep(20);
     seen.pending--;
     return new Map(units.map((unit) => [unit, WAITING]));
-  });
+  }, 100);
   for (let i = 0; i < count; i++) {
     const spec = { unit: `app${i}.service`, startTimeout };
     t.after(watchUnit([`/nowhere/${spec.unit}`], spec, (why) => seen.changes.push(why), poll));

@@ -77,10 +77,6 @@ const LATE_STOP = `#!/bin/sh
 if [ "$1" = stop ] && mkdir /run/late 2>/dev/null; then sleep 6; fi
 exec /usr/bin/systemctl "$@"
 `;
-const COUNTED_RELOADS = `#!/bin/sh
-[ "$1" != daemon-reload ] || echo >> /run/reloads
-exec /usr/bin/systemctl "$@"
-`;
 
 class Driver {
   readonly process: ChildProcess;
@@ -611,14 +607,12 @@ test("a stop that systemd begins late has its whole timeout from then on", async
 });
 
 test("units that are freed at once share a reload of systemd", async () => {
-  const count = async (): Promise<number> =>
-    (await machine.tryRun(["cat", "/run/reloads"])).stdout.split("\n").length - 1;
-  await machine.write("/usr/local/bin/systemctl", COUNTED_RELOADS);
-  await machine.run(["chmod", "755", "/usr/local/bin/systemctl"]);
+  await machine.run(["mkdir", "/opt/counted"]);
+  await machine.write("/opt/counted/systemctl", "#!/bin/sh\necho $1 >> /run/orders\n");
+  await machine.run(["chmod", "755", "/opt/counted/systemctl"]);
   const script = `const { Reservations } = await import("${built}/services/agents/reserved.js");
     const reservations = new Reservations("/run/other");
     for (let i = 0; i < 20; i++) reservations.release([\`app\${i}.service\`]);`;
-  await machine.run([process.execPath, "--input-type=module", "-e", script]);
-  await machine.run(["rm", "/usr/local/bin/systemctl"]);
-  assert.equal(await count(), 1);
+  await machine.run(["env", "PATH=/opt/counted", process.execPath, "--input-type=module", "-e", script]);
+  assert.equal((await machine.tryRun(["cat", "/run/orders"])).stdout, "daemon-reload\n");
 });
