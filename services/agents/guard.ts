@@ -76,11 +76,14 @@ while (1) {
   }
 }
 unlink($permit);
+# A unit that was restarted in another slice just now has its processes where only systemd finds them.
+my $elsewhere = !$spared && !populated();
 # The cgroup may be empty between two processes of a unit, so systemd must stop the unit too.
 sub stop {
   my $pid = fork();
   return $pid if !defined $pid || $pid != 0;
   open(STDOUT, '>', '/dev/null');
+  system('systemctl', 'kill', '--signal=KILL', '--', $unit) if $elsewhere;
   exec('systemctl', 'stop', '--', $unit);
   exit 1;
 }

@@ -51,18 +51,27 @@ export class HeldBackJobs {
 
   async #free(jobs: readonly Job[]): Promise<void> {
     if (jobs.length === 0) return;
-    const asked = jobs.flatMap(({ verb, units }) => (verb === "start" ? [...units, DAEMON] : units));
+    const asked = [...jobs.flatMap(({ units }) => units), DAEMON];
     const states = await this.#deps.states([...new Set(asked)]);
     const held = jobs.filter((job) => this.#jobs.has(job)).flatMap((job) => heldBackOf(job, states));
     if (held.length > 0) await this.#deps.stopNow(held);
   }
 }
 
+/** The units of one stop keep their order among each other. */
+function heldBackStops(units: readonly string[], states: ReadonlyMap<string, UnitState>): string[] {
+  const daemon = states.get(DAEMON);
+  if (daemon?.busy !== true && daemon?.active !== "deactivating") return [];
+  const pending = [...states].filter(([unit, { busy }]) => units.includes(unit) && busy);
+  const comesLater = (names: readonly string[]): boolean =>
+    pending.some(([, { after }]) => after.some((name) => names.includes(name)));
+  return pending.flatMap(([unit, { active, names }]) =>
+    active === "deactivating" || comesLater(names) ? [] : unit,
+  );
+}
+
 function heldBackOf({ verb, units }: Job, states: ReadonlyMap<string, UnitState>): string[] {
-  if (verb === "stop")
-    return units.filter(
-      (unit) => states.get(unit)?.busy === true && states.get(unit)?.active !== "deactivating",
-    );
+  if (verb === "stop") return heldBackStops(units, states);
   if (states.get(DAEMON)?.active !== "deactivating") return [];
   const withParts = [...states].flatMap(([unit, state]) =>
     units.includes(unit) ? [[unit, state] as const, ...state.parts] : [],

@@ -2,7 +2,7 @@
 import type { Millis } from "../../consensus/core/types.ts";
 import { type Cgroups, followEvents, isPopulated } from "./cgroup.ts";
 import { isAlive, type MainProcess } from "./exec.ts";
-import { pollUnits, type UnitState, whyEnded } from "./unit.ts";
+import { pollUnits, runs, type UnitState, whyEnded } from "./unit.ts";
 import type { AskUnits } from "./unitpoll.ts";
 
 /** How often an adopted main process is polled. */
@@ -18,25 +18,33 @@ export function watchMain(cgroups: Cgroups, main: MainProcess, ended: (why: stri
   });
 }
 
-/** Calls back when systemd says that the unit has ended, with the reason, and with null when it runs again. */
+export interface UnitListener {
+  /** The unit has ended, for this reason. Null when it runs again. */
+  changed(why: string | null): void;
+  /** Each answer in which it runs. */
+  running(state: UnitState): void;
+}
+
+/** Follows what systemd says of a unit. */
 export function watchUnit(
   cgroups: Cgroups,
   { unit, startTimeout }: { readonly unit: string; readonly startTimeout: Millis },
-  changed: (why: string | null) => void,
+  listener: UnitListener,
   poll: AskUnits = pollUnits,
 ): () => void {
   let asking = false;
   let again = false;
   let down = false;
   let stopped = false;
-  /** Since when the unit is down and its start job has not begun. */
+  /** Since when the unit is down and may yet come up by itself. */
   let waitingSince: Millis | null = null;
-  const isOnItsWay = ({ active, busy }: UnitState): boolean => {
-    // After a crash systemd runs ExecStopPost= without a job. Wait for it, or the next start would kill it.
-    // TimeoutStopSec= bounds that wait. Nothing bounds a job that waits for another.
-    if (active === "deactivating") return true;
+  // After a crash systemd runs ExecStopPost= without a job. Wait for it, or the next start would kill it.
+  // TimeoutStopSec= bounds that wait. Nothing bounds a job that waits for another.
+  const isOnItsWay = ({ active, busy }: UnitState): boolean =>
+    active === "deactivating" || (busy && !hasOutstayed());
+  const hasOutstayed = (): boolean => {
     waitingSince ??= performance.now();
-    return busy && performance.now() - waitingSince < startTimeout;
+    return performance.now() - waitingSince >= startTimeout;
   };
   const look = async (): Promise<void> => {
     again = asking; // the answer may be older than the last change
@@ -46,13 +54,17 @@ export function watchUnit(
     const state = (await poll([unit]).catch(() => null))?.get(unit);
     asking = false;
     if (state !== undefined && !stopped) {
-      const why = whyEnded(state);
-      if (why === null) waitingSince = null;
+      // The upgrade of a package stops the parts for a moment, and must not find them started.
+      const isHollow = hasLostItsParts(state) && !isPopulated(cgroups);
+      const why =
+        whyEnded(state) ?? (isHollow && hasOutstayed() ? "runs nothing: its parts were stopped" : null);
+      if (why === null && !isHollow) waitingSince = null;
+      if (runs(state)) listener.running(state);
       if (down !== (why !== null)) {
         if (why === null ? state.busy : isOnItsWay(state)) again = true;
         else {
           down = why !== null;
-          changed(down ? `its unit ${why}` : null);
+          listener.changed(down ? `its unit ${why}` : null);
         }
       }
     }
@@ -66,6 +78,9 @@ export function watchUnit(
     stop();
   };
 }
+
+const hasLostItsParts = ({ parts, startedAt }: UnitState): boolean =>
+  ![...parts.values()].some(runs) && [...parts.values()].some(({ stoppedAt }) => stoppedAt > startedAt);
 
 function keepLooking(cgroups: Cgroups, every: number, look: () => void): () => void {
   const timer = setInterval(look, every);

@@ -8,19 +8,26 @@ import { until } from "../lab/shell.ts";
 
 const WAITING = { active: "inactive", result: "success", busy: true, parts: new Map() } as never;
 
-/** Watches units whose start jobs never begin. */
-function watchWaiting(t: TestContext, count: number, startTimeout: number) {
+/** Watches units that stay in one state. By default, their start jobs never begin. */
+function watchWaiting(t: TestContext, count: number, startTimeout: number, state: never = WAITING) {
   const seen = { questions: [] as number[], pending: 0, mostPending: 0, changes: [] as (string | null)[] };
   const poll = sharedPoll(async (units) => {
     seen.questions.push(units.length);
     seen.mostPending = Math.max(seen.mostPending, ++seen.pending);
     await sleep(20);
     seen.pending--;
-    return new Map(units.map((unit) => [unit, WAITING]));
+    return new Map(units.map((unit) => [unit, state]));
   }, 100);
   for (let i = 0; i < count; i++) {
     const spec = { unit: `app${i}.service`, startTimeout };
-    t.after(watchUnit([`/nowhere/${spec.unit}`], spec, (why) => seen.changes.push(why), poll));
+    t.after(
+      watchUnit(
+        [`/nowhere/${spec.unit}`],
+        spec,
+        { changed: (why) => seen.changes.push(why), running: () => {} },
+        poll,
+      ),
+    );
   }
   return seen;
 }
@@ -37,4 +44,23 @@ test("a unit whose start job does not begin within `startTimeout` is down", asyn
   const seen = watchWaiting(t, 1, 300);
   await until("its end", 30_000, 20, () => seen.changes[0] ?? null);
   assert.deepEqual(seen.changes, ["its unit is inactive (success)"]);
+});
+
+test("a unit whose parts were all stopped is down after `startTimeout`, and not during an upgrade", async (t) => {
+  const withParts = (...parts: object[]) =>
+    ({ active: "active", busy: false, startedAt: 10, parts: new Map(parts.entries()) }) as never;
+  const stopped = { active: "inactive", stoppedAt: 20 };
+  const down = watchWaiting(t, 1, 300, withParts(stopped));
+  const others = [
+    watchWaiting(t, 1, 3_600_000, withParts(stopped)),
+    watchWaiting(t, 1, 300, withParts(stopped, { active: "active", stoppedAt: 0 })),
+    watchWaiting(t, 1, 300, withParts({ active: "inactive", stoppedAt: 0 })),
+  ];
+  await until("its end", 30_000, 20, () => down.changes[0] ?? null);
+  await sleep(200);
+  assert.deepEqual(down.changes, ["its unit runs nothing: its parts were stopped"]);
+  assert.deepEqual(
+    others.flatMap(({ changes }) => changes),
+    [],
+  );
 });

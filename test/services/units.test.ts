@@ -616,3 +616,31 @@ test("units that are freed at once share a reload of systemd", async () => {
   await machine.run(["env", "PATH=/opt/counted", process.execPath, "--input-type=module", "-e", script]);
   assert.equal((await machine.tryRun(["cat", "/run/orders"])).stdout, "daemon-reload\n");
 });
+
+for (const isFrozen of [false, true])
+  test(`G8: a unit that has changed its slice ${isFrozen ? "unseen " : ""}ends at its deadline`, async () => {
+    // Only a kill ends it.
+    const inSlice = async (slice: string): Promise<void> => {
+      const text = `[Service]\nSlice=${slice}\nExecStart=/bin/sleep 1000\nKillSignal=SIGCONT\n`;
+      await machine.write("/etc/systemd/system/roaming.service", text);
+      await machine.run(["systemctl", "daemon-reload"]);
+    };
+    const guards = async (): Promise<string> =>
+      (await machine.tryRun(["pgrep", "-a", "--runstates", "R,S,D", "-f", "leasehold-guard"])).stdout;
+    await inSlice("before.slice");
+    const driver = newDriver();
+    await driver.ask("start", { unit: "roaming.service", deadline: 8000, renewed: true });
+    await inSlice("after.slice");
+    if (isFrozen) await machine.run(["pkill", "-STOP", "-f", "unitdriver"]);
+    await machine.run(["systemctl", "restart", "--no-block", "roaming.service"]);
+    await machine.run(["systemctl", "kill", "--kill-whom=main", "--signal=KILL", "roaming.service"]);
+    const show = async (name: string): Promise<string> =>
+      (await machine.run(["systemctl", "show", "--value", `--property=${name}`, "roaming.service"])).trim();
+    await until("its restart", async () => (await show("ControlGroup")).includes("after.slice"));
+    if (!isFrozen) {
+      await until("one guard, there", async () => /^[^\n]*after\.slice[^\n]*\n$/.test(await guards()));
+      assert.deepEqual([await show("ActiveState"), driver.exits], ["active", []]);
+      await machine.run(["pkill", "-STOP", "-f", "unitdriver"]);
+    }
+    await until("its end at the deadline", async () => (await show("MainPID")) === "0");
+  });

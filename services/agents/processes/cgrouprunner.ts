@@ -7,7 +7,7 @@ import type { ChildProcess } from "node:child_process";
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
-import { LeaseholdError } from "../../../errors.ts";
+import { LeaseholdError, messageOf } from "../../../errors.ts";
 import type { ServiceRunner, ServiceSpec } from "../../port.ts";
 import { close, reopen } from "../activators.ts";
 import { createCgroup, emptyCgroup, isPopulated, killAll, signalAll, waitEmpty } from "../cgroup.ts";
@@ -18,11 +18,10 @@ import type { Output, ServiceOutputs } from "../output.ts";
 import { type Reservation, Reservations } from "../reserved.ts";
 import { ownTurn, Queues } from "../spawnqueue.ts";
 import { foreignUnit, runs, startUnit, stopUnit, type UnitState, unitState, whyEnded } from "../unit.ts";
-import type { UnitCgroup } from "../unitcgroups.ts";
 import { watchMain, watchUnit } from "../watching.ts";
 
 import { launchCommand } from "./command.ts";
-import { type ServicePlaces, unitsIn } from "./places.ts";
+import { placeOf, type ServicePlaces, unitsIn } from "./places.ts";
 
 export interface RunnerOptions {
   readonly node: string;
@@ -43,7 +42,9 @@ const GUARDS = "@guards";
 
 /** A service, from its start or adoption until its cgroup is empty. */
 interface RunningService {
-  readonly guard: ServiceGuard;
+  guard: ServiceGuard;
+  /** What the guard kills. */
+  cgroups: readonly string[];
   readonly unwatch: (() => void)[];
   /** For a unit: the sockets, timers and paths that start it. Null if it was adopted without asking systemd. */
   readonly triggers: readonly string[] | null;
@@ -58,6 +59,11 @@ const triggersOf = async (service: RunningService | undefined, unit: string): Pr
   service === undefined
     ? []
     : (service.triggers ?? (await unitState(unit).catch(() => null))?.triggers ?? []);
+
+type UnitSpec = Extract<ServiceSpec, { type: "unit" }>;
+
+const covers = ({ cgroups }: RunningService, state: UnitState): boolean =>
+  [state, ...state.parts.values()].every(({ cgroup }) => cgroups.includes(cgroup));
 
 export class CgroupRunner implements ServiceRunner {
   readonly #options: RunnerOptions;
@@ -105,30 +111,25 @@ export class CgroupRunner implements ServiceRunner {
       if (await this.#reservations.ensure(spec.unit, spec.name, state)) state = await this.#locate(spec);
     }
     const cgroups = this.#places.cgroups(spec.name);
-    const [cgroup, ...parts] = cgroups;
+    const [cgroup] = cgroups;
     createCgroup(this.#guards);
     if (spec.type !== "unit") createCgroup(cgroup);
     const opening = spec.type === "command" ? this.#outputs.open(spec.name) : null; // meanwhile
     opening?.catch(() => {});
-    const unit = spec.type === "unit" ? spec.unit : "";
-    const files = this.#places.files(spec.name);
-    permitStart(files, marksOf(this.#options.node, spec.name, token));
-    await ownTurn();
-    const until = this.#latest(spec.name, deadline);
-    const guarded = { cgroup, parts, home: this.#guards, deadline: until, unit, permit: files.permit };
-    const guard = await startGuard(guarded, this.#options.now);
+    permitStart(this.#places.files(spec.name), marksOf(this.#options.node, spec.name, token));
+    const guard = await this.#startGuard(spec, cgroups, deadline);
     // The old guard ends only now, so an adopted service is guarded at every moment.
     await endOtherGuards(cgroup, this.#guards, guard.pid, this.#guardsOfOthers(spec.name));
     const service: RunningService = {
       guard,
+      cgroups,
       unwatch: [],
       triggers: state?.triggers ?? null,
       child: null,
       over: false,
     };
     this.#services.set(spec.name, service);
-    guard.extend(this.#latest(spec.name, deadline));
-    guard.onEnd((why, atDeadline) => this.#guardEnded(spec.name, service, why, atDeadline));
+    this.#relyOnGuard(spec.name, service, deadline);
     if (spec.type === "resource") return; // its agent starts it
     try {
       if (spec.type === "unit") return await this.#runUnit(spec, deadline, service, left !== null);
@@ -145,6 +146,22 @@ export class CgroupRunner implements ServiceRunner {
     }
   }
 
+  async #startGuard(
+    spec: ServiceSpec,
+    [cgroup, ...parts]: readonly [string, ...string[]],
+    granted: Millis,
+  ): Promise<ServiceGuard> {
+    await ownTurn();
+    const [deadline, unit] = [this.#latest(spec.name, granted), spec.type === "unit" ? spec.unit : ""];
+    const { permit } = this.#places.files(spec.name);
+    return await startGuard({ cgroup, parts, home: this.#guards, deadline, unit, permit }, this.#options.now);
+  }
+
+  #relyOnGuard(name: string, service: RunningService, granted: Millis): void {
+    service.guard.extend(this.#latest(name, granted));
+    service.guard.onEnd((why, atDeadline) => this.#guardEnded(name, service, why, atDeadline));
+  }
+
   /** Records a unit's cgroups and returns its state. First ends a different unit of the same service name. */
   async #locate(spec: ServiceSpec): Promise<UnitState | null> {
     const known = this.#places.unitOf(spec.name);
@@ -154,12 +171,10 @@ export class CgroupRunner implements ServiceRunner {
     }
     if (known !== undefined && known.unit !== spec.unit) await this.#clear(spec.name);
     const state = await unitState(spec.unit);
-    // Record the cgroups before the unit starts, so that the next daemon finds them after a crash.
-    const parts = [...state.parts].map(([unit, { cgroup }]) => ({ unit, cgroup }));
-    const place: UnitCgroup = { unit: spec.unit, cgroup: state.cgroup, parts };
     const foreign = foreignUnit(spec.unit, state, known?.unit === spec.unit);
     if (foreign !== null) throw new LeaseholdError("service", foreign); // only Leasehold starts members (R15)
-    this.#places.recordUnit(spec.name, place);
+    // Record the cgroups before the unit starts, so that the next daemon finds them after a crash.
+    this.#places.recordUnit(spec.name, placeOf(spec.unit, state));
     return state;
   }
 
@@ -174,12 +189,7 @@ export class CgroupRunner implements ServiceRunner {
     return main === null ? null : { main };
   }
 
-  async #runUnit(
-    spec: Extract<ServiceSpec, { type: "unit" }>,
-    granted: Millis,
-    service: RunningService,
-    adopted: boolean,
-  ): Promise<void> {
+  async #runUnit(spec: UnitSpec, granted: Millis, service: RunningService, adopted: boolean): Promise<void> {
     const { name, unit } = spec;
     const { starting } = this.#places.files(name);
     // A start job outlives the daemon that asked for it. Later members must wait for its end, and a second start does.
@@ -200,11 +210,35 @@ export class CgroupRunner implements ServiceRunner {
       });
       rmSync(starting, { force: true });
     }
+    this.#watchUnit(spec, granted, service);
+  }
+
+  #watchUnit(spec: UnitSpec, granted: Millis, service: RunningService): void {
+    const { name } = spec;
     if (!isPopulated(this.#places.cgroups(name))) service.guard.letStop();
     for (const unwatch of service.unwatch.splice(0)) unwatch();
-    service.unwatch.push(
-      watchUnit(this.#places.cgroups(name), spec, (why) => this.#unitChanged(name, service, why)),
-    );
+    const changed = (why: string | null): void => this.#unitChanged(name, service, why);
+    const running = (state: UnitState): void => {
+      if (!covers(service, state))
+        void this.#queues.inTurn(name, () => this.#follow(spec, granted, service, state));
+    };
+    service.unwatch.push(watchUnit(this.#places.cgroups(name), spec, { changed, running }));
+  }
+
+  /** Guards a unit that an operator or an upgrade has restarted in another slice, or given another part (G8). */
+  async #follow(spec: UnitSpec, granted: Millis, service: RunningService, state: UnitState): Promise<void> {
+    if (!this.#isGuarded(service) || covers(service, state)) return;
+    try {
+      this.#places.recordUnit(spec.name, placeOf(spec.unit, state));
+      const [old, cgroups] = [service.guard, this.#places.cgroups(spec.name)];
+      service.guard = await this.#startGuard(spec, cgroups, granted);
+      service.cgroups = cgroups;
+      this.#relyOnGuard(spec.name, service, granted);
+      await old.end();
+      if (!service.over) this.#watchUnit(spec, granted, service);
+    } catch (error) {
+      this.#guardEnded(spec.name, service, `its new cgroup has no guard: ${messageOf(error)}`, false);
+    }
   }
 
   #unitChanged(name: string, service: RunningService, why: string | null): void {

@@ -6,7 +6,7 @@ import { forgetMain } from "../exec.ts";
 import { checkedName, filesOf, forbidStart, forgetStart, markBoot, type ServiceFiles } from "../files.ts";
 import { ownTurn } from "../spawnqueue.ts";
 import { type UnguardedProcess, unguardedOf } from "../unguarded.ts";
-import { runs, unitStates } from "../unit.ts";
+import { runs, type UnitState, unitStates } from "../unit.ts";
 import { forgetUnitCgroup, recallUnitCgroups, recordUnitCgroup, type UnitCgroup } from "../unitcgroups.ts";
 
 export class ServicePlaces {
@@ -129,3 +129,9 @@ export class ServicePlaces {
 }
 
 export const unitsIn = (place: UnitCgroup): string[] => [place, ...place.parts].map(({ unit }) => unit);
+
+export const placeOf = (unit: string, { cgroup, parts }: UnitState): UnitCgroup => ({
+  unit,
+  cgroup,
+  parts: [...parts].map(([part, state]) => ({ unit: part, cgroup: state.cgroup })),
+});
