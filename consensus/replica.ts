@@ -98,12 +98,14 @@ export class Replica {
   get commit(): LogIndex {
     return this.core.commit;
   }
-  /**
-   * For the last write before a stop. Otherwise the commit index reaches the disk only with the next entry.
-   */
   get lastIndex(): LogIndex {
     return this.core.lastIndex;
   }
+  /** How much of the log the peer has on its disk. Only a leader knows. */
+  matchOf(peer: NodeId): number {
+    return this.core.progressOf(peer)?.match ?? 0;
+  }
+  /** For the last write before a stop. Otherwise the commit index reaches the disk only with the next entry. */
   get hardState(): HardState {
     return this.core.hardState;
   }

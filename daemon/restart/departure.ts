@@ -2,7 +2,6 @@
 import type { Logger } from "pino";
 import type { NodeFile } from "../../configuration/node.ts";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
-import { WITHDRAWAL_FROM } from "../../consensus/ledger/operations.ts";
 import { timingsInUse } from "../../consensus/ledger/query.ts";
 import { type GroupName, groupName, type Ledger } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
@@ -118,15 +117,6 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
   await awaitShorterTtl(deps, say);
   const blocked = await deps.tryConnections();
   const sync = await timeSync(deps.file.data);
-  const { requestId, by } = requests[0]!;
-  const announcement = { type: "restart", node: self, requestId, by } as const;
-  let isProposed = false;
-  /** An announcement without an answer may yet commit, and would delay a shot for as long as this process runs. */
-  const abandon = async (step: RestartStep): Promise<RestartStep> => {
-    if (isProposed && replica.ledger.level >= WITHDRAWAL_FROM)
-      await commitSoon(proposer, { ...announcement, requestId: "" });
-    return step;
-  };
   for (let commit = await takeTurn(departure); ; ) {
     await awaitOperations(holder, (groups) =>
       say(going("wanted", `waiting for the stop or start of ${list(groups)}`)),
@@ -138,17 +128,18 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
     const { facts, opensAhead, gapAfterMoves } = measure(deps, next, commit, { stayed, blocked, sync });
     const plan = planRestart(facts);
     const hazard = hazardOf(plan.moves.length === 0 ? facts : { ...facts, gap: gapAfterMoves }, plan.moves);
-    if (hazard !== null) return await abandon(failed(self, hazard));
+    if (hazard !== null) return failed(self, hazard);
     if (hasCost(plan) && requests.every(({ unattended }) => unattended))
-      return await abandon(waits(self, describeCost(plan, facts)));
+      return waits(self, describeCost(plan, facts));
     if (plan.moves.length > 0) {
       await moveAway(deps, departure, plan.moves, facts, stayed);
       continue;
     }
     const early = next.whyUnfit(replica.levelInLog);
-    if (early !== null) return await abandon(failed(self, early));
+    if (early !== null) return failed(self, early);
     // The other nodes hold their fire for a restart that is in the log (H5).
-    isProposed = true;
+    const { requestId, by } = requests[0]!;
+    const announcement = { type: "restart", node: self, requestId, by } as const;
     // A majority may have returned since the turn was asked for.
     if (!(await commitSoon(proposer, announcement)).ok && commit !== null) {
       commit = null;
@@ -157,7 +148,7 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
     if (ending.signal.aborted) return toldToStop(self);
     // This is the last point at which the restart can be abandoned.
     const unfit = next.whyUnfit(replica.levelInLog);
-    if (unfit !== null) return await abandon(failed(self, unfit));
+    if (unfit !== null) return failed(self, unfit);
     if (hasCost(plan)) say(going("handing-over", describeCost(plan, facts)), "warn");
     say(going("handing-over", `${self} is handing over to its next daemon`));
     const stopped = plan.stops ? plan.stuck.map(({ group }) => group) : [];
@@ -215,6 +206,7 @@ function measure(
     predecessor: holder.predecessor,
     stayed,
     blocked,
+    leader: replica.leader,
     shooter: rehearsal === null ? olderShooter(replica) : null,
     lostPeer:
       arbitration.phase === "apart" && arbitration.eligible.ok && !passesEligibility

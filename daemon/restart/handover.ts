@@ -1,6 +1,7 @@
 /** Times the steps of a restart in place, in the old process and in the new one (G4). */
 import { setTimeout as sleep } from "node:timers/promises";
-import { isRestarting } from "../../consensus/ledger/query.ts";
+import type { NodeId } from "../../consensus/core/types.ts";
+import { currentSession, isRestarting } from "../../consensus/ledger/query.ts";
 import { sameSession, servicesOf } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
 import { heardOf } from "../../consensus/sessions/liveness.ts";
@@ -58,21 +59,30 @@ export function watchForLapse(replica: Replica): () => boolean {
 
 /** How long a leader waits for the leadership transfer before it hands over anyway. */
 const YIELD_MS = 1000;
+const YIELD_TRIES = 2;
 
 /** Transfers leadership first, so that the restart does not leave the cluster without a leader. */
 export async function yieldLeadership(
   loop: Pick<EventLoop, "toReplica" | "onChange">,
   replica: Replica,
 ): Promise<void> {
-  const others = replica.ledger.document?.nodes.filter((n) => n.voter && n.name !== replica.self) ?? [];
-  const to = others.find(({ name }) => {
-    const heard = heardOf(replica.liveness, name);
-    return heard !== null && bootNow() - heard.receivedAt < replica.timing.suspectAfter;
-  });
-  if (replica.role !== "leader" || to === undefined) return;
-  const given = changed(loop, YIELD_MS, () => replica.role !== "leader" && replica.leader !== null);
-  loop.toReplica({ type: "transfer", to: to.name });
-  await given;
+  const { ledger, self, liveness, timing } = replica;
+  const isFit = (node: NodeId): boolean => {
+    const heard = heardOf(liveness, node);
+    const isHeard = heard !== null && bootNow() - heard.receivedAt < timing.suspectAfter;
+    return node !== self && isHeard && currentSession(ledger, node)?.ready?.leaving !== true;
+  };
+  const voters = (ledger.document?.nodes ?? []).flatMap(({ name, voter }) =>
+    voter && isFit(name) ? name : [],
+  );
+  // A node with a slow disk lacks the entry of the turn, which was committed just now.
+  const ranked = voters.sort((a, b) => replica.matchOf(b) - replica.matchOf(a));
+  for (const to of ranked.slice(0, YIELD_TRIES)) {
+    if (replica.role !== "leader") return;
+    const given = changed(loop, YIELD_MS, () => replica.role !== "leader" && replica.leader !== null);
+    loop.toReplica({ type: "transfer", to });
+    await given;
+  }
 }
 
 const SHORTEN_MS = 2000;

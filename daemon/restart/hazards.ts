@@ -10,7 +10,7 @@ import {
 import { firesByClaim } from "../../consensus/ledger/unproven.ts";
 import { RETURN_GRACE_MS } from "../../fencing/policy.ts";
 import { list } from "../operations/names.ts";
-import { hasMajorityWithout, MARGIN, type PlannedMove, type RestartFacts } from "./plan.ts";
+import { describeBlocked, hasMajorityWithout, MARGIN, type PlannedMove, type RestartFacts } from "./plan.ts";
 
 /** Why the restart is refused, or null. `facts.gap` is the gap that remains after the `moves`. */
 export function hazardOf(facts: RestartFacts, moves: readonly PlannedMove[]): string | null {
@@ -20,22 +20,24 @@ export function hazardOf(facts: RestartFacts, moves: readonly PlannedMove[]): st
   return mayBeShot(facts, moves) ? `another node might switch ${facts.self} off ${when}` : null;
 }
 
-const causeOf = ({ blocked, commits }: RestartFacts): string =>
-  blocked.length > 0
-    ? "new connections to the peer port are blocked; check the firewall and the clocks"
-    : `the cluster commits ${commits ? "too slowly" : "nothing"}; check the disks of all nodes`;
+function causeOf(facts: RestartFacts): string {
+  if (isWalledIn(facts)) return `${describeBlocked(facts.blocked)}; check the firewall and the clocks`;
+  if (facts.commits) return "the cluster commits too slowly; check the disks of all nodes";
+  return `${facts.self} gets nothing committed; check the firewalls for TCP to the peer port, and all nodes' disks`;
+}
 
-/** How long this node may be without a session. */
-const absenceOf = ({ commits, blocked, gap }: RestartFacts): Millis =>
-  commits && blocked.length === 0 ? MARGIN * gap : Number.POSITIVE_INFINITY;
+/** The next process learns of its session from the leader's stream. Any node may lead once this one is gone. */
+const isWalledIn = ({ blocked, leader }: RestartFacts): boolean =>
+  blocked.some(({ from, to }) => leader === null || [from, to].includes(leader));
 
 /** Only a valid session feeds a watchdog (F5). The other nodes lose theirs too if they are no majority. */
 export function starvedWatchdogs(facts: RestartFacts): NodeId[] {
-  const { ledger, self, serves } = facts;
+  const { ledger, self, serves, commits, gap } = facts;
+  const absence = commits && !isWalledIn(facts) ? MARGIN * gap : Number.POSITIVE_INFINITY;
   const isAtStake = (node: NodeId): boolean =>
     node === self || (currentSession(ledger, node) !== null && !hasMajorityWithout(facts));
   return [...ledger.watchdogs].flatMap(([node, { armed }]) =>
-    serves && armed !== null && absenceOf(facts) > armed.timeout && isAtStake(node) ? [node] : [],
+    serves && armed !== null && absence > armed.timeout && isAtStake(node) ? [node] : [],
   );
 }
 
@@ -43,18 +45,21 @@ export function starvedWatchdogs(facts: RestartFacts): NodeId[] {
 export const outlastsGrace = (absence: Millis, suspectAfter: Millis, isAnnounced: boolean): boolean =>
   absence > suspectAfter + (isAnnounced ? RETURN_GRACE_MS : 0);
 
-/** The peer of a pair fires when the heartbeats stay away. A successor fires when it needs the proof for a group. */
+/**
+ * The peer of a pair fires when the heartbeats stay away. A successor fires when it needs the proof for a group. The
+ * next process's heartbeats end either danger, also without streams.
+ */
 export function mayBeShot(facts: RestartFacts, moves: readonly PlannedMove[]): boolean {
   const { ledger, self, suspectAfter, gap, commits } = facts;
   if (nodeSpecOf(ledger, self)?.power === undefined || ledger.maintained.has(null)) return false;
-  if (facts.hearsPeer) return outlastsGrace(MARGIN * gap, suspectAfter, commits);
+  if (!outlastsGrace(MARGIN * gap, suspectAfter, commits)) return false;
+  if (facts.hearsPeer) return true;
   if (!firesByClaim(ledger) || !facts.serves || !hasMajorityWithout(facts)) return false;
-  const needsShot = [...ledger.leases.values()].some((lease) => {
+  return [...ledger.leases.values()].some((lease) => {
     const { group, state, holder } = lease;
     if (state === "vacant" || holder?.node !== self || maintainedBy(ledger, group) !== null) return false;
     if (moves.some((move) => move.group === group)) return false;
     const proofs = acceptedFor(lease, groupSpecOf(ledger, group));
     return proofs.includes("fenced") && !proofs.includes("guard");
   });
-  return needsShot && outlastsGrace(absenceOf(facts), suspectAfter, true);
 }

@@ -66,6 +66,7 @@ export interface RestartFacts {
   readonly lostPeer: NodeId | null;
   /** New peer streams that would not come about. */
   readonly blocked: readonly BlockedConnection[];
+  readonly leader: NodeId | null;
 }
 
 export interface PlannedMove {
@@ -219,6 +220,9 @@ export const describeForfeit = (self: string, peer: string): string =>
   `${self} has lost ${peer}, and could not take over from it after a restart. ` +
   `Bring ${peer} back first, or if it is off, run \`leasehold fence confirm ${peer}\``;
 
+export const describeBlocked = (blocked: RestartFacts["blocked"]): string =>
+  `new connections to the peer port are blocked ${list(blocked.map(({ from, to }) => `from ${from} to ${to}`))}`;
+
 export const describeGap = (gap: Millis, ttl: Millis): string =>
   `the handover may take ${Math.round(MARGIN * gap)} ms, and the lease allows ${Math.round(usableOf(ttl))} ms`;
 
@@ -257,10 +261,9 @@ export function describeCost(
       `this daemon is still stopping ${list(orphans)}, which would stay orphaned until ${self} reboots`,
     );
   if (facts.blocked.length > 0) {
-    const ways = list(facts.blocked.map(({ from, to }) => `from ${from} to ${to}`));
     sentences.push(
-      `new connections to the peer port are blocked ${ways}, so ${self} may lose its groups and stay out of ` +
-        "the cluster; check the firewall and the clocks",
+      `${describeBlocked(facts.blocked)}, so ${self} may lose its groups and stay out of the cluster; ` +
+        "check the firewall and the clocks",
     );
   }
   if (facts.lostPeer !== null) sentences.push(describeForfeit(self, facts.lostPeer));

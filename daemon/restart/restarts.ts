@@ -4,6 +4,7 @@
  * order, and gives each step to the log and to the clients.
  */
 import type { Logger } from "pino";
+import { WITHDRAWAL_FROM } from "../../consensus/ledger/operations.ts";
 import { messageOf } from "../../errors.ts";
 import type { EventLoop } from "../loop.ts";
 import { going, undone } from "../operations/requests.ts";
@@ -12,7 +13,7 @@ import { type Departure, type DepartureDeps, depart, failed } from "./departure.
 import { type Away, takeBack } from "./detour.ts";
 import type { Arrival } from "./outcome.ts";
 import type { Ending } from "./shutdown.ts";
-import { Turn } from "./turn.ts";
+import { commitSoon, Turn } from "./turn.ts";
 
 export interface RestartDeps extends DepartureDeps {
   readonly loop: DepartureDeps["loop"] & Pick<EventLoop, "keepAlive">;
@@ -44,6 +45,7 @@ export class Restarts {
   #coming: Run | null = null;
   /** Resolves when this daemon has started, and has finished every restart so far. */
   #free: Promise<Ending>;
+  #isWithdrawing = false;
   #started!: (ending: Ending) => void;
 
   /** Make it before the loop starts. `arrival` is null unless a restart has started this process. */
@@ -54,6 +56,7 @@ export class Restarts {
     this.#free = new Promise((resolve) => {
       this.#started = resolve;
     });
+    loop.onChange(() => this.#withdrawAbandoned());
     if (arrival === null) return;
     const { requests, steps, away, later } = arrival.unfinished;
     const run = { requests: [...requests], steps: [...steps], away: [...away] };
@@ -104,8 +107,36 @@ export class Restarts {
       // Nobody reads the answer to a signal.
       if (run !== this.#inherited) this.warnings = [last.text];
       await this.#conclude(run, ending, last);
+      this.#withdrawAbandoned();
       return ending;
     });
+  }
+
+  /** The Restart of a failed run would delay a shot for as long as this process runs, and may commit late (H5). */
+  #withdrawAbandoned(): void {
+    if (this.#isWithdrawing || this.#abandoned() === null) return;
+    this.#isWithdrawing = true;
+    // Between two runs, because it would also withdraw the announcement of the next.
+    this.#free = this.#free.then(async (ending) => {
+      const by = this.#abandoned()?.by;
+      const node = this.#deps.replica.self;
+      if (by !== undefined && !ending.signal.aborted)
+        await commitSoon(this.#deps.proposer, { type: "restart", node, requestId: "", by });
+      this.#isWithdrawing = false;
+      return ending;
+    });
+  }
+
+  /** The request of this incarnation's Restart in the ledger, if its run has ended. */
+  #abandoned(): RestartRequest | null {
+    const { ledger, self, session } = this.#deps.replica;
+    const recorded = ledger.restarts.get(self);
+    if (recorded?.session.incarnation !== session.incarnation || ledger.level < WITHDRAWAL_FROM) return null;
+    const ended = this.#runs.filter(({ steps }) => steps.at(-1)?.done === true);
+    return (
+      ended.flatMap(({ requests }) => requests).find(({ requestId }) => requestId === recorded.requestId) ??
+      null
+    );
   }
 
   async #leave(run: Run, ending: Ending): Promise<RestartStep> {

@@ -52,6 +52,7 @@ function scene(dbOn: string, doc: ClusterDocument = document({ groups })) {
     predecessor: null,
     stayed: new Map(),
     blocked: [],
+    leader: gamma,
     shooter: null,
     lostPeer: null,
     renewed: [],
@@ -205,7 +206,13 @@ test("H3: while nothing commits, a node's echoes still carry other holders, and 
   assert.deepEqual(starvedWatchdogs(facts(3000, { self: gamma })), [gamma], "the gap outlasts its timeout");
   assert.deepEqual(starvedWatchdogs(facts(3000)), [], "it has a majority without alpha");
   const walled = facts(FITS, { blocked: [{ from: alpha, to: gamma }], configurations: voters(alpha, gamma) });
-  assert.deepEqual(starvedWatchdogs(walled), [gamma]);
+  assert.match(
+    hazardOf(walled, [])!,
+    /^the watchdog might reset gamma .* blocked from alpha to gamma; check/,
+  );
+  const aside = facts(FITS, { self: gamma, blocked: [{ from: gamma, to: beta }], leader: alpha });
+  assert.equal(hazardOf(aside, []), null, "it reaches the leader");
+  assert.match(hazardOf(stalled, [])!, /gamma gets nothing committed; check the firewalls .* disks$/);
 });
 
 /** Every node has an outlet, and the groups accept `accepts`. */
@@ -235,8 +242,7 @@ test("H5: a pair's node does not restart if its peer's patience may end first", 
 
 test("H5: nor does a holder whose successor would have to switch it off", () => {
   const { facts } = fenced(["released", "fenced"], alpha, beta, gamma);
-  const walled = facts(FITS, { blocked: [{ from: alpha, to: gamma }] });
-  assert.match(hazardOf(walled, [])!, /switch alpha off .* check the firewall/);
+  assert.equal(mayBeShot(facts(FITS, { blocked: [{ from: alpha, to: gamma }] }), []), false, "it is heard");
   assert.equal(mayBeShot(facts(8000), []), true);
   assert.equal(mayBeShot(facts(FITS, { commits: false }), []), true, "only its own streams may be cut");
   assert.equal(

@@ -55,7 +55,8 @@ export function stubShutdown(own: { readonly [Part in keyof Shutdown]?: unknown 
     ...own,
   };
   const ending = createEnding(parts as unknown as Shutdown);
-  const restarts = new Restarts(parts as unknown as RestartDeps, null);
+  const loop = { onChange: () => () => {}, ...(parts.loop as object) };
+  const restarts = new Restarts({ ...parts, loop } as unknown as RestartDeps, null);
   restarts.open(ending);
   return {
     shutdown: ending.shutdown,
