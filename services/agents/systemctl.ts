@@ -36,7 +36,8 @@ export async function systemctl(args: readonly string[], timeout: Millis = ASK_M
     const isCutOff = result.type === "failed" && ((await isRefusing()) || socketNow() !== socket);
     if (!isCutOff || performance.now() >= end) {
       const why = result.type === "late" ? `no answer in ${timeout} ms` : result.why;
-      throw new LeaseholdError("service", `systemctl ${args.join(" ")}: ${why}`);
+      const order = args.filter((word) => !word.startsWith("--property=")).join(" ");
+      throw new LeaseholdError("service", `systemctl ${order}: ${why}`);
     }
     await sleep(AGAIN_MS);
   }

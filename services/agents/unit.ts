@@ -2,11 +2,12 @@
  * Runs a systemd unit as a service. systemd starts and stops it, and a service guard enforces the deadline as
  * for a command. Only Leasehold can start it (`reserved.ts`).
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { cgroupMount } from "./cgroup.ts";
 import { HeldBackJobs } from "./heldback.ts";
-import { systemctl } from "./systemctl.ts";
+import { hasSystemd, systemctl } from "./systemctl.ts";
 import { type AskUnits, sharedPoll } from "./unitpoll.ts";
 import {
   PROPERTIES,
@@ -101,13 +102,13 @@ export function whyEnded(state: UnitState): string | null {
  * deadlock by ignoring the ordering.
  */
 export async function stopUnit(unit: string, timeout: Millis): Promise<void> {
-  const { parts, ...own } = await unitState(unit);
+  const { parts, ...own } = await stateWithin(unit, 2 * timeout);
   if ([own, ...parts.values()].every(isOver)) return;
   // systemctl waits for the parts only if they are named.
   const all = [unit, ...parts.keys()];
   const stop = (ms: Millis) => heldBack.during("stop", all, systemctl(["stop", "--", ...all], ms));
   await stop(timeout).catch(async (error: unknown) => {
-    // A busy systemd begins the stop late. The service gets its time from then on, up to twice `timeout` in all.
+    // A busy systemd begins the stop late. The service gets its time from then on.
     const left = await unitState(unit).then(
       (state) => timeLeft(state, timeout),
       () => 0,
@@ -115,6 +116,17 @@ export async function stopUnit(unit: string, timeout: Millis): Promise<void> {
     if (left <= 0) throw error;
     await stop(left).catch(() => Promise.reject(error));
   });
+}
+
+/** systemd answers nothing while it reloads, which its generators can draw out. */
+async function stateWithin(unit: string, patience: Millis): Promise<UnitState> {
+  for (const end = monotonicNow() + patience; ; await sleep(POLL_PAUSE_MS)) {
+    try {
+      return await unitState(unit);
+    } catch (error) {
+      if (monotonicNow() >= end || !hasSystemd()) throw error;
+    }
+  }
 }
 
 const timeLeft = ({ parts, ...own }: UnitState, timeout: Millis): Millis =>

@@ -644,3 +644,25 @@ for (const isFrozen of [false, true])
     }
     await until("its end at the deadline", async () => (await show("MainPID")) === "0");
   });
+
+test("a stop waits for a systemd that answers nothing for longer than a question may take", async () => {
+  await machine.write(
+    "/etc/systemd/system/orderly.service",
+    "[Service]\nExecStart=/bin/sleep 1000\nExecStop=/bin/touch /run/orderly\n",
+  );
+  const driver = newDriver();
+  await driver.ask("start", { unit: "orderly.service" });
+  await machine.run(["mkdir", "-p", "/run/systemd/system-generators"]);
+  const generator = "/run/systemd/system-generators/slow";
+  await machine.write(generator, "#!/bin/sh\n: > /run/generating; exec sleep 12\n");
+  await machine.run(["chmod", "755", generator]);
+  const reloaded = machine.tryRun(["systemctl", "daemon-reload"]);
+  await until(
+    "the reload",
+    async () => (await machine.tryRun(["test", "-e", "/run/generating"])).status === 0,
+  );
+  await machine.run(["rm", generator]);
+  await Promise.all([driver.ask("stop", { timeout: 30_000 }), reloaded]);
+  assert.deepEqual(driver.troubles, []);
+  assert.equal((await machine.tryRun(["test", "-e", "/run/orderly"])).status, 0);
+});
