@@ -51,6 +51,8 @@ export function restart(
         return;
       }
       unanswered = answer === "silent" ? unanswered + 1 : 0;
+      if (answer === "silent" && currentSession(proposer.ledger(), node)?.ready?.leaving)
+        return say(undone(`the daemon of ${node} was told to stop`));
       if (unanswered >= (said.size === 0 ? FIRST_ANSWER_TRIES : LATER_ANSWER_TRIES))
         return say(undone(`${node} does not answer. On ${node}, see \`systemctl status leaseholdd\``));
       for (const step of answer === "silent" ? [] : answer) {

@@ -8,6 +8,7 @@ import {
   currentSession,
   groupSpecOf,
   interfaceFault,
+  isRestarting,
   isWitness,
   leaseOf,
   maintainedBy,
@@ -103,6 +104,8 @@ interface Candidate {
   readonly gaveUp: boolean;
   /** By `replicaOf`: greater is better. */
   readonly affinity: number;
+  /** It has planned its restart without this group (H3). */
+  readonly restarting: boolean;
   /** By preference: smaller is better. */
   readonly rank: number;
   /** The failure of one more interface would move the group again. */
@@ -117,6 +120,7 @@ function order(a: Candidate, b: Candidate): number {
   if (a.wanted !== b.wanted) return a.wanted ? -1 : 1;
   if (a.gaveUp !== b.gaveUp) return a.gaveUp ? 1 : -1;
   if (a.affinity !== b.affinity) return b.affinity - a.affinity;
+  if (a.restarting !== b.restarting) return a.restarting ? 1 : -1;
   if (a.rank !== b.rank) return a.rank - b.rank;
   if (a.lostStandby !== b.lostStandby) return a.lostStandby ? 1 : -1;
   return a.load - b.load || byName(a.session.node, b.session.node);
@@ -193,6 +197,7 @@ function candidatesFor(ledger: Ledger, spec: GroupSpec, lease: Lease, context: P
       wanted: lease.move?.to === name,
       gaveUp: gaveUp(lease, fitness.session),
       affinity: affinityOf(ledger, spec, name),
+      restarting: isHandingOver(ledger, name),
       rank: rankOf(spec, name),
       lostStandby: ledger.cards.get(name)?.some(hasLostStandby) === true,
       load: (held.get(name) ?? 0) + (context.planned?.get(name) ?? 0),
@@ -207,6 +212,10 @@ export const FAILBACK = "failback-";
 /** The prefix for the moves that make way for a restart, and the application lease of the node that restarts (H4). */
 export const DETOUR = "for-restart-";
 export const RESTART_TURN = "leasehold/restart";
+
+/** Below level 4 the Restart of a failed restart stays in the ledger, and only the turn ends. */
+export const isHandingOver = (ledger: Ledger, node: NodeId): boolean =>
+  ledger.appLeases.has(RESTART_TURN) && isRestarting(ledger, node);
 
 /** Whether the group stays where a move has put it, instead of failing back. A detour ends with its restart. */
 export function isPinned({ appLeases }: Ledger, lease: Lease): boolean {
@@ -258,9 +267,8 @@ function reasonFor(
   for (const node of betterThan(spec, best.rank)) {
     if (node === lease.move?.to || node === failed) continue;
     if (standby !== null && node === lease.holder?.node) continue;
-    const why =
-      unfit.get(node) ??
-      (affinityOf(ledger, spec, node) < 0 ? `holds ${spec.replicaOf}` : "has just given it up");
+    const other = isHandingOver(ledger, node) ? "is restarting" : "has just given it up";
+    const why = unfit.get(node) ?? (affinityOf(ledger, spec, node) < 0 ? `holds ${spec.replicaOf}` : other);
     parts.push(`${node}, better placed, ${why}`);
   }
   return parts.join("; ");
@@ -273,6 +281,7 @@ function choice(best: Candidate, candidates: readonly Candidate[], spec: GroupSp
   const next = candidates[1];
   if (next === undefined) return "the only node that is ready";
   if (next.gaveUp && !best.gaveUp) return `ready, and ${next.session.node} has just given it up`;
+  if (next.restarting && !best.restarting) return `ready, and ${next.session.node} is restarting`;
   if (next.lostStandby && !best.lostStandby) return `ready, and ${next.session.node} has lost an interface`;
   const among =
     spec.prefers.length === 0 ? "of the nodes that are ready" : "of the other nodes that are ready";

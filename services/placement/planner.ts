@@ -31,7 +31,7 @@ import {
 } from "./backoff.ts";
 import { claimsForShots } from "./claims.ts";
 import { awaitedFor } from "./newcomers.ts";
-import { bestSuccessor, FAILBACK, fitnessOf, heldCounts, isPinned, place } from "./place.ts";
+import { bestSuccessor, FAILBACK, fitnessOf, heldCounts, isHandingOver, isPinned, place } from "./place.ts";
 import { betterThan, rankOf } from "./preference.ts";
 import { isHeldBy } from "./replicas.ts";
 import { isWrongEverywhere } from "./verdicts.ts";
@@ -346,6 +346,7 @@ class Round {
       const fitness = fitnessOf(this.ledger, spec, lease, node, this.context.alive);
       if (!fitness.ok) continue;
       if (isHeldBy(this.ledger, spec.replicaOf, node)) continue;
+      if (isHandingOver(this.ledger, node)) return;
       const { after } = spec.failback;
       const key = `failback ${group} ${sessionKey(fitness.session)}`;
       // Wait for the best node even if a less preferred one is due, so that the group moves only once.

@@ -11,6 +11,7 @@ import {
   planRestart,
   type RestartFacts,
 } from "../../daemon/restart/plan.ts";
+import { turnOf } from "../../daemon/restart/turn.ts";
 import { DETOUR, isPinned, place, RESTART_TURN } from "../../services/placement/place.ts";
 import {
   alpha,
@@ -253,4 +254,15 @@ test("H5: nor does a holder whose successor would have to switch it off", () => 
   assert.equal(mayBeShot(facts(8000), [{ group: web, to: gamma }]), false);
   assert.equal(mayBeShot(facts(8000, { self: gamma }), []), false, "it holds nothing");
   assert.equal(mayBeShot(fenced(["released", "guard", "fenced"], alpha, beta, gamma).facts(8000), []), false);
+});
+
+test("H3: a node that has announced its restart is the last choice for a vacant group", () => {
+  const world = readyWorld(document({ groups: [groupSpec("web", 100, { prefers: prefer(alpha) })] }));
+  const placed = (alive: RestartFacts["alive"] = () => true) => place(world.ledger, web, { alive });
+  world.done({ type: "restart", node: alpha, requestId: "r1", by: "root" });
+  assert.deepEqual(placed().to, session("alpha"), "that restart has failed");
+  world.done({ type: "acquire", ...turnOf(alpha), ttl: 10_000 });
+  assert.deepEqual(placed().to, session("beta"));
+  assert.match(placed().reason, /alpha, better placed, is restarting$/);
+  assert.deepEqual(placed(({ node }) => node === alpha).to, session("alpha"));
 });
