@@ -14,12 +14,13 @@ export interface HeldBackDeps {
 }
 
 interface Job {
-  readonly verb: "start" | "stop";
+  /** An overdue stop has waited for a whole timeout, as for a slow unit that requires its own. */
+  readonly verb: "start" | "stop" | "overdue-stop";
   readonly units: readonly string[];
 }
 
 /** A job that has not begun after this time is waiting for another job. */
-const PATIENCE_MS: Readonly<Record<Job["verb"], Millis>> = { start: 1000, stop: 300 };
+const PATIENCE_MS: Readonly<Record<Job["verb"], Millis>> = { start: 1000, stop: 300, "overdue-stop": 300 };
 
 export class HeldBackJobs {
   readonly #deps: HeldBackDeps;
@@ -60,8 +61,6 @@ export class HeldBackJobs {
 
 /** The units of one stop keep their order among each other. */
 function heldBackStops(units: readonly string[], states: ReadonlyMap<string, UnitState>): string[] {
-  const daemon = states.get(DAEMON);
-  if (daemon?.busy !== true && daemon?.active !== "deactivating") return [];
   const pending = [...states].filter(([unit, { busy }]) => units.includes(unit) && busy);
   const comesLater = (names: readonly string[]): boolean =>
     pending.some(([, { after }]) => after.some((name) => names.includes(name)));
@@ -71,8 +70,13 @@ function heldBackStops(units: readonly string[], states: ReadonlyMap<string, Uni
 }
 
 function heldBackOf({ verb, units }: Job, states: ReadonlyMap<string, UnitState>): string[] {
-  if (verb === "stop") return heldBackStops(units, states);
-  if (states.get(DAEMON)?.active !== "deactivating") return [];
+  const daemon = states.get(DAEMON);
+  if (
+    verb === "overdue-stop" ||
+    (verb === "stop" && (daemon?.busy === true || daemon?.active === "deactivating"))
+  )
+    return heldBackStops(units, states);
+  if (verb === "stop" || daemon?.active !== "deactivating") return [];
   const withParts = [...states].flatMap(([unit, state]) =>
     units.includes(unit) ? [[unit, state] as const, ...state.parts] : [],
   );

@@ -106,15 +106,15 @@ export async function stopUnit(unit: string, timeout: Millis): Promise<void> {
   if ([own, ...parts.values()].every(isOver)) return;
   // systemctl waits for the parts only if they are named.
   const all = [unit, ...parts.keys()];
-  const stop = (ms: Millis) => heldBack.during("stop", all, systemctl(["stop", "--", ...all], ms));
-  await stop(timeout).catch(async (error: unknown) => {
+  const stop = (ms: Millis) => systemctl(["stop", "--", ...all], ms);
+  await heldBack.during("stop", all, stop(timeout)).catch(async (error: unknown) => {
     // A busy systemd begins the stop late. The service gets its time from then on.
     const left = await unitState(unit).then(
       (state) => timeLeft(state, timeout),
       () => 0,
     );
     if (left <= 0) throw error;
-    await stop(left).catch(() => Promise.reject(error));
+    await heldBack.during("overdue-stop", all, stop(left)).catch(() => Promise.reject(error));
   });
 }
 

@@ -666,3 +666,23 @@ test("a stop waits for a systemd that answers nothing for longer than a question
   assert.deepEqual(driver.troubles, []);
   assert.equal((await machine.tryRun(["test", "-e", "/run/orderly"])).status, 0);
 });
+
+test("a unit is stopped in order although another that requires it outlasts the timeout", async () => {
+  const units = "/etc/systemd/system";
+  await machine.write(
+    `${units}/needed.service`,
+    "[Service]\nExecStart=/bin/sleep 1000\nExecStop=/bin/touch /run/needed\n",
+  );
+  await machine.write(
+    `${units}/needy.service`,
+    "[Unit]\nRequires=needed.service\nAfter=needed.service\n" +
+      "[Service]\nExecStart=/bin/sleep 1000\nKillSignal=SIGCONT\n",
+  );
+  const driver = newDriver();
+  await driver.ask("start", { unit: "needed.service" });
+  await machine.run(["systemctl", "start", "needy.service"]);
+  await driver.ask("stop", { timeout: 5000 });
+  await machine.run(["systemctl", "kill", "--signal=KILL", "needy.service"]);
+  assert.deepEqual(driver.troubles, []);
+  assert.equal((await machine.tryRun(["test", "-e", "/run/needed"])).status, 0);
+});
