@@ -37,6 +37,8 @@ const isWhole = positionals.length === 0;
 const named = isWhole ? testFiles() : [...new Set(positionals.flatMap(testsAt))];
 const files = named.filter((file) => isLong(placeOf(file)) === long);
 if (files.length === 0) refuse(`These tests belong to \`${commandOf(!long)}\`.`);
+if (!isWhole && files.length < named.length)
+  console.log(`Left out: ${named.length - files.length} of these files belong to \`${commandOf(!long)}\`.`);
 
 const noLabs = whyNoLabs(commandOf(long));
 if (process.getuid?.() === 0) {
