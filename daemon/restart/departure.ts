@@ -123,7 +123,7 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
     );
     // A group that has failed elsewhere may be on its way back.
     await changed(loop, LEADER_MS, () => !away.some(({ group }) => isBetweenHolders(replica.ledger, group)));
-    await yieldLeadership(loop, replica);
+    await yieldLeadership(loop, replica, blocked);
     if (ending.signal.aborted) return toldToStop(self);
     const { facts, opensAhead, gapAfterMoves } = measure(deps, next, commit, { stayed, blocked, sync });
     const plan = planRestart(facts);

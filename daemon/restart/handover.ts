@@ -11,6 +11,7 @@ import { hasOperation } from "../../services/handover.ts";
 import type { Holder } from "../../services/holder.ts";
 import type { LocalGroup } from "../../services/localgroup.ts";
 import type { EventLoop } from "../loop.ts";
+import type { BlockedConnection } from "./connections.ts";
 
 const COMPLETION_MS = 20_000;
 
@@ -65,6 +66,7 @@ const YIELD_TRIES = 2;
 export async function yieldLeadership(
   loop: Pick<EventLoop, "toReplica" | "onChange">,
   replica: Replica,
+  blocked: readonly BlockedConnection[],
 ): Promise<void> {
   const { ledger, self, liveness, timing } = replica;
   const isFit = (node: NodeId): boolean => {
@@ -75,8 +77,9 @@ export async function yieldLeadership(
   const voters = (ledger.document?.nodes ?? []).flatMap(({ name, voter }) =>
     voter && isFit(name) ? name : [],
   );
-  // A node with a slow disk lacks the entry of the turn, which was committed just now.
-  const ranked = voters.sort((a, b) => replica.matchOf(b) - replica.matchOf(a));
+  // The next process needs new streams to the leader. A slow disk lacks the turn, which was committed just now.
+  const walls = (node: NodeId): number => blocked.filter(({ from, to }) => [from, to].includes(node)).length;
+  const ranked = voters.sort((a, b) => walls(a) - walls(b) || replica.matchOf(b) - replica.matchOf(a));
   for (const to of ranked.slice(0, YIELD_TRIES)) {
     if (replica.role !== "leader") return;
     const given = changed(loop, YIELD_MS, () => replica.role !== "leader" && replica.leader !== null);

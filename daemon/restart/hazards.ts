@@ -1,4 +1,4 @@
-/** The restarts that are refused, also an operator's, because a machine might be reset or switched off (H3). Pure. */
+/** Refuses a restart, also an operator's, that might reset a machine, cause a shot or orphan a group (H3). Pure. */
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import {
   acceptedFor,
@@ -17,7 +17,11 @@ export function hazardOf(facts: RestartFacts, moves: readonly PlannedMove[]): st
   const when = `before the next process has a session, because ${causeOf(facts)}`;
   const starved = starvedWatchdogs(facts);
   if (starved.length > 0) return `the watchdog might reset ${list(starved)} ${when}`;
-  return mayBeShot(facts, moves) ? `another node might switch ${facts.self} off ${when}` : null;
+  if (mayBeShot(facts, moves)) return `another node might switch ${facts.self} off ${when}`;
+  const orphans = isCutOff(facts) ? needingProof(facts, moves).map(({ group }) => group) : [];
+  if (orphans.length === 0) return null;
+  const instead = facts.commits ? `, or run \`leasehold standby ${facts.self}\` first` : "";
+  return `${list(orphans)} would be orphaned, because ${causeOf(facts)}${instead}`;
 }
 
 function causeOf(facts: RestartFacts): string {
@@ -30,10 +34,13 @@ function causeOf(facts: RestartFacts): string {
 const isWalledIn = ({ blocked, leader }: RestartFacts): boolean =>
   blocked.some(({ from, to }) => leader === null || [from, to].includes(leader));
 
+/** The next process could neither adopt nor release. */
+const isCutOff = (facts: RestartFacts): boolean => !facts.commits || isWalledIn(facts);
+
 /** Only a valid session feeds a watchdog (F5). The other nodes lose theirs too if they are no majority. */
 export function starvedWatchdogs(facts: RestartFacts): NodeId[] {
-  const { ledger, self, serves, commits, gap } = facts;
-  const absence = commits && !isWalledIn(facts) ? MARGIN * gap : Number.POSITIVE_INFINITY;
+  const { ledger, self, serves, gap } = facts;
+  const absence = isCutOff(facts) ? Number.POSITIVE_INFINITY : MARGIN * gap;
   const isAtStake = (node: NodeId): boolean =>
     node === self || (currentSession(ledger, node) !== null && !hasMajorityWithout(facts));
   return [...ledger.watchdogs].flatMap(([node, { armed }]) =>
@@ -54,12 +61,17 @@ export function mayBeShot(facts: RestartFacts, moves: readonly PlannedMove[]): b
   if (nodeSpecOf(ledger, self)?.power === undefined || ledger.maintained.has(null)) return false;
   if (!outlastsGrace(MARGIN * gap, suspectAfter, commits)) return false;
   if (facts.hearsPeer) return true;
-  if (!firesByClaim(ledger) || !facts.serves || !hasMajorityWithout(facts)) return false;
-  return [...ledger.leases.values()].some((lease) => {
+  return firesByClaim(ledger) && needingProof(facts, moves).some(({ proofs }) => proofs.includes("fenced"));
+}
+
+/** The groups that the others would take over if this node stayed away, and for which its silence is no proof. */
+function needingProof(facts: RestartFacts, moves: readonly PlannedMove[]) {
+  const { ledger, self } = facts;
+  if (!facts.serves || !hasMajorityWithout(facts)) return [];
+  return [...ledger.leases.values()].flatMap((lease) => {
     const { group, state, holder } = lease;
-    if (state === "vacant" || holder?.node !== self || maintainedBy(ledger, group) !== null) return false;
-    if (moves.some((move) => move.group === group)) return false;
+    if (state === "vacant" || holder?.node !== self || maintainedBy(ledger, group) !== null) return [];
     const proofs = acceptedFor(lease, groupSpecOf(ledger, group));
-    return proofs.includes("fenced") && !proofs.includes("guard");
+    return proofs.includes("guard") || moves.some((move) => move.group === group) ? [] : { group, proofs };
   });
 }

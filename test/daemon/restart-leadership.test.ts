@@ -7,7 +7,11 @@ import { bootNow } from "../../network/kernel/clock.ts";
 import { alpha, beta, gamma, readyWorld } from "../ledger/world.ts";
 
 /** The nodes that alpha asks. Only `willing` takes the leadership. */
-async function asked(matches: Readonly<Record<string, number>>, willing: NodeId): Promise<NodeId[]> {
+async function asked(
+  matches: Readonly<Record<string, number>>,
+  willing: NodeId,
+  walled: readonly NodeId[] = [],
+): Promise<NodeId[]> {
   const targets: NodeId[] = [];
   const replica = {
     self: alpha,
@@ -30,7 +34,11 @@ async function asked(matches: Readonly<Record<string, number>>, willing: NodeId)
       changed();
     },
   };
-  await yieldLeadership(loop as never, replica as never);
+  await yieldLeadership(
+    loop as never,
+    replica as never,
+    walled.map((to) => ({ from: alpha, to })),
+  );
   return targets;
 }
 
@@ -40,4 +48,8 @@ test("a leader passes over a node whose disk lags", async () => {
 
 test("it asks a second node if the first does not take over", async () => {
   assert.deepEqual(await asked({ beta: 7, gamma: 7 }, gamma), [beta, gamma]);
+});
+
+test("it passes over a node to which the next process could not connect", async () => {
+  assert.deepEqual(await asked({ beta: 7, gamma: 6 }, gamma, [beta]), [gamma]);
 });

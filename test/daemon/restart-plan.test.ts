@@ -266,3 +266,18 @@ test("H3: a node that has announced its restart is the last choice for a vacant 
   assert.match(placed().reason, /alpha, better placed, is restarting$/);
   assert.deepEqual(placed(({ node }) => node === alpha).to, session("alpha"));
 });
+
+test("H3: a restart is refused if the next process could not release a group that needs a hard proof", () => {
+  const { facts } = fenced(["released", "rebooted"], alpha, beta, gamma);
+  const walled = { blocked: [{ from: gamma, to: alpha }] };
+  assert.match(
+    hazardOf(facts(1, walled), [])!,
+    /^web would be orphaned, .* from gamma to alpha; .*standby alpha` first$/,
+  );
+  assert.match(
+    hazardOf(facts(1, { commits: false }), [])!,
+    /^web would be orphaned, because alpha gets nothing/,
+  );
+  assert.equal(hazardOf(facts(1, { commits: false, ...without(gamma) }), []), null, "nobody could take it");
+  assert.equal(hazardOf(scene("beta").facts(1, walled), []), null, "its guard is proof enough");
+});
