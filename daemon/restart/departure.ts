@@ -24,6 +24,7 @@ import { hazardOf } from "./hazards.ts";
 import type { ReadyProcess } from "./nextprocess.ts";
 import { olderShooter } from "./older-peer.ts";
 import {
+  dependentOn,
   describeCost,
   describeGap,
   hasCost,
@@ -153,10 +154,11 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
     say(going("handing-over", `${self} is handing over to its next daemon`));
     const stopped = plan.stops ? plan.stuck.map(({ group }) => group) : [];
     const held = facts.serves && !plan.stops ? heldOn(replica.ledger, self) : [];
+    const dependent = facts.serves ? dependentOn(facts) : [];
     const hasLapsed = watchForLapse(replica);
     const unfinished = () => {
       const [lapsed, later] = [hasLapsed() ? held : [], departure.later()];
-      return { requests, steps, later, away, stopped, lapsed, expected: facts.gap };
+      return { requests, steps, later, away, stopped, lapsed, dependent, expected: facts.gap };
     };
     return await ending.handOver(next, { stopsFirst: plan.stops, opensAhead, unfinished });
   }

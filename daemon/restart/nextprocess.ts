@@ -58,6 +58,8 @@ export interface Unfinished {
   readonly stopped: readonly string[];
   /** The groups whose lease ran out between the plan and the handover. */
   readonly lapsed: readonly string[];
+  /** The other nodes' groups whose leases need this node's echoes. */
+  readonly dependent?: readonly string[];
   /** The gap that was expected. */
   readonly expected: Millis;
 }

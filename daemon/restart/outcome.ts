@@ -65,7 +65,11 @@ export function watchArrival(deps: ArrivalDeps, inherited: Inheritance): Arrival
         (replica.arbitration.phase !== "together" || replica.arbitration.eligible.ok) &&
         awaited.every((group) => runsOrRests(replica, group));
       if (hasAdopted(replica)) await changed(loop, awaited.length > 0 ? START_MS : LEADER_MS, isSettled);
-      return describeOutcome(replica, interrupted, unfinished);
+      const step = describeOutcome(replica, interrupted, unfinished);
+      const { dependent = [] } = unfinished;
+      if (isInTime || dependent.length === 0) return step;
+      const risk = `${list(dependent)} needed the echoes of ${replica.self}, and may have been interrupted`;
+      return undone(`${step.text}; the gap outlasted the lease, and ${risk}`);
     },
   };
 }

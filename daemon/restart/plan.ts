@@ -124,7 +124,7 @@ export function planRestart(facts: RestartFacts): RestartPlan {
   }
   if (fits(gap, ttl)) return { ...IN_PLACE, ...always };
   const needsVote = !hasMajorityWithout(facts);
-  const dependent = needsVote ? dependentOn(facts, held) : [];
+  const dependent = dependentOn(facts);
   const moves: PlannedMove[] = [];
   const stuck: { group: GroupName; why: string }[] = [];
   const planned = new Map<NodeId, number>();
@@ -172,11 +172,16 @@ export function hasMajorityWithout({ ledger, self, configurations, alive }: Vote
   return configurations.every((configuration) => byMajority(configuration, echoes));
 }
 
-/** One of a pair serves on without its peer if a takeover would have to switch it off (jeopardy). */
-function dependentOn({ ledger, self, isArbitrated }: RestartFacts, held: readonly Lease[]): GroupName[] {
+/**
+ * The other nodes' groups whose leases need this node's echoes. One of a pair serves on without its peer if a takeover
+ * would have to switch it off (jeopardy).
+ */
+export function dependentOn(facts: RestartFacts): GroupName[] {
+  const { ledger, self, isArbitrated } = facts;
+  if (hasMajorityWithout(facts)) return [];
   const independent = new Map<NodeId, boolean>([[self, true]]);
-  return held.flatMap(({ group, holder }) => {
-    if (holder === null) return [];
+  return [...ledger.leases.values()].flatMap(({ group, state, holder }) => {
+    if (state !== "held" || holder === null) return [];
     if (!independent.has(holder.node))
       independent.set(holder.node, isArbitrated && servesOn(ledger, holder, 0, { ok: true, why: "" }, 0));
     return independent.get(holder.node) ? [] : [group];

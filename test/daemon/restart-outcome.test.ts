@@ -1,6 +1,7 @@
 /** What a restart says of a service whose guard is replaced in time, or too late (H2). */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { UNPLANNED } from "../../daemon/restart/nextprocess.ts";
 import { watchArrival } from "../../daemon/restart/outcome.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
 import { alpha, readyWorld, session, web } from "../ledger/world.ts";
@@ -8,7 +9,7 @@ import { alpha, readyWorld, session, web } from "../ledger/world.ts";
 const FAR = 3_600_000;
 
 /** The lease is adopted in time. The old guard of web's service fires at `guardedUntil`. */
-function arrive(guardedUntil: number) {
+function arrive(guardedUntil: number, leaseLeft = FAR, dependent: readonly string[] = []) {
   const world = readyWorld();
   world.give(session("alpha"), web);
   world.ledger.stopped.set(web, "root" as never); // so that the outcome does not wait for a start
@@ -24,8 +25,11 @@ function arrive(guardedUntil: number) {
   };
   const holder = { localGroups: new Map([[web, { name: web, members: [member] }]]) };
   const deps = { loop: { onChange: () => () => {} }, replica, holder, log: { info: () => {} } };
-  const holding = { session: null, validUntil, gateDies: null, groups: [] };
-  const { outcome } = watchArrival(deps as never, { holding, guardedUntil } as never);
+  const holding = { session: null, validUntil: bootNow() + leaseLeft, gateDies: null, groups: [] };
+  const { outcome } = watchArrival(
+    deps as never,
+    { holding, guardedUntil, restart: { ...UNPLANNED, dependent } } as never,
+  );
   return { outcome, takeOver: () => Object.assign(member.resource, { presence: "present" }) };
 }
 
@@ -44,4 +48,13 @@ test("H2: one that is seen to be taken over only after that counts as interrupte
   const { ok, text } = await outcome();
   assert.equal(ok, false);
   assert.match(text, /too late to serve web without a break/);
+});
+
+test("H2: a late restart names the other nodes' groups that needed its echoes", async () => {
+  const [late, timely] = [arrive(bootNow() + FAR, 0, ["db"]), arrive(bootNow() + FAR, FAR, ["db"])];
+  for (const each of [late, timely]) each.takeOver();
+  assert.equal((await timely.outcome()).ok, true);
+  const { ok, text } = await late.outcome();
+  assert.equal(ok, false);
+  assert.match(text, /the gap outlasted the lease, and db needed the echoes of alpha/);
 });
