@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
-import { LeaseholdError } from "../../errors.ts";
+import { LeaseholdError, messageOf } from "../../errors.ts";
 import { cgroupMount } from "./cgroup.ts";
 import { HeldBackJobs } from "./heldback.ts";
 import { hasSystemd, systemctl } from "./systemctl.ts";
@@ -24,6 +24,8 @@ export type { UnitState } from "./unitstate.ts";
 /** A reload is slow, because it runs every generator of the machine. */
 const RELOAD_MS = 90_000;
 const POLL_PAUSE_MS = 100;
+/** After this many orders without effect, as with RefuseManualStop=, waiting is of no use. */
+const IGNORED_STOPS = 3;
 
 const heldBack = new HeldBackJobs({
   states: (units) => unitStates(units),
@@ -97,7 +99,7 @@ export function whyEnded(state: UnitState): string | null {
 }
 
 /**
- * Stops the unit by its ExecStop=, and rejects after `timeout` ms. During a machine's shutdown, systemd
+ * Stops the unit by its ExecStop=, and rejects `timeout` ms after that has begun. During a machine's shutdown, systemd
  * delays the stop until this daemon exits, while the daemon waits for the unit. `HeldBackJobs` breaks that
  * deadlock by ignoring the ordering.
  */
@@ -106,16 +108,26 @@ export async function stopUnit(unit: string, timeout: Millis): Promise<void> {
   if ([own, ...parts.values()].every(isOver)) return;
   // systemctl waits for the parts only if they are named.
   const all = [unit, ...parts.keys()];
-  const stop = (ms: Millis) => systemctl(["stop", "--", ...all], ms);
-  await heldBack.during("stop", all, stop(timeout)).catch(async (error: unknown) => {
-    // A busy systemd begins the stop late. The service gets its time from then on.
-    const left = await unitState(unit).then(
-      (state) => timeLeft(state, timeout),
-      () => 0,
+  const askedAt = monotonicNow();
+  for (let left = timeout, ignored = 0; ; await sleep(POLL_PAUSE_MS)) {
+    const verb = monotonicNow() - askedAt < timeout ? "stop" : "overdue-stop";
+    const failure = await heldBack
+      .during(verb, all, systemctl(["stop", "--", ...all], left))
+      .then(() => null, messageOf);
+    if (failure === null) return;
+    // The unit decides, not the job. A busy systemd begins the stop late, and a client's start job replaces it.
+    const state = await unitState(unit).catch(() => null);
+    const pending = state === null ? null : [state, ...state.parts.values()].filter((each) => !isOver(each));
+    if (pending?.length === 0) return;
+    if (!pending?.some(({ active, busy }) => busy || active === "deactivating")) ignored++;
+    const ends = (pending ?? []).map(({ active, stoppedAt }) =>
+      active === "deactivating" ? stoppedAt + timeout : Number.POSITIVE_INFINITY,
     );
-    if (left <= 0) throw error;
-    await heldBack.during("overdue-stop", all, stop(left)).catch(() => Promise.reject(error));
-  });
+    left = Math.ceil(Math.min(Math.max(...ends), askedAt + 2 * timeout) - monotonicNow());
+    if (ignored === IGNORED_STOPS) throw new LeaseholdError("service", failure);
+    if (left <= 0)
+      throw new LeaseholdError("service", `it has not stopped within ${timeout} ms (${failure})`);
+  }
 }
 
 /** systemd answers nothing while it reloads, which its generators can draw out. */
@@ -128,14 +140,6 @@ async function stateWithin(unit: string, patience: Millis): Promise<UnitState> {
     }
   }
 }
-
-const timeLeft = ({ parts, ...own }: UnitState, timeout: Millis): Millis =>
-  Math.max(
-    ...[own, ...parts.values()].map((state) => {
-      if (isOver(state)) return 0;
-      return state.active === "deactivating" ? state.stoppedAt + timeout - monotonicNow() : timeout;
-    }),
-  );
 
 /** Nothing of it runs, and nothing is about to. */
 const isOver = ({ active, busy }: Pick<UnitState, "active" | "busy">): boolean =>

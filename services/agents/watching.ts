@@ -25,16 +25,23 @@ export interface UnitListener {
   running(state: UnitState): void;
 }
 
+export interface WatchedUnit {
+  readonly unit: string;
+  readonly startTimeout: Millis;
+  /** An earlier watch has told the listener of its end. */
+  readonly isDown?: boolean;
+}
+
 /** Follows what systemd says of a unit. */
 export function watchUnit(
   cgroups: Cgroups,
-  { unit, startTimeout }: { readonly unit: string; readonly startTimeout: Millis },
+  { unit, startTimeout, isDown = false }: WatchedUnit,
   listener: UnitListener,
   poll: AskUnits = pollUnits,
 ): () => void {
   let asking = false;
   let again = false;
-  let down = false;
+  let down = isDown;
   let stopped = false;
   /** Since when the unit is down and may yet come up by itself. */
   let waitingSince: Millis | null = null;
@@ -71,8 +78,9 @@ export function watchUnit(
     if (again) void look();
   };
   const stop = keepLooking(cgroups, ASK_UNIT_MS, () => void look());
+  if (isDown) void look();
   // It may have ended just before. After a handover, the other units' guards need the processors first.
-  if (!isPopulated(cgroups)) setTimeout(() => void look(), FIRST_LOOK_MS).unref();
+  else if (!isPopulated(cgroups)) setTimeout(() => void look(), FIRST_LOOK_MS).unref();
   return () => {
     stopped = true;
     stop();

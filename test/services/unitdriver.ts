@@ -20,6 +20,7 @@ const runner = createRunner({
   now: bootNow,
 });
 runner.onExit((name, why, byGuard) => say({ type: "exit", name, why, byGuard }));
+runner.onReturn(() => say({ type: "return" }));
 interface Order {
   readonly id: number;
   readonly op: "start" | "stop" | "kill" | "extend" | "running" | "reserve" | "findings";

@@ -82,6 +82,7 @@ class Driver {
   readonly process: ChildProcess;
   readonly exits: { readonly why: string; readonly byGuard: boolean }[] = [];
   readonly troubles: string[] = [];
+  returns = 0;
   readonly #waiting = new Map<number, (answer: { ok: boolean; value: unknown }) => void>();
   readonly up: Promise<void>;
   #next = 1;
@@ -92,6 +93,7 @@ class Driver {
         const said = JSON.parse(line);
         if (said.type === "up") resolve();
         else if (said.type === "exit") this.exits.push(said);
+        else if (said.type === "return") this.returns++;
         else if (said.type === "trouble") this.troubles.push(said.text);
         else this.#waiting.get(said.id)?.(said);
       });
@@ -173,7 +175,7 @@ test("a unit that does not stop in order is killed, and what systemctl said of i
   await until("systemd to know", async () => (await property("MainPID")) === "0");
   assert.match(
     driver.troubles.join(),
-    /^demo\.service was not stopped in order and is killed: .*no answer in 300 ms/,
+    /^demo\.service was not stopped in order and is killed: it has not stopped within 300 ms/,
   );
   await machine.run(["rm", "/run/systemd/system/demo.service.d/stop.conf"]);
   await machine.run(["systemctl", "daemon-reload"]);
@@ -685,4 +687,40 @@ test("a unit is stopped in order although another that requires it outlasts the 
   await machine.run(["systemctl", "kill", "--signal=KILL", "needy.service"]);
   assert.deepEqual(driver.troubles, []);
   assert.equal((await machine.tryRun(["test", "-e", "/run/needed"])).status, 0);
+});
+
+test("a unit that is stopped by hand and started in another slice is told to be back", async () => {
+  const inSlice = async (slice: string): Promise<void> => {
+    const text = `[Service]\nSlice=${slice}\nExecStartPre=/bin/sleep 6\nExecStart=/bin/sleep 1000\n`;
+    await machine.write("/etc/systemd/system/edited.service", text);
+    await machine.run(["systemctl", "daemon-reload"]);
+  };
+  await inSlice("before.slice");
+  const driver = newDriver();
+  await driver.ask("start", { unit: "edited.service" });
+  await machine.run(["systemctl", "stop", "edited.service"]);
+  await until("its end", () => driver.exits.length === 1);
+  await inSlice("after.slice");
+  await machine.run(["systemctl", "start", "edited.service"]);
+  await until("its return", () => driver.returns === 1);
+});
+
+test("an orderly stop goes on although start jobs replace its job again and again", async () => {
+  await machine.write(
+    "/etc/systemd/system/wanted.service",
+    "[Service]\nExecStart=/bin/sleep 1000\nExecStop=/bin/sh -c ': > /run/ending; sleep 4; : > /run/ended'\n",
+  );
+  const has = async (file: string): Promise<boolean> =>
+    (await machine.tryRun(["test", "-e", file])).status === 0;
+  const driver = newDriver();
+  await driver.ask("start", { unit: "wanted.service" });
+  const stopped = driver.ask("stop", { timeout: 60_000 });
+  await until("its stop", () => has("/run/ending"));
+  await until("its end", async () => {
+    await machine.tryRun(["systemctl", "start", "--no-block", "wanted.service"]);
+    await wait(300);
+    return driver.troubles.length > 0 || (await has("/run/ended"));
+  });
+  assert.equal((await stopped).ok, true);
+  assert.deepEqual(driver.troubles, []);
 });

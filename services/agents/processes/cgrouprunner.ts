@@ -52,6 +52,8 @@ interface RunningService {
   child: ChildProcess | null;
   /** A stop was requested, or a final exit was reported. A unit's exit is not final while its guard lives. */
   over: boolean;
+  /** The end of a unit was reported, and not yet its return. */
+  isDown: boolean;
 }
 
 /** Without an answer, a stop leaves the triggers open. The unit's reservation still refuses their starts. */
@@ -127,6 +129,7 @@ export class CgroupRunner implements ServiceRunner {
       triggers: state?.triggers ?? null,
       child: null,
       over: false,
+      isDown: false,
     };
     this.#services.set(spec.name, service);
     this.#relyOnGuard(spec.name, service, deadline);
@@ -210,6 +213,7 @@ export class CgroupRunner implements ServiceRunner {
       });
       rmSync(starting, { force: true });
     }
+    service.isDown = false;
     this.#watchUnit(spec, granted, service);
   }
 
@@ -222,7 +226,9 @@ export class CgroupRunner implements ServiceRunner {
       if (!covers(service, state))
         void this.#queues.inTurn(name, () => this.#follow(spec, granted, service, state));
     };
-    service.unwatch.push(watchUnit(this.#places.cgroups(name), spec, { changed, running }));
+    service.unwatch.push(
+      watchUnit(this.#places.cgroups(name), { ...spec, isDown: service.isDown }, { changed, running }),
+    );
   }
 
   /** Guards a unit that an operator or an upgrade has restarted in another slice, or given another part (G8). */
@@ -242,6 +248,7 @@ export class CgroupRunner implements ServiceRunner {
   }
 
   #unitChanged(name: string, service: RunningService, why: string | null): void {
+    service.isDown = why !== null;
     if (!this.#isGuarded(service)) this.#ended(name, service, why ?? "its deadline has passed", true);
     else if (why === null) for (const listener of this.#returnListeners) listener(name);
     else for (const listener of this.#listeners) listener(name, why, false);
