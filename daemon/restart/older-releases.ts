@@ -239,6 +239,7 @@ export function noteOutcome(runtime: string | null, text: string, name = "restar
 }
 
 const COMMAND = fileURLToPath(new URL("../../cli/main.js", import.meta.url));
+const STATUS_BYTES_MAX = 64 << 20;
 const RETURN_TRIES = 20;
 const RETURN_PAUSE_MS: Millis = 500;
 
@@ -251,21 +252,36 @@ export async function takeBackForNext(
   away: readonly Away[],
   log: Pick<Logger, "info" | "warn">,
 ): Promise<void> {
-  const run: Move = ({ group, to }) =>
+  const run = (...words: string[]): Promise<{ readonly ok: boolean; readonly output: string }> =>
     new Promise((resolve) => {
-      execFile(process.execPath, [COMMAND, "--socket", socketOf(file), "move", group, to], (error, output) =>
-        resolve({
-          ok: error === null,
-          text: output.trim().split("\n").at(-1) || "the daemon does not answer",
-        }),
+      const argv = [COMMAND, "--socket", socketOf(file), ...words];
+      execFile(process.execPath, argv, { maxBuffer: STATUS_BYTES_MAX }, (error, output) =>
+        resolve({ ok: error === null, output }),
       );
     });
   // The node is not ready at once.
   let tries = RETURN_TRIES;
-  for (const request of returnsOf(away, file.node)) {
-    let outcome = await run(request);
-    while (!outcome.ok && --tries > 0) outcome = await sleep(RETURN_PAUSE_MS).then(() => run(request));
-    if (outcome.ok) log.info(`${request.group} was moved away for the restart, and is back`);
-    else log.warn(`${request.group} was moved away for the restart, and is not back: ${outcome.text}`);
+  for (const { group, to } of away) {
+    const holder = holderIn((await run("status", "--json")).output, group);
+    if (holder !== null && holder !== to) {
+      log.info(`${group} was moved away for the restart, and has gone on to ${holder} since`);
+      continue;
+    }
+    let outcome = await run("move", group, file.node);
+    while (!outcome.ok && --tries > 0)
+      outcome = await sleep(RETURN_PAUSE_MS).then(() => run("move", group, file.node));
+    const why = outcome.output.trim().split("\n").at(-1) || "the daemon does not answer";
+    if (outcome.ok) log.info(`${group} was moved away for the restart, and is back`);
+    else log.warn(`${group} was moved away for the restart, and is not back: ${why}`);
+  }
+}
+
+/** Null if the daemon has not answered, or the group has no holder. */
+function holderIn(status: string, group: string): string | null {
+  try {
+    const { groups } = JSON.parse(status) as Pick<StatusReply, "groups">;
+    return groups.find(({ name }) => name === group)?.holder || null;
+  } catch {
+    return null;
   }
 }
