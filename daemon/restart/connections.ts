@@ -16,6 +16,13 @@ export interface BlockedConnection {
   readonly to: NodeId;
 }
 
+export interface Connections {
+  /** New peer streams that would not come about. */
+  readonly blocked: readonly BlockedConnection[];
+  /** The peers that answer over the present streams. Another would not learn of a Grant, though it is heard. */
+  readonly answering: readonly NodeId[];
+}
+
 /** Asks a node whether it can open a connection to the caller. */
 const KNOCK_TOPIC = "knock";
 /** The kernel repeats a lost SYN after a second. */
@@ -30,20 +37,25 @@ export function watchConnections(
   self: NodeId,
   streams: Pick<OpenPeerStreams, "knock" | "status">,
   calls: Pick<PeerCalls, "ask" | "serve">,
-): () => Promise<readonly BlockedConnection[]> {
+): () => Promise<Connections> {
   calls.serve(KNOCK_TOPIC, (from) => streams.knock(from, KNOCK_MS));
-  const tryBoth = async (peer: NodeId): Promise<BlockedConnection[]> => {
+  const tryBoth = async (peer: NodeId): Promise<BlockedConnection[] | null> => {
     const [out, back] = await Promise.all([
       streams.knock(peer, KNOCK_MS),
       calls.ask(peer, KNOCK_TOPIC, null, 2.25 * KNOCK_MS).catch(answerOf),
     ]);
     // A node that has just died gives no answer.
-    if (back === null) return [];
+    if (back === null) return null;
     return [...(out ? [] : [{ from: self, to: peer }]), ...(back ? [] : [{ from: peer, to: self }])];
   };
   return async () => {
     const connected = [...streams.status()].filter(([, { path, silent }]) => path !== null && !silent);
-    return (await Promise.all(connected.map(([peer]) => tryBoth(peer)))).flat();
+    const peers = connected.map(([peer]) => peer);
+    const answers = await Promise.all(peers.map(tryBoth));
+    return {
+      blocked: answers.flatMap((answer) => answer ?? []),
+      answering: peers.filter((_, i) => answers[i] !== null),
+    };
   };
 }
 

@@ -16,7 +16,7 @@ import { list } from "../operations/names.ts";
 import type { Proposer } from "../operations/proposal.ts";
 import { going, heldOn, undone } from "../operations/requests.ts";
 import type { RestartRequest, RestartStep } from "../operations/restart.ts";
-import type { BlockedConnection } from "./connections.ts";
+import type { Connections } from "./connections.ts";
 import { type Away, moveAll, moveBy } from "./detour.ts";
 import { expectedGap, expectedWithoutApi, sizeOf } from "./estimate.ts";
 import { awaitCompletion, awaitOperations, changed, watchForLapse, yieldLeadership } from "./handover.ts";
@@ -43,7 +43,7 @@ export interface DepartureDeps {
   readonly holder: Holder;
   readonly loop: Pick<EventLoop, "toReplica" | "onChange" | "renewedHere">;
   readonly proposer: Proposer;
-  readonly tryConnections: () => Promise<readonly BlockedConnection[]>;
+  readonly tryConnections: () => Promise<Connections>;
   readonly log: Pick<Logger, "info">;
 }
 
@@ -116,7 +116,7 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
   const { requests, steps, away, ending, say } = departure;
   const stayed = new Map<GroupName, string>();
   await awaitShorterTtl(deps, say);
-  const blocked = await deps.tryConnections();
+  const connections = await deps.tryConnections();
   const sync = await timeSync(deps.file.data);
   for (let commit = await takeTurn(departure); ; ) {
     await awaitOperations(holder, (groups) =>
@@ -124,9 +124,13 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
     );
     // A group that has failed elsewhere may be on its way back.
     await changed(loop, LEADER_MS, () => !away.some(({ group }) => isBetweenHolders(replica.ledger, group)));
-    await yieldLeadership(loop, replica, blocked);
+    await yieldLeadership(loop, replica, connections.blocked);
     if (ending.signal.aborted) return toldToStop(self);
-    const { facts, opensAhead, gapAfterMoves } = measure(deps, next, commit, { stayed, blocked, sync });
+    const { facts, opensAhead, gapAfterMoves } = measure(deps, next, commit, {
+      stayed,
+      sync,
+      ...connections,
+    });
     const plan = planRestart(facts);
     const hazard = hazardOf(plan.moves.length === 0 ? facts : { ...facts, gap: gapAfterMoves }, plan.moves);
     if (hazard !== null) return failed(self, hazard);
@@ -169,7 +173,12 @@ function measure(
   { replica, holder, loop, log }: DepartureDeps,
   { loading, rehearsal }: ReadyProcess,
   commit: Millis | null,
-  { stayed, blocked, sync }: Pick<RestartFacts, "stayed" | "blocked"> & { readonly sync: Millis },
+  {
+    stayed,
+    blocked,
+    answering,
+    sync,
+  }: Pick<RestartFacts, "stayed" | keyof Connections> & { readonly sync: Millis },
 ): { readonly facts: RestartFacts; readonly opensAhead: boolean; readonly gapAfterMoves: Millis } {
   const { ledger, self, session, timing, configurations, liveness, arbitration } = replica;
   const now = bootNow();
@@ -208,6 +217,7 @@ function measure(
     predecessor: holder.predecessor,
     stayed,
     blocked,
+    answering,
     leader: replica.leader,
     shooter: rehearsal === null ? olderShooter(replica) : null,
     lostPeer:

@@ -23,7 +23,7 @@ import {
   RESTART_TURN,
 } from "../../services/placement/place.ts";
 import { list } from "../operations/names.ts";
-import type { BlockedConnection } from "./connections.ts";
+import type { Connections } from "./connections.ts";
 
 /** G1 shortens each renewal of the gate as V comes near, so the last part of the lease is of no use. */
 export const usableOf = (ttl: Millis): Millis => 0.7 * ttl;
@@ -33,7 +33,7 @@ export const MARGIN = 2;
 
 export const fits = (gap: Millis, ttl: Millis): boolean => MARGIN * gap <= usableOf(ttl);
 
-export interface RestartFacts {
+export interface RestartFacts extends Connections {
   readonly ledger: Ledger;
   readonly self: NodeId;
   readonly ttl: Millis;
@@ -64,8 +64,6 @@ export interface RestartFacts {
   readonly shooter: NodeId | null;
   /** The lost peer of a pair, from which this process could take over and the next one could not (R7, H6). */
   readonly lostPeer: NodeId | null;
-  /** New peer streams that would not come about. */
-  readonly blocked: readonly BlockedConnection[];
   readonly leader: NodeId | null;
 }
 
@@ -128,7 +126,8 @@ export function planRestart(facts: RestartFacts): RestartPlan {
   const moves: PlannedMove[] = [];
   const stuck: { group: GroupName; why: string }[] = [];
   const planned = new Map<NodeId, number>();
-  const alive = (session: SessionId): boolean => session.node !== self && facts.alive(session);
+  const alive = (session: SessionId): boolean =>
+    facts.answering.includes(session.node) && facts.alive(session);
   const context = { alive, planned, held: heldCounts(ledger) };
   for (const lease of held) {
     if (lease.holder?.node !== self) continue;
@@ -189,11 +188,12 @@ export function dependentOn(facts: RestartFacts): GroupName[] {
 }
 
 function destinationOf(
-  { ledger, self, stayed, isArbitrated }: RestartFacts,
+  facts: RestartFacts,
   lease: Lease,
   context: PlaceContext,
   needsVote: boolean,
 ): { readonly to: NodeId } | { readonly why: string } {
+  const { ledger, self, stayed, isArbitrated } = facts;
   const { group } = lease;
   const failure = stayed.get(group);
   if (failure !== undefined) return { why: failure };
@@ -201,18 +201,20 @@ function destinationOf(
   // It may serve all the same, and would count as failed wherever it starts.
   if (lease.report?.failing === true) return { why: "it fails its check" };
   const to = bestSuccessor(ledger, lease, context)?.node;
-  if (to === undefined || lease.failures.has(to)) return { why: whyNowhere(ledger, self, lease, context) };
+  if (to === undefined || lease.failures.has(to)) return { why: whyNowhere(facts, lease) };
   const servesAlone = isArbitrated && servesOn(ledger, lease.holder!, 0, { ok: true, why: "" }, 0);
   if (needsVote && !servesAlone) return { why: `${to} has no majority without ${self}` };
   return { to };
 }
 
-function whyNowhere(ledger: Ledger, self: NodeId, lease: Lease, { alive }: PlaceContext): string {
+function whyNowhere({ ledger, self, alive, answering }: RestartFacts, lease: Lease): string {
   const spec = ledger.document?.groups.find(({ name }) => name === lease.group);
   if (spec === undefined) return "it is no longer in the document";
   const reasons = (ledger.document?.nodes ?? []).flatMap(({ name }) => {
-    const fitness = name === self ? null : fitnessOf(ledger, spec, lease, name, alive);
-    return fitness === null || fitness.ok ? [] : [`${name} ${fitness.why}`];
+    if (name === self) return [];
+    const fitness = fitnessOf(ledger, spec, lease, name, alive);
+    if (!fitness.ok) return `${name} ${fitness.why}`;
+    return answering.includes(name) ? [] : `${name} does not answer on the peer port`;
   });
   return reasons.join(", ") || "there is no other node";
 }

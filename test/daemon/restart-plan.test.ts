@@ -53,6 +53,7 @@ function scene(dbOn: string, doc: ClusterDocument = document({ groups })) {
     predecessor: null,
     stayed: new Map(),
     blocked: [],
+    answering: [alpha, beta, gamma].filter((node) => node !== (more.self ?? alpha)),
     leader: gamma,
     shooter: null,
     lostPeer: null,
@@ -280,4 +281,13 @@ test("H3: a restart is refused if the next process could not release a group tha
   );
   assert.equal(hazardOf(facts(1, { commits: false, ...without(gamma) }), []), null, "nobody could take it");
   assert.equal(hazardOf(scene("beta").facts(1, walled), []), null, "its guard is proof enough");
+});
+
+test("H3: no group moves to a node that is heard, but does not answer over its streams", () => {
+  const { facts } = scene("gamma");
+  assert.deepEqual(planRestart(facts(TIGHT, { answering: [gamma] })).moves, [{ group: web, to: gamma }]);
+  assert.match(
+    costOf(facts(TIGHT, { answering: [] })),
+    /cannot move \(beta does not answer on the peer port, gamma/,
+  );
 });

@@ -47,7 +47,7 @@ export function stubShutdown(own: { readonly [Part in keyof Shutdown]?: unknown 
     sweeper: { handOn: () => null, close: () => {} },
     file: { data: tmpdir(), runtime: tmpdir(), cluster: { document: {}, ports: {} } },
     document: () => ({ nodes: [] }),
-    tryConnections: async () => [],
+    tryConnections: async () => ({ blocked: [], answering: [] }),
     transports: [],
     sockets: [],
     holder: createHolder({ self: nodeId("n1"), ttl: 1000, cards: [] }),
