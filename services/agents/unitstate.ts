@@ -5,6 +5,8 @@ export interface UnitState {
   /** active, inactive, failed, activating, deactivating, ... */
   readonly active: string;
   readonly result: string;
+  /** Its Type=. */
+  readonly type: string;
   /** enabled, disabled, static, masked, ...; empty when there is no such unit. */
   readonly file: string;
   readonly loaded: boolean;
@@ -38,6 +40,7 @@ export const PROPERTIES = [
   "Id",
   "ActiveState",
   "Result",
+  "Type",
   "UnitFileState",
   "LoadState",
   "ControlGroup",
@@ -106,6 +109,7 @@ export function stateOf(
   return {
     active: value("ActiveState"),
     result: value("Result"),
+    type: value("Type"),
     file: value("UnitFileState"),
     loaded: value("LoadState") === "loaded",
     cgroup: join(mount, value("ControlGroup") || join(root, place)),

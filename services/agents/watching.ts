@@ -87,8 +87,12 @@ export function watchUnit(
   };
 }
 
+/** The types by which a server says that it is ready. A part of another type may do some work and exit. */
+const SERVERS = ["forking", "notify", "notify-reload", "dbus"];
+
 const hasLostItsParts = ({ parts, startedAt }: UnitState): boolean =>
-  ![...parts.values()].some(runs) && [...parts.values()].some(({ stoppedAt }) => stoppedAt > startedAt);
+  ![...parts.values()].some(runs) &&
+  [...parts.values()].some(({ type, stoppedAt }) => SERVERS.includes(type) && stoppedAt > startedAt);
 
 function keepLooking(cgroups: Cgroups, every: number, look: () => void): () => void {
   const timer = setInterval(look, every);

@@ -49,12 +49,13 @@ test("a unit whose start job does not begin within `startTimeout` is down", asyn
 test("a unit whose parts were all stopped is down after `startTimeout`, and not during an upgrade", async (t) => {
   const withParts = (...parts: object[]) =>
     ({ active: "active", busy: false, startedAt: 10, parts: new Map(parts.entries()) }) as never;
-  const stopped = { active: "inactive", stoppedAt: 20 };
+  const stopped = { type: "forking", active: "inactive", stoppedAt: 20 };
   const down = watchWaiting(t, 1, 300, withParts(stopped));
   const others = [
     watchWaiting(t, 1, 3_600_000, withParts(stopped)),
     watchWaiting(t, 1, 300, withParts(stopped, { active: "active", stoppedAt: 0 })),
-    watchWaiting(t, 1, 300, withParts({ active: "inactive", stoppedAt: 0 })),
+    watchWaiting(t, 1, 300, withParts({ ...stopped, stoppedAt: 0 })),
+    watchWaiting(t, 1, 300, withParts({ ...stopped, type: "simple" })),
   ];
   await until("its end", 30_000, 20, () => down.changes[0] ?? null);
   await sleep(200);
