@@ -1,6 +1,7 @@
 /** When a node gives up on stopping a group, and resets its machine (F7). */
 import type { Millis } from "../consensus/core/types.ts";
 import { groupSpecOf, maintainedBy } from "../consensus/ledger/query.ts";
+import { longestStopOf } from "../consensus/ledger/spec.ts";
 import { type GroupName, type GroupSpec, type Ledger, servicesOf } from "../consensus/ledger/types.ts";
 
 /** A group that this node is stopping, for whatever reason: a move, a surrender, the end of its session. */
@@ -24,7 +25,10 @@ export function hopelessStop(ledger: Ledger, stops: readonly Stop[], now: Millis
     const spec = started ?? groupSpecOf(ledger, group);
     // An orderly stop first waits for a start that is under way.
     const services = failed || spec === null ? [] : servicesOf(spec);
-    const allowed = services.reduce((sum, each) => sum + each.startTimeout + each.stopTimeout, PATIENCE_MS);
+    const allowed = services.reduce(
+      (sum, each) => sum + each.startTimeout + longestStopOf(each),
+      PATIENCE_MS,
+    );
     if (now - since >= allowed)
       return `the stop of ${group} ${failed ? "has failed" : "does not end"} (${why})`;
   }

@@ -86,3 +86,5 @@ export interface CheckAnswer {
   /** The answer to `restartOf`; absent: no. */
   readonly restarted?: true;
 }
+
+export { UNIT_STOP_FACTOR } from "../consensus/ledger/spec.ts";

@@ -183,6 +183,11 @@ export const subnetsOf = (spec: GroupSpec): readonly Cidr[] =>
 export const servicesOf = (spec: GroupSpec): readonly ServiceMember[] =>
   spec.members.filter((member) => member.type !== "address");
 
+/** A unit's `stopTimeout` counts from when systemd begins the stop. The whole stop may take this many of them. */
+export const UNIT_STOP_FACTOR = 3;
+export const longestStopOf = ({ type, stopTimeout }: ServiceMember): Millis =>
+  type === "unit" ? UNIT_STOP_FACTOR * stopTimeout : stopTimeout;
+
 /** Describes the whole cluster. A node's identity, interfaces and keys are in its node file. */
 export interface ClusterDocument {
   readonly cluster: string;

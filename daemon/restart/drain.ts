@@ -1,5 +1,6 @@
 /** Waits for a stopping daemon to release its groups, for as long as the releases make progress. */
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
+import { UNIT_STOP_FACTOR } from "../../consensus/ledger/spec.ts";
 import { type ClusterDocument, type Lease, servicesOf } from "../../consensus/ledger/types.ts";
 import type { Holder } from "../../services/holder.ts";
 import type { EventLoop } from "../loop.ts";
@@ -38,8 +39,8 @@ export function drain({ loop, replica, holder, manager, document }: DrainDeps): 
   let fewest = releasesLeft();
   // Looks are counted, not timed: while this process is stalled, no release can commit.
   let idle: Millis = 0;
-  // systemd may begin a unit's stop late, which then takes up to twice its timeout.
-  let spare = slowestStop(document());
+  // systemd may begin a unit's stop late.
+  let spare = (UNIT_STOP_FACTOR - 1) * slowestStop(document());
   manager.stopping(patience + CLOSING_MS);
   return new Promise((resolve) => {
     const end = (clean: boolean): void => {

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeId } from "../../consensus/core/types.ts";
 import { currentSession, isRestarting } from "../../consensus/ledger/query.ts";
+import { longestStopOf } from "../../consensus/ledger/spec.ts";
 import { sameSession, servicesOf } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
 import { heardOf } from "../../consensus/sessions/liveness.ts";
@@ -35,7 +36,7 @@ export async function awaitOperations(
   waits?.(first.map(({ name }) => name));
   const longestOf = ({ spec }: LocalGroup): number =>
     (spec === null ? [] : servicesOf(spec)).reduce(
-      (sum, each) => sum + each.startTimeout + each.stopTimeout,
+      (sum, each) => sum + each.startTimeout + longestStopOf(each),
       KILL_MS,
     );
   const end = bootNow() + Math.max(...first.map(longestOf));

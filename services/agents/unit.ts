@@ -5,6 +5,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError, messageOf } from "../../errors.ts";
+import { UNIT_STOP_FACTOR } from "../port.ts";
 import { cgroupMount } from "./cgroup.ts";
 import { HeldBackJobs } from "./heldback.ts";
 import { hasSystemd, systemctl } from "./systemctl.ts";
@@ -24,8 +25,6 @@ export type { UnitState } from "./unitstate.ts";
 /** A reload is slow, because it runs every generator of the machine. */
 const RELOAD_MS = 90_000;
 const POLL_PAUSE_MS = 100;
-/** After this many orders without effect, as with RefuseManualStop=, waiting is of no use. */
-const IGNORED_STOPS = 3;
 
 const heldBack = new HeldBackJobs({
   states: (units) => unitStates(units),
@@ -104,28 +103,29 @@ export function whyEnded(state: UnitState): string | null {
  * deadlock by ignoring the ordering.
  */
 export async function stopUnit(unit: string, timeout: Millis): Promise<void> {
-  const { parts, ...own } = await stateWithin(unit, 2 * timeout);
+  const end = monotonicNow() + UNIT_STOP_FACTOR * timeout;
+  const { parts, ...own } = await stateWithin(unit, (UNIT_STOP_FACTOR - 1) * timeout);
   if ([own, ...parts.values()].every(isOver)) return;
   // systemctl waits for the parts only if they are named.
   const all = [unit, ...parts.keys()];
-  const askedAt = monotonicNow();
-  for (let left = timeout, ignored = 0; ; await sleep(POLL_PAUSE_MS)) {
-    const verb = monotonicNow() - askedAt < timeout ? "stop" : "overdue-stop";
-    const failure = await heldBack
-      .during(verb, all, systemctl(["stop", "--", ...all], left))
-      .then(() => null, messageOf);
+  const overdueAt = monotonicNow() + timeout;
+  for (let until = overdueAt; ; await sleep(POLL_PAUSE_MS)) {
+    const now = monotonicNow();
+    const [verb, limit] =
+      now < overdueAt ? (["stop", overdueAt] as const) : (["overdue-stop", until] as const);
+    const order = systemctl(["stop", "--", ...all], Math.max(1, Math.ceil(Math.min(until, limit) - now)));
+    const failure = await heldBack.during(verb, all, order).then(() => null, messageOf);
     if (failure === null) return;
     // The unit decides, not the job. A busy systemd begins the stop late, and a client's start job replaces it.
     const state = await unitState(unit).catch(() => null);
-    const pending = state === null ? null : [state, ...state.parts.values()].filter((each) => !isOver(each));
-    if (pending?.length === 0) return;
-    if (!pending?.some(({ active, busy }) => busy || active === "deactivating")) ignored++;
-    const ends = (pending ?? []).map(({ active, stoppedAt }) =>
-      active === "deactivating" ? stoppedAt + timeout : Number.POSITIVE_INFINITY,
+    if (state === null || state.refusesStop) throw new LeaseholdError("service", failure);
+    const pending = [state, ...state.parts.values()].filter((each) => !isOver(each));
+    if (pending.length === 0) return;
+    const ends = pending.map(({ active, stoppedAt }) =>
+      active === "deactivating" ? stoppedAt + timeout : end,
     );
-    left = Math.ceil(Math.min(Math.max(...ends), askedAt + 2 * timeout) - monotonicNow());
-    if (ignored === IGNORED_STOPS) throw new LeaseholdError("service", failure);
-    if (left <= 0)
+    until = Math.min(Math.max(...ends), end);
+    if (until <= monotonicNow())
       throw new LeaseholdError("service", `it has not stopped within ${timeout} ms (${failure})`);
   }
 }

@@ -10,6 +10,7 @@ export interface UnitState {
   /** enabled, disabled, static, masked, ...; empty when there is no such unit. */
   readonly file: string;
   readonly loaded: boolean;
+  readonly refusesStop: boolean;
   /** Where its processes are, whether it runs now or not. */
   readonly cgroup: string;
   /** The unit has a pending job, such as the start that follows the stop in a restart. */
@@ -41,6 +42,7 @@ export const PROPERTIES = [
   "ActiveState",
   "Result",
   "Type",
+  "RefuseManualStop",
   "UnitFileState",
   "LoadState",
   "ControlGroup",
@@ -112,6 +114,7 @@ export function stateOf(
     type: value("Type"),
     file: value("UnitFileState"),
     loaded: value("LoadState") === "loaded",
+    refusesStop: value("RefuseManualStop") === "yes",
     cgroup: join(mount, value("ControlGroup") || join(root, place)),
     busy: value("Job") !== "",
     startedAt: Number(value("InactiveExitTimestampMonotonic")) / 1000,

@@ -99,10 +99,10 @@ test("a stop without any release waits for the slowest group", async (t) => {
   assert.equal(seen.clean, false);
 });
 
-test("a unit whose stop systemd has begun late gets twice its timeout", async (t) => {
+test("a unit whose stop systemd has begun late gets three times its timeout", async (t) => {
   const spec = { type: "unit", name: "db", stopTimeout: 10_000 };
   const { seen, pass } = stopping(t, [spec], [{ spec, resource: { making: new Set(), undoing: 1 } }]);
-  await pass(24);
+  await pass(34);
   assert.equal(seen.clean, null);
   await pass(2);
   assert.equal(seen.clean, false);

@@ -7,9 +7,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setImmediate as settle } from "node:timers/promises";
+import { createLedger } from "../../consensus/ledger/apply.ts";
 import type { ClusterDocument, Command, GroupSpec } from "../../consensus/ledger/types.ts";
 import { admitReset } from "../../daemon/selffence/resets.ts";
 import { SelfFence } from "../../daemon/selffence/selffence.ts";
+import { hopelessStop } from "../../fencing/selffence.ts";
 import type { Armed } from "../../fencing/watchdog.ts";
 import type { GroupPhase } from "../../services/localgroup.ts";
 import { document, heldWorld, session, web } from "../ledger/world.ts";
@@ -227,4 +229,15 @@ test("F6: a watchdog that another program has taken goes off the record, until i
   node.broken = null;
   await node.live(3);
   assert.equal(recorded(), 5000);
+});
+
+test("F7: a unit's stop that systemd begins late is not hopeless while it has time", () => {
+  const isHopeless = (type: string, now: number): boolean => {
+    const started = { members: [{ type, startTimeout: 30_000, stopTimeout: 60_000 }] } as never;
+    return (
+      hopelessStop(createLedger(), [{ group: web, started, failed: false, since: 0, why: "" }], now) !== null
+    );
+  };
+  assert.deepEqual([isHopeless("unit", 219_000), isHopeless("unit", 220_000)], [false, true]);
+  assert.equal(isHopeless("command", 100_000), true);
 });

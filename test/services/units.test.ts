@@ -683,7 +683,11 @@ test("a unit is stopped in order although another that requires it outlasts the 
   const driver = newDriver();
   await driver.ask("start", { unit: "needed.service" });
   await machine.run(["systemctl", "start", "needy.service"]);
-  await driver.ask("stop", { timeout: 5000 });
+  const stopped = driver.ask("stop", { timeout: 5000 });
+  // A client's start job replaces the waiting stop job too.
+  for (let i = 0; i < 4; i++)
+    await wait(500).then(() => machine.tryRun(["systemctl", "start", "--no-block", "needed.service"]));
+  await stopped;
   await machine.run(["systemctl", "kill", "--signal=KILL", "needy.service"]);
   assert.deepEqual(driver.troubles, []);
   assert.equal((await machine.tryRun(["test", "-e", "/run/needed"])).status, 0);
