@@ -19,7 +19,7 @@ import {
 import { longestWait } from "./sessions/arithmetic.ts";
 import { heardOf, lastEchoable, type PeerLiveness } from "./sessions/liveness.ts";
 import { keepOnly, type SilenceProofs, silent } from "./sessions/silence.ts";
-import { betterPlacedLeader, heardByMajority } from "./sessions/suspicion.ts";
+import { awaitsRestartedVoter, betterPlacedLeader, heardByMajority } from "./sessions/suspicion.ts";
 import type { StoreReport } from "./sessions/types.ts";
 import { isSuspected, type OpenSuspects } from "./suspects.ts";
 import type { PlanContext, Planner } from "./types.ts";
@@ -159,6 +159,7 @@ export function suspect(view: LeaderRuleView): LeaderTask[] {
     if (alone && id.node === view.self) continue;
     if (now - liveness.startedAt < timing.suspectAfter) continue;
     if (heardByMajority(liveness, configurations, id, timing.suspectAfter, now)) continue;
+    if (awaitsRestartedVoter(liveness, configurations, id, timing.suspectAfter, now)) continue;
     const reason = whySuspected(view, id);
     tasks.push({ key: `suspect ${key}`, commands: [{ type: "suspect", session: id, reason }] });
   }

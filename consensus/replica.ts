@@ -33,7 +33,7 @@ import type { PairDriver } from "./pairdriver.ts";
 import { createParts } from "./parts.ts";
 import { answerMessage, roundMessage } from "./piggyback.ts";
 import type { Requests } from "./requests.ts";
-import { heardOf, newestOf, type PeerLiveness } from "./sessions/liveness.ts";
+import { heardOf, isEchoing, newestOf, type PeerLiveness } from "./sessions/liveness.ts";
 import { count, startTerm } from "./sessions/silence.ts";
 import type { Heartbeat, StoreDoubt } from "./sessions/types.ts";
 import type { ShotDriver } from "./shotdriver.ts";
@@ -365,6 +365,7 @@ export class Replica {
   private hearHeartbeat(heartbeat: Heartbeat, now: Millis): void {
     this.certification.heard(heartbeat, now);
     const diskBefore = heardOf(this.liveness, heartbeat.from)?.newest.store?.standing;
+    const wasEchoing = isEchoing(this.liveness, heartbeat.from);
     const { heard, met } = this.ownSession.hear(heartbeat, now);
     // Any heartbeat of the newest incarnation shows that the peer runs, even if it does not hear this node
     // (R1). One of an older incarnation is a late packet.
@@ -378,6 +379,11 @@ export class Replica {
       this.ownSession.sendHeartbeat(now);
     }
     if (!heard) return;
+    // A voter echoes only what it hears once it is certified, and a holder may be waiting for that echo (H7).
+    const mayEchoNow = diskBefore !== "certified" && heartbeat.store?.standing === "certified";
+    const isYoung = now - this.liveness.startedAt < this.timing.ttl;
+    if (!met && (mayEchoNow || (isYoung && !wasEchoing && isEchoing(this.liveness, heartbeat.from))))
+      this.ownSession.sendHeartbeat(now);
     // The peer may be ready for certification or a session.
     if (met || heartbeat.store?.standing !== diskBefore) this.leaderTasks.runRules(now);
     this.drain(now);

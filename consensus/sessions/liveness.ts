@@ -42,6 +42,8 @@ interface PeerRecord {
   /** The newest heartbeat of an unproven incarnation. Our reports name it, so that it can prove itself. */
   unproven: Heartbeat | null;
   unprovenAt: Millis;
+  /** When a new incarnation last took the place of one that was heard. */
+  restartedAt: Millis;
   echo: {
     readonly incarnation: Incarnation;
     readonly number: number;
@@ -98,6 +100,7 @@ function recordOf(liveness: PeerLiveness, node: NodeId): PeerRecord {
       counted: null,
       unproven: null,
       unprovenAt: liveness.startedAt,
+      restartedAt: Number.NEGATIVE_INFINITY,
       echo: null,
       echoable: [],
       echoableBefore: liveness.startedAt,
@@ -145,6 +148,7 @@ export function hear(
   }
   record.unproven = null;
   const met = previous?.incarnation !== heartbeat.incarnation;
+  if (met && previous !== undefined) record.restartedAt = now;
   const session: SessionId = {
     node: heartbeat.from,
     incarnation: heartbeat.incarnation,
@@ -267,6 +271,9 @@ export function hearsUs(heard: Heard, suspectAfter: Millis, now: Millis): boolea
 export function heardOf(liveness: PeerLiveness, node: NodeId): Heard | null {
   return liveness.peers.get(node)?.heard ?? null;
 }
+
+export const isEchoing = (liveness: PeerLiveness, node: NodeId): boolean =>
+  liveness.peers.get(node)?.echo != null;
 
 /** The newest heartbeat of a peer that has not shown that it hears this incarnation. It may be a replay. */
 export function unprovenOf(

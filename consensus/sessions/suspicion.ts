@@ -2,7 +2,7 @@
 import type { Configuration, Millis, NodeId } from "../core/types.ts";
 import type { SessionId } from "../ledger/types.ts";
 import { byMajority } from "./arithmetic.ts";
-import { type Heard, heardOf, hearsUs, type PeerLiveness, reportOf } from "./liveness.ts";
+import { type Heard, heardOf, hearsUs, newestOf, type PeerLiveness, reportOf } from "./liveness.ts";
 
 /** The peer's newest heartbeat if it is recent and of exactly this session, or null. */
 function heardDirectly(
@@ -61,6 +61,25 @@ export function heardByMajority(
   const hears = (voter: NodeId): boolean => hearsBothWays(liveness, voter, session, suspectAfter, now);
   for (const configuration of configurations) if (!byMajority(configuration, hears)) return false;
   return true;
+}
+
+/**
+ * Whether the session lacks only voters whose daemons have just restarted. Their first heartbeats report no contact
+ * yet (H7). An Expire would need their silence since that start, so the wait delays no takeover.
+ */
+export function awaitsRestartedVoter(
+  liveness: PeerLiveness,
+  configurations: readonly Configuration[],
+  session: SessionId,
+  suspectAfter: Millis,
+  now: Millis,
+): boolean {
+  if ((newestOf(liveness, session.node) ?? session.incarnation) > session.incarnation) return false;
+  const isNew = (voter: NodeId): boolean =>
+    now - (liveness.peers.get(voter)?.restartedAt ?? Number.NEGATIVE_INFINITY) < suspectAfter;
+  const counts = (voter: NodeId): boolean =>
+    (voter !== session.node && isNew(voter)) || hearsBothWays(liveness, voter, session, suspectAfter, now);
+  return configurations.every((configuration) => byMajority(configuration, counts));
 }
 
 /**

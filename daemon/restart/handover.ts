@@ -204,4 +204,6 @@ export async function awaitFreshEcho(loop: Pick<EventLoop, "toReplica">, replica
     }
     await new Promise((resolve) => setTimeout(resolve, 2));
   }
+  // The other holders get this node's newest echoes too (H7).
+  loop.toReplica({ type: "beat" });
 }

@@ -18,6 +18,16 @@ before(async () => {
 });
 after(() => cluster?.close());
 
+test("H7: the reloads of a voter that the majority needs bring no suspicion on the other", async () => {
+  const since = Date.now();
+  for (const node of ["beta", "beta", "alpha"]) await reloadAndRead(cluster, node);
+  await cluster.settled(SETTLED_MS);
+  const reasons = cluster
+    .log("alpha", since)
+    .flatMap(({ msg }) => /is suspected: ([^,]*)/.exec(msg)?.[1] ?? []);
+  assert.deepEqual(new Set(reasons), new Set(["its daemon has restarted"]), cluster.logTails());
+});
+
 test("H5: a node that returns from a reload later than `suspectAfter` is not switched off", async () => {
   const stall = join(cluster.lab.disk("beta"), "stall");
   writeFileSync(stall, `${cluster.timing.suspectAfter + 100}`);

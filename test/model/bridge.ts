@@ -117,6 +117,7 @@ export class Bridge {
       counted: null,
       unproven: null,
       unprovenAt: 0,
+      restartedAt: Number.NEGATIVE_INFINITY,
       echo: null,
       echoable: node.echoable.map(({ session, ago }) => ({ session: idOf(session), at: -ago })),
       echoableBefore: liveness.startedAt,
