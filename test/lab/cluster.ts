@@ -448,7 +448,9 @@ export class Cluster {
     process.kill(before, "SIGUSR2");
     await until(`the daemon of ${node} to hand over`, 60_000, 20, () =>
       existsSync(`/proc/${before}`) || this.#pid(node) === null ? null : true,
-    );
+    ).catch((error: Error) => {
+      throw new Error(`${error.message}\n${this.logTails()}`);
+    });
   }
 
   /** Runs a `leasehold` command on `via` and returns its output. Throws if it is refused. */
