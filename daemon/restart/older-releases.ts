@@ -208,9 +208,10 @@ function needsVote({ node, members }: StatusReply): boolean {
   return 2 * voters.filter(({ name, alive }) => alive && name !== node).length <= voters.length;
 }
 
-/** Whether a holder of a pair serves on without its peer, in jeopardy. */
-const servesOn = ({ pair }: StatusReply, { groups }: ClusterDocument): boolean =>
+/** Whether every possible holder serves on without its peer, in jeopardy. Only the voters of a pair can. */
+const servesOn = ({ pair }: StatusReply, { groups, nodes }: ClusterDocument): boolean =>
   pair?.gate === true &&
+  nodes.every(({ voter }) => voter) &&
   groups.every(({ accepts }) => accepts.every((kind) => kind === "never-held" || HARD_PROOFS.includes(kind)));
 
 /** This node's file may be outdated. */

@@ -4,7 +4,7 @@
  */
 import type { Configuration, Millis, NodeId } from "../../consensus/core/types.ts";
 import { servesOn } from "../../consensus/jeopardy.ts";
-import { currentSession, maintainedBy } from "../../consensus/ledger/query.ts";
+import { currentSession, maintainedBy, nodeSpecOf } from "../../consensus/ledger/query.ts";
 import { continuesStore } from "../../consensus/ledger/stores.ts";
 import type {
   AppLease,
@@ -171,18 +171,20 @@ export function hasMajorityWithout({ ledger, self, configurations, alive }: Vote
   return configurations.every((configuration) => byMajority(configuration, echoes));
 }
 
-/**
- * The other nodes' groups whose leases need this node's echoes. One of a pair serves on without its peer if a takeover
- * would have to switch it off (jeopardy).
- */
+/** One of a pair serves `holder`'s groups without its peer if a takeover would have to switch it off (jeopardy). */
+const servesAlone = ({ ledger, isArbitrated }: RestartFacts, node: NodeId, holder: SessionId): boolean =>
+  isArbitrated &&
+  nodeSpecOf(ledger, node)?.voter === true &&
+  servesOn(ledger, holder, 0, { ok: true, why: "" }, 0);
+
+/** The other nodes' groups whose leases need this node's echoes. */
 export function dependentOn(facts: RestartFacts): GroupName[] {
-  const { ledger, self, isArbitrated } = facts;
+  const { ledger, self } = facts;
   if (hasMajorityWithout(facts)) return [];
   const independent = new Map<NodeId, boolean>([[self, true]]);
   return [...ledger.leases.values()].flatMap(({ group, state, holder }) => {
     if (state !== "held" || holder === null) return [];
-    if (!independent.has(holder.node))
-      independent.set(holder.node, isArbitrated && servesOn(ledger, holder, 0, { ok: true, why: "" }, 0));
+    if (!independent.has(holder.node)) independent.set(holder.node, servesAlone(facts, holder.node, holder));
     return independent.get(holder.node) ? [] : [group];
   });
 }
@@ -193,7 +195,7 @@ function destinationOf(
   context: PlaceContext,
   needsVote: boolean,
 ): { readonly to: NodeId } | { readonly why: string } {
-  const { ledger, self, stayed, isArbitrated } = facts;
+  const { ledger, self, stayed } = facts;
   const { group } = lease;
   const failure = stayed.get(group);
   if (failure !== undefined) return { why: failure };
@@ -202,8 +204,8 @@ function destinationOf(
   if (lease.report?.failing === true) return { why: "it fails its check" };
   const to = bestSuccessor(ledger, lease, context)?.node;
   if (to === undefined || lease.failures.has(to)) return { why: whyNowhere(facts, lease) };
-  const servesAlone = isArbitrated && servesOn(ledger, lease.holder!, 0, { ok: true, why: "" }, 0);
-  if (needsVote && !servesAlone) return { why: `${to} has no majority without ${self}` };
+  if (needsVote && !servesAlone(facts, to, lease.holder!))
+    return { why: `${to} has no majority without ${self}` };
   return { to };
 }
 

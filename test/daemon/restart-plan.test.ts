@@ -291,3 +291,17 @@ test("H3: no group moves to a node that is heard, but does not answer over its s
     /cannot move \(beta does not answer on the peer port, gamma/,
   );
 });
+
+test("H3: a holder that does not vote has no jeopardy, and needs both voters of a pair", () => {
+  const base = document({
+    groups: groups.map((group) => ({ ...group, accepts: ["released", "fenced"] as const })),
+  });
+  const { world, facts } = scene("gamma", base);
+  world.ledger.document = {
+    ...base,
+    nodes: base.nodes.map((node) => ({ ...node, voter: node.name !== gamma })),
+  };
+  const pair = { configurations: voters(alpha, beta), isArbitrated: true };
+  assert.deepEqual(planRestart(facts(TIGHT, pair)).dependent, [db]);
+  assert.deepEqual(planRestart(facts(TIGHT, { ...pair, answering: [gamma] })).moves, []);
+});
