@@ -217,7 +217,7 @@ test("T4: a program paused past the end of its lease sees the loss at once", asy
   const view = new FixedView();
   const { socket } = await serve(view);
   const own = connectLeases({ endpoints: [`unix:${socket}`] });
-  const ttl = 1000;
+  const ttl = 2000; // as the view grants at a renewal, which a slow acquire makes
   const questions: ((lease: Lease) => boolean)[] = [
     (lease) => !lease.held,
     (lease) => lease.remaining() === 0,
