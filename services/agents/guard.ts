@@ -175,6 +175,7 @@ export async function startGuard(
   }
   child.unref();
   let asked = false;
+  let isSpared = false;
   let ended: { readonly why: string; readonly atDeadline: boolean } | null = null;
   let listener: ((why: string, atDeadline: boolean) => void) | null = null;
   const gone = new Promise<void>((resolve) => {
@@ -203,7 +204,8 @@ export async function startGuard(
       child.stdin.write(`${next}\n`);
     },
     letStop() {
-      if (!child.stdin.destroyed) child.stdin.write(`${LET_STOP}\n`);
+      if (!isSpared && !child.stdin.destroyed) child.stdin.write(`${LET_STOP}\n`);
+      isSpared = true;
     },
     end() {
       asked = true;

@@ -4,6 +4,8 @@ import { join } from "node:path";
 export interface UnitState {
   /** active, inactive, failed, activating, deactivating, ... */
   readonly active: string;
+  /** It is active without a process (RemainAfterExit=). */
+  readonly exited: boolean;
   readonly result: string;
   /** Its Type=. */
   readonly type: string;
@@ -40,6 +42,7 @@ export interface UnitState {
 export const PROPERTIES = [
   "Id",
   "ActiveState",
+  "SubState",
   "Result",
   "Type",
   "RefuseManualStop",
@@ -110,6 +113,7 @@ export function stateOf(
   const place = `${slicePath(value("Slice") || "system.slice")}/${folderOf(value("Id") || unit)}`;
   return {
     active: value("ActiveState"),
+    exited: value("SubState") === "exited",
     result: value("Result"),
     type: value("Type"),
     file: value("UnitFileState"),

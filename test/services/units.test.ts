@@ -482,7 +482,7 @@ test("a unit that is active without a process is ours, is adopted, and is stoppe
   await first.ask("start", once);
   assert.deepEqual((await first.ask("findings", once)).value, ["ours"]);
   first.process.kill("SIGKILL");
-  await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+  await machine.tryRun(["pkill", "-KILL", "-f", "unitdriver"]);
   const second = newDriver();
   assert.deepEqual((await second.ask("running")).value, ["group.unit"]);
   assert.equal((await second.ask("start", { ...once, adopt: true, deadline: 3000 })).ok, true);
@@ -727,4 +727,25 @@ test("an orderly stop goes on although start jobs replace its job again and agai
   });
   assert.equal((await stopped).ok, true);
   assert.deepEqual(driver.troubles, []);
+});
+
+test("a unit without a process that is adopted during its reload gets its ExecStop= at the deadline", async () => {
+  await machine.write(
+    "/etc/systemd/system/export.service",
+    "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\nExecReload=/bin/sleep 5\n" +
+      "ExecStop=/bin/sh -c 'sleep 0.3; : > /run/unexported'\n",
+  );
+  await newDriver().ask("start", { unit: "export.service" });
+  await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+  const next = newDriver();
+  await next.up;
+  const reloaded = machine.run(["systemctl", "reload", "export.service"]);
+  await until(
+    "its reload",
+    async () => (await machine.tryRun(["pgrep", "-xf", "/bin/sleep 5"])).status === 0,
+  );
+  await next.ask("start", { unit: "export.service", adopt: true, deadline: 8000, renewed: true });
+  await reloaded;
+  await next.ask("extend", { deadline: 8000 }); // and never again
+  await until("its stop", async () => (await machine.tryRun(["test", "-e", "/run/unexported"])).status === 0);
 });

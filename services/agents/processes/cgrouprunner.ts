@@ -225,6 +225,8 @@ export class CgroupRunner implements ServiceRunner {
     const running = (state: UnitState): void => {
       if (!covers(service, state))
         void this.#queues.inTurn(name, () => this.#follow(spec, granted, service, state));
+      // A command of it may have run when this watch began.
+      else if (state.exited && !isPopulated(this.#places.cgroups(name))) service.guard.letStop();
     };
     service.unwatch.push(
       watchUnit(this.#places.cgroups(name), { ...spec, isDown: service.isDown }, { changed, running }),
