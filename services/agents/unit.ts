@@ -121,9 +121,11 @@ export async function stopUnit(unit: string, timeout: Millis): Promise<void> {
     if (state === null || state.refusesStop) throw new LeaseholdError("service", failure);
     const pending = [state, ...state.parts.values()].filter((each) => !isOver(each));
     if (pending.length === 0) return;
-    const ends = pending.map(({ active, stoppedAt }) =>
-      active === "deactivating" ? stoppedAt + timeout : end,
-    );
+    const ends = pending.map(({ active, startedAt, stoppedAt }) => {
+      if (active !== "deactivating") return end;
+      // systemd notes no time for the stop of a unit that was still starting.
+      return stoppedAt > startedAt ? stoppedAt + timeout : overdueAt;
+    });
     until = Math.min(Math.max(...ends), end);
     if (until <= monotonicNow())
       throw new LeaseholdError("service", `it has not stopped within ${timeout} ms (${failure})`);

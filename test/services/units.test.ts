@@ -709,25 +709,36 @@ test("a unit that is stopped by hand and started in another slice is told to be 
   await until("its return", () => driver.returns === 1);
 });
 
-test("an orderly stop goes on although start jobs replace its job again and again", async () => {
-  await machine.write(
-    "/etc/systemd/system/wanted.service",
-    "[Service]\nExecStart=/bin/sleep 1000\nExecStop=/bin/sh -c ': > /run/ending; sleep 4; : > /run/ended'\n",
-  );
-  const has = async (file: string): Promise<boolean> =>
-    (await machine.tryRun(["test", "-e", file])).status === 0;
-  const driver = newDriver();
-  await driver.ask("start", { unit: "wanted.service" });
-  const stopped = driver.ask("stop", { timeout: 60_000 });
-  await until("its stop", () => has("/run/ending"));
-  await until("its end", async () => {
-    await machine.tryRun(["systemctl", "start", "--no-block", "wanted.service"]);
-    await wait(300);
-    return driver.troubles.length > 0 || (await has("/run/ended"));
+for (const isStarting of [false, true])
+  test(`the stop of ${isStarting ? "a starting" : "an active"} unit outlives start jobs that replace it`, async () => {
+    const script = `trap ': > /run/ending; sleep 4; : > /run/ended; exit 0' TERM
+      [ -e /run/unready ] || systemd-notify --ready; sleep 1000 & wait`;
+    await machine.write("/run/wanted.sh", script);
+    await machine.write(
+      "/etc/systemd/system/wanted.service",
+      "[Service]\nType=notify\nNotifyAccess=all\nKillMode=mixed\nExecStart=/bin/sh /run/wanted.sh\n",
+    );
+    const has = async (file: string): Promise<boolean> =>
+      (await machine.tryRun(["test", "-e", file])).status === 0;
+    await machine.run(["rm", "-f", "/run/ending", "/run/ended"]);
+    const driver = newDriver();
+    await driver.ask("start", { unit: "wanted.service" });
+    if (isStarting) {
+      await machine.run(["sh", "-c", ": > /run/unready; systemctl restart --no-block wanted"]);
+      await until("its first stop", () => has("/run/ended"));
+      await machine.run(["rm", "/run/ending", "/run/ended"]);
+      await wait(10_000); // so that the stop before is a whole timeout ago
+    }
+    const stopped = driver.ask("stop", { timeout: 10_000 });
+    await until("its stop", () => has("/run/ending"));
+    await until("its end", async () => {
+      await machine.tryRun(["systemctl", "start", "--no-block", "wanted.service"]);
+      await wait(300);
+      return driver.troubles.length > 0 || (await has("/run/ended"));
+    });
+    assert.equal((await stopped).ok, true);
+    assert.deepEqual(driver.troubles, []);
   });
-  assert.equal((await stopped).ok, true);
-  assert.deepEqual(driver.troubles, []);
-});
 
 test("a unit without a process that is adopted during its reload gets its ExecStop= at the deadline", async () => {
   await machine.write(
