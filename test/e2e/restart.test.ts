@@ -135,7 +135,7 @@ for (const [mistake, path, change, reason] of [
     assert.equal(cluster.pid("alpha"), pid);
   });
 
-story("H3: behind a firewall that admits only established connections, a reload waits", async () => {
+story("H3: behind a firewall that admits only established connections, a reload is refused", async () => {
   const nft = (input: string) =>
     run(inside(cluster.lab.node("alpha").namespace, ["nft", "-f", "-"]), { input });
   const refusedByBeta = async () => {
@@ -150,7 +150,7 @@ story("H3: behind a firewall that admits only established connections, a reload 
   const { text } = await reloadAndRead(cluster, "alpha").finally(() => nft("delete table inet strict"));
   assert.match(
     text,
-    /waits for an operator: new connections .* blocked from beta to alpha, from gamma to alpha/,
+    /keeps running: web would be orphaned, because new connections .* blocked from beta to alpha, from gamma to alpha/,
   );
   assert.deepEqual(await refusedByBeta(), refused, "the trial connections count as no intrusion");
 });
