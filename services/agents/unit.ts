@@ -117,7 +117,7 @@ export async function stopUnit(unit: string, timeout: Millis): Promise<void> {
     const failure = await heldBack.during(verb, all, order).then(() => null, messageOf);
     if (failure === null) return;
     // The unit decides, not the job. A busy systemd begins the stop late, and a client's start job replaces it.
-    const state = await unitState(unit).catch(() => null);
+    const state = await stateWithin(unit, end - monotonicNow()).catch(() => null);
     if (state === null || state.refusesStop) throw new LeaseholdError("service", failure);
     const pending = [state, ...state.parts.values()].filter((each) => !isOver(each));
     if (pending.length === 0) return;

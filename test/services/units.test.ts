@@ -760,3 +760,21 @@ test("a unit without a process that is adopted during its reload gets its ExecSt
   await next.ask("extend", { deadline: 8000 }); // and never again
   await until("its stop", async () => (await machine.tryRun(["test", "-e", "/run/unexported"])).status === 0);
 });
+
+test("a stop also waits for a systemd that falls silent after the order", async () => {
+  await machine.run(["mkdir", "-p", "/run/silent"]);
+  // The first order fails, and so does the question after it.
+  const silent = `#!/bin/sh
+if [ "$1" = stop ] && mkdir /run/silent/order 2>/dev/null; then exit 1; fi
+if [ "$1" = show ] && [ -e /run/silent/order ] && mkdir /run/silent/question 2>/dev/null; then exit 1; fi
+exec /usr/bin/systemctl "$@"
+`;
+  const driver = newDriver();
+  await driver.ask("start", { unit: "demo.service" });
+  await machine.write("/usr/local/bin/systemctl", silent);
+  await machine.run(["chmod", "755", "/usr/local/bin/systemctl"]);
+  await driver.ask("stop", { timeout: 30_000 });
+  await machine.run(["rm", "/usr/local/bin/systemctl"]);
+  await machine.run(["rmdir", "/run/silent/question"]);
+  assert.deepEqual(driver.troubles, []);
+});
