@@ -778,3 +778,22 @@ exec /usr/bin/systemctl "$@"
   await machine.run(["rmdir", "/run/silent/question"]);
   assert.deepEqual(driver.troubles, []);
 });
+
+for (const isNext of [false, true])
+  test(`${isNext ? "the next" : "a"} daemon's kill lets the ExecStop= of a unit without a process finish`, async () => {
+    await machine.write(
+      "/etc/systemd/system/target.service",
+      "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/rm -f /run/closing /run/closed\n" +
+        "ExecStop=/bin/sh -c ': > /run/closing; sleep 2; : > /run/closed'\n",
+    );
+    const has = async (file: string): Promise<boolean> =>
+      (await machine.tryRun(["test", "-e", file])).status === 0;
+    const first = newDriver();
+    await first.ask("start", { unit: "target.service", deadline: 3000, renewed: true });
+    const killer = isNext ? newDriver() : first;
+    await killer.up;
+    await first.ask("extend", { deadline: 1000 }); // and never again
+    await until("the guard's stop", () => has("/run/closing"));
+    assert.equal((await killer.ask("kill")).ok, true);
+    assert.equal(await has("/run/closed"), true);
+  });

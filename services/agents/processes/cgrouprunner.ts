@@ -219,18 +219,29 @@ export class CgroupRunner implements ServiceRunner {
 
   #watchUnit(spec: UnitSpec, granted: Millis, service: RunningService): void {
     const { name } = spec;
-    if (!isPopulated(this.#places.cgroups(name))) service.guard.letStop();
+    if (!isPopulated(this.#places.cgroups(name))) this.#letStop(name, service);
     for (const unwatch of service.unwatch.splice(0)) unwatch();
     const changed = (why: string | null): void => this.#unitChanged(name, service, why);
     const running = (state: UnitState): void => {
       if (!covers(service, state))
         void this.#queues.inTurn(name, () => this.#follow(spec, granted, service, state));
       // A command of it may have run when this watch began.
-      else if (state.exited && !isPopulated(this.#places.cgroups(name))) service.guard.letStop();
+      else if (state.exited && !isPopulated(this.#places.cgroups(name))) this.#letStop(name, service);
+      else if (state.active === "active") rmSync(this.#places.files(name).exited, { force: true });
     };
     service.unwatch.push(
       watchUnit(this.#places.cgroups(name), { ...spec, isDown: service.isDown }, { changed, running }),
     );
+  }
+
+  #letStop(name: string, service: RunningService): void {
+    service.guard.letStop();
+    const { exited } = this.#places.files(name);
+    try {
+      if (!existsSync(exited)) writeFileSync(exited, "", { mode: 0o600 });
+    } catch (error) {
+      this.#options.onTrouble(name, `a kill would not wait for its ExecStop=: ${messageOf(error)}`);
+    }
   }
 
   /** Guards a unit that an operator or an upgrade has restarted in another slice, or given another part (G8). */
@@ -319,8 +330,14 @@ export class CgroupRunner implements ServiceRunner {
   async kill(name: string): Promise<void> {
     this.#extended.delete(name);
     this.#retire(name);
-    killAll(this.#places.cgroups(name)); // at once, also while a start or an orderly stop is under way
-    await this.#queues.inTurn(name, () => this.#end(name));
+    // All that runs of a unit without a process is its stop command, perhaps at its guard's order (G8).
+    const spared = existsSync(this.#places.files(name).exited) ? this.#places.unitOf(name) : undefined;
+    // At once, also while a start or an orderly stop is under way.
+    if (spared === undefined) killAll(this.#places.cgroups(name));
+    await this.#queues.inTurn(name, async () => {
+      if (spared !== undefined) await this.#stopInOrder(name, spared.unit, KILL_MS);
+      await this.#end(name);
+    });
   }
 
   running(): Promise<string[]> {
