@@ -61,6 +61,8 @@ export function watchUnit(
     const state = (await poll([unit]).catch(() => null))?.get(unit);
     asking = false;
     if (state !== undefined && !stopped) {
+      // In a restart, the unit's job waits for its own parts, and systemd's timeouts bound those.
+      if ([...state.parts.values()].some(isChanging)) waitingSince = null;
       // The upgrade of a package stops the parts for a moment, and must not find them started.
       const isHollow = hasLostItsParts(state) && !isPopulated(cgroups);
       const why =
@@ -86,6 +88,8 @@ export function watchUnit(
     stop();
   };
 }
+
+const isChanging = ({ active }: UnitState): boolean => active === "activating" || active === "deactivating";
 
 /** The types by which a server says that it is ready. A part of another type may do some work and exit. */
 const SERVERS = ["forking", "notify", "notify-reload", "dbus"];
