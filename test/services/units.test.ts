@@ -762,11 +762,11 @@ test("a unit without a process that is adopted during its reload gets its ExecSt
 });
 
 test("a stop also waits for a systemd that falls silent after the order", async () => {
-  await machine.run(["mkdir", "-p", "/run/silent"]);
+  await machine.run(["mkdir", "-p", "/run/mute"]);
   // The first order fails, and so does the question after it.
   const silent = `#!/bin/sh
-if [ "$1" = stop ] && mkdir /run/silent/order 2>/dev/null; then exit 1; fi
-if [ "$1" = show ] && [ -e /run/silent/order ] && mkdir /run/silent/question 2>/dev/null; then exit 1; fi
+if [ "$1" = stop ] && mkdir /run/mute/order 2>/dev/null; then exit 1; fi
+if [ "$1" = show ] && [ -e /run/mute/order ] && mkdir /run/mute/question 2>/dev/null; then exit 1; fi
 exec /usr/bin/systemctl "$@"
 `;
   const driver = newDriver();
@@ -775,7 +775,7 @@ exec /usr/bin/systemctl "$@"
   await machine.run(["chmod", "755", "/usr/local/bin/systemctl"]);
   await driver.ask("stop", { timeout: 30_000 });
   await machine.run(["rm", "/usr/local/bin/systemctl"]);
-  await machine.run(["rmdir", "/run/silent/question"]);
+  await machine.run(["rmdir", "/run/mute/question"]);
   assert.deepEqual(driver.troubles, []);
 });
 
