@@ -62,7 +62,7 @@ export function watchUnit(
     asking = false;
     if (state !== undefined && !stopped) {
       // In a restart, the unit's job waits for its own parts, and systemd's timeouts bound those.
-      if ([...state.parts.values()].some(isChanging)) waitingSince = null;
+      if ([...state.parts.values()].some(isUp)) waitingSince = null;
       // The upgrade of a package stops the parts for a moment, and must not find them started.
       const isHollow = hasLostItsParts(state) && !isPopulated(cgroups);
       const why =
@@ -89,7 +89,7 @@ export function watchUnit(
   };
 }
 
-const isChanging = ({ active }: UnitState): boolean => active === "activating" || active === "deactivating";
+const isUp = (part: UnitState): boolean => runs(part) || part.active === "deactivating";
 
 /** The types by which a server says that it is ready. A part of another type may do some work and exit. */
 const SERVERS = ["forking", "notify", "notify-reload", "dbus"];

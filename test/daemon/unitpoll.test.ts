@@ -69,7 +69,9 @@ test("a unit whose parts were all stopped is down after `startTimeout`, and not 
 test("a restart that waits for the unit's own part is no failure, however long that takes", async (t) => {
   const restarting = (active: string) =>
     ({ active: "inactive", result: "success", busy: true, parts: new Map([["db", { active }]]) }) as never;
-  const patient = ["deactivating", "activating"].map((active) => watchWaiting(t, 1, 300, restarting(active)));
+  const patient = ["active", "deactivating", "activating"].map((active) =>
+    watchWaiting(t, 1, 300, restarting(active)),
+  );
   await until("many answers", 30_000, 20, () =>
     patient.every(({ questions }) => questions.length > 8) ? true : null,
   );
