@@ -163,6 +163,8 @@ export function receiveAppendResponse(
 export function forgetPeer(core: Core, leading: Leading, peer: NodeId): void {
   const known = leading.peers.get(peer);
   if (known === undefined) return;
+  // A restarted voter is uncertified for a moment. It keeps its time to answer, or a needed one would end this term.
+  if (known.certified) leading.patientFrom = Math.max(leading.patientFrom, known.contactAt);
   const fresh = newProgress(peer, core.log.lastIndex, leading.round + 1, core.now);
   fresh.certified = false;
   fresh.leaving = known.leaving;

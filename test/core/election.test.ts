@@ -400,6 +400,19 @@ test("Raft rule 48: a leader whose tick is late hears its followers before it do
   assert.deepEqual(cluster.roles(), { a: "leader", b: "follower", c: "follower" });
 });
 
+test("H7: a leader waits an election timeout for a needed voter that has lost its certification", () => {
+  const cluster = new Cluster("a b c");
+  cluster.elect("a");
+  cluster.crash("c");
+  cluster.run(1000);
+  cluster.crash("b");
+  cluster.step("a", { type: "forget", peer: nodeId("b") });
+  cluster.run(2 * TICK);
+  assert.equal(cluster.core("a").role, "leader");
+  cluster.run(OPTIONS.electionTimeoutMax);
+  assert.notEqual(cluster.core("a").role, "leader");
+});
+
 test("the survivors of a dead leader do not split the vote, and are quick", (t) => {
   let secondTerms = 0;
   let slowest = 0;
