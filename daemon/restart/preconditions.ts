@@ -19,11 +19,12 @@ const FREE_BYTES_MIN = 256 * 1024;
  */
 export async function checkRoom({ data, runtime }: Pick<NodeFile, "data" | "runtime">): Promise<void> {
   const database = join(data, "store", "db");
-  const logs =
-    identify(database) === null ? [] : readdirSync(database).filter((name) => name.endsWith(".log"));
-  const logBytes = logs.reduce((sum, name) => sum + (identify(join(database, name))?.size ?? 0), 0);
+  // About every fourth opening also rewrites the tables beside the old ones.
+  const names = identify(database) === null ? [] : readdirSync(database);
+  const copied = names.filter((name) => name.endsWith(".log") || name.endsWith(".ldb"));
+  const storeBytes = copied.reduce((sum, name) => sum + (identify(join(database, name))?.size ?? 0), 0);
   for (const [folder, needed] of [
-    [data, logBytes + FREE_BYTES_MIN],
+    [data, storeBytes + FREE_BYTES_MIN],
     [runtime, FREE_BYTES_MIN],
   ] as const) {
     // Some file systems count neither blocks nor files.

@@ -25,3 +25,18 @@ test("ext4 counts blocks as free that not even root gets, and others that only r
   spawnSync("dd", ["if=/dev/zero", `of=${join(data, "of-root")}`, "bs=4096"]);
   await assert.rejects(checkRoom({ data, runtime }), /is full; make room/);
 });
+
+test("the store needs room to rewrite its tables", async (t) => {
+  const data = mkdtempSync(join(tmpdir(), "leasehold-room-"));
+  execFileSync("mount", ["-t", "tmpfs", "-o", "size=4m", "room", data]);
+  t.after(() => {
+    spawnSync("umount", [data]);
+    rmSync(data, { recursive: true });
+  });
+  const database = join(data, "store", "db");
+  mkdirSync(database, { recursive: true });
+  writeFileSync(join(database, "000005.ldb"), Buffer.alloc(1 << 20));
+  await checkRoom({ data, runtime: data });
+  writeFileSync(join(database, "000006.ldb"), Buffer.alloc(2 << 20));
+  await assert.rejects(checkRoom({ data, runtime: data }), /is full; make room/);
+});
