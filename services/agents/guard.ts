@@ -20,8 +20,6 @@ export const PERL_CLOCK = `sub clock {
   my ($seconds, $nanoseconds) = unpack('l!l!', $time);
   return $seconds * 100 + $nanoseconds / 1e7;
 }`;
-/** How long a unit without processes may take for its own stop after the deadline, centiseconds. */
-const STOPPING_CS = 500;
 
 /**
  * Perl is part of every Debian, needs 2 MB, and its select uses the monotonic timer. Bash's `read -t` uses
@@ -54,7 +52,7 @@ put("$home/cgroup.procs", "0\\n") or exit 4;
 put('/proc/self/oom_score_adj', "-1000\\n");
 eval { setpriority(0, 0, -20) };
 syswrite(STDOUT, clock() . "\\n");
-my ($input, $open, $late, $spared) = ('', 1, 0, 0);
+my ($input, $open, $late, %spared) = ('', 1, 0);
 while (1) {
   my $left = $deadline - clock();
   $late = 0 if $left > 0;
@@ -69,7 +67,7 @@ while (1) {
     while ($input =~ s/^([^\\n]*)\\n//) {
       my $line = $1;
       $deadline = $line if $line =~ /^\\d{1,12}$/ && $line > $deadline;
-      $spared = 1 if $line eq '${LET_STOP}';
+      %spared = map { ($cgroup, @parts)[$_] => 1 } $line =~ /\\d+/g if $line =~ /^${LET_STOP}/;
     }
   } elsif ($left <= 0) {
     last;
@@ -77,7 +75,7 @@ while (1) {
 }
 unlink($permit);
 # A unit that was restarted in another slice just now has its processes where only systemd finds them.
-my $elsewhere = !$spared && !populated();
+my $elsewhere = !$spared{$cgroup} && !populated();
 # The cgroup may be empty between two processes of a unit, so systemd must stop the unit too.
 sub stop {
   my $pid = fork();
@@ -88,14 +86,13 @@ sub stop {
   exit 1;
 }
 my ($stop, $tries) = ($unit eq '' ? 0 : stop(), 0);
-# A unit without processes ends only by its stop command, which gets a short time to run.
-my $killing = clock() + ($spared && !populated() ? ${STOPPING_CS} : 0);
 while (1) {
-  if (populated() && clock() >= $killing) {
-    for (populated()) {
+  if (my @left = populated()) {
+    # A unit without a process ends only by its stop command, and systemd's timeout bounds that.
+    for (grep { !$spared{$_} } @left) {
       put("$_/cgroup.kill", "1\\n") or kill('KILL', processes($_));
     }
-  } elsif (!populated()) {
+  } else {
     # 5: there is no such unit any more.
     if (!$stop) { last } elsif (waitpid($stop, 1) != 0) {
       last if $? == 0 || $? >> 8 == 5 || $tries++ > 100;
@@ -123,8 +120,8 @@ export const guardDeadline = (deadline: Millis): number => Math.max(0, Math.floo
 export interface ServiceGuard {
   /** Let it kill no earlier than `deadline`, boot-time clock. Only later deadlines count. Never blocks. */
   extend(deadline: Millis): void;
-  /** Declares the unit active without a process, so that its ExecStop= may run at the deadline. */
-  letStop(): void;
+  /** Names all cgroups whose units are active without a process. Their ExecStop= may outlast the deadline. */
+  letStop(cgroups: readonly string[]): void;
   /** Ends it without killing anything, once the cgroup is empty or another guard holds it. */
   end(): Promise<void>;
   /** Calls back once if the guard exits by itself: after the deadline, or because it was killed. */
@@ -175,7 +172,7 @@ export async function startGuard(
   }
   child.unref();
   let asked = false;
-  let isSpared = false;
+  let spared = "";
   let ended: { readonly why: string; readonly atDeadline: boolean } | null = null;
   let listener: ((why: string, atDeadline: boolean) => void) | null = null;
   const gone = new Promise<void>((resolve) => {
@@ -203,9 +200,10 @@ export async function startGuard(
       sent = next;
       child.stdin.write(`${next}\n`);
     },
-    letStop() {
-      if (!isSpared && !child.stdin.destroyed) child.stdin.write(`${LET_STOP}\n`);
-      isSpared = true;
+    letStop(cgroups) {
+      const positions = [cgroup, ...parts].flatMap((each, i) => (cgroups.includes(each) ? i : [])).join(" ");
+      if (positions !== spared && !child.stdin.destroyed) child.stdin.write(`${LET_STOP} ${positions}\n`);
+      spared = positions;
     },
     end() {
       asked = true;

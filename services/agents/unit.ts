@@ -77,12 +77,12 @@ export async function reloadSystemd(): Promise<void> {
 }
 
 /** Resolves once the unit is active. Throws LeaseholdError "service" with systemd's message. */
-export async function startUnit(unit: string, timeout: Millis): Promise<void> {
+export async function startUnit(unit: string, timeout: Millis): Promise<UnitState> {
   await systemctl(["reset-failed", "--", unit]).catch(() => {}); // it had not failed
   await heldBack.during("start", [unit], systemctl(["start", "--", unit], timeout));
   const state = await unitState(unit);
   const why = whyEnded(state);
-  if (state.active === "active" && why === null) return;
+  if (state.active === "active" && why === null) return state;
   throw new LeaseholdError(
     "service",
     `the unit ${unit} was started and ${why ?? `is ${state.active}`}; see: journalctl -u ${unit}`,
@@ -133,7 +133,7 @@ export async function stopUnit(unit: string, timeout: Millis): Promise<void> {
 }
 
 /** systemd answers nothing while it reloads, which its generators can draw out. */
-async function stateWithin(unit: string, patience: Millis): Promise<UnitState> {
+export async function stateWithin(unit: string, patience: Millis): Promise<UnitState> {
   for (const end = monotonicNow() + patience; ; await sleep(POLL_PAUSE_MS)) {
     try {
       return await unitState(unit);

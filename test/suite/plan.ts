@@ -82,7 +82,7 @@ const LONG = {
     "e2e/",
     "network/macrules.test.ts",
     "services/resources.test.ts",
-    "services/units.test.ts",
+    "services/units/",
   ],
   /** With root, one at a time, because another lab would disturb them. */
   longAlone: ["chaos/chaos.test.ts", "edges/", "untrusted/siege.test.ts", "upgrade/"],

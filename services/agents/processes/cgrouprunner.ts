@@ -15,6 +15,7 @@ import { isAlive, type MainProcess, recallMain } from "../exec.ts";
 import { forbidStart, marksOf, permitStart } from "../files.ts";
 import { endOtherGuards, type ServiceGuard, startGuard } from "../guard.ts";
 import type { Output, ServiceOutputs } from "../output.ts";
+import { processlessIn, recallProcessless, recordProcessless, verifyStops } from "../processless.ts";
 import { type Reservation, Reservations } from "../reserved.ts";
 import { ownTurn, Queues } from "../spawnqueue.ts";
 import { foreignUnit, runs, startUnit, stopUnit, type UnitState, unitState, whyEnded } from "../unit.ts";
@@ -162,6 +163,7 @@ export class CgroupRunner implements ServiceRunner {
 
   #relyOnGuard(name: string, service: RunningService, granted: Millis): void {
     service.guard.extend(this.#latest(name, granted));
+    service.guard.letStop(this.#places.spared(name));
     service.guard.onEnd((why, atDeadline) => this.#guardEnded(name, service, why, atDeadline));
   }
 
@@ -194,7 +196,7 @@ export class CgroupRunner implements ServiceRunner {
 
   async #runUnit(spec: UnitSpec, granted: Millis, service: RunningService, adopted: boolean): Promise<void> {
     const { name, unit } = spec;
-    const { starting } = this.#places.files(name);
+    const { starting, processless } = this.#places.files(name);
     // A start job outlives the daemon that asked for it. Later members must wait for its end, and a second start does.
     if (!adopted || existsSync(starting)) {
       const deadline = this.#latest(name, granted);
@@ -205,40 +207,42 @@ export class CgroupRunner implements ServiceRunner {
       await reopen(service.triggers ?? []).catch(() => {}); // the unit's own start tells whether it needs them
       writeFileSync(starting, "", { mode: 0o600 });
       const timeoutAt = this.#options.now() + spec.startTimeout;
-      await startUnit(unit, spec.startTimeout).catch(async (error: unknown) => {
+      const state = await startUnit(unit, spec.startTimeout).catch(async (error: unknown) => {
         // A stop or a shutdown may have cancelled the job. What has come up by then ends in order.
         if (this.#options.now() < timeoutAt && !service.over)
           await this.#stopInOrder(name, unit, this.#reservations.stopTimeoutOf(unit) ?? KILL_MS);
         throw error;
       });
+      this.#letStop(name, service, processlessIn(unit, state, null));
       rmSync(starting, { force: true });
+    } else if (!existsSync(processless) && !isPopulated(this.#places.cgroups(name))) {
+      this.#letStop(name, service, [unit]); // 0.5.0 keeps no record
     }
     service.isDown = false;
     this.#watchUnit(spec, granted, service);
   }
 
   #watchUnit(spec: UnitSpec, granted: Millis, service: RunningService): void {
-    const { name } = spec;
-    if (!isPopulated(this.#places.cgroups(name))) this.#letStop(name, service);
+    const { name, unit } = spec;
     for (const unwatch of service.unwatch.splice(0)) unwatch();
     const changed = (why: string | null): void => this.#unitChanged(name, service, why);
     const running = (state: UnitState): void => {
       if (!covers(service, state))
         void this.#queues.inTurn(name, () => this.#follow(spec, granted, service, state));
-      // A command of it may have run when this watch began.
-      else if (state.exited && !isPopulated(this.#places.cgroups(name))) this.#letStop(name, service);
-      else if (state.active === "active") rmSync(this.#places.files(name).exited, { force: true });
+      else
+        this.#letStop(name, service, processlessIn(unit, state, recallProcessless(this.#places.files(name))));
     };
     service.unwatch.push(
       watchUnit(this.#places.cgroups(name), { ...spec, isDown: service.isDown }, { changed, running }),
     );
   }
 
-  #letStop(name: string, service: RunningService): void {
-    service.guard.letStop();
-    const { exited } = this.#places.files(name);
+  #letStop(name: string, service: RunningService, units: readonly string[]): void {
+    const files = this.#places.files(name);
     try {
-      if (!existsSync(exited)) writeFileSync(exited, "", { mode: 0o600 });
+      if (units.join() === recallProcessless(files).join()) return;
+      recordProcessless(files, units);
+      service.guard.letStop(this.#places.spared(name));
     } catch (error) {
       this.#options.onTrouble(name, `a kill would not wait for its ExecStop=: ${messageOf(error)}`);
     }
@@ -256,6 +260,7 @@ export class CgroupRunner implements ServiceRunner {
       await old.end();
       if (!service.over) this.#watchUnit(spec, granted, service);
     } catch (error) {
+      killAll(service.cgroups);
       this.#guardEnded(spec.name, service, `its new cgroup has no guard: ${messageOf(error)}`, false);
     }
   }
@@ -330,12 +335,13 @@ export class CgroupRunner implements ServiceRunner {
   async kill(name: string): Promise<void> {
     this.#extended.delete(name);
     this.#retire(name);
-    // All that runs of a unit without a process is its stop command, perhaps at its guard's order (G8).
-    const spared = existsSync(this.#places.files(name).exited) ? this.#places.unitOf(name) : undefined;
-    // At once, also while a start or an orderly stop is under way.
-    if (spared === undefined) killAll(this.#places.cgroups(name));
+    killAll(this.#places.unspared(name)); // at once, also while a start or an orderly stop is under way
     await this.#queues.inTurn(name, async () => {
-      if (spared !== undefined) await this.#stopInOrder(name, spared.unit, KILL_MS);
+      const unit = this.#places.unitOf(name)?.unit;
+      if (unit !== undefined && this.#places.spared(name).length > 0) {
+        await emptyCgroup(this.#places.unspared(name), KILL_MS);
+        await this.#stopInOrder(name, unit, this.#reservations.stopTimeoutOf(unit) ?? KILL_MS);
+      }
       await this.#end(name);
     });
   }
@@ -404,6 +410,7 @@ export class CgroupRunner implements ServiceRunner {
       // The cgroups are also empty between two processes of a unit, so systemd must confirm the stop.
       await stopUnit(place.unit, KILL_MS);
       await emptyCgroup(cgroups, KILL_MS);
+      await verifyStops(recallProcessless(this.#places.files(name)), KILL_MS);
     }
     await this.#services.get(name)?.guard.end();
     this.#services.delete(name);
@@ -414,7 +421,7 @@ export class CgroupRunner implements ServiceRunner {
   #guardEnded(name: string, service: RunningService, why: string, atDeadline: boolean): void {
     // Without its guard a service may outlive its lease; after a kill at the deadline this finds nothing.
     if (!service.over) forbidStart(this.#places.files(name)); // no permit without a guard (G9)
-    if (this.#services.get(name) === service) killAll(this.#places.cgroups(name));
+    if (this.#services.get(name) === service) killAll(this.#places.unspared(name));
     this.#ended(name, service, why, atDeadline);
   }
 

@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import { cgroupMount, isPopulated, removeCgroup } from "../cgroup.ts";
 import { forgetMain } from "../exec.ts";
 import { checkedName, filesOf, forbidStart, forgetStart, markBoot, type ServiceFiles } from "../files.ts";
+import { hasFailedStop, recallProcessless } from "../processless.ts";
 import { ownTurn } from "../spawnqueue.ts";
 import { type UnguardedProcess, unguardedOf } from "../unguarded.ts";
 import { runs, type UnitState, unitStates } from "../unit.ts";
@@ -84,22 +85,32 @@ export class ServicePlaces {
     const names = [...new Set([...commands, ...this.#unitCgroups.keys()])];
     const populated = names.filter((name) => isPopulated(this.cgroups(name)));
     const exited = await this.#exited(names.filter((name) => !populated.includes(name)));
-    for (const name of exited) if (this.#wereGuarded.delete(name)) this.#found.add(name);
-    const running = [...populated, ...exited];
+    for (const name of exited.active) if (this.#wereGuarded.delete(name)) this.#found.add(name);
+    const running = [...populated, ...exited.active, ...exited.unstopped];
     for (const name of this.#unguarded) if (!running.includes(name)) this.forget(name, this.unitOf(name));
     this.#unguarded.clear();
     return running;
   }
 
-  /** Units that are active without a process (RemainAfterExit=). If systemd does not answer, all units. */
-  async #exited(names: readonly string[]): Promise<string[]> {
-    const units = names.filter((name) => this.#unitCgroups.has(name));
-    if (units.length === 0) return [];
-    const states = await unitStates(units.map((name) => this.#unitCgroups.get(name)!.unit)).catch(() => null);
-    return units.filter((name) => {
-      const state = states?.get(this.#unitCgroups.get(name)?.unit ?? "");
-      return states === null || (state !== undefined && runs(state));
+  /** Units without a process that are active, or whose stop has failed. If systemd does not answer, all are active. */
+  async #exited(names: readonly string[]): Promise<{ active: string[]; unstopped: string[] }> {
+    const services = names.flatMap((name) => {
+      const unit = this.unitOf(name)?.unit;
+      return unit === undefined ? [] : { name, unit };
     });
+    const found = { active: [] as string[], unstopped: [] as string[] };
+    if (services.length === 0) return found;
+    const states = await unitStates(services.map(({ unit }) => unit)).catch(() => null);
+    for (const { name, unit } of services) {
+      const state = states?.get(unit);
+      const hasFailed = (each: string): boolean => {
+        const own = each === unit ? state : state?.parts.get(each);
+        return own !== undefined && hasFailedStop(own);
+      };
+      if (states === null || (state !== undefined && runs(state))) found.active.push(name);
+      else if (recallProcessless(this.files(name)).some(hasFailed)) found.unstopped.push(name);
+    }
+    return found;
   }
 
   units(): ReadonlySet<string> {
@@ -121,6 +132,19 @@ export class ServicePlaces {
     return place === undefined
       ? [join(this.home, checkedName(name))]
       : [place.cgroup, ...place.parts.map(({ cgroup }) => cgroup)];
+  }
+
+  /** The cgroups that hold nothing but the commands of units without a process. */
+  spared(name: string): string[] {
+    const place = this.#unitCgroups.get(name);
+    if (place === undefined) return [];
+    const units = recallProcessless(this.files(name));
+    return [place, ...place.parts].flatMap(({ unit, cgroup }) => (units.includes(unit) ? cgroup : []));
+  }
+
+  unspared(name: string): string[] {
+    const spared = this.spared(name);
+    return this.cgroups(name).filter((cgroup) => !spared.includes(cgroup));
   }
 
   files(name: string): ServiceFiles {

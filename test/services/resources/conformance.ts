@@ -1,4 +1,4 @@
-/** What the holder relies on, for every kind of service. Units need systemd and have `../units.test.ts`. */
+/** What the holder relies on, for every kind of service. Units need systemd and have `../units/`. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";

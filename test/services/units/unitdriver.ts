@@ -3,10 +3,10 @@
  * with its arguments; deadlines in ms from now) and prints what came of it.
  */
 import { createInterface } from "node:readline";
-import { bootNow } from "../../network/kernel/clock.ts";
-import { activatorsOf } from "../../services/agents/activators.ts";
-import { foreignUnit, unitState } from "../../services/agents/unit.ts";
-import { createRunner } from "../../services/runner.ts";
+import { bootNow } from "../../../network/kernel/clock.ts";
+import { activatorsOf } from "../../../services/agents/activators.ts";
+import { foreignUnit, unitState } from "../../../services/agents/unit.ts";
+import { createRunner } from "../../../services/runner.ts";
 
 const say = (line: object): void => {
   process.stdout.write(`${JSON.stringify(line)}\n`);

@@ -1,0 +1,97 @@
+/** Gives the test file that imports it a machine with systemd, and stand-ins for the daemon there. */
+import assert from "node:assert/strict";
+import type { ChildProcess } from "node:child_process";
+import { dirname, join } from "node:path";
+import { createInterface } from "node:readline";
+import { after, afterEach, before } from "node:test";
+import { setTimeout as wait } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
+import { bootSystemd, type SystemdMachine } from "../../lab/systemd.ts";
+
+export const built = join(dirname(fileURLToPath(import.meta.url)), "../../..");
+export const project = dirname(built.replace(/\/\.build\/[^/]+$/, "/.build"));
+export let machine: SystemdMachine;
+const drivers: Driver[] = [];
+
+/** `always`: systemd would start it again by itself. */
+const UNIT = `[Service]
+ExecStart=/bin/sh -c 'echo $LEASEHOLD_NODE $LEASEHOLD_GROUP $LEASEHOLD_TOKEN > /run/said; exec sleep 1000'
+Restart=always
+RestartSec=10ms
+[Install]
+WantedBy=multi-user.target
+`;
+
+/** As Debian has the NFS server: the kernel does the work. */
+export const ONCE = `[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=/bin/sh -c 'echo start >> /run/once'
+ExecStop=/bin/sh -c 'sleep 0.2; echo stop >> /run/once'
+`;
+
+class Driver {
+  readonly process: ChildProcess;
+  readonly exits: { readonly why: string; readonly byGuard: boolean }[] = [];
+  readonly troubles: string[] = [];
+  returns = 0;
+  readonly #waiting = new Map<number, (answer: { ok: boolean; value: unknown }) => void>();
+  readonly up: Promise<void>;
+  #next = 1;
+  constructor() {
+    this.process = machine.spawn([process.execPath, `${built}/test/services/units/unitdriver.js`]);
+    this.up = new Promise((resolve) => {
+      createInterface({ input: this.process.stdout! }).on("line", (line) => {
+        const said = JSON.parse(line);
+        if (said.type === "up") resolve();
+        else if (said.type === "exit") this.exits.push(said);
+        else if (said.type === "return") this.returns++;
+        else if (said.type === "trouble") this.troubles.push(said.text);
+        else this.#waiting.get(said.id)?.(said);
+      });
+    });
+  }
+  async ask(op: string, more: object = {}): Promise<{ ok: boolean; value: unknown }> {
+    await this.up;
+    const id = this.#next++;
+    const answer = new Promise<{ ok: boolean; value: unknown }>((resolve) => this.#waiting.set(id, resolve));
+    this.process.stdin!.write(`${JSON.stringify({ id, op, ...more })}\n`);
+    return answer;
+  }
+}
+export function newDriver(): Driver {
+  const driver = new Driver();
+  drivers.push(driver);
+  return driver;
+}
+export const property = async (name: string): Promise<string> =>
+  (await machine.run(["systemctl", "show", "--value", `--property=${name}`, "demo.service"])).trim();
+
+/** Waits for `condition`, which something outside brings about; fails after 20 s. */
+export async function until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
+  const end = performance.now() + 20_000;
+  while (!(await condition())) {
+    assert.ok(performance.now() < end, `in vain: ${what}`);
+    await wait(20);
+  }
+}
+
+export const has = async (file: string): Promise<boolean> =>
+  (await machine.tryRun(["test", "-e", file])).status === 0;
+
+before(async () => {
+  machine = await bootSystemd(project);
+  await machine.write("/etc/systemd/system/demo.service", UNIT);
+  await machine.run(["systemctl", "daemon-reload"]);
+});
+after(async () => {
+  await machine.off();
+});
+afterEach(async () => {
+  for (const driver of drivers.splice(0)) driver.process.kill("SIGKILL");
+  await machine.tryRun(["pkill", "-KILL", "-f", "unitdriver"]);
+  const last = newDriver();
+  await last.ask("kill");
+  await machine.tryRun(["systemctl", "stop", "demo.service"]);
+  await machine.tryRun(["systemctl", "disable", "demo.service"]);
+});

@@ -1,0 +1,130 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { has, machine, newDriver, ONCE, until } from "./machine.ts";
+
+test("a unit that is active without a process is ours, is adopted, and is stopped at its deadline", async () => {
+  await machine.write("/etc/systemd/system/once.service", ONCE);
+  await machine.run(["systemctl", "daemon-reload"]);
+  const first = newDriver();
+  const once = { unit: "once.service" };
+  await first.ask("start", once);
+  assert.deepEqual((await first.ask("findings", once)).value, ["ours"]);
+  first.process.kill("SIGKILL");
+  await machine.tryRun(["pkill", "-KILL", "-f", "unitdriver"]);
+  const second = newDriver();
+  assert.deepEqual((await second.ask("running")).value, ["group.unit"]);
+  assert.equal((await second.ask("start", { ...once, adopt: true, deadline: 3000 })).ok, true);
+  assert.equal(await machine.run(["cat", "/run/once"]), "start\n");
+  await machine.run(["pkill", "-STOP", "-f", "unitdriver"]);
+  await until("its stop", async () => (await machine.run(["cat", "/run/once"])) === "start\nstop\n");
+});
+
+test("a unit without a process that is adopted during its reload gets its ExecStop= at the deadline", async () => {
+  await machine.write(
+    "/etc/systemd/system/export.service",
+    "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\nExecReload=/bin/sleep 5\n" +
+      "ExecStop=/bin/sh -c 'sleep 0.3; : > /run/unexported'\n",
+  );
+  await newDriver().ask("start", { unit: "export.service" });
+  await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+  const next = newDriver();
+  await next.up;
+  const reloaded = machine.run(["systemctl", "reload", "export.service"]);
+  await until(
+    "its reload",
+    async () => (await machine.tryRun(["pgrep", "-xf", "/bin/sleep 5"])).status === 0,
+  );
+  await next.ask("start", { unit: "export.service", adopt: true, deadline: 8000, renewed: true });
+  await reloaded;
+  await next.ask("extend", { deadline: 8000 }); // and never again
+  await until("its stop", () => has("/run/unexported"));
+});
+
+for (const isNext of [false, true])
+  test(`${isNext ? "the next" : "a"} daemon's kill lets the ExecStop= of a unit without a process finish`, async () => {
+    await machine.write(
+      "/etc/systemd/system/target.service",
+      "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/rm -f /run/closing /run/closed\n" +
+        "ExecStop=/bin/sh -c ': > /run/closing; sleep 2; : > /run/closed'\n",
+    );
+    const first = newDriver();
+    await first.ask("start", { unit: "target.service", deadline: 3000, renewed: true });
+    const killer = isNext ? newDriver() : first;
+    await killer.up;
+    await first.ask("extend", { deadline: 1000 }); // and never again
+    await until("the guard's stop", () => has("/run/closing"));
+    assert.equal((await killer.ask("kill")).ok, true);
+    assert.equal(await has("/run/closed"), true);
+  });
+
+const EXPORT = `[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=/bin/sh -c '[ ! -e /run/unstartable ] && rm -f /run/closing /run/closed'
+ExecStop=/bin/sh -c ': > /run/closing; sleep $$(cat /run/pause); [ ! -e /run/busy ] && : > /run/closed'
+`;
+
+/** As Debian has the NFS server: the kernel does the work, beside a helper. */
+const HELPED = `[Unit]\nRequires=helper.service\nAfter=helper.service\n${EXPORT}`;
+const HELPER = "[Unit]\nBindsTo=helped.service\n[Service]\nExecStart=/bin/sleep 1000\nKillSignal=SIGCONT\n";
+
+async function prepare(commands: string): Promise<void> {
+  const units = { exported: EXPORT, helped: HELPED, helper: HELPER };
+  for (const [name, text] of Object.entries(units))
+    await machine.write(`/etc/systemd/system/${name}.service`, text);
+  await machine.run(["sh", "-ec", `cd /run; rm -f busy unstartable; echo 0 > pause; ${commands}`]);
+}
+
+for (const unit of ["exported.service", "helped.service"]) {
+  test(`G8: a stop of ${unit} whose command fails has failed, until the operator resets the unit`, async () => {
+    await prepare(": > busy");
+    const driver = newDriver();
+    await driver.ask("start", { unit });
+    const advice = new RegExp(
+      `^the stop command of ${unit} has failed \\(exit-code\\).*reset-failed ${unit}$`,
+    );
+    for (const order of ["stop", "kill"])
+      assert.match(String((await driver.ask(order, { timeout: 1000 })).value), advice);
+    await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+    const next = newDriver();
+    assert.deepEqual((await next.ask("running")).value, ["group.unit"]);
+    assert.match(String((await next.ask("kill")).value), advice);
+    await machine.run(["systemctl", "reset-failed", unit]);
+    assert.equal((await next.ask("kill")).value, null);
+    assert.deepEqual((await next.ask("running")).value, []);
+  });
+
+  test(`G8: the guard of ${unit} lets a stop command finish that runs at the deadline`, async () => {
+    await prepare("echo 9 > pause");
+    const driver = newDriver();
+    await driver.ask("start", { unit, deadline: 2000, renewed: true });
+    void driver.ask("stop", { timeout: 60_000 });
+    await until("its stop", () => has("/run/closing"));
+    await machine.run(["pkill", "-STOP", "-f", "unitdriver"]);
+    await until("the end of its stop", () => has("/run/closed"));
+    await until(
+      "the end of its helper",
+      async () => (await machine.tryRun(["pgrep", "-xf", "/bin/sleep 1000"])).status !== 0,
+    );
+  });
+}
+
+test("a start by hand that fails is no failed stop", async () => {
+  await prepare(":");
+  const driver = newDriver();
+  await driver.ask("start", { unit: "exported.service" });
+  await machine.tryRun(["sh", "-c", ": > /run/unstartable; systemctl restart exported"]);
+  await until("the report of its exit", () => driver.exits.length > 0);
+  assert.equal((await driver.ask("stop")).value, null);
+});
+
+test("a unit whose script leaves a process is killed, whatever its stop command says", async () => {
+  await machine.write(
+    "/etc/systemd/system/script.service",
+    "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/sh -c 'sleep 999 &'\nExecStop=/bin/false\n",
+  );
+  const driver = newDriver();
+  await driver.ask("start", { unit: "script.service" });
+  assert.equal((await driver.ask("kill")).value, null);
+  assert.notEqual((await machine.tryRun(["pgrep", "-xf", "sleep 999"])).status, 0);
+});

@@ -1,0 +1,187 @@
+import assert from "node:assert/strict";
+import { dirname } from "node:path";
+import { test } from "node:test";
+import { setTimeout as wait } from "node:timers/promises";
+import { built, machine, newDriver, ONCE, property, until } from "./machine.ts";
+
+/** An old init script that starts at boot; a socket, a timer and a name on D-Bus start it as well. */
+const WHOEVER = `
+printf '#!/bin/sh\\n### BEGIN INIT INFO\\n# Provides: asked\\n# Default-Start: 2 3 4 5\\n### END INIT INFO\\n' \
+> /etc/init.d/asked
+chmod 755 /etc/init.d/asked
+for level in 2 3 4 5; do mkdir -p /etc/rc$level.d; ln -sf ../init.d/asked /etc/rc$level.d/S01asked; done
+cd /etc/systemd/system
+printf '[Socket]\\nListenStream=/run/asked\\n[Install]\\nWantedBy=sockets.target\\n' > asked.socket
+printf '[Timer]\\nOnActiveSec=1ms\\n' > asked.timer
+printf '[D-BUS Service]\\nName=org.example.Asked\\nExec=/bin/false\\nUser=root\\nSystemdService=asked.service\\n' \\
+  > /usr/share/dbus-1/system-services/org.example.Asked.service
+systemctl daemon-reload
+systemctl enable asked.socket
+systemctl reload dbus
+`;
+const ASKING = {
+  boot: "systemctl start multi-user.target",
+  person: "systemctl start asked.service",
+  timer: "systemctl start asked.timer",
+  bus: "busctl --timeout=1 call org.freedesktop.DBus / org.freedesktop.DBus StartServiceByName su org.example.Asked 0",
+  socket:
+    "systemctl start asked.socket; perl -MIO::Socket::UNIX -e 'IO::Socket::UNIX->new(Peer => \"/run/asked\")'",
+} as const;
+
+test("a unit starts though systemd needs longer to read its units than a lease lasts, and only once", async () => {
+  const slow = "/etc/systemd/system-generators/slow";
+  await machine.run(["mkdir", "-p", dirname(slow)]);
+  await machine.write(slow, "#!/bin/sh\nsleep 2\necho once >> /run/reloads\n");
+  await machine.run(["chmod", "755", slow]);
+  const driver = newDriver();
+  const lease = { unit: "demo.service", deadline: 1500, renewed: true };
+  assert.deepEqual((await driver.ask("start", lease)).value, null);
+  await driver.ask("reserve", { ...lease, renewed: true });
+  const reloads = await machine.run(["cat", "/run/reloads"]);
+  assert.equal((await driver.ask("stop")).ok, true);
+  assert.deepEqual((await driver.ask("start", lease)).value, null);
+  assert.equal(await machine.run(["cat", "/run/reloads"]), reloads, "no reload at each start");
+  await machine.run(["rm", slow]);
+});
+
+test("a reserved unit starts only under its lease, whatever activates it (R15)", async () => {
+  await machine.run(["sh", "-ec", WHOEVER]);
+  const driver = newDriver();
+  assert.deepEqual((await driver.ask("reserve", { unit: "asked.service" })).value, null);
+  const findings = async () => (await driver.ask("findings", { unit: "asked.service" })).value;
+  const named = [
+    "asked.socket starts asked.service, which is refused without a lease, whenever a client connects; " +
+      "run: systemctl disable --now asked.socket",
+    "systemd starts asked.service, which is refused without a lease, at boot; run: systemctl disable asked.service",
+    "D-Bus starts asked.service, which is refused without a lease, when a client asks for org.example.Asked",
+    "ours",
+  ];
+  assert.deepEqual(await findings(), named);
+  const state = async (): Promise<string> =>
+    (await machine.run(["systemctl", "show", "--value", "--property=ActiveState", "asked.service"])).trim();
+  for (const [who, how] of Object.entries(ASKING)) {
+    await machine.tryRun(["sh", "-c", how]);
+    await wait(300);
+    assert.equal(await state(), "inactive", who);
+  }
+  assert.deepEqual((await driver.ask("start", { unit: "asked.service" })).value, null);
+  assert.equal(await state(), "active");
+  assert.equal((await driver.ask("stop")).ok, true);
+  await machine.tryRun(["sh", "-c", ASKING.socket]);
+  assert.equal(await state(), "inactive", "after its lease");
+  await machine.run(["sh", "-c", "rm /etc/init.d/asked /etc/rc?.d/S01asked"]);
+});
+
+test("a permit that a disk has kept from an earlier boot starts nothing (G9)", async () => {
+  const driver = newDriver();
+  await driver.ask("reserve", { unit: "demo.service" });
+  await driver.ask("start", { unit: "demo.service" });
+  await machine.run(["cp", "-a", "/run/leasehold-test", "/run/kept"]);
+  await driver.ask("stop");
+  const asAfterPowerCut = `cd /run; rm -r leasehold-test; mv kept leasehold-test; cd leasehold-test; : > group.unit.unit
+    boot=$(tr -d - < /proc/sys/kernel/random/boot_id)
+    for file in $(ls | grep $boot); do mv $file $(echo $file | sed s/$boot/earlier/); done`;
+  await machine.run(["sh", "-ec", asAfterPowerCut]);
+  await machine.run(["systemctl", "start", "demo.service"]);
+  assert.equal(await property("ActiveState"), "inactive", "before the daemon has started");
+  await newDriver().up;
+  await machine.run(["systemctl", "start", "demo.service"]);
+  assert.equal(await property("ActiveState"), "inactive", "and afterwards");
+});
+
+test("every user can read a reservation, as systemd expects of a drop-in", async () => {
+  await machine.write("/etc/systemd/system/read.service", ONCE);
+  await newDriver().ask("reserve", { unit: "read.service" });
+  const nobody = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"];
+  assert.match(await machine.run([...nobody, "systemctl", "cat", "read"]), /Written by Leasehold/);
+});
+
+test("a dangling link among the services of D-Bus keeps no unit from this machine", async (t) => {
+  const link = "/usr/share/dbus-1/system-services/org.example.Removed.service";
+  await machine.run(["ln", "-s", "/nowhere", link]);
+  t.after(() => machine.run(["rm", link]));
+  assert.deepEqual((await newDriver().ask("findings", { unit: "demo.service" })).value, ["ours"]);
+});
+
+test("a unit that the document calls by another name of it is reserved by all its names (R15)", async () => {
+  // As Debian has MariaDB.
+  const folder = "/usr/local/lib/systemd/system";
+  await machine.run(["mkdir", "-p", folder]);
+  await machine.write(`${folder}/mariadb.service`, "[Service]\nExecStart=/bin/sleep 1000\n");
+  await machine.run(["ln", "-s", "mariadb.service", `${folder}/mysql.service`]);
+  const driver = newDriver();
+  const unit = { unit: "mysql.service" };
+  const state = async () => (await machine.tryRun(["systemctl", "is-active", "mariadb"])).stdout;
+  assert.equal((await driver.ask("reserve", unit)).value, null);
+  for (const name of ["mariadb", "mysql"]) {
+    await machine.run(["systemctl", "start", name]);
+    assert.equal(await state(), "inactive\n", name);
+  }
+  assert.equal((await driver.ask("start", { ...unit, deadline: 3000 })).value, null);
+  assert.equal(await state(), "active\n");
+  assert.deepEqual((await driver.ask("findings", unit)).value, ["ours"]);
+  await machine.run(["pkill", "-STOP", "-f", "unitdriver"]);
+  await until("its end", async () => (await state()) !== "active\n");
+});
+
+test("the daemon starts at boot although a reserved, enabled unit is ordered after it (R15)", async () => {
+  const wanted = "[Install]\nWantedBy=multi-user.target\n";
+  const units = "/etc/systemd/system";
+  await machine.write(`${units}/leaseholdd.service`, `[Service]\nExecStart=/bin/sleep 1000\n${wanted}`);
+  await machine.write(
+    `${units}/late.service`,
+    `[Unit]\nAfter=multi-user.target\n[Service]\nExecStart=/bin/sleep 1000\n${wanted}`,
+  );
+  await machine.run(["systemctl", "daemon-reload"]);
+  await machine.run(["systemctl", "enable", "leaseholdd.service", "late.service"]);
+  const driver = newDriver();
+  assert.equal((await driver.ask("reserve", { unit: "late.service" })).ok, true);
+  await machine.run(["systemctl", "stop", "multi-user.target"]);
+  await machine.run(["systemctl", "start", "multi-user.target"]);
+  const { stdout } = await machine.tryRun(["systemctl", "is-active", "leaseholdd.service", "late.service"]);
+  assert.deepEqual(stdout.trim().split("\n"), ["active", "inactive"]);
+  await machine.run(["systemctl", "disable", "--now", "leaseholdd.service", "late.service"]);
+});
+
+test("a unit that is enabled, already running or missing is refused with the reason (R15)", async () => {
+  const driver = newDriver();
+  await machine.run(["systemctl", "enable", "demo.service"]);
+  assert.match(
+    String((await driver.ask("start", { unit: "demo.service" })).value),
+    /is enabled: .*systemctl disable/,
+  );
+  await machine.run(["systemctl", "disable", "demo.service"]);
+  await machine.run(["systemctl", "start", "demo.service"]);
+  assert.match(
+    String((await driver.ask("start", { unit: "demo.service" })).value),
+    /runs already, started outside Leasehold/,
+  );
+  assert.match(
+    String((await driver.ask("start", { unit: "nosuch.service" })).value),
+    /is not known to systemd/,
+  );
+});
+
+test("a unit that its guard has ended is freed when the document drops it", async () => {
+  const first = newDriver();
+  await first.ask("reserve", { unit: "demo.service" });
+  await first.ask("start", { unit: "demo.service", deadline: 2000, renewed: true });
+  await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+  await until("its end", async () => /^(inactive|failed)$/.test(await property("ActiveState")));
+  await machine.write("/etc/systemd/system/other.service", ONCE);
+  const next = newDriver();
+  assert.deepEqual((await next.ask("running")).value, []);
+  await next.ask("reserve", { unit: "other.service" });
+  assert.equal(await property("DropInPaths"), "");
+});
+
+test("units that are freed at once share a reload of systemd", async () => {
+  await machine.run(["mkdir", "/opt/counted"]);
+  await machine.write("/opt/counted/systemctl", "#!/bin/sh\necho $1 >> /run/orders\n");
+  await machine.run(["chmod", "755", "/opt/counted/systemctl"]);
+  const script = `const { Reservations } = await import("${built}/services/agents/reserved.js");
+    const reservations = new Reservations("/run/other");
+    for (let i = 0; i < 20; i++) reservations.release([\`app\${i}.service\`]);`;
+  await machine.run(["env", "PATH=/opt/counted", process.execPath, "--input-type=module", "-e", script]);
+  assert.equal((await machine.tryRun(["cat", "/run/orders"])).stdout, "daemon-reload\n");
+});
