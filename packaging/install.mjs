@@ -13,7 +13,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, isAbsolute, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 
@@ -25,7 +25,7 @@ the systemd unit, and the documentation in /usr/share/doc/leasehold.
   --remove     takes all of it away again; /etc/leasehold and /var/lib/leasehold stay`;
 
 const source = join(dirname(fileURLToPath(import.meta.url)), "..");
-const { root, node, remove: removes } = optionsGiven();
+const { root, node: givenNode, remove: removes } = optionsGiven();
 
 /** Exits on a bad argument, before anything is changed. */
 function optionsGiven() {
@@ -77,7 +77,17 @@ function tellSystemd() {
     console.error("install: systemd has not reloaded its units; run `systemctl daemon-reload`");
 }
 
+/** Exits if it does not run. Below another root, the program is not this machine's to try. */
+function pathOfNode() {
+  if (root !== "/") return givenNode;
+  const { status, stdout } = spawnSync(givenNode, ["--print", "process.execPath"], { encoding: "utf8" });
+  if (status === 0) return isAbsolute(givenNode) ? givenNode : stdout.trim();
+  console.error(`install: ${givenNode} does not run as Node.js; give --node the path of the program`);
+  process.exit(2);
+}
+
 function install() {
+  const node = pathOfNode();
   if (!existsSync(join(source, "dist/daemon/main.js"))) {
     console.error("install: there is no build in dist/; run `npm run setup` first");
     process.exit(1);
