@@ -33,6 +33,7 @@ const USAGE = `npm run bench -- [options]
   --minutes M       length of the pauses suite, and of the speed suite's long runs (10)
   --seconds S       length of one measurement of locks (4)
   --addresses N     further addresses of the reload suite (0)
+  --voter-away      the reload suite stops one of three nodes, and reloads the others in turn
   --groups N        groups of the scale suite (1000)
   --commands N      how many of them have a command beside their address (0)
   --together        all of them on one node
@@ -103,6 +104,7 @@ async function main(): Promise<number> {
   const { values } = parseArgs({
     options: {
       suite: { type: "string", default: "all" },
+      "voter-away": { type: "boolean", default: false },
       runs: { type: "string", default: "5" },
       times: { type: "string", default: "4" },
       device: { type: "string" },
@@ -185,7 +187,10 @@ async function main(): Promise<number> {
     good &&= report.pauses.takeovers === 0;
   }
   if (suite === "reload" || suite === "all") {
-    report.reloads = await measureReloads({ profile, runs, addresses: Number(values.addresses) }, note);
+    report.reloads = await measureReloads(
+      { profile, runs, addresses: Number(values.addresses), isVoterAway: values["voter-away"] },
+      note,
+    );
     good &&= [report.reloads.quiet, report.reloads.busy].every(
       ({ lost, shots, dual_active_ms }) => lost + shots + dual_active_ms === 0,
     );

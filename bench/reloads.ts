@@ -1,6 +1,7 @@
 /**
  * Reloads the holder's daemon again and again while a client asks for the address every millisecond. The second
  * half runs beside two busy loops. The holder also has a group with hard proofs, so a mistake would cost a shot.
+ * With a voter away, the holder and the other node take turns, and each needs the other's echoes (H7).
  */
 import { spawn } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -33,29 +34,35 @@ export interface Reloads {
   readonly busy: ReloadSeries;
 }
 
+export interface ReloadOptions {
+  readonly profile: ProfileName;
+  readonly runs: number;
+  readonly addresses: number;
+  readonly isVoterAway: boolean;
+}
+
 const HOLDER = "alpha";
+const OTHER = "beta";
+const AWAY = "gamma";
 const ADDRESSES_PER_GROUP = 50;
 const SETTLED_MS = 180_000;
 const RELOAD_MS_MAX = 20_000;
 
 export async function measureReloads(
-  {
-    profile,
-    runs,
-    addresses,
-  }: { readonly profile: ProfileName; readonly runs: number; readonly addresses: number },
+  { profile, runs, addresses, isVoterAway }: ReloadOptions,
   note: (text: string) => void,
 ): Promise<Reloads> {
   const cluster = await Cluster.raise({ profile, device: "lab" });
   try {
     await addGroups(cluster, addresses);
-    const quiet = await reloadOften(cluster, Math.ceil(runs / 2), note);
+    if (isVoterAway) await cluster.end(AWAY);
+    const quiet = await reloadOften(cluster, Math.ceil(runs / 2), isVoterAway, note);
     note(describe(`${profile}, quiet`, quiet));
     const loops = [1, 2].map(() =>
       spawn("sh", ["-c", "while :; do :; done"], { stdio: "ignore", detached: true }),
     );
     for (const loop of loops) cluster.lab.adopt(loop);
-    const busy = await reloadOften(cluster, Math.floor(runs / 2), note);
+    const busy = await reloadOften(cluster, Math.floor(runs / 2), isVoterAway, note);
     note(describe(`${profile}, beside two busy loops`, busy));
     return { quiet, busy };
   } finally {
@@ -91,6 +98,7 @@ async function addGroups(cluster: Cluster, addresses: number): Promise<void> {
 async function reloadOften(
   cluster: Cluster,
   times: number,
+  inTurns: boolean,
   note: (text: string) => void,
 ): Promise<ReloadSeries> {
   const shotsBefore = cluster.rack.throws.length;
@@ -101,8 +109,9 @@ async function reloadOften(
   while (reloads.length < times) {
     const before = await cluster.settled(SETTLED_MS);
     const holder = before.groups.find(({ name }) => name === "web")!.holder!;
-    const since = Date.now();
-    const reload = await reloadAndRead(cluster, holder);
+    const [since, stolenBefore] = [Date.now(), stolenMs()];
+    const other = holder === HOLDER ? OTHER : HOLDER;
+    const reload = await reloadAndRead(cluster, inTurns && reloads.length % 2 === 1 ? other : holder);
     await cluster.settled(SETTLED_MS);
     reloads.push(reload);
     const losses = cluster.names
@@ -110,7 +119,8 @@ async function reloadOften(
       .filter(({ msg }) => LOSS.test(msg));
     if (reload.stage === "refused" || losses.length > 0) lost += 1;
     const { gap, expected } = reload.handover ?? {};
-    note(`${reloads.length}: gap ${gap} ms, expected ${expected} ms: ${reload.text}`);
+    const stolen = stolenMs() - stolenBefore;
+    note(`${reloads.length}: gap ${gap} ms, expected ${expected} ms, stolen ${stolen} ms: ${reload.text}`);
     for (const { node, msg } of losses) note(`  ${node}: ${msg}`);
   }
   const probe = await prober.stop();
@@ -129,6 +139,12 @@ async function reloadOften(
     dual_active_ms: probe.dual_active_ms,
     prober_paused_ms_max: probe.paused_ms_max,
   };
+}
+
+/** For how long a hypervisor has withheld this machine's processors. No priority helps against that. */
+function stolenMs(): number {
+  const [STEAL, TICK_MS] = [8, 10];
+  return TICK_MS * Number(readFileSync("/proc/stat", "utf8").split(/\s+/)[STEAL]);
 }
 
 /** A holder that stops a group without a plan, and a grant that follows no release. */
