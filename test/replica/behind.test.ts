@@ -5,10 +5,8 @@ import { nodeId } from "../../consensus/core/types.ts";
 import { NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { recovery } from "../../daemon/storage/recover.ts";
-import { acquire, Group } from "./group.ts";
+import { acquire, Group, NEVER } from "./group.ts";
 import { ARBITRATION } from "./pair.ts";
-
-const NEVER = { entries: Number.MAX_SAFE_INTEGER, bytes: Number.MAX_SAFE_INTEGER, pause: 0 };
 
 async function founded(names: readonly string[], more: Partial<ClusterDocument> = {}): Promise<Group> {
   const group = new Group(names, NEVER, more);

@@ -3,10 +3,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nodeId } from "../../consensus/core/types.ts";
 import type { Command } from "../../consensus/ledger/types.ts";
-import { Group, type Member, TIMING } from "./group.ts";
+import { Group, type Member, NEVER, TIMING } from "./group.ts";
 import { Pair } from "./pair.ts";
-
-const NEVER = { entries: Number.MAX_SAFE_INTEGER, bytes: Number.MAX_SAFE_INTEGER, pause: 0 };
 
 /** All three have sessions, and `a` leads. */
 async function three(): Promise<Group> {

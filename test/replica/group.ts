@@ -24,6 +24,9 @@ export const TIMING = {
   electionMax: 300,
 };
 
+/** No snapshots. */
+export const NEVER = { entries: Number.MAX_SAFE_INTEGER, bytes: Number.MAX_SAFE_INTEGER, pause: 0 };
+
 export class Member {
   readonly replica: Replica;
   readonly store: MemoryStore;

@@ -3,9 +3,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nodeId } from "../../consensus/core/types.ts";
 import { groupName, type SessionId, sessionKey } from "../../consensus/ledger/types.ts";
-import { Group, type Member, TIMING } from "./group.ts";
+import { Group, type Member, NEVER, TIMING } from "./group.ts";
 
-const NEVER = { entries: Number.MAX_SAFE_INTEGER, bytes: Number.MAX_SAFE_INTEGER, pause: 0 };
 const web = groupName("web");
 const members = [{ type: "address", name: "ip", ip: "10.0.0.100", prefix: 24 }] as const;
 const groups = [{ name: web, members, prefers: [], failback: null, accepts: ["released", "guard"] as const }];
