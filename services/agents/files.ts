@@ -13,8 +13,8 @@ export interface ServiceFiles {
   readonly environment: string;
   /** Exists while a unit's start job may be running. */
   readonly starting: string;
-  /** Names the unit or its parts, if they are active without a process. */
-  readonly processless: string;
+  /** Says which of a unit and its parts are active without a process. */
+  readonly runs: string;
   /** The identity of the main process. */
   readonly main: string;
   /** The named pipe for stdout and stderr. */
@@ -28,7 +28,7 @@ export function filesOf(folder: string, name: string): ServiceFiles {
     permit: `${path}.env`,
     environment: `${path}.environment`,
     starting: `${path}.starting`,
-    processless: `${path}.processless`,
+    runs: `${path}.runs`,
     main: `${path}.main`,
     output: `${path}.output`,
   };
@@ -60,8 +60,8 @@ export function permitStart(files: ServiceFiles, environment: Readonly<Record<st
 
 export const forbidStart = ({ permit }: ServiceFiles): void => rmSync(permit, { force: true });
 
-export function forgetStart({ environment, starting, processless }: ServiceFiles): void {
-  for (const file of [environment, starting, processless]) rmSync(file, { force: true });
+export function forgetStart({ environment, starting, runs }: ServiceFiles): void {
+  for (const file of [environment, starting, runs]) rmSync(file, { force: true });
 }
 
 /** A service's name is "GROUP.MEMBER". */

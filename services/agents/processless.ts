@@ -2,34 +2,61 @@
  * Units that are active without a process (RemainAfterExit=), because the kernel or another program does their work.
  * Only their stop command ends that work, so nothing kills the command, and its failure is a failed stop (G8).
  */
-import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { isPopulated } from "./cgroup.ts";
 import type { ServiceFiles } from "./files.ts";
 import { stateWithin, type UnitState } from "./unit.ts";
 
-export function recallProcessless({ processless }: ServiceFiles): string[] {
-  return existsSync(processless) ? readFileSync(processless, "utf8").split("\n").filter(Boolean) : [];
+/** What one start of a unit has left. */
+interface Run {
+  readonly startedAt: number;
+  readonly isProcessless: boolean;
 }
 
-export function recordProcessless({ processless }: ServiceFiles, units: readonly string[]): void {
-  writeFileSync(`${processless}.new`, units.join("\n"), { mode: 0o600 });
-  renameSync(`${processless}.new`, processless);
+/** Of a unit and its parts, by name. */
+export type Runs = Readonly<Record<string, Run>>;
+
+/** The start job of these types ends when their program begins, so a script is still at work then. */
+const UNAWAITED = ["simple", "exec", "idle"];
+
+/** Null if there is no record, as after 0.5.0. */
+export function recallRuns({ runs }: ServiceFiles): Runs | null {
+  try {
+    return JSON.parse(readFileSync(runs, "utf8")) as Runs;
+  } catch {
+    return null;
+  }
 }
+
+export function recordRuns({ runs }: ServiceFiles, record: Runs): void {
+  writeFileSync(`${runs}.new`, JSON.stringify(record), { mode: 0o600 });
+  renameSync(`${runs}.new`, runs);
+}
+
+export const recallProcessless = (files: ServiceFiles): string[] =>
+  Object.entries(recallRuns(files) ?? {}).flatMap(([unit, run]) => (run.isProcessless ? unit : []));
 
 /**
- * Which of a unit and its parts have no process. `before` is the last result, or null right after the start. An init
- * script whose daemon dies later is also "exited", but that daemon was all there was to stop.
+ * Judges each start once, when it has ended. A unit whose daemon dies later is also "exited" and empty, but that
+ * daemon was all there was to stop.
  */
-export function processlessIn(unit: string, state: UnitState, before: readonly string[] | null): string[] {
-  const all = [[unit, state] as const, ...state.parts];
-  return all.flatMap(([name, { active, exited, busy, type, cgroup }]) => {
-    const was = before?.includes(name) ?? false;
-    // Its commands run in its cgroup too.
-    if (active !== "active" || busy) return was ? name : [];
-    return exited && !isPopulated(cgroup) && (was || before === null || type === "oneshot") ? name : [];
-  });
+export function runsOf(unit: string, state: UnitState, before: Runs | null, startTimeout: Millis): Runs {
+  const judge = (own: UnitState, known: Run | undefined): Run | undefined => {
+    const { active, busy, exited, startedAt, mainEndedAt } = own;
+    if (active !== "active" || busy || known?.startedAt === startedAt) return known;
+    const isUnawaited = UNAWAITED.includes(own.type);
+    if (isUnawaited && !exited) return undefined;
+    const wasDaemon = isUnawaited && mainEndedAt - startedAt > startTimeout;
+    return { startedAt, isProcessless: exited && !wasDaemon && !isPopulated(own.cgroup) };
+  };
+  return Object.fromEntries(
+    [[unit, state] as const, ...state.parts].flatMap(([name, own]) => {
+      const run = judge(own, before?.[name]);
+      return run === undefined ? [] : [[name, run]];
+    }),
+  );
 }
 
 /** A later start that has failed does not count: the stop before it had ended. */

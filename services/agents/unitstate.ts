@@ -21,6 +21,8 @@ export interface UnitState {
   readonly startedAt: number;
   /** When it last ceased to be active, on the same clock. */
   readonly stoppedAt: number;
+  /** When its main process last ended, on the same clock. */
+  readonly mainEndedAt: number;
   /** The drop-ins that systemd has read. */
   readonly dropIns: readonly string[];
   /** The unit's files have changed since systemd loaded them. */
@@ -60,6 +62,7 @@ export const PROPERTIES = [
   "Job",
   "InactiveExitTimestampMonotonic",
   "ActiveExitTimestampMonotonic",
+  "ExecMainExitTimestampMonotonic",
   "ExecStart",
   ...["Wants", "Requires", "BindsTo", "ConsistsOf", "BoundBy"],
 ];
@@ -123,6 +126,7 @@ export function stateOf(
     busy: value("Job") !== "",
     startedAt: Number(value("InactiveExitTimestampMonotonic")) / 1000,
     stoppedAt: Number(value("ActiveExitTimestampMonotonic")) / 1000,
+    mainEndedAt: Number(value("ExecMainExitTimestampMonotonic")) / 1000,
     dropIns: listProperty(output, "DropInPaths"),
     outdated: value("NeedDaemonReload") === "yes",
     names: listProperty(output, "Names"),

@@ -6,6 +6,7 @@
 import type { ChildProcess } from "node:child_process";
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { LeaseholdError, messageOf } from "../../../errors.ts";
 import type { ServiceRunner, ServiceSpec } from "../../port.ts";
@@ -15,7 +16,7 @@ import { isAlive, type MainProcess, recallMain } from "../exec.ts";
 import { forbidStart, marksOf, permitStart } from "../files.ts";
 import { endOtherGuards, type ServiceGuard, startGuard } from "../guard.ts";
 import type { Output, ServiceOutputs } from "../output.ts";
-import { processlessIn, recallProcessless, recordProcessless, verifyStops } from "../processless.ts";
+import { type Runs, recallProcessless, recallRuns, recordRuns, runsOf, verifyStops } from "../processless.ts";
 import { type Reservation, Reservations } from "../reserved.ts";
 import { ownTurn, Queues } from "../spawnqueue.ts";
 import { foreignUnit, runs, startUnit, stopUnit, type UnitState, unitState, whyEnded } from "../unit.ts";
@@ -196,7 +197,8 @@ export class CgroupRunner implements ServiceRunner {
 
   async #runUnit(spec: UnitSpec, granted: Millis, service: RunningService, adopted: boolean): Promise<void> {
     const { name, unit } = spec;
-    const { starting, processless } = this.#places.files(name);
+    const files = this.#places.files(name);
+    const { starting } = files;
     // A start job outlives the daemon that asked for it. Later members must wait for its end, and a second start does.
     if (!adopted || existsSync(starting)) {
       const deadline = this.#latest(name, granted);
@@ -213,10 +215,11 @@ export class CgroupRunner implements ServiceRunner {
           await this.#stopInOrder(name, unit, this.#reservations.stopTimeoutOf(unit) ?? KILL_MS);
         throw error;
       });
-      this.#letStop(name, service, processlessIn(unit, state, null));
+      this.#letStop(name, service, runsOf(unit, state, null, spec.startTimeout));
       rmSync(starting, { force: true });
-    } else if (!existsSync(processless) && !isPopulated(this.#places.cgroups(name))) {
-      this.#letStop(name, service, [unit]); // 0.5.0 keeps no record
+    } else if (recallRuns(files) === null && !isPopulated(this.#places.cgroups(name))) {
+      // 0.5.0 keeps no record. This one lasts until systemd has answered.
+      this.#letStop(name, service, { [unit]: { startedAt: 0, isProcessless: true } });
     }
     service.isDown = false;
     this.#watchUnit(spec, granted, service);
@@ -224,24 +227,24 @@ export class CgroupRunner implements ServiceRunner {
 
   #watchUnit(spec: UnitSpec, granted: Millis, service: RunningService): void {
     const { name, unit } = spec;
+    const files = this.#places.files(name);
     for (const unwatch of service.unwatch.splice(0)) unwatch();
     const changed = (why: string | null): void => this.#unitChanged(name, service, why);
     const running = (state: UnitState): void => {
       if (!covers(service, state))
         void this.#queues.inTurn(name, () => this.#follow(spec, granted, service, state));
-      else
-        this.#letStop(name, service, processlessIn(unit, state, recallProcessless(this.#places.files(name))));
+      else this.#letStop(name, service, runsOf(unit, state, recallRuns(files), spec.startTimeout));
     };
     service.unwatch.push(
       watchUnit(this.#places.cgroups(name), { ...spec, isDown: service.isDown }, { changed, running }),
     );
   }
 
-  #letStop(name: string, service: RunningService, units: readonly string[]): void {
+  #letStop(name: string, service: RunningService, record: Runs): void {
     const files = this.#places.files(name);
     try {
-      if (units.join() === recallProcessless(files).join()) return;
-      recordProcessless(files, units);
+      if (isDeepStrictEqual(record, recallRuns(files))) return;
+      recordRuns(files, record);
       service.guard.letStop(this.#places.spared(name));
     } catch (error) {
       this.#options.onTrouble(name, `a kill would not wait for its ExecStop=: ${messageOf(error)}`);

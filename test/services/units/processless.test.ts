@@ -118,13 +118,28 @@ test("a start by hand that fails is no failed stop", async () => {
   assert.equal((await driver.ask("stop")).value, null);
 });
 
-test("a unit whose script leaves a process is killed, whatever its stop command says", async () => {
-  await machine.write(
-    "/etc/systemd/system/script.service",
-    "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/sh -c 'sleep 999 &'\nExecStop=/bin/false\n",
-  );
+test("G8: a script of the default type that leaves no process must stop it too", async () => {
+  await prepare(": > busy");
+  const text = EXPORT.replace("Type=oneshot\n", "").replace(/ExecStart=.*/, "ExecStart=/bin/sleep 0.5");
+  await machine.write("/etc/systemd/system/simple.service", text);
   const driver = newDriver();
-  await driver.ask("start", { unit: "script.service" });
-  assert.equal((await driver.ask("kill")).value, null);
-  assert.notEqual((await machine.tryRun(["pgrep", "-xf", "sleep 999"])).status, 0);
+  await driver.ask("start", { unit: "simple.service" });
+  await until("its script's end to be seen", async () =>
+    (await machine.run(["cat", "/run/leasehold-test/group.unit.runs"])).includes("true"),
+  );
+  assert.match(String((await driver.ask("stop")).value), /^the stop command of simple.service has failed/);
+  await machine.run(["systemctl", "reset-failed"]);
 });
+
+for (const hasCrashed of [false, true])
+  test(`a unit whose script leaves a daemon that ${hasCrashed ? "dies" : "runs"} needs no stop command`, async () => {
+    await machine.write(
+      "/etc/systemd/system/script.service",
+      "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/sh -c 'sleep 999 &'\nExecStop=/bin/false\n",
+    );
+    const driver = newDriver();
+    await driver.ask("start", { unit: "script.service" });
+    if (hasCrashed) await machine.run(["sh", "-c", "systemctl kill --signal=KILL script; sleep 2"]);
+    assert.equal((await driver.ask("kill")).value, null);
+    assert.notEqual((await machine.tryRun(["pgrep", "-xf", "sleep 999"])).status, 0);
+  });
