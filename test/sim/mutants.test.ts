@@ -1,11 +1,11 @@
-/** Runs a sample of `npm run sim -- --mutants`, each mutant with its known seed first. */
+/** Runs a rotating sample of `npm run sim -- --mutants`, each mutant with its known seed first. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MUTANTS } from "./mutants/all.ts";
 import { KILLERS, RARE } from "./mutants/killers.ts";
 import { patchesOf, runGate, share } from "./mutation.ts";
 
-const turn = Number(process.env.LEASEHOLD_TURN ?? 2);
+const turn = Number(process.env.LEASEHOLD_TURN ?? Math.floor(Math.random() * 10_000));
 
 test("each broken rule still applies to the code, and a recorded seed or another test shows it", () => {
   for (const mutant of MUTANTS) {
