@@ -100,11 +100,11 @@ export function whyEnded(state: UnitState): string | null {
 /**
  * Stops the unit by its ExecStop=, and rejects `timeout` ms after that has begun. During a machine's shutdown, systemd
  * delays the stop until this daemon exits, while the daemon waits for the unit. `HeldBackJobs` breaks that
- * deadlock by ignoring the ordering.
+ * deadlock by ignoring the ordering. `processless` names the unit or its parts if only their ExecStop= ends them.
  */
-export async function stopUnit(unit: string, timeout: Millis): Promise<void> {
+export async function stopUnit(unit: string, timeout: Millis, processless: readonly string[]): Promise<void> {
   const end = monotonicNow() + UNIT_STOP_FACTOR * timeout;
-  const { parts, ...own } = await stateWithin(unit, (UNIT_STOP_FACTOR - 1) * timeout);
+  const { parts, ...own } = await stateAfterReloads(unit, processless, end - timeout);
   if ([own, ...parts.values()].every(isOver)) return;
   // systemctl waits for the parts only if they are named.
   const all = [unit, ...parts.keys()];
@@ -129,6 +129,16 @@ export async function stopUnit(unit: string, timeout: Millis): Promise<void> {
     until = Math.min(Math.max(...ends), end);
     if (until <= monotonicNow())
       throw new LeaseholdError("service", `it has not stopped within ${timeout} ms (${failure})`);
+  }
+}
+
+/** systemd skips the ExecStop= of a unit that is reloading. */
+async function stateAfterReloads(unit: string, awaited: readonly string[], end: Millis): Promise<UnitState> {
+  for (; ; await sleep(POLL_PAUSE_MS)) {
+    const state = await stateWithin(unit, end - monotonicNow());
+    const reloading = awaited.find((each) => (state.parts.get(each) ?? state).active === "reloading");
+    if (reloading === undefined) return state;
+    if (monotonicNow() >= end) throw new LeaseholdError("service", `${reloading} is still reloading`);
   }
 }
 

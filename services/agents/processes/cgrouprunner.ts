@@ -392,7 +392,7 @@ export class CgroupRunner implements ServiceRunner {
 
   /** Never throws. The caller goes on to `#clear`, which kills the service and verifies that it is gone. */
   async #stopInOrder(name: string, unit: string, timeout: Millis): Promise<void> {
-    await stopUnit(unit, timeout).catch((error: Error) => {
+    await stopUnit(unit, timeout, recallProcessless(this.#places.files(name))).catch((error: Error) => {
       this.#options.onTrouble(name, `${unit} was not stopped in order and is killed: ${error.message}`);
     });
   }
@@ -411,9 +411,10 @@ export class CgroupRunner implements ServiceRunner {
     await emptyCgroup(cgroups, KILL_MS);
     if (place !== undefined) {
       // The cgroups are also empty between two processes of a unit, so systemd must confirm the stop.
-      await stopUnit(place.unit, KILL_MS);
+      const processless = recallProcessless(this.#places.files(name));
+      await stopUnit(place.unit, KILL_MS, processless);
       await emptyCgroup(cgroups, KILL_MS);
-      await verifyStops(recallProcessless(this.#places.files(name)), KILL_MS);
+      await verifyStops(processless, KILL_MS);
     }
     await this.#services.get(name)?.guard.end();
     this.#services.delete(name);

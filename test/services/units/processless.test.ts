@@ -109,6 +109,21 @@ for (const unit of ["exported.service", "helped.service"]) {
   });
 }
 
+for (const order of ["stop", "extend"])
+  test(`G8: ${order === "stop" ? "a stop" : "the guard"} waits for a reload, which would skip the stop command`, async () => {
+    await prepare(":");
+    await machine.write("/etc/systemd/system/reloaded.service", `${EXPORT}ExecReload=-/bin/sleep 4\n`);
+    const driver = newDriver();
+    await driver.ask("start", { unit: "reloaded.service", deadline: 2000, renewed: true });
+    await machine.run(["systemctl", "reload", "--no-block", "reloaded.service"]);
+    await until(
+      "its reload",
+      async () => (await machine.tryRun(["pgrep", "-xf", "/bin/sleep 4"])).status === 0,
+    );
+    await driver.ask(order, { deadline: 2000, renewed: order === "stop" });
+    await until("its stop command", () => has("/run/closed"));
+  });
+
 test("a start by hand that fails is no failed stop", async () => {
   await prepare(":");
   const driver = newDriver();
