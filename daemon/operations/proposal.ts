@@ -45,6 +45,10 @@ export const describeReason = (reason: string): string => REASONS.get(reason) ??
 const RETRY_MS = 200;
 /** Long enough for an election or two. */
 const TIMEOUT_MS = 10_000;
+/** The longest wait without progress. */
+const STANDSTILL_MS = 60_000;
+const UNCOMMITTED =
+  "no majority has confirmed the request, which may still take effect; see `leasehold status`";
 
 /**
  * Proposes until it succeeds or `timeoutMs` milliseconds have passed. Retries are safe, because every command
@@ -59,21 +63,33 @@ export function propose(
   const since = performance.now();
   let timer: NodeJS.Timeout | null = null;
   let givenUp = false;
+  const giveUp = (): void => {
+    givenUp = true;
+    clearInterval(standstill);
+    if (timer !== null) clearTimeout(timer);
+  };
+  const end = (verdict: Verdict): void => {
+    giveUp();
+    done(verdict);
+  };
+  // An entry that the leader has appended has no outcome for as long as there is no majority.
+  let waited = 0;
+  const standstill = setInterval(() => {
+    waited += STANDSTILL_MS;
+    if (waited >= timeoutMs) end({ ok: false, reason: UNCOMMITTED });
+  }, STANDSTILL_MS).unref();
   const attempt = (): void => {
     timer = null;
     proposer.propose(commands, (outcome) => {
       if (givenUp) return;
-      if (outcome.ok) done({ ok: true, events: outcome.events });
+      if (outcome.ok) end({ ok: true, events: outcome.events });
       else if (performance.now() - since >= timeoutMs)
-        done({ ok: false, reason: describeReason(outcome.reason) });
+        end({ ok: false, reason: describeReason(outcome.reason) });
       else timer = setTimeout(attempt, RETRY_MS);
     });
   };
   attempt();
-  return () => {
-    givenUp = true;
-    if (timer !== null) clearTimeout(timer);
-  };
+  return giveUp;
 }
 
 export const proposeAndWait = (
@@ -114,8 +130,6 @@ export interface OperationPlan<Stage extends string> {
   readonly advice?: (ledger: Ledger) => string | null;
 }
 
-/** The longest wait without progress. */
-const STANDSTILL_MS = 60_000;
 const ASK_EXPLAIN = "The request stays in force; `leasehold explain` says what it waits for";
 
 /**

@@ -32,6 +32,8 @@ interface Run {
 }
 
 const RUNS_KEPT = 8;
+const STARTS = "starts its next daemon";
+const FINISHES = "first finishes its earlier restart";
 
 export class Restarts {
   /** For `status`: the restart that has failed, or waits for an operator. */
@@ -77,7 +79,8 @@ export class Restarts {
     if (known !== undefined) return known;
     this.#deps.log.info(`a restart was requested by ${request.by}`);
     if (this.#coming === null) {
-      const steps = [going("wanted", `${this.#deps.replica.self} starts its next daemon`)];
+      const isBusy = this.#runs.some(({ steps }) => steps.at(-1)?.done !== true);
+      const steps = [going("wanted", `${this.#deps.replica.self} ${isBusy ? FINISHES : STARTS}`)];
       const run: Run = { requests: [], steps, away: [] };
       this.#coming = run;
       this.#enqueue(run, (ending) => this.#leave(run, ending));
@@ -141,6 +144,7 @@ export class Restarts {
 
   async #leave(run: Run, ending: Ending): Promise<RestartStep> {
     this.warnings = [];
+    this.#say(run, going("wanted", `${this.#deps.replica.self} ${STARTS}`));
     const departure: Departure = {
       ...run,
       turn: this.#turn,

@@ -152,6 +152,18 @@ test("without a leader a request times out with the reason", async () => {
   assert.deepEqual(verdict, { ok: false, reason: "no leader answered in time" });
 });
 
+test("a request that is appended and never committed ends, and says that it may take effect", (t) => {
+  t.mock.timers.enable({ apis: ["setInterval"] });
+  const alone = new Alone();
+  alone.propose = () => {};
+  const steps: Progress[] = [];
+  const request = { type: "online", node: "beta", requestId: "", by: "root" } as const;
+  operate(alone, request, () => "", steps.push.bind(steps));
+  t.mock.timers.tick(60_000);
+  assert.deepEqual([steps.length, steps[0]?.done, steps[0]?.ok], [1, true, false]);
+  assert.match(steps[0]!.text, /no majority has confirmed the request, which may still take effect/);
+});
+
 test("a leader's refusal reaches the client as a sentence, not as a code", async () => {
   for (const reason of ["not-leader", "term-changed", "transferring", "too-much-uncommitted"]) {
     const alone = new Alone();

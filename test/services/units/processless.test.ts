@@ -109,8 +109,8 @@ for (const unit of ["exported.service", "helped.service"]) {
   });
 }
 
-for (const order of ["stop", "extend"])
-  test(`G8: ${order === "stop" ? "a stop" : "the guard"} waits for a reload, which would skip the stop command`, async () => {
+for (const [who, order] of Object.entries({ "a stop": "stop", "the guard": "extend" }))
+  test(`G8: ${who} waits for a reload, which would skip the stop command`, async () => {
     await prepare(":");
     await machine.write("/etc/systemd/system/reloaded.service", `${EXPORT}ExecReload=-/bin/sleep 4\n`);
     const driver = newDriver();
