@@ -5,7 +5,7 @@
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError } from "../../errors.ts";
-import { isPopulated } from "./cgroup.ts";
+import { isPopulated, processesIn } from "./cgroup.ts";
 import type { ServiceFiles } from "./files.ts";
 import { stateWithin, type UnitState } from "./unit.ts";
 
@@ -13,6 +13,8 @@ import { stateWithin, type UnitState } from "./unit.ts";
 interface Run {
   readonly startedAt: number;
   readonly isProcessless: boolean;
+  /** The processes that its cgroup had after systemd's last answer. */
+  readonly strays?: readonly number[];
 }
 
 /** Of a unit and its parts, by name. */
@@ -45,7 +47,8 @@ export const recallProcessless = (files: ServiceFiles): string[] =>
 export function runsOf(unit: string, state: UnitState, before: Runs | null, startTimeout: Millis): Runs {
   const judge = (own: UnitState, known: Run | undefined): Run | undefined => {
     const { active, busy, exited, startedAt, mainEndedAt } = own;
-    if (active !== "active" || busy || known?.startedAt === startedAt) return known;
+    if (active !== "active" || busy) return known;
+    if (known?.startedAt === startedAt) return known.isProcessless ? judgeAgain(own, known) : known;
     const isUnawaited = UNAWAITED.includes(own.type);
     if (isUnawaited && !exited) return undefined;
     const wasDaemon = isUnawaited && mainEndedAt - startedAt > startTimeout;
@@ -57,6 +60,14 @@ export function runsOf(unit: string, state: UnitState, before: Runs | null, star
       return run === undefined ? [] : [[name, run]];
     }),
   );
+}
+
+/** A reload may leave a daemon. A process that is seen only once may be a command that began after the answer. */
+function judgeAgain({ exited, startedAt, cgroup }: UnitState, known: Run): Run {
+  const strays = processesIn(cgroup);
+  if (!exited || strays.some((pid) => known.strays?.includes(pid)))
+    return { startedAt, isProcessless: false };
+  return { startedAt, isProcessless: true, ...(strays.length > 0 && { strays }) };
 }
 
 /** A later start that has failed does not count: the stop before it had ended. */

@@ -68,6 +68,9 @@ ExecStop=/bin/sh -c ': > /run/closing; sleep $$(cat /run/pause); [ ! -e /run/bus
 const HELPED = `[Unit]\nRequires=helper.service\nAfter=helper.service\n${EXPORT}`;
 const HELPER = "[Unit]\nBindsTo=helped.service\n[Service]\nExecStart=/bin/sleep 1000\nKillSignal=SIGCONT\n";
 
+/** The daemon's record of which units have no process. */
+const judged = (): Promise<string> => machine.run(["cat", "/run/leasehold-test/group.unit.runs"]);
+
 async function prepare(commands: string): Promise<void> {
   const units = { exported: EXPORT, helped: HELPED, helper: HELPER };
   for (const [name, text] of Object.entries(units))
@@ -124,6 +127,21 @@ for (const [who, order] of Object.entries({ "a stop": "stop", "the guard": "exte
     await until("its stop command", () => has("/run/closed"));
   });
 
+for (const type of ["oneshot", "forking"])
+  test(`G8: a daemon that the reload of a ${type} unit has left is killed at the deadline`, async () => {
+    await machine.write(
+      "/etc/systemd/system/revived.service",
+      `[Service]\nType=${type}\nRemainAfterExit=yes\nGuessMainPID=no\nExecStart=/bin/true\n` +
+        "ExecReload=/bin/sh -c 'sleep 998 &'\nKillSignal=SIGCONT\n",
+    );
+    const driver = newDriver();
+    await driver.ask("start", { unit: "revived.service", deadline: 2000, renewed: true });
+    await machine.run(["systemctl", "reload", "revived.service"]);
+    await until("its daemon to be seen", async () => (await judged()).includes("false"));
+    await driver.ask("extend", { deadline: 1000 }); // and never again
+    await until("its end", async () => (await machine.tryRun(["pgrep", "-xf", "sleep 998"])).status !== 0);
+  });
+
 test("a start by hand that fails is no failed stop", async () => {
   await prepare(":");
   const driver = newDriver();
@@ -139,9 +157,7 @@ test("G8: a script of the default type that leaves no process must stop it too",
   await machine.write("/etc/systemd/system/simple.service", text);
   const driver = newDriver();
   await driver.ask("start", { unit: "simple.service" });
-  await until("its script's end to be seen", async () =>
-    (await machine.run(["cat", "/run/leasehold-test/group.unit.runs"])).includes("true"),
-  );
+  await until("its script's end to be seen", async () => (await judged()).includes("true"));
   assert.match(String((await driver.ask("stop")).value), /^the stop command of simple.service has failed/);
   await machine.run(["systemctl", "reset-failed"]);
 });
