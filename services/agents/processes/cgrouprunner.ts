@@ -322,6 +322,11 @@ export class CgroupRunner implements ServiceRunner {
       const unit = this.#places.unitOf(name)?.unit;
       const service = this.#services.get(name);
       if (unit !== undefined) {
+        if (service !== undefined && recallRuns(this.#places.files(name)) === null) {
+          // It was adopted from 0.5.0 just now.
+          const state = await unitState(unit).catch(() => null);
+          if (state !== null) this.#letStop(name, service, runsOf(unit, state, null, timeout));
+        }
         await this.#stopInOrder(name, unit, timeout);
         await close(await triggersOf(service, unit)).catch((error: Error) =>
           this.#options.onTrouble(name, error.message),

@@ -142,6 +142,16 @@ for (const type of ["oneshot", "forking"])
     await until("its end", async () => (await machine.tryRun(["pgrep", "-xf", "sleep 998"])).status !== 0);
   });
 
+test("G8: a stop command counts at once for a unit that 0.5.0 has started", async () => {
+  await prepare(": > busy");
+  await newDriver().ask("start", { unit: "helped.service" });
+  await machine.run(["sh", "-c", "rm /run/leasehold-test/*.runs; pkill -KILL -f '[u]nitdriver'"]);
+  const next = newDriver();
+  await next.ask("start", { unit: "helped.service", adopt: true });
+  assert.match(String((await next.ask("stop", { timeout: 1000 })).value), /^the stop command of helped/);
+  await machine.run(["systemctl", "reset-failed"]);
+});
+
 test("a start by hand that fails is no failed stop", async () => {
   await prepare(":");
   const driver = newDriver();
