@@ -37,7 +37,7 @@ function optionsGiven() {
   };
   try {
     const { values } = parseArgs({ options });
-    if (!values.help && values.root !== "") return values;
+    if (!values.help && values.root !== "" && values.node !== "") return values;
     console.log(USAGE);
     process.exit(values.help ? 0 : 2);
   } catch (error) {
@@ -80,11 +80,15 @@ function tellSystemd() {
 /** Exits if it does not run. Below another root, the program is not this machine's to try. */
 function pathOfNode() {
   if (root !== "/") return givenNode;
-  const { status, stdout } = spawnSync(givenNode, ["--print", "process.execPath"], { encoding: "utf8" });
-  if (status === 0) return isAbsolute(givenNode) ? givenNode : stdout.trim();
+  const found = spawnSync(givenNode, ["--print", "process.execPath"], { encoding: "utf8" }).stdout?.trim();
+  // A link may follow upgrades of Node.js, but that of an earlier installation is about to be replaced.
+  if (isAbsolute(found ?? ""))
+    return isAbsolute(givenNode) && !givenNode.startsWith(program) ? givenNode : found;
   console.error(`install: ${givenNode} does not run as Node.js; give --node the path of the program`);
   process.exit(2);
 }
+
+const shellWord = (text) => (/^[\w./@+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
 function install() {
   const node = pathOfNode();
@@ -130,7 +134,7 @@ function install() {
   mkdirSync(join(root, "usr/bin"), { recursive: true });
   for (const [name, main] of Object.entries(commands)) {
     const file = join(root, "usr/bin", name);
-    writeFileSync(file, `#!/bin/sh\nexec ${node} /usr/lib/leasehold/${main} "$@"\n`);
+    writeFileSync(file, `#!/bin/sh\nexec ${shellWord(node)} /usr/lib/leasehold/${main} "$@"\n`);
     chmodSync(file, 0o755);
   }
   mkdirSync(dirname(unit), { recursive: true });

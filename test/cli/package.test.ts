@@ -70,12 +70,20 @@ test("what the unit of systemd names as its documentation is there once it is in
   for (const uri of named) assert.ok(readFileSync(join(machine, new URL(uri).pathname), "utf8").length > 0);
 });
 
+test("the commands start a Node.js whose path has a space", () => {
+  const [machine, node] = [join(folder, "spaced"), join(folder, "it's my node")];
+  writeFileSync(node, '#!/bin/sh\necho "$1"\n', { mode: 0o755 });
+  run(root, process.execPath, "packaging/install.mjs", "--root", machine, "--node", node);
+  assert.equal(run(root, join(machine, "usr/bin/leasehold")).trim(), "/usr/lib/leasehold/cli/main.js");
+});
+
 test("the installer touches nothing before it understands the whole command", () => {
   const machine = join(folder, "untouched");
   for (const [word, status] of [
     ["--help", 0],
     ["--remvoe", 2],
     ["now", 2],
+    ["--node=", 2],
   ] as const) {
     const ran = spawnSync(process.execPath, ["packaging/install.mjs", "--root", machine, word], {
       cwd: root,
