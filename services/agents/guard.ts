@@ -80,13 +80,14 @@ my $elsewhere = !$spared{$cgroup} && !populated();
 sub stop {
   my $pid = fork();
   return $pid if !defined $pid || $pid != 0;
-  # systemd skips the stop command of a unit that is reloading, and bounds the reload.
-  while ($spared{$cgroup} && open(my $state, '-|', 'systemctl', 'is-active', '--', $unit)) {
-    last if <$state> !~ /^reloading/;
-    select(undef, undef, undef, 0.1);
-  }
   open(STDOUT, '>', '/dev/null');
   system('systemctl', 'kill', '--signal=KILL', '--', $unit) if $elsewhere;
+  # systemd skips the stop command of a unit that is reloading, and bounds the reload. A cgroup has its unit's name.
+  my @units = map { m{/_?([^/]+)$} } keys %spared;
+  while (@units && open(my $states, '-|', 'systemctl', 'is-active', '--', @units)) {
+    last if !grep { /^reloading/ } <$states>;
+    select(undef, undef, undef, 0.1);
+  }
   exec('systemctl', 'stop', '--', $unit);
   exit 1;
 }

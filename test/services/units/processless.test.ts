@@ -68,6 +68,15 @@ ExecStop=/bin/sh -c ': > /run/closing; sleep $$(cat /run/pause); [ ! -e /run/bus
 const HELPED = `[Unit]\nRequires=helper.service\nAfter=helper.service\n${EXPORT}`;
 const HELPER = "[Unit]\nBindsTo=helped.service\n[Service]\nExecStart=/bin/sleep 1000\nKillSignal=SIGCONT\n";
 
+const WHOLE = `[Unit]
+Wants=reloaded.service
+After=reloaded.service
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=/bin/true
+`;
+
 /** The daemon's record of which units have no process. */
 const judged = (): Promise<string> => machine.run(["cat", "/run/leasehold-test/group.unit.runs"]);
 
@@ -115,9 +124,13 @@ for (const unit of ["exported.service", "helped.service"]) {
 for (const [who, order] of Object.entries({ "a stop": "stop", "the guard": "extend" }))
   test(`G8: ${who} waits for a reload, which would skip the stop command`, async () => {
     await prepare(":");
-    await machine.write("/etc/systemd/system/reloaded.service", `${EXPORT}ExecReload=-/bin/sleep 4\n`);
+    await machine.write(
+      "/etc/systemd/system/reloaded.service",
+      `[Unit]\nPartOf=whole.service\n${EXPORT}ExecReload=-/bin/sleep 4\n`,
+    );
+    await machine.write("/etc/systemd/system/whole.service", WHOLE);
     const driver = newDriver();
-    await driver.ask("start", { unit: "reloaded.service", deadline: 2000, renewed: true });
+    await driver.ask("start", { unit: "whole.service", deadline: 2000, renewed: true });
     await machine.run(["systemctl", "reload", "--no-block", "reloaded.service"]);
     await until(
       "its reload",
