@@ -70,18 +70,18 @@ function judgeAgain({ exited, startedAt, cgroup }: UnitState, known: Run): Run {
   return { startedAt, isProcessless: true, ...(strays.length > 0 && { strays }) };
 }
 
-/** A later start that has failed does not count: the stop before it had ended. */
-export const hasFailedStop = ({ active, startedAt, stoppedAt }: UnitState): boolean =>
-  active === "failed" && stoppedAt > startedAt;
+/** A failed start by hand counts too. A restart goes on after a failed stop, and systemd then forgets that stop. */
+export const hasFailedStop = ({ active }: UnitState): boolean => active === "failed";
 
 /** Throws LeaseholdError "service" until the operator has reset each unit whose stop has failed. */
 export async function verifyStops(units: readonly string[], patience: Millis): Promise<void> {
   for (const unit of units) {
     const state = await stateWithin(unit, patience);
     if (!hasFailedStop(state)) continue;
+    const what = state.stoppedAt > state.startedAt ? "the stop command" : "a restart";
     throw new LeaseholdError(
       "service",
-      `the stop command of ${unit} has failed (${state.result}), so what the unit has set up may remain; ` +
+      `${what} of ${unit} has failed (${state.result}), so what the unit has set up may remain; ` +
         `see journalctl -u ${unit}, clean up, and run: systemctl reset-failed ${unit}`,
     );
   }

@@ -165,13 +165,14 @@ test("G8: a stop command counts at once for a unit that 0.5.0 has started", asyn
   await machine.run(["systemctl", "reset-failed"]);
 });
 
-test("a start by hand that fails is no failed stop", async () => {
-  await prepare(":");
+test("G8: a restart by hand that fails does not hide a failed stop", async () => {
+  await prepare(": > busy");
   const driver = newDriver();
   await driver.ask("start", { unit: "exported.service" });
   await machine.tryRun(["sh", "-c", ": > /run/unstartable; systemctl restart exported"]);
   await until("the report of its exit", () => driver.exits.length > 0);
-  assert.equal((await driver.ask("stop")).value, null);
+  assert.match(String((await driver.ask("stop")).value), /^a restart of exported.service has failed/);
+  await machine.run(["systemctl", "reset-failed"]);
 });
 
 test("G8: a script of the default type that leaves no process must stop it too", async () => {
