@@ -65,7 +65,7 @@ export function heardByMajority(
 
 /**
  * Whether the session lacks only voters whose daemons have just restarted. Their first heartbeats report no contact
- * yet (H7). An Expire would need their silence since that start, so the wait delays no takeover.
+ * yet (H7). An Expire would need their silence since that start, so the wait delays no takeover from a silent node.
  */
 export function awaitsRestartedVoter(
   liveness: PeerLiveness,
