@@ -23,6 +23,8 @@ export interface UnitListener {
   changed(why: string | null): void;
   /** Each answer in which it runs. */
   running(state: UnitState): void;
+  /** Whether the next answer is wanted at once, though no cgroup fills or empties. */
+  isInDoubt?(): boolean;
 }
 
 export interface WatchedUnit {
@@ -69,6 +71,7 @@ export function watchUnit(
         whyEnded(state) ?? (isHollow && hasOutstayed() ? "runs nothing: its parts were stopped" : null);
       if (why === null && !isHollow) waitingSince = null;
       if (runs(state)) listener.running(state);
+      if (runs(state) && listener.isInDoubt?.()) again = true;
       if (down !== (why !== null)) {
         if (why === null ? state.busy : isOnItsWay(state)) again = true;
         else {

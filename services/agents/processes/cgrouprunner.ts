@@ -235,8 +235,11 @@ export class CgroupRunner implements ServiceRunner {
         void this.#queues.inTurn(name, () => this.#follow(spec, granted, service, state));
       else this.#letStop(name, service, runsOf(unit, state, recallRuns(files), spec.startTimeout));
     };
+    // A reload of a unit without a process may leave a daemon.
+    const isInDoubt = (): boolean => isPopulated(this.#places.spared(name));
+    const listener = { changed, running, isInDoubt };
     service.unwatch.push(
-      watchUnit(this.#places.cgroups(name), { ...spec, isDown: service.isDown }, { changed, running }),
+      watchUnit(this.#places.cgroups(name), { ...spec, isDown: service.isDown }, listener),
     );
   }
 
