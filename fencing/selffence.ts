@@ -1,8 +1,8 @@
 /** When a node gives up on stopping a group, and resets its machine (F7). */
 import type { Millis } from "../consensus/core/types.ts";
 import { groupSpecOf, maintainedBy } from "../consensus/ledger/query.ts";
-import { longestStopOf } from "../consensus/ledger/spec.ts";
-import { type GroupName, type GroupSpec, type Ledger, servicesOf } from "../consensus/ledger/types.ts";
+import { longestStartAndStopOf } from "../consensus/ledger/spec.ts";
+import type { GroupName, GroupSpec, Ledger } from "../consensus/ledger/types.ts";
 
 /** A group that this node is stopping, for whatever reason: a move, a surrender, the end of its session. */
 export interface Stop {
@@ -23,12 +23,7 @@ export function hopelessStop(ledger: Ledger, stops: readonly Stop[], now: Millis
   for (const { group, started, failed, since, why } of stops) {
     if (maintainedBy(ledger, group) !== null) continue;
     const spec = started ?? groupSpecOf(ledger, group);
-    // An orderly stop first waits for a start that is under way.
-    const services = failed || spec === null ? [] : servicesOf(spec);
-    const allowed = services.reduce(
-      (sum, each) => sum + each.startTimeout + longestStopOf(each),
-      PATIENCE_MS,
-    );
+    const allowed = PATIENCE_MS + (failed ? 0 : longestStartAndStopOf(spec));
     if (now - since >= allowed)
       return `the stop of ${group} ${failed ? "has failed" : "does not end"} (${why})`;
   }

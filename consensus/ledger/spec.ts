@@ -185,8 +185,15 @@ export const servicesOf = (spec: GroupSpec): readonly ServiceMember[] =>
 
 /** A unit's `stopTimeout` counts from when systemd begins the stop. The whole stop may take this many of them. */
 export const UNIT_STOP_FACTOR = 3;
-export const longestStopOf = ({ type, stopTimeout }: ServiceMember): Millis =>
+const longestStopOf = ({ type, stopTimeout }: ServiceMember): Millis =>
   type === "unit" ? UNIT_STOP_FACTOR * stopTimeout : stopTimeout;
+
+/** How long a group may take to start and to stop. An orderly stop first waits for a start that is under way. */
+export const longestStartAndStopOf = (spec: GroupSpec | null): Millis =>
+  (spec === null ? [] : servicesOf(spec)).reduce(
+    (sum, each) => sum + each.startTimeout + longestStopOf(each),
+    0,
+  );
 
 /** Describes the whole cluster. A node's identity, interfaces and keys are in its node file. */
 export interface ClusterDocument {

@@ -46,7 +46,7 @@ const RETRY_MS = 200;
 /** Long enough for an election or two. */
 const TIMEOUT_MS = 10_000;
 /** The longest wait without progress. */
-const STANDSTILL_MS = 60_000;
+export const STANDSTILL_MS = 60_000;
 const UNCOMMITTED =
   "no majority has confirmed the request, which may still take effect; see `leasehold status`";
 

@@ -3,13 +3,22 @@
 import type { MoveProgress, MoveRequest, Progress } from "../../api/messages.ts";
 import type { OperatorRequest } from "../../api/port.ts";
 import { type NodeId, nodeId } from "../../consensus/core/types.ts";
+import { groupSpecOf } from "../../consensus/ledger/query.ts";
+import { longestStartAndStopOf } from "../../consensus/ledger/spec.ts";
 import { type GroupName, groupName, type Lease, type Ledger } from "../../consensus/ledger/types.ts";
 import { describeFailure, describeFailureHistory } from "../../services/placement/failures.ts";
 import { failedOn } from "../../services/placement/place.ts";
 import { isWrongEverywhere } from "../../services/placement/verdicts.ts";
 import { wholeGroupOf, whyNotAlone } from "./includedgroups.ts";
 import { list } from "./names.ts";
-import { follow, type OperationPlan, type Proposer, requesterOf, type Step } from "./proposal.ts";
+import {
+  follow,
+  type OperationPlan,
+  type Proposer,
+  requesterOf,
+  STANDSTILL_MS,
+  type Step,
+} from "./proposal.ts";
 
 export type Stage = Exclude<Progress["stage"], "wanted" | "refused">;
 type MoveStage = Exclude<MoveProgress["stage"], "wanted" | "refused">;
@@ -214,7 +223,9 @@ export function move(
       return delay === null ? null : { stage: "wanted", text: delay, done: false, ok: true };
     },
   };
-  return follow(proposer, plan, (step) => report({ requestId, ...step }));
+  // A slow stop or start shows no progress in the ledger.
+  const standstill = Math.max(STANDSTILL_MS, longestStartAndStopOf(groupSpecOf(proposer.ledger(), group)));
+  return follow(proposer, plan, (step) => report({ requestId, ...step }), standstill);
 }
 
 /** A holder reports a stop only if it is slow. */

@@ -2,15 +2,14 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeId } from "../../consensus/core/types.ts";
 import { currentSession, isRestarting } from "../../consensus/ledger/query.ts";
-import { longestStopOf } from "../../consensus/ledger/spec.ts";
-import { sameSession, servicesOf } from "../../consensus/ledger/types.ts";
+import { longestStartAndStopOf } from "../../consensus/ledger/spec.ts";
+import { sameSession } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
 import { heardOf } from "../../consensus/sessions/liveness.ts";
 import { RETURN_GRACE_MS } from "../../fencing/policy.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
 import { hasOperation } from "../../services/handover.ts";
 import type { Holder } from "../../services/holder.ts";
-import type { LocalGroup } from "../../services/localgroup.ts";
 import type { EventLoop } from "../loop.ts";
 import type { BlockedConnection } from "./connections.ts";
 
@@ -34,12 +33,7 @@ export async function awaitOperations(
   const first = busy();
   if (first.length === 0) return;
   waits?.(first.map(({ name }) => name));
-  const longestOf = ({ spec }: LocalGroup): number =>
-    (spec === null ? [] : servicesOf(spec)).reduce(
-      (sum, each) => sum + each.startTimeout + longestStopOf(each),
-      KILL_MS,
-    );
-  const end = bootNow() + Math.max(...first.map(longestOf));
+  const end = bootNow() + KILL_MS + Math.max(...first.map(({ spec }) => longestStartAndStopOf(spec)));
   while (busy().length > 0 && bootNow() < end) await sleep(20);
 }
 

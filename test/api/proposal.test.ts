@@ -13,8 +13,9 @@ import {
   refusalIn,
   type Step,
 } from "../../daemon/operations/proposal.ts";
-import { operate } from "../../daemon/operations/requests.ts";
+import { move, operate } from "../../daemon/operations/requests.ts";
 import { restartByLog } from "../../daemon/operations/restart.ts";
+import { command } from "../holder/specs.ts";
 import { documentOf, group } from "./nodes.ts";
 
 /** A group of one: whatever is proposed is applied at once, unless it is to be lost. */
@@ -27,8 +28,8 @@ class Alone implements Proposer {
   lostAfterApply = false;
   proposed = 0;
 
-  constructor() {
-    const document = documentOf(["alpha", "beta"], [group("web", "10.0.0.100")]);
+  constructor(spec = group("web", "10.0.0.100")) {
+    const document = documentOf(["alpha", "beta"], [spec]);
     this.commit([{ type: "configure", baseRevision: 0, document, by: "", note: "" }]);
   }
   readonly ledger = () => this.#ledger;
@@ -68,8 +69,7 @@ const open = (id: SessionId): Command[] => [
 const web = groupName("web");
 
 /** beta holds web. */
-function serving(): { alone: Alone; before: SessionId } {
-  const alone = new Alone();
+function serving(alone = new Alone()): { alone: Alone; before: SessionId } {
   const before = session("beta", 1);
   const { token } = alone.ledger().leases.get(web)!;
   alone.commit([
@@ -162,6 +162,19 @@ test("a request that is appended and never committed ends, and says that it may 
   t.mock.timers.tick(60_000);
   assert.deepEqual([steps.length, steps[0]?.done, steps[0]?.ok], [1, true, false]);
   assert.match(steps[0]!.text, /no majority has confirmed the request, which may still take effect/);
+});
+
+test("a move waits for as long as the group's stop may take", (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const slow = command("db", { startTimeout: 20_000, stopTimeout: 100_000 });
+  const { alone } = serving(new Alone({ ...group("web", "10.0.0.100"), members: [slow] }));
+  alone.commit(open(session("alpha", 1)));
+  const ends: string[] = [];
+  move(alone, { group: "web", to: "alpha", requestId: "m" }, ({ done, text }) => done && ends.push(text));
+  t.mock.timers.tick(110_000);
+  assert.equal(ends.length, 0);
+  t.mock.timers.tick(10_000);
+  assert.match(ends.join(), /^nothing has changed for 120 s/);
 });
 
 test("a leader's refusal reaches the client as a sentence, not as a code", async () => {
