@@ -78,7 +78,8 @@ export async function verifyStops(units: readonly string[], patience: Millis): P
   for (const unit of units) {
     const state = await stateWithin(unit, patience);
     if (!hasFailedStop(state)) continue;
-    const what = state.stoppedAt > state.startedAt ? "the stop command" : "a restart";
+    const wasStarted = state.startedAt > state.stoppedAt || state.result === "start-limit-hit";
+    const what = wasStarted ? "a restart" : "the stop command";
     throw new LeaseholdError(
       "service",
       `${what} of ${unit} has failed (${state.result}), so what the unit has set up may remain; ` +
