@@ -95,6 +95,8 @@ export async function shortenLog(loop: Pick<EventLoop, "toReplica">, replica: Re
   await sleep(SWEEP_MS);
 }
 
+const LOOK_MS = 50;
+
 /** Resolves with true as soon as the condition holds, or with false after `ms`. */
 export function changed(
   loop: Pick<EventLoop, "onChange">,
@@ -105,13 +107,17 @@ export function changed(
     if (condition()) return resolve(true);
     const end = (holds: boolean): void => {
       clearTimeout(timer);
+      clearInterval(poll);
       stop();
       resolve(holds);
     };
-    const timer = setTimeout(end, ms, false);
-    const stop = loop.onChange(() => {
+    const look = (): void => {
       if (condition()) end(true);
-    });
+    };
+    const timer = setTimeout(end, ms, false);
+    // An echo moves the session's deadline, and tells no listener.
+    const poll = setInterval(look, LOOK_MS);
+    const stop = loop.onChange(look);
   });
 }
 
@@ -173,14 +179,15 @@ export async function letPeerBeCertified({ arbitration, liveness, timing }: Repl
 }
 
 const HURRY_MS = 5;
+const ADOPTION_MS_MAX = 3000;
 
 /**
- * Keeps other work of the start out of the gap, for one TTL at most. The loop ticks often meanwhile: a sole voter
- * elects itself and opens its session only at a tick.
+ * Keeps other work of the start out of the gap, but not for long, because the API is closed. The loop ticks often
+ * meanwhile: a sole voter elects itself and opens its session only at a tick.
  */
 export async function awaitAdoption(loop: EventLoop, replica: Replica): Promise<void> {
   const hurry = setInterval(() => loop.tick(), HURRY_MS);
-  await changed(loop, replica.timing.ttl, () => hasAdopted(replica));
+  await changed(loop, Math.min(replica.timing.ttl, ADOPTION_MS_MAX), () => hasAdopted(replica));
   clearInterval(hurry);
 }
 

@@ -162,6 +162,8 @@ export async function assemble(prepared: Prepared, takeover: Takeover | null): P
   );
   const restarts = openRestarts(deps, parts, transports, proposer, manager);
   transports.receive();
+  // systemd's watchdog runs on from the previous process.
+  const stopNotifying = keepNotifying(manager, loop, () => summaryOf(replica, self));
   // A handover has a deadline, so the loop starts before the API. Otherwise the API opens first, so that
   // a daemon whose port is taken never holds a group.
   if (inherited !== null) {
@@ -182,7 +184,6 @@ export async function assemble(prepared: Prepared, takeover: Takeover | null): P
   trimAfterLoad(loop);
   tuneForDocument(loop);
   manager.ready(`${self} is up`);
-  const stopNotifying = keepNotifying(manager, loop, () => summaryOf(replica, self));
 
   const closing = partsToClose(opened, watchers, api, stopNotifying);
   const end = createEnding({
