@@ -9,6 +9,8 @@ export interface ServiceFiles {
    * under a build that writes the unit's environment there.
    */
   readonly permit: string;
+  /** A unit's guard leaves this when it fires. The unit may still be active then, or in its stop command. */
+  readonly lapsed: string;
   /** The environment of a unit's processes, including its stop commands. */
   readonly environment: string;
   /** Exists while a unit's start job may be running. */
@@ -21,11 +23,15 @@ export interface ServiceFiles {
   readonly output: string;
 }
 
+/** The guard adds this to the permit's path. */
+export const LAPSED = ".lapsed";
+
 /** Throws LeaseholdError "invalid-argument" for a name that is unsafe in a path. */
 export function filesOf(folder: string, name: string): ServiceFiles {
   const path = join(folder, checkedName(name));
   return {
     permit: `${path}.env`,
+    lapsed: `${path}.env${LAPSED}`,
     environment: `${path}.environment`,
     starting: `${path}.starting`,
     runs: `${path}.runs`,
@@ -60,8 +66,8 @@ export function permitStart(files: ServiceFiles, environment: Readonly<Record<st
 
 export const forbidStart = ({ permit }: ServiceFiles): void => rmSync(permit, { force: true });
 
-export function forgetStart({ environment, starting, runs }: ServiceFiles): void {
-  for (const file of [environment, starting, runs]) rmSync(file, { force: true });
+export function forgetStart({ environment, starting, runs, lapsed }: ServiceFiles): void {
+  for (const file of [environment, starting, runs, lapsed]) rmSync(file, { force: true });
 }
 
 /** A service's name is "GROUP.MEMBER". */

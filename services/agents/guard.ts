@@ -8,6 +8,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { processesIn } from "./cgroup.ts";
+import { LAPSED } from "./files.ts";
 
 /** Minimal installations of Red Hat's family come without it. */
 export const NO_PERL = "the program perl is missing; install it (Debian: perl-base)";
@@ -74,6 +75,7 @@ while (1) {
   }
 }
 unlink($permit);
+put("$permit${LAPSED}", "\\n") if $unit ne '';
 # A unit that was restarted in another slice just now has its processes where only systemd finds them.
 my $elsewhere = !$spared{$cgroup} && !populated();
 # The cgroup may be empty between two processes of a unit, so systemd must stop the unit too.

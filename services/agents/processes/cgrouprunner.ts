@@ -107,7 +107,7 @@ export class CgroupRunner implements ServiceRunner {
       if (found !== null && whyEnded(found) === null) return this.#runUnit(spec, deadline, own, true);
     }
     const left = isKnown ? { main: null } : adopt && own === undefined ? this.#adoptable(spec, found) : null;
-    if (left === null) await this.#clear(spec.name);
+    if (left === null) await this.#letStopEnd(spec.name).then(() => this.#clear(spec.name));
     else this.#retire(spec.name);
     let state = isKnown ? null : await this.#locate(spec);
     if (spec.type === "unit" && state !== null && left === null) {
@@ -137,6 +137,8 @@ export class CgroupRunner implements ServiceRunner {
     this.#relyOnGuard(spec.name, service, deadline);
     if (spec.type === "resource") return; // its agent starts it
     try {
+      if (left !== null && this.#places.hasLapsed(spec.name))
+        throw new LeaseholdError("service", "its previous guard stopped it during the adoption");
       if (spec.type === "unit") return await this.#runUnit(spec, deadline, service, left !== null);
       const output = await opening!;
       if (left?.main != null && isAlive(left.main) && isPopulated(cgroup)) {
@@ -146,6 +148,7 @@ export class CgroupRunner implements ServiceRunner {
       if (left !== null) await emptyCgroup(cgroup, KILL_MS);
       await this.#launch(spec, token, deadline, service, output);
     } catch (error) {
+      await this.#letStopEnd(spec.name);
       await this.#clear(spec.name);
       throw error;
     }
@@ -187,9 +190,7 @@ export class CgroupRunner implements ServiceRunner {
   /** The predecessor's service, if it can be adopted. */
   #adoptable(spec: ServiceSpec, found: UnitState | null): { readonly main: MainProcess | null } | null {
     if (spec.type === "unit")
-      return isPopulated(this.#places.cgroups(spec.name)) || (found !== null && runs(found))
-        ? { main: null }
-        : null;
+      return found !== null && runs(found) && !this.#places.hasLapsed(spec.name) ? { main: null } : null;
     if (spec.type === "resource") return { main: null };
     const main = recallMain(this.#places.files(spec.name).main);
     return main === null ? null : { main };
@@ -348,11 +349,7 @@ export class CgroupRunner implements ServiceRunner {
     this.#retire(name);
     killAll(this.#places.unspared(name)); // at once, also while a start or an orderly stop is under way
     await this.#queues.inTurn(name, async () => {
-      const unit = this.#places.unitOf(name)?.unit;
-      if (unit !== undefined && this.#places.spared(name).length > 0) {
-        await emptyCgroup(this.#places.unspared(name), KILL_MS);
-        await this.#stopInOrder(name, unit, this.#reservations.stopTimeoutOf(unit) ?? KILL_MS);
-      }
+      await this.#letStopEnd(name);
       await this.#end(name);
     });
   }
@@ -403,6 +400,15 @@ export class CgroupRunner implements ServiceRunner {
     await stopUnit(unit, timeout, recallProcessless(this.#places.files(name))).catch((error: Error) => {
       this.#options.onTrouble(name, `${unit} was not stopped in order and is killed: ${error.message}`);
     });
+  }
+
+  /** Precedes a `#clear` that follows no orderly stop, and would kill the stop command of a unit without a process. */
+  async #letStopEnd(name: string): Promise<void> {
+    const unit = this.#places.unitOf(name)?.unit;
+    if (unit === undefined || this.#places.spared(name).length === 0) return;
+    this.#retire(name);
+    await emptyCgroup(this.#places.unspared(name), KILL_MS);
+    await this.#stopInOrder(name, unit, this.#reservations.stopTimeoutOf(unit) ?? KILL_MS);
   }
 
   async #end(name: string): Promise<void> {

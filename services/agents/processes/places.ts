@@ -1,5 +1,5 @@
 /** Where the services of a node are: their cgroups and their files. */
-import { existsSync, mkdirSync, readdirSync, rmdirSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { cgroupMount, isPopulated, removeCgroup } from "../cgroup.ts";
 import { forgetMain } from "../exec.ts";
@@ -18,7 +18,7 @@ export class ServicePlaces {
   readonly #unitCgroups: Map<string, UnitCgroup>;
   /** The units whose old guard had not fired when this daemon began. */
   readonly #wereGuarded = new Set<string>();
-  /** Those of them that `running` has found active. */
+  /** Those of them without a process that `running` has found active. */
   readonly #found = new Set<string>();
   /** The other units of an earlier daemon. No stop follows for one that is over, so `running` forgets it. */
   readonly #unguarded = new Set<string>();
@@ -32,7 +32,10 @@ export class ServicePlaces {
     // Withdraw old permits, since their guards may be gone. An adopted unit gets a new permit.
     markBoot(runtimeDirectory);
     for (const name of this.#unitCgroups.keys()) {
-      (existsSync(this.files(name).permit) ? this.#wereGuarded : this.#unguarded).add(name);
+      const wasGuarded = existsSync(this.files(name).permit);
+      (wasGuarded ? this.#wereGuarded : this.#unguarded).add(name);
+      // 0.5.0 starts a unit anew, and leaves the mark of an earlier guard.
+      if (wasGuarded) rmSync(this.files(name).lapsed, { force: true });
       forbidStart(this.files(name));
     }
   }
@@ -43,8 +46,14 @@ export class ServicePlaces {
 
   /** Whether an earlier daemon's unit is known to run, without a question to systemd. */
   takeRunning(name: string, unit: string): boolean {
-    if (this.unitOf(name)?.unit !== unit) return false;
+    if (this.unitOf(name)?.unit !== unit || !this.#wereGuarded.delete(name) || this.hasLapsed(name))
+      return false;
     return this.#found.delete(name) || isPopulated(this.cgroups(name));
+  }
+
+  /** Whether a guard has ordered the unit's stop. */
+  hasLapsed(name: string): boolean {
+    return existsSync(this.files(name).lapsed);
   }
 
   recordUnit(name: string, place: UnitCgroup): void {
@@ -62,6 +71,7 @@ export class ServicePlaces {
       forgetStart(this.files(name));
       forgetUnitCgroup(this.#runtimeDirectory, name);
       this.#unitCgroups.delete(name);
+      this.#wereGuarded.delete(name);
       this.#found.delete(name);
     }
   }
@@ -85,7 +95,7 @@ export class ServicePlaces {
     const names = [...new Set([...commands, ...this.#unitCgroups.keys()])];
     const populated = names.filter((name) => isPopulated(this.cgroups(name)));
     const exited = await this.#exited(names.filter((name) => !populated.includes(name)));
-    for (const name of exited.active) if (this.#wereGuarded.delete(name)) this.#found.add(name);
+    for (const name of exited.active) if (this.#wereGuarded.has(name)) this.#found.add(name);
     const running = [...populated, ...exited.active, ...exited.unstopped];
     for (const name of this.#unguarded) if (!running.includes(name)) this.forget(name, this.unitOf(name));
     this.#unguarded.clear();

@@ -155,6 +155,27 @@ for (const type of ["oneshot", "forking"])
     await until("its end", async () => (await machine.tryRun(["pgrep", "-xf", "sleep 998"])).status !== 0);
   });
 
+for (const [when, pause, isEarly] of [
+  ["before the next daemon began", 4, false],
+  ["after the next daemon found it", 4, true],
+  ["and its stop has ended", 0, true],
+] as const)
+  test(`G8: a unit is started anew, not adopted, if its guard has fired ${when}`, async () => {
+    await prepare(`echo ${pause} > pause`);
+    const [first, unit] = [newDriver(), "exported.service"];
+    await first.ask("start", { unit, deadline: 2000, renewed: true });
+    const early = isEarly ? newDriver() : null;
+    await early?.ask("running");
+    await first.ask("extend", { deadline: 0 }); // and never again
+    await until("the guard's stop", () => has(pause > 0 ? "/run/closing" : "/run/closed"));
+    first.process.kill("SIGKILL");
+    const next = early ?? newDriver();
+    if (!isEarly) await next.ask("running");
+    assert.equal((await next.ask("start", { unit, adopt: true })).value, null);
+    assert.equal((await machine.tryRun(["systemctl", "is-active", unit])).stdout, "active\n");
+    assert.equal(await has("/run/closing"), false, "only a start removes it");
+  });
+
 test("G8: a stop command counts at once for a unit that 0.5.0 has started", async () => {
   await prepare(": > busy");
   await newDriver().ask("start", { unit: "helped.service" });
