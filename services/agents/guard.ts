@@ -35,7 +35,7 @@ export const PERL_CLOCK = `sub clock {
  */
 const SCRIPT = `
 use strict;
-my (undef, $cgroup, $home, $deadline, $unit, $permit, $clock_gettime, @parts) = @ARGV;
+my (undef, $cgroup, $home, $deadline, $unit, $permit, $clock_gettime, $positions, @parts) = @ARGV;
 $0 = "leasehold-guard $cgroup";
 $SIG{$_} = 'IGNORE' for qw(TERM HUP INT QUIT PIPE ALRM USR1 USR2);
 sub put { open(my $f, '>', $_[0]) or return 0; my $n = syswrite($f, $_[1]); close($f); return $n }
@@ -53,7 +53,8 @@ put("$home/cgroup.procs", "0\\n") or exit 4;
 put('/proc/self/oom_score_adj', "-1000\\n");
 eval { setpriority(0, 0, -20) };
 syswrite(STDOUT, clock() . "\\n");
-my ($input, $open, $late, %spared) = ('', 1, 0);
+sub spare { return map { ($cgroup, @parts)[$_] => 1 } $_[0] =~ /\\d+/g }
+my ($input, $open, $late, %spared) = ('', 1, 0, spare($positions));
 while (1) {
   my $left = $deadline - clock();
   $late = 0 if $left > 0;
@@ -68,7 +69,7 @@ while (1) {
     while ($input =~ s/^([^\\n]*)\\n//) {
       my $line = $1;
       $deadline = $line if $line =~ /^\\d{1,12}$/ && $line > $deadline;
-      %spared = map { ($cgroup, @parts)[$_] => 1 } $line =~ /\\d+/g if $line =~ /^${LET_STOP}/;
+      %spared = spare($line) if $line =~ /^${LET_STOP}/;
     }
   } elsif ($left <= 0) {
     last;
@@ -145,6 +146,8 @@ export interface Guarded {
   readonly cgroup: string;
   /** Further cgroups to kill. */
   readonly parts: readonly string[];
+  /** As for `letStop`. The deadline may come before this process can say more. */
+  readonly spared?: readonly string[];
   /** The cgroup for guards. */
   readonly home: string;
   readonly deadline: Millis;
@@ -159,12 +162,27 @@ export interface Guarded {
  * also if the guard's clock differs from the daemon's.
  */
 export async function startGuard(
-  { cgroup, parts, home, deadline, unit, permit }: Guarded,
+  { cgroup, parts, spared = [], home, deadline, unit, permit }: Guarded,
   now: () => Millis,
 ): Promise<ServiceGuard> {
   let sent = guardDeadline(deadline);
+  const positionsOf = (cgroups: readonly string[]): string =>
+    [cgroup, ...parts].flatMap((each, i) => (cgroups.includes(each) ? i : [])).join(" ");
+  let positions = positionsOf(spared);
   // Keep the order of the first four arguments: other releases identify guards by them.
-  const args = ["-e", SCRIPT, MARK, cgroup, home, String(sent), unit, permit, CLOCK_CALL, ...parts];
+  const args = [
+    "-e",
+    SCRIPT,
+    MARK,
+    cgroup,
+    home,
+    String(sent),
+    unit,
+    permit,
+    CLOCK_CALL,
+    positions,
+    ...parts,
+  ];
   const began = now();
   const child = spawn("perl", args, {
     detached: true, // a new session: signals to the terminal or process group miss it
@@ -180,7 +198,6 @@ export async function startGuard(
   }
   child.unref();
   let asked = false;
-  let spared = "";
   let ended: { readonly why: string; readonly atDeadline: boolean } | null = null;
   let listener: ((why: string, atDeadline: boolean) => void) | null = null;
   const gone = new Promise<void>((resolve) => {
@@ -209,9 +226,9 @@ export async function startGuard(
       child.stdin.write(`${next}\n`);
     },
     letStop(cgroups) {
-      const positions = [cgroup, ...parts].flatMap((each, i) => (cgroups.includes(each) ? i : [])).join(" ");
-      if (positions !== spared && !child.stdin.destroyed) child.stdin.write(`${LET_STOP} ${positions}\n`);
-      spared = positions;
+      const next = positionsOf(cgroups);
+      if (next !== positions && !child.stdin.destroyed) child.stdin.write(`${LET_STOP} ${next}\n`);
+      positions = next;
     },
     end() {
       asked = true;

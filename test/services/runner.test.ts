@@ -20,6 +20,7 @@ import {
 import { identify } from "../../services/agents/exec.ts";
 import { filesOf } from "../../services/agents/files.ts";
 import { startCommand } from "../../services/agents/start-command.ts";
+import { NOT_ADOPTED } from "../../services/resources.ts";
 import { createRunner } from "../../services/runner.ts";
 import { run, stopped } from "../lab/shell.ts";
 
@@ -305,13 +306,12 @@ test("a restarted daemon adopts: same process, new guard, no gap, and its end is
   assert.match(exits[0]!, /^web ended \(it was adopted/);
 });
 
-test("adopting starts afresh when the main process is gone, whatever else it left", async () => {
+test("adopting starts nothing when the main process is gone, and kills whatever else it left", async () => {
   await start(sh("sleep 1000 & exit 0"));
   await until("the call", () => exits.length > 0);
-  const [stray] = processesIn(web);
-  await start(SLEEP, FAR, true);
   assert.equal(processesIn(web).length, 1);
-  assert.notEqual(processesIn(web)[0], stray);
+  await assert.rejects(start(SLEEP, FAR, true), { message: NOT_ADOPTED });
+  assert.deepEqual(processesIn(web), []);
 });
 
 test("a start that does not adopt kills what a predecessor left, and its guard", async () => {

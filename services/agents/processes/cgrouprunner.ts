@@ -10,6 +10,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { LeaseholdError, messageOf } from "../../../errors.ts";
 import type { ServiceRunner, ServiceSpec } from "../../port.ts";
+import { NOT_ADOPTED } from "../../resources.ts";
 import { close, reopen } from "../activators.ts";
 import { createCgroup, emptyCgroup, isPopulated, killAll, signalAll, waitEmpty } from "../cgroup.ts";
 import { isAlive, type MainProcess, recallMain } from "../exec.ts";
@@ -109,6 +110,8 @@ export class CgroupRunner implements ServiceRunner {
     const left = isKnown ? { main: null } : adopt && own === undefined ? this.#adoptable(spec, found) : null;
     if (left === null) await this.#letStopEnd(spec.name).then(() => this.#clear(spec.name));
     else this.#retire(spec.name);
+    // Only the holder knows whether a start is due: the group may be under maintenance, or an earlier member down.
+    if (adopt && own === undefined && left === null) throw new Error(NOT_ADOPTED);
     let state = isKnown ? null : await this.#locate(spec);
     if (spec.type === "unit" && state !== null && left === null) {
       // After a reload the unit may be in another slice, and the guard needs the right cgroup.
@@ -137,15 +140,14 @@ export class CgroupRunner implements ServiceRunner {
     this.#relyOnGuard(spec.name, service, deadline);
     if (spec.type === "resource") return; // its agent starts it
     try {
-      if (left !== null && this.#places.hasLapsed(spec.name))
-        throw new LeaseholdError("service", "its previous guard stopped it during the adoption");
+      if (left !== null && this.#places.hasLapsed(spec.name)) throw new Error(NOT_ADOPTED);
       if (spec.type === "unit") return await this.#runUnit(spec, deadline, service, left !== null);
       const output = await opening!;
       if (left?.main != null && isAlive(left.main) && isPopulated(cgroup)) {
         service.unwatch.push(watchMain(cgroup, left.main, (why) => this.#ended(spec.name, service, why)));
         return;
       }
-      if (left !== null) await emptyCgroup(cgroup, KILL_MS);
+      if (left !== null) throw new Error(NOT_ADOPTED);
       await this.#launch(spec, token, deadline, service, output);
     } catch (error) {
       await this.#letStopEnd(spec.name);
@@ -162,12 +164,12 @@ export class CgroupRunner implements ServiceRunner {
     await ownTurn();
     const [deadline, unit] = [this.#latest(spec.name, granted), spec.type === "unit" ? spec.unit : ""];
     const { permit } = this.#places.files(spec.name);
-    return await startGuard({ cgroup, parts, home: this.#guards, deadline, unit, permit }, this.#options.now);
+    const [home, spared] = [this.#guards, this.#places.spared(spec.name)];
+    return await startGuard({ cgroup, parts, spared, home, deadline, unit, permit }, this.#options.now);
   }
 
   #relyOnGuard(name: string, service: RunningService, granted: Millis): void {
     service.guard.extend(this.#latest(name, granted));
-    service.guard.letStop(this.#places.spared(name));
     service.guard.onEnd((why, atDeadline) => this.#guardEnded(name, service, why, atDeadline));
   }
 

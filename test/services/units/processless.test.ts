@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { NOT_ADOPTED } from "../../../services/resources.ts";
 import { has, machine, newDriver, ONCE, until } from "./machine.ts";
 
 test("a unit that is active without a process is ours, is adopted, and is stopped at its deadline", async () => {
@@ -160,7 +161,7 @@ for (const [when, pause, isEarly] of [
   ["after the next daemon found it", 4, true],
   ["and its stop has ended", 0, true],
 ] as const)
-  test(`G8: a unit is started anew, not adopted, if its guard has fired ${when}`, async () => {
+  test(`G8: a unit is neither adopted nor started if its guard has fired ${when}`, async () => {
     await prepare(`echo ${pause} > pause`);
     const [first, unit] = [newDriver(), "exported.service"];
     await first.ask("start", { unit, deadline: 2000, renewed: true });
@@ -171,10 +172,19 @@ for (const [when, pause, isEarly] of [
     first.process.kill("SIGKILL");
     const next = early ?? newDriver();
     if (!isEarly) await next.ask("running");
-    assert.equal((await next.ask("start", { unit, adopt: true })).value, null);
-    assert.equal((await machine.tryRun(["systemctl", "is-active", unit])).stdout, "active\n");
-    assert.equal(await has("/run/closing"), false, "only a start removes it");
+    assert.equal((await next.ask("start", { unit, adopt: true })).value, NOT_ADOPTED);
+    assert.equal((await machine.tryRun(["systemctl", "is-active", unit])).stdout, "inactive\n");
+    assert.equal(await has("/run/closed"), true);
   });
+
+test("G8: a guard that is due as it starts lets the stop command finish too", async () => {
+  await prepare("echo 2 > pause");
+  const [first, unit] = [newDriver(), "exported.service"];
+  await first.ask("start", { unit });
+  first.process.kill("SIGKILL");
+  await newDriver().ask("start", { unit, adopt: true, deadline: -1000 });
+  await until("its stop command", () => has("/run/closed"));
+});
 
 test("G8: a stop command counts at once for a unit that 0.5.0 has started", async () => {
   await prepare(": > busy");
