@@ -13,6 +13,7 @@ import { LAPSED } from "./files.ts";
 /** Minimal installations of Red Hat's family come without it. */
 export const NO_PERL = "the program perl is missing; install it (Debian: perl-base)";
 const CLOCK_BOOTTIME = 7;
+export const FIRED = "its guard killed it at the deadline";
 const LET_STOP = "let-stop";
 /** Centiseconds of the boot-time clock, in Perl; `$clock_gettime` is CLOCK_CALL. */
 export const PERL_CLOCK = `sub clock {
@@ -205,9 +206,7 @@ export async function startGuard(
       resolve();
       if (asked) return;
       const atDeadline = code === KILLED_AT_DEADLINE;
-      const why = atDeadline
-        ? "its guard killed it at the deadline"
-        : `its guard ended by itself (${signal ?? `status ${code}`})`;
+      const why = atDeadline ? FIRED : `its guard ended by itself (${signal ?? `status ${code}`})`;
       ended = { why, atDeadline };
       listener?.(why, atDeadline);
     };

@@ -14,8 +14,8 @@ import { NOT_ADOPTED } from "../../resources.ts";
 import { close, reopen } from "../activators.ts";
 import { createCgroup, emptyCgroup, isPopulated, killAll, signalAll, waitEmpty } from "../cgroup.ts";
 import { isAlive, type MainProcess, recallMain } from "../exec.ts";
-import { forbidStart, marksOf, permitStart } from "../files.ts";
-import { endOtherGuards, type ServiceGuard, startGuard } from "../guard.ts";
+import { forbidStart, groupOf, marksOf, permitStart } from "../files.ts";
+import { endOtherGuards, FIRED, type ServiceGuard, startGuard } from "../guard.ts";
 import type { Output, ServiceOutputs } from "../output.ts";
 import { type Runs, recallProcessless, recallRuns, recordRuns, runsOf, verifyStops } from "../processless.ts";
 import { type Reservation, Reservations } from "../reserved.ts";
@@ -317,7 +317,15 @@ export class CgroupRunner implements ServiceRunner {
 
   extend(name: string, deadline: Millis): void {
     this.#extended.set(name, this.#latest(name, deadline));
-    this.#services.get(name)?.guard.extend(deadline);
+    const service = this.#services.get(name);
+    if (service !== undefined && !this.#reportLapse(name, service)) service.guard.extend(deadline);
+  }
+
+  /** The guard of a unit without a process exits only after the stop command, and later members must not start. */
+  #reportLapse(name: string, service: RunningService): boolean {
+    if (!service.guard.isDue(this.#options.now()) || this.#places.spared(name).length === 0) return false;
+    if (!service.over) this.#report(name, service, FIRED, true);
+    return true;
   }
 
   stop(name: string, timeout: Millis): Promise<void> {
@@ -447,6 +455,13 @@ export class CgroupRunner implements ServiceRunner {
 
   #ended(name: string, service: RunningService, why: string, byGuard = false): void {
     if (service.over) return;
+    // The guards of a group fire together. The holder must hear of the others before it starts this one again.
+    for (const [other, its] of byGuard ? this.#services : [])
+      if (other !== name && groupOf(other) === groupOf(name)) this.#reportLapse(other, its);
+    this.#report(name, service, why, byGuard);
+  }
+
+  #report(name: string, service: RunningService, why: string, byGuard: boolean): void {
     this.#stopWatching(service);
     for (const listener of this.#listeners) listener(name, why, byGuard);
   }

@@ -177,11 +177,23 @@ for (const [when, pause, isEarly] of [
     assert.equal(await has("/run/closed"), true);
   });
 
+test("G8: a daemon that wakes after the deadline reports the unit before its stop has ended", async () => {
+  await prepare("echo 8 > pause");
+  const driver = newDriver();
+  await driver.ask("start", { unit: "exported.service", deadline: 2000, renewed: true });
+  await machine.run(["pkill", "-STOP", "-f", "unitdriver"]);
+  await until("the guard's stop", () => has("/run/closing"));
+  await machine.run(["pkill", "-CONT", "-f", "unitdriver"]);
+  await until("the report of its exit", () => driver.exits.length > 0);
+  assert.deepEqual([driver.exits[0]!.byGuard, await has("/run/closed")], [true, false]);
+  await until("the end of its stop", () => has("/run/closed"));
+});
+
 test("G8: a guard that is due as it starts lets the stop command finish too", async () => {
   await prepare("echo 2 > pause");
   const [first, unit] = [newDriver(), "exported.service"];
-  await first.ask("start", { unit });
-  first.process.kill("SIGKILL");
+  assert.equal((await first.ask("start", { unit })).value, null);
+  await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
   await newDriver().ask("start", { unit, adopt: true, deadline: -1000 });
   await until("its stop command", () => has("/run/closed"));
 });
