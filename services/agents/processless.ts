@@ -37,6 +37,11 @@ export function recordRuns({ runs }: ServiceFiles, record: Runs): void {
   renameSync(`${runs}.new`, runs);
 }
 
+/** Stands in for the record that 0.5.0 does not keep, until systemd has described an active unit. */
+export const presumedProcessless = (unit: string): Runs => ({
+  [unit]: { startedAt: 0, isProcessless: true },
+});
+
 export const recallProcessless = (files: ServiceFiles): string[] =>
   Object.entries(recallRuns(files) ?? {}).flatMap(([unit, run]) => (run.isProcessless ? unit : []));
 

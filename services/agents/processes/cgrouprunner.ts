@@ -17,7 +17,15 @@ import { isAlive, type MainProcess, recallMain } from "../exec.ts";
 import { forbidStart, groupOf, marksOf, permitStart } from "../files.ts";
 import { endOtherGuards, FIRED, type ServiceGuard, startGuard } from "../guard.ts";
 import type { Output, ServiceOutputs } from "../output.ts";
-import { type Runs, recallProcessless, recallRuns, recordRuns, runsOf, verifyStops } from "../processless.ts";
+import {
+  presumedProcessless,
+  type Runs,
+  recallProcessless,
+  recallRuns,
+  recordRuns,
+  runsOf,
+  verifyStops,
+} from "../processless.ts";
 import { type Reservation, Reservations } from "../reserved.ts";
 import { ownTurn, Queues } from "../spawnqueue.ts";
 import { foreignUnit, runs, startUnit, stopUnit, type UnitState, unitState, whyEnded } from "../unit.ts";
@@ -103,6 +111,10 @@ export class CgroupRunner implements ServiceRunner {
     const isNew = adopt && !this.#services.has(spec.name);
     const isKnown = isNew && spec.type === "unit" && this.#places.takeRunning(spec.name, spec.unit);
     const found = isKnown ? null : await this.#locate(spec);
+    if (isNew && spec.type === "unit" && found?.type === "oneshot" && found.active === "deactivating") {
+      const files = this.#places.files(spec.name);
+      if (recallRuns(files) === null) recordRuns(files, presumedProcessless(spec.unit));
+    }
     const own = spec.type === "unit" ? this.#services.get(spec.name) : undefined;
     if (adopt && spec.type === "unit" && own !== undefined && this.#isGuarded(own)) {
       if (found !== null && whyEnded(found) === null) return this.#runUnit(spec, deadline, own, true);
@@ -221,8 +233,7 @@ export class CgroupRunner implements ServiceRunner {
       this.#letStop(name, service, runsOf(unit, state, null, spec.startTimeout));
       rmSync(starting, { force: true });
     } else if (recallRuns(files) === null && !isPopulated(this.#places.cgroups(name))) {
-      // 0.5.0 keeps no record. This one lasts until systemd has answered.
-      this.#letStop(name, service, { [unit]: { startedAt: 0, isProcessless: true } });
+      this.#letStop(name, service, presumedProcessless(unit));
     }
     service.isDown = false;
     this.#watchUnit(spec, granted, service);

@@ -158,6 +158,7 @@ for (const type of ["oneshot", "forking"])
 
 for (const [when, pause, isEarly] of [
   ["before the next daemon began", 4, false],
+  ["under 0.5.0", 6, false],
   ["after the next daemon found it", 4, true],
   ["and its stop has ended", 0, true],
 ] as const)
@@ -170,6 +171,7 @@ for (const [when, pause, isEarly] of [
     await first.ask("extend", { deadline: 0 }); // and never again
     await until("the guard's stop", () => has(pause > 0 ? "/run/closing" : "/run/closed"));
     first.process.kill("SIGKILL");
+    if (when === "under 0.5.0") await machine.run(["sh", "-c", "cd /run/leasehold-test; rm *.runs *.lapsed"]);
     const next = early ?? newDriver();
     if (!isEarly) await next.ask("running");
     assert.equal((await next.ask("start", { unit, adopt: true })).value, NOT_ADOPTED);
