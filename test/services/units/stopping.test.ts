@@ -127,9 +127,10 @@ for (const isStarting of [false, true])
       "/etc/systemd/system/wanted.service",
       "[Service]\nType=notify\nNotifyAccess=all\nKillMode=mixed\nExecStart=/bin/sh /run/wanted.sh\n",
     );
-    await machine.run(["rm", "-f", "/run/ending", "/run/ended"]);
+    // The last start job of the run before may have come after the unit was freed.
+    await machine.run(["sh", "-c", "systemctl stop wanted; rm -f /run/ending /run/ended"]);
     const driver = newDriver();
-    await driver.ask("start", { unit: "wanted.service" });
+    assert.equal((await driver.ask("start", { unit: "wanted.service" })).value, null);
     if (isStarting) {
       await machine.run(["sh", "-c", ": > /run/unready; systemctl restart --no-block wanted"]);
       await until("its first stop", () => has("/run/ended"));
