@@ -24,7 +24,7 @@ import {
   type LocalService,
   NOT_ANNOUNCED,
 } from "./member.ts";
-import { isLasting, NOT_ADOPTED } from "./resources.ts";
+import { isLasting } from "./resources.ts";
 import { resourceActionEnded } from "./resourcestate.ts";
 import { stopEnded } from "./stopping.ts";
 import type { HolderAction } from "./types.ts";
@@ -43,6 +43,7 @@ export function groupEnded(
     readonly ok: boolean;
     readonly detail: string;
     readonly restarted: boolean;
+    readonly notAdopted: boolean;
     readonly cause: Cause;
   },
   context: GroupContext,
@@ -59,8 +60,7 @@ export function groupEnded(
   member.provisional = false;
   // The action missed its deadline (T4). That is no failure: it is retried while the node may serve.
   if (end.detail === "late") return [];
-  if (end.detail === NOT_ADOPTED)
-    return exited(local, member, `${member.name}: ${end.detail}`, context, true);
+  if (end.notAdopted) return exited(local, member, `${member.name}: ${end.detail}`, context, true);
   return isAddress(member)
     ? addressNotMade(local, member, end.detail, context)
     : exited(local, member, `${member.name} did not start: ${end.detail}`, context, false, end.cause);

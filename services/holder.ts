@@ -254,8 +254,8 @@ function onHandoff(
 }
 
 function takeEnd(holder: Holder, event: Extract<HolderEvent, { type: "done" }>, now: Millis): HolderAction[] {
-  const { action: id, ok, detail, cause = "other" } = event;
-  const end = { id, ok, detail, restarted: event.restarted === true, cause };
+  const { action: id, ok, detail, restarted = false, notAdopted = false, cause = "other" } = event;
+  const end = { id, ok, detail, restarted, notAdopted, cause };
   if (tablesEnded(holder.gating, end, { now, ttl: holder.basis.ttl })) {
     const text = `the kernel's guard could not be set up: ${event.detail}`;
     return event.ok ? [] : [{ type: "note", level: "warn", group: null, text }];

@@ -38,7 +38,7 @@ export interface ServiceRunner {
   /**
    * Starts the service with LEASEHOLD_TOKEN and LEASEHOLD_GROUP in its environment. Its guard holds the
    * deadline before the command runs. Processes already in the cgroup are killed first, or kept if `adopt` is
-   * set. If an earlier daemon's service is over, `adopt` starts nothing and rejects with NOT_ADOPTED.
+   * set. If an earlier daemon's service is over, `adopt` starts nothing and rejects with NotAdopted.
    */
   start(spec: ServiceSpec, token: bigint, deadline: Millis, adopt: boolean): Promise<void>;
   /** Let the guard kill no earlier than `deadline` (monotonic, boot-time clock). Never blocks. */

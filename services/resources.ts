@@ -8,8 +8,14 @@ import type { ResourceSpec } from "./port.ts";
 
 export { type Cause, PHRASES };
 
-/** The detail of an adoption that found nothing to adopt. The resource is not at fault. */
 export const NOT_ADOPTED = "it did not outlast the previous daemon";
+
+/** An adoption has found nothing to adopt. The service is not at fault. */
+export class NotAdopted extends Error {
+  constructor() {
+    super(NOT_ADOPTED);
+  }
+}
 
 /** Whether a restart on this node would be in vain. */
 export const isLasting = (cause: Cause | undefined): boolean =>

@@ -89,6 +89,8 @@ export type HolderEvent =
       readonly detail: string;
       /** Of a check: the answer to its `restartOf`. */
       readonly restarted?: true;
+      /** Of an adoption: the service was over. */
+      readonly notAdopted?: true;
       /** Of a resource that did not start. */
       readonly cause?: Cause;
     }

@@ -12,7 +12,7 @@ import type { Addresses, Announcer, Neighbour, NetworkInterface } from "../../ne
 import type { ProvisionalAddresses } from "../../network/provisional.ts";
 import type { Upkeep } from "../../network/upkeep/upkeep.ts";
 import type { CheckRunner, ServiceRunner } from "../../services/port.ts";
-import { causeOf } from "../../services/resources.ts";
+import { causeOf, NotAdopted } from "../../services/resources.ts";
 import type { HolderAction, HolderEvent } from "../../services/types.ts";
 import { add, announce, type Removal, remove } from "./addresswork.ts";
 import { isMacTaken, macOwners, previousHolder } from "./macprobes.ts";
@@ -163,6 +163,7 @@ export class Machine {
           ok: false,
           detail: messageOf(error),
           cause: causeOf(error),
+          ...(error instanceof NotAdopted && { notAdopted: true }),
         }),
     );
   }

@@ -13,7 +13,7 @@ import { LAPSED } from "./files.ts";
 /** Minimal installations of Red Hat's family come without it. */
 export const NO_PERL = "the program perl is missing; install it (Debian: perl-base)";
 const CLOCK_BOOTTIME = 7;
-export const FIRED = "its guard killed it at the deadline";
+const FIRED = "its guard killed it at the deadline";
 const LET_STOP = "let-stop";
 /** Centiseconds of the boot-time clock, in Perl; `$clock_gettime` is CLOCK_CALL. */
 export const PERL_CLOCK = `sub clock {

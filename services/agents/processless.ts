@@ -3,6 +3,7 @@
  * Only their stop command ends that work, so nothing kills the command, and its failure is a failed stop (G8).
  */
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { isDeepStrictEqual } from "node:util";
 import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { isPopulated, processesIn } from "./cgroup.ts";
@@ -23,7 +24,7 @@ export type Runs = Readonly<Record<string, Run>>;
 /** The start job of these types ends when their program begins, so a script is still at work then. */
 const UNAWAITED = ["simple", "exec", "idle"];
 
-/** Null if there is no record, as after 0.5.0. */
+/** Null if the record is unreadable or missing, as after 0.5.0 or a crash during the start. */
 export function recallRuns({ runs }: ServiceFiles): Runs | null {
   try {
     return JSON.parse(readFileSync(runs, "utf8")) as Runs;
@@ -32,18 +33,28 @@ export function recallRuns({ runs }: ServiceFiles): Runs | null {
   }
 }
 
-export function recordRuns({ runs }: ServiceFiles, record: Runs): void {
+export function recordRuns(files: ServiceFiles, record: Runs): void {
+  if (isDeepStrictEqual(record, recallRuns(files))) return;
+  const { runs } = files;
   writeFileSync(`${runs}.new`, JSON.stringify(record), { mode: 0o600 });
   renameSync(`${runs}.new`, runs);
 }
 
-/** Stands in for the record that 0.5.0 does not keep, until systemd has described an active unit. */
-export const presumedProcessless = (unit: string): Runs => ({
-  [unit]: { startedAt: 0, isProcessless: true },
-});
+export const processlessIn = (record: Runs): string[] =>
+  Object.entries(record).flatMap(([unit, run]) => (run.isProcessless ? unit : []));
 
-export const recallProcessless = (files: ServiceFiles): string[] =>
-  Object.entries(recallRuns(files) ?? {}).flatMap(([unit, run]) => (run.isProcessless ? unit : []));
+/**
+ * Stands in for a missing record when the unit is to end. One that is reloading, stopping or failed no longer shows
+ * whether it had a process, so it counts as one without if it can be.
+ */
+export function presumedRuns(unit: string, state: UnitState): Runs {
+  const hasBeenUp = ({ active, startedAt, stoppedAt }: UnitState): boolean =>
+    active === "active" || active === "reloading" || (active !== "inactive" && stoppedAt > startedAt);
+  const presumed = [[unit, state] as const, ...state.parts]
+    .filter(([, own]) => own.canBeExited && hasBeenUp(own))
+    .map(([name]) => [name, { startedAt: 0, isProcessless: true }]);
+  return runsOf(unit, state, Object.fromEntries(presumed), Number.POSITIVE_INFINITY);
+}
 
 /**
  * Judges each start once, when it has ended. A unit whose daemon dies later is also "exited" and empty, but that

@@ -6,6 +6,8 @@ export interface UnitState {
   readonly active: string;
   /** It is active without a process (RemainAfterExit=). */
   readonly exited: boolean;
+  /** It has RemainAfterExit=, and no main process that runs or was killed. */
+  readonly canBeExited: boolean;
   readonly result: string;
   /** Its Type=. */
   readonly type: string;
@@ -47,6 +49,9 @@ export const PROPERTIES = [
   "SubState",
   "Result",
   "Type",
+  "RemainAfterExit",
+  "MainPID",
+  "ExecMainCode",
   "RefuseManualStop",
   "UnitFileState",
   "LoadState",
@@ -66,6 +71,9 @@ export const PROPERTIES = [
   "ExecStart",
   ...["Wants", "Requires", "BindsTo", "ConsistsOf", "BoundBy"],
 ];
+
+/** CLD_KILLED and CLD_DUMPED. */
+const BY_SIGNAL = ["2", "3"];
 
 /** Its ControlGroup= is the root of systemd's tree. In a container that may be below the mount's root. */
 export const ROOT_SLICE = "-.slice";
@@ -117,6 +125,10 @@ export function stateOf(
   return {
     active: value("ActiveState"),
     exited: value("SubState") === "exited",
+    canBeExited:
+      value("RemainAfterExit") === "yes" &&
+      value("MainPID") === "0" &&
+      !BY_SIGNAL.includes(value("ExecMainCode")),
     result: value("Result"),
     type: value("Type"),
     file: value("UnitFileState"),

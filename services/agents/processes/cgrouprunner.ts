@@ -6,26 +6,17 @@
 import type { ChildProcess } from "node:child_process";
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { isDeepStrictEqual } from "node:util";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { LeaseholdError, messageOf } from "../../../errors.ts";
 import type { ServiceRunner, ServiceSpec } from "../../port.ts";
-import { NOT_ADOPTED } from "../../resources.ts";
+import { NotAdopted } from "../../resources.ts";
 import { close, reopen } from "../activators.ts";
 import { createCgroup, emptyCgroup, isPopulated, killAll, signalAll, waitEmpty } from "../cgroup.ts";
 import { isAlive, type MainProcess, recallMain } from "../exec.ts";
 import { forbidStart, groupOf, marksOf, permitStart } from "../files.ts";
-import { endOtherGuards, FIRED, type ServiceGuard, startGuard } from "../guard.ts";
+import { endOtherGuards, type ServiceGuard, startGuard } from "../guard.ts";
 import type { Output, ServiceOutputs } from "../output.ts";
-import {
-  presumedProcessless,
-  type Runs,
-  recallProcessless,
-  recallRuns,
-  recordRuns,
-  runsOf,
-  verifyStops,
-} from "../processless.ts";
+import { type Runs, runsOf, verifyStops } from "../processless.ts";
 import { type Reservation, Reservations } from "../reserved.ts";
 import { ownTurn, Queues } from "../spawnqueue.ts";
 import { foreignUnit, runs, startUnit, stopUnit, type UnitState, unitState, whyEnded } from "../unit.ts";
@@ -50,6 +41,7 @@ export interface RunnerOptions {
 const KILL_MS = 5000;
 /** The guards' cgroup. No service can have this name. */
 const GUARDS = "@guards";
+const STOP_ORDERED = "its guard ordered its stop at the deadline";
 
 /** A service, from its start or adoption until its cgroup is empty. */
 interface RunningService {
@@ -111,19 +103,15 @@ export class CgroupRunner implements ServiceRunner {
     const isNew = adopt && !this.#services.has(spec.name);
     const isKnown = isNew && spec.type === "unit" && this.#places.takeRunning(spec.name, spec.unit);
     const found = isKnown ? null : await this.#locate(spec);
-    if (isNew && spec.type === "unit" && found?.type === "oneshot" && found.active === "deactivating") {
-      const files = this.#places.files(spec.name);
-      if (recallRuns(files) === null) recordRuns(files, presumedProcessless(spec.unit));
-    }
     const own = spec.type === "unit" ? this.#services.get(spec.name) : undefined;
     if (adopt && spec.type === "unit" && own !== undefined && this.#isGuarded(own)) {
       if (found !== null && whyEnded(found) === null) return this.#runUnit(spec, deadline, own, true);
     }
     const left = isKnown ? { main: null } : adopt && own === undefined ? this.#adoptable(spec, found) : null;
-    if (left === null) await this.#letStopEnd(spec.name).then(() => this.#clear(spec.name));
+    if (left === null) await this.#discard(spec.name);
     else this.#retire(spec.name);
     // Only the holder knows whether a start is due: the group may be under maintenance, or an earlier member down.
-    if (adopt && own === undefined && left === null) throw new Error(NOT_ADOPTED);
+    if (adopt && own === undefined && left === null) throw new NotAdopted();
     let state = isKnown ? null : await this.#locate(spec);
     if (spec.type === "unit" && state !== null && left === null) {
       // After a reload the unit may be in another slice, and the guard needs the right cgroup.
@@ -152,18 +140,17 @@ export class CgroupRunner implements ServiceRunner {
     this.#relyOnGuard(spec.name, service, deadline);
     if (spec.type === "resource") return; // its agent starts it
     try {
-      if (left !== null && this.#places.hasLapsed(spec.name)) throw new Error(NOT_ADOPTED);
+      if (left !== null && this.#places.hasLapsed(spec.name)) throw new NotAdopted();
       if (spec.type === "unit") return await this.#runUnit(spec, deadline, service, left !== null);
       const output = await opening!;
       if (left?.main != null && isAlive(left.main) && isPopulated(cgroup)) {
         service.unwatch.push(watchMain(cgroup, left.main, (why) => this.#ended(spec.name, service, why)));
         return;
       }
-      if (left !== null) throw new Error(NOT_ADOPTED);
+      if (left !== null) throw new NotAdopted();
       await this.#launch(spec, token, deadline, service, output);
     } catch (error) {
-      await this.#letStopEnd(spec.name);
-      await this.#clear(spec.name);
+      await this.#discard(spec.name);
       throw error;
     }
   }
@@ -189,10 +176,10 @@ export class CgroupRunner implements ServiceRunner {
   async #locate(spec: ServiceSpec): Promise<UnitState | null> {
     const known = this.#places.unitOf(spec.name);
     if (spec.type !== "unit") {
-      if (known !== undefined) await this.#clear(spec.name);
+      if (known !== undefined) await this.#discard(spec.name);
       return null;
     }
-    if (known !== undefined && known.unit !== spec.unit) await this.#clear(spec.name);
+    if (known !== undefined && known.unit !== spec.unit) await this.#discard(spec.name);
     const state = await unitState(spec.unit);
     const foreign = foreignUnit(spec.unit, state, known?.unit === spec.unit);
     if (foreign !== null) throw new LeaseholdError("service", foreign); // only Leasehold starts members (R15)
@@ -212,8 +199,7 @@ export class CgroupRunner implements ServiceRunner {
 
   async #runUnit(spec: UnitSpec, granted: Millis, service: RunningService, adopted: boolean): Promise<void> {
     const { name, unit } = spec;
-    const files = this.#places.files(name);
-    const { starting } = files;
+    const { starting } = this.#places.files(name);
     // A start job outlives the daemon that asked for it. Later members must wait for its end, and a second start does.
     if (!adopted || existsSync(starting)) {
       const deadline = this.#latest(name, granted);
@@ -232,8 +218,6 @@ export class CgroupRunner implements ServiceRunner {
       });
       this.#letStop(name, service, runsOf(unit, state, null, spec.startTimeout));
       rmSync(starting, { force: true });
-    } else if (recallRuns(files) === null && !isPopulated(this.#places.cgroups(name))) {
-      this.#letStop(name, service, presumedProcessless(unit));
     }
     service.isDown = false;
     this.#watchUnit(spec, granted, service);
@@ -241,13 +225,12 @@ export class CgroupRunner implements ServiceRunner {
 
   #watchUnit(spec: UnitSpec, granted: Millis, service: RunningService): void {
     const { name, unit } = spec;
-    const files = this.#places.files(name);
     for (const unwatch of service.unwatch.splice(0)) unwatch();
     const changed = (why: string | null): void => this.#unitChanged(name, service, why);
     const running = (state: UnitState): void => {
       if (!covers(service, state))
         void this.#queues.inTurn(name, () => this.#follow(spec, granted, service, state));
-      else this.#letStop(name, service, runsOf(unit, state, recallRuns(files), spec.startTimeout));
+      else this.#letStop(name, service, runsOf(unit, state, this.#places.runsOf(name), spec.startTimeout));
     };
     // A reload of a unit without a process may leave a daemon.
     const isInDoubt = (): boolean => isPopulated(this.#places.spared(name));
@@ -258,14 +241,12 @@ export class CgroupRunner implements ServiceRunner {
   }
 
   #letStop(name: string, service: RunningService, record: Runs): void {
-    const files = this.#places.files(name);
     try {
-      if (isDeepStrictEqual(record, recallRuns(files))) return;
-      recordRuns(files, record);
-      service.guard.letStop(this.#places.spared(name));
+      this.#places.recordRuns(name, record);
     } catch (error) {
-      this.#options.onTrouble(name, `a kill would not wait for its ExecStop=: ${messageOf(error)}`);
+      this.#options.onTrouble(name, `the next daemon would not wait for its ExecStop=: ${messageOf(error)}`);
     }
+    service.guard.letStop(this.#places.spared(name));
   }
 
   /** Guards a unit that an operator or an upgrade has restarted in another slice, or given another part (G8). */
@@ -334,8 +315,8 @@ export class CgroupRunner implements ServiceRunner {
 
   /** The guard of a unit without a process exits only after the stop command, and later members must not start. */
   #reportLapse(name: string, service: RunningService): boolean {
-    if (!service.guard.isDue(this.#options.now()) || this.#places.spared(name).length === 0) return false;
-    if (!service.over) this.#report(name, service, FIRED, true);
+    if (!service.guard.isDue(this.#options.now()) || !this.#places.mayStopLate(name)) return false;
+    if (!service.over) this.#report(name, service, STOP_ORDERED, true);
     return true;
   }
 
@@ -347,11 +328,6 @@ export class CgroupRunner implements ServiceRunner {
       const unit = this.#places.unitOf(name)?.unit;
       const service = this.#services.get(name);
       if (unit !== undefined) {
-        if (service !== undefined && recallRuns(this.#places.files(name)) === null) {
-          // It was adopted from 0.5.0 just now.
-          const state = await unitState(unit).catch(() => null);
-          if (state !== null) this.#letStop(name, service, runsOf(unit, state, null, timeout));
-        }
         await this.#stopInOrder(name, unit, timeout);
         await close(await triggersOf(service, unit)).catch((error: Error) =>
           this.#options.onTrouble(name, error.message),
@@ -368,7 +344,8 @@ export class CgroupRunner implements ServiceRunner {
   async kill(name: string): Promise<void> {
     this.#extended.delete(name);
     this.#retire(name);
-    killAll(this.#places.unspared(name)); // at once, also while a start or an orderly stop is under way
+    // At once, also while a start or an orderly stop is under way. Without a record, systemd is asked first.
+    if (!this.#places.lacksRecord(name)) killAll(this.#places.unspared(name));
     await this.#queues.inTurn(name, async () => {
       await this.#letStopEnd(name);
       await this.#end(name);
@@ -418,18 +395,27 @@ export class CgroupRunner implements ServiceRunner {
 
   /** Never throws. The caller goes on to `#clear`, which kills the service and verifies that it is gone. */
   async #stopInOrder(name: string, unit: string, timeout: Millis): Promise<void> {
-    await stopUnit(unit, timeout, recallProcessless(this.#places.files(name))).catch((error: Error) => {
-      this.#options.onTrouble(name, `${unit} was not stopped in order and is killed: ${error.message}`);
-    });
+    try {
+      await stopUnit(unit, timeout, await this.#places.processless(name, timeout));
+    } catch (error) {
+      this.#options.onTrouble(name, `${unit} was not stopped in order and is killed: ${messageOf(error)}`);
+    }
   }
 
   /** Precedes a `#clear` that follows no orderly stop, and would kill the stop command of a unit without a process. */
   async #letStopEnd(name: string): Promise<void> {
     const unit = this.#places.unitOf(name)?.unit;
-    if (unit === undefined || this.#places.spared(name).length === 0) return;
     this.#retire(name);
+    // Without an answer the kill goes ahead. A stop command that it hits has failed, and `#clear` sees that.
+    const processless = await this.#places.processless(name, KILL_MS).catch(() => []);
+    if (unit === undefined || processless.length === 0) return;
     await emptyCgroup(this.#places.unspared(name), KILL_MS);
     await this.#stopInOrder(name, unit, this.#reservations.stopTimeoutOf(unit) ?? KILL_MS);
+  }
+
+  async #discard(name: string): Promise<void> {
+    await this.#letStopEnd(name);
+    await this.#clear(name);
   }
 
   async #end(name: string): Promise<void> {
@@ -446,7 +432,7 @@ export class CgroupRunner implements ServiceRunner {
     await emptyCgroup(cgroups, KILL_MS);
     if (place !== undefined) {
       // The cgroups are also empty between two processes of a unit, so systemd must confirm the stop.
-      const processless = recallProcessless(this.#places.files(name));
+      const processless = await this.#places.processless(name, KILL_MS);
       await stopUnit(place.unit, KILL_MS, processless);
       await emptyCgroup(cgroups, KILL_MS);
       await verifyStops(processless, KILL_MS);
@@ -461,7 +447,7 @@ export class CgroupRunner implements ServiceRunner {
     // Without its guard a service may outlive its lease; after a kill at the deadline this finds nothing.
     if (!service.over) forbidStart(this.#places.files(name)); // no permit without a guard (G9)
     if (this.#services.get(name) === service) killAll(this.#places.unspared(name));
-    this.#ended(name, service, why, atDeadline);
+    this.#ended(name, service, atDeadline && this.#places.mayStopLate(name) ? STOP_ORDERED : why, atDeadline);
   }
 
   #ended(name: string, service: RunningService, why: string, byGuard = false): void {

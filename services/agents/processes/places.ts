@@ -1,13 +1,21 @@
 /** Where the services of a node are: their cgroups and their files. */
 import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
+import type { Millis } from "../../../consensus/core/types.ts";
 import { cgroupMount, isPopulated, removeCgroup } from "../cgroup.ts";
 import { forgetMain } from "../exec.ts";
 import { checkedName, filesOf, forbidStart, forgetStart, markBoot, type ServiceFiles } from "../files.ts";
-import { hasFailedStop, recallProcessless } from "../processless.ts";
+import {
+  hasFailedStop,
+  presumedRuns,
+  processlessIn,
+  type Runs,
+  recallRuns,
+  recordRuns,
+} from "../processless.ts";
 import { ownTurn } from "../spawnqueue.ts";
 import { type UnguardedProcess, unguardedOf } from "../unguarded.ts";
-import { runs, type UnitState, unitStates } from "../unit.ts";
+import { runs, stateWithin, type UnitState, unitStates } from "../unit.ts";
 import { forgetUnitCgroup, recallUnitCgroups, recordUnitCgroup, type UnitCgroup } from "../unitcgroups.ts";
 
 export class ServicePlaces {
@@ -22,6 +30,8 @@ export class ServicePlaces {
   readonly #found = new Set<string>();
   /** The other units of an earlier daemon. No stop follows for one that is over, so `running` forgets it. */
   readonly #unguarded = new Set<string>();
+  /** The records that this daemon has made. They count even if they could not be written. */
+  readonly #runs = new Map<string, Runs>();
 
   constructor(node: string, runtimeDirectory: string) {
     this.#node = node;
@@ -56,7 +66,33 @@ export class ServicePlaces {
     return existsSync(this.files(name).lapsed);
   }
 
+  /** Null if an earlier daemon has left no record, until systemd has described the unit. */
+  runsOf(name: string): Runs | null {
+    return this.#runs.get(name) ?? recallRuns(this.files(name));
+  }
+
+  lacksRecord(name: string): boolean {
+    return this.#unitCgroups.has(name) && this.runsOf(name) === null;
+  }
+
+  recordRuns(name: string, record: Runs): void {
+    this.#runs.set(name, record);
+    recordRuns(this.files(name), record);
+  }
+
+  /** Those of a unit and its parts that only their stop command ends. Without a record, this asks systemd. */
+  async processless(name: string, patience: Millis): Promise<string[]> {
+    const unit = this.unitOf(name)?.unit;
+    if (unit !== undefined && this.runsOf(name) === null) {
+      const state = await stateWithin(unit, patience);
+      // Not written: the next daemon can presume as much.
+      if (this.runsOf(name) === null) this.#runs.set(name, presumedRuns(unit, state));
+    }
+    return processlessIn(this.runsOf(name) ?? {});
+  }
+
   recordUnit(name: string, place: UnitCgroup): void {
+    if (!this.#unitCgroups.has(name)) this.#runs.set(name, {});
     recordUnitCgroup(this.#runtimeDirectory, name, place);
     this.#unitCgroups.set(name, place);
     this.#unguarded.delete(name);
@@ -73,6 +109,7 @@ export class ServicePlaces {
       this.#unitCgroups.delete(name);
       this.#wereGuarded.delete(name);
       this.#found.delete(name);
+      this.#runs.delete(name);
     }
   }
 
@@ -102,7 +139,7 @@ export class ServicePlaces {
     return running;
   }
 
-  /** Units without a process that are active, or whose stop has failed. If systemd does not answer, all are active. */
+  /** Units without a process that are active, or whose stop has not succeeded. Without an answer, all are active. */
   async #exited(names: readonly string[]): Promise<{ active: string[]; unstopped: string[] }> {
     const services = names.flatMap((name) => {
       const unit = this.unitOf(name)?.unit;
@@ -113,12 +150,16 @@ export class ServicePlaces {
     const states = await unitStates(services.map(({ unit }) => unit)).catch(() => null);
     for (const { name, unit } of services) {
       const state = states?.get(unit);
-      const hasFailed = (each: string): boolean => {
-        const own = each === unit ? state : state?.parts.get(each);
-        return own !== undefined && hasFailedStop(own);
+      if (state === undefined || runs(state)) {
+        found.active.push(name);
+        continue;
+      }
+      const isUnstopped = (each: string): boolean => {
+        const own = each === unit ? state : state.parts.get(each);
+        return own !== undefined && (hasFailedStop(own) || own.active === "deactivating");
       };
-      if (states === null || (state !== undefined && runs(state))) found.active.push(name);
-      else if (recallProcessless(this.files(name)).some(hasFailed)) found.unstopped.push(name);
+      if (processlessIn(this.runsOf(name) ?? presumedRuns(unit, state)).some(isUnstopped))
+        found.unstopped.push(name);
     }
     return found;
   }
@@ -144,12 +185,20 @@ export class ServicePlaces {
       : [place.cgroup, ...place.parts.map(({ cgroup }) => cgroup)];
   }
 
-  /** The cgroups that hold nothing but the commands of units without a process. */
+  /** The cgroups that hold nothing but the commands of units without a process. Without a record, the empty ones. */
   spared(name: string): string[] {
     const place = this.#unitCgroups.get(name);
     if (place === undefined) return [];
-    const units = recallProcessless(this.files(name));
+    const record = this.runsOf(name);
+    if (record === null && !existsSync(this.files(name).starting))
+      return this.cgroups(name).filter((cgroup) => !isPopulated(cgroup));
+    const units = processlessIn(record ?? {});
     return [place, ...place.parts].flatMap(({ unit, cgroup }) => (units.includes(unit) ? cgroup : []));
+  }
+
+  /** Whether a stop command of the service may outlast the deadline. */
+  mayStopLate(name: string): boolean {
+    return this.lacksRecord(name) || this.spared(name).length > 0;
   }
 
   unspared(name: string): string[] {

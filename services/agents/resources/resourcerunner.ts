@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import type { ResourceSpec, ServiceRunner, ServiceSpec } from "../../port.ts";
-import { type Cause, NOT_ADOPTED } from "../../resources.ts";
+import { type Cause, NotAdopted } from "../../resources.ts";
 import { filesOf, groupOf, marksOf } from "../files.ts";
 import { Queues } from "../spawnqueue.ts";
 import { works } from "./agent.ts";
@@ -64,7 +64,7 @@ export class ResourceRunner implements ServiceRunner {
       if (!this.#isResource(name)) return this.#processes.start(spec, token, deadline, adopt);
       // The member was a resource in an earlier document. The holder starts it again.
       await this.stop(name, 0);
-      throw new Error(NOT_ADOPTED);
+      throw new NotAdopted();
     }
     this.#cancel(name);
     const marks = marksOf(this.#deps.node, name, token);
@@ -81,7 +81,7 @@ export class ResourceRunner implements ServiceRunner {
     this.#wanted.set(name, wanted);
     return this.#operations.inTurn(name, async () => {
       if (!adopt) await stopResource(this.#deps, name, 0);
-      else if (!(await this.#isAdoptable(wanted))) throw new Error(NOT_ADOPTED);
+      else if (!(await this.#isAdoptable(wanted))) throw new NotAdopted();
       control.signal.throwIfAborted();
       await this.#processes.start(spec, token, deadline, adopt);
       wanted.guarded = true;

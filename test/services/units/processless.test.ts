@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { NOT_ADOPTED } from "../../../services/resources.ts";
+import { EXPORT, FORGET, judged, prepare } from "./exports.ts";
 import { has, machine, newDriver, ONCE, until } from "./machine.ts";
 
 test("a unit that is active without a process is ours, is adopted, and is stopped at its deadline", async () => {
@@ -58,17 +59,6 @@ for (const isNext of [false, true])
     assert.equal(await has("/run/closed"), true);
   });
 
-const EXPORT = `[Service]
-Type=oneshot
-RemainAfterExit=yes
-ExecStart=/bin/sh -c '[ ! -e /run/unstartable ] && rm -f /run/closing /run/closed'
-ExecStop=/bin/sh -c ': > /run/closing; sleep $$(cat /run/pause); [ ! -e /run/busy ] && : > /run/closed'
-`;
-
-/** As Debian has the NFS server: the kernel does the work, beside a helper. */
-const HELPED = `[Unit]\nRequires=helper.service\nAfter=helper.service\n${EXPORT}`;
-const HELPER = "[Unit]\nBindsTo=helped.service\n[Service]\nExecStart=/bin/sleep 1000\nKillSignal=SIGCONT\n";
-
 const WHOLE = `[Unit]
 Wants=reloaded.service
 After=reloaded.service
@@ -77,16 +67,6 @@ Type=oneshot
 RemainAfterExit=yes
 ExecStart=/bin/true
 `;
-
-/** The daemon's record of which units have no process. */
-const judged = (): Promise<string> => machine.run(["cat", "/run/leasehold-test/group.unit.runs"]);
-
-async function prepare(commands: string): Promise<void> {
-  const units = { exported: EXPORT, helped: HELPED, helper: HELPER };
-  for (const [name, text] of Object.entries(units))
-    await machine.write(`/etc/systemd/system/${name}.service`, text);
-  await machine.run(["sh", "-ec", `cd /run; rm -f busy unstartable; echo 0 > pause; ${commands}`]);
-}
 
 for (const unit of ["exported.service", "helped.service"]) {
   test(`G8: a stop of ${unit} whose command fails has failed, until the operator resets the unit`, async () => {
@@ -157,9 +137,9 @@ for (const type of ["oneshot", "forking"])
   });
 
 for (const [when, pause, isEarly] of [
-  ["before the next daemon began", 4, false],
-  ["under 0.5.0", 6, false],
-  ["after the next daemon found it", 4, true],
+  ["before the next daemon began", 3, false],
+  ["under 0.5.0", 3, false],
+  ["after the next daemon found it", 3, true],
   ["and its stop has ended", 0, true],
 ] as const)
   test(`G8: a unit is neither adopted nor started if its guard has fired ${when}`, async () => {
@@ -171,7 +151,7 @@ for (const [when, pause, isEarly] of [
     await first.ask("extend", { deadline: 0 }); // and never again
     await until("the guard's stop", () => has(pause > 0 ? "/run/closing" : "/run/closed"));
     first.process.kill("SIGKILL");
-    if (when === "under 0.5.0") await machine.run(["sh", "-c", "cd /run/leasehold-test; rm *.runs *.lapsed"]);
+    if (when === "under 0.5.0") await machine.run(["sh", "-c", FORGET]);
     const next = early ?? newDriver();
     if (!isEarly) await next.ask("running");
     assert.equal((await next.ask("start", { unit, adopt: true })).value, NOT_ADOPTED);
@@ -191,6 +171,19 @@ test("G8: a daemon that wakes after the deadline reports the unit before its sto
   await until("the end of its stop", () => has("/run/closed"));
 });
 
+test("G8: a later member's end at the deadline is reported after that of a unit in its stop command", async () => {
+  await prepare("echo 9 > pause");
+  const driver = newDriver();
+  await driver.ask("start", { unit: "exported.service", deadline: 3000, renewed: true });
+  await driver.ask("start", { name: "group.later", unit: "demo.service", deadline: 3000 });
+  await until("the reports", () => driver.exits.length === 2);
+  const [first] = driver.exits;
+  assert.deepEqual([first!.name, first!.why], ["group.unit", "its guard ordered its stop at the deadline"]);
+  assert.equal(await has("/run/closed"), false);
+  await driver.ask("kill", { name: "group.later" });
+  await until("the end of its stop", () => has("/run/closed"));
+});
+
 test("G8: a guard that is due as it starts lets the stop command finish too", async () => {
   await prepare("echo 2 > pause");
   const [first, unit] = [newDriver(), "exported.service"];
@@ -198,16 +191,6 @@ test("G8: a guard that is due as it starts lets the stop command finish too", as
   await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
   await newDriver().ask("start", { unit, adopt: true, deadline: -1000 });
   await until("its stop command", () => has("/run/closed"));
-});
-
-test("G8: a stop command counts at once for a unit that 0.5.0 has started", async () => {
-  await prepare(": > busy");
-  await newDriver().ask("start", { unit: "helped.service" });
-  await machine.run(["sh", "-c", "rm /run/leasehold-test/*.runs; pkill -KILL -f '[u]nitdriver'"]);
-  const next = newDriver();
-  await next.ask("start", { unit: "helped.service", adopt: true });
-  assert.match(String((await next.ask("stop", { timeout: 1000 })).value), /^the stop command of helped/);
-  await machine.run(["systemctl", "reset-failed"]);
 });
 
 test("G8: a restart by hand that fails does not hide a failed stop", async () => {

@@ -24,6 +24,7 @@ runner.onReturn(() => say({ type: "return" }));
 interface Order {
   readonly id: number;
   readonly op: "start" | "stop" | "kill" | "extend" | "running" | "reserve" | "findings";
+  readonly name?: string;
   readonly unit?: string;
   readonly deadline?: number;
   readonly timeout?: number;
@@ -33,7 +34,7 @@ interface Order {
 }
 let renewing: NodeJS.Timeout | undefined;
 async function obey(order: Order): Promise<unknown> {
-  const name = "group.unit";
+  const { name = "group.unit" } = order;
   const window = order.deadline ?? 60_000;
   const deadline = bootNow() + window;
   if (order.renewed === true) renewing = setInterval(() => runner.extend(name, bootNow() + window), 50);

@@ -1,0 +1,90 @@
+/** A daemon finds a unit, and no record of whether it has a process: after 0.5.0, a crash or damage. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { EXPORT, FORGET, judged, prepare } from "./exports.ts";
+import { has, machine, newDriver, until } from "./machine.ts";
+
+const unit = "exported.service";
+const rewrite = (text: string) => machine.write("/etc/systemd/system/other.service", text);
+const crash = () => machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+const failureOf = (name: string): Promise<void> =>
+  until("its failure", async () => (await machine.tryRun(["systemctl", "is-failed", name])).status === 0);
+
+test("G8: a stop command counts at once for a unit that 0.5.0 has started", async () => {
+  await prepare(": > busy");
+  await newDriver().ask("start", { unit: "helped.service" });
+  await machine.run(["sh", "-c", "rm /run/leasehold-test/*.runs; pkill -KILL -f '[u]nitdriver'"]);
+  const next = newDriver();
+  await next.ask("start", { unit: "helped.service", adopt: true });
+  assert.match(String((await next.ask("stop", { timeout: 1000 })).value), /^the stop command of helped/);
+  await machine.run(["systemctl", "reset-failed"]);
+});
+
+for (const type of ["oneshot", "forking", "simple"])
+  test(`G8: a kill lets the stop command of a ${type} unit end that 0.5.0's guard has begun`, async () => {
+    await prepare("echo 3 > pause");
+    await rewrite(EXPORT.replace("oneshot", type));
+    const first = newDriver();
+    await first.ask("start", { unit: "other.service", deadline: 2000, renewed: true });
+    await until("its script's end to be seen", async () => (await judged()).includes("true"));
+    await first.ask("extend", { deadline: 0 }); // and never again
+    await until("the guard's stop", () => has("/run/closing"));
+    await crash();
+    await machine.run(["sh", "-c", FORGET]);
+    assert.equal((await newDriver().ask("kill")).value, null);
+    assert.equal(await has("/run/closed"), true);
+  });
+
+test("G8: a kill does not spare the daemon of an init script that 0.5.0 has started", async () => {
+  await rewrite(
+    "[Service]\nType=forking\nRemainAfterExit=yes\nGuessMainPID=no\n" +
+      "ExecStart=/bin/sh -c 'sleep 997 &'\nExecStop=/bin/false\nKillSignal=SIGCONT\n",
+  );
+  await newDriver().ask("start", { unit: "other.service" });
+  await crash();
+  await machine.run(["sh", "-c", FORGET]);
+  assert.equal((await newDriver().ask("kill")).value, null);
+  assert.notEqual((await machine.tryRun(["pgrep", "-xf", "sleep 997"])).status, 0);
+});
+
+test("G8: a main process that 0.5.0's guard has killed is no failed stop", async () => {
+  await rewrite("[Service]\nRemainAfterExit=yes\nExecStart=/bin/sleep 996\nKillSignal=SIGCONT\n");
+  await newDriver().ask("start", { unit: "other.service", deadline: 2000, renewed: true });
+  await crash();
+  await failureOf("other.service");
+  await machine.run(["sh", "-c", FORGET]);
+  assert.equal((await newDriver().ask("kill")).value, null);
+});
+
+for (const [record, damage] of Object.entries({
+  missing: FORGET,
+  unreadable: "echo '{' > /run/leasehold-test/group.unit.runs",
+}))
+  test(`G8: a stop that failed before the daemon began counts though its record is ${record}`, async () => {
+    await prepare(": > busy");
+    await newDriver().ask("start", { unit, deadline: 2000, renewed: true });
+    await crash();
+    await failureOf(unit);
+    await machine.run(["sh", "-c", damage]);
+    const next = newDriver();
+    assert.deepEqual((await next.ask("running")).value, ["group.unit"]);
+    assert.match(String((await next.ask("kill")).value), /^the stop command of exported/);
+    await machine.run(["systemctl", "reset-failed"]);
+  });
+
+for (const [what, seconds, verdict] of [
+  ["ends after its daemon's crash needs its stop command", 1, /^the stop command of other/],
+  ["the guard kills after its daemon's crash is no failed stop", 100, /^null$/],
+] as const)
+  test(`G8: a start that ${what}`, async () => {
+    await prepare(": > busy; rm -f opening");
+    await rewrite(
+      EXPORT.replace(/ExecStart=.*/, `ExecStart=/bin/sh -c ': > /run/opening; sleep ${seconds}'`),
+    );
+    void newDriver().ask("start", { unit: "other.service", deadline: 4000, renewed: true });
+    await until("its start", () => has("/run/opening"));
+    await crash();
+    await failureOf("other.service");
+    assert.match(String((await newDriver().ask("kill")).value), verdict);
+    await machine.run(["systemctl", "reset-failed"]);
+  });
