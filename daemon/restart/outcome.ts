@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger } from "pino";
 import type { Millis } from "../../consensus/core/types.ts";
 import { currentSession, maintainedBy } from "../../consensus/ledger/query.ts";
-import { groupName, sameSession } from "../../consensus/ledger/types.ts";
+import { groupName, type Lease, sameSession } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
 import type { Holder } from "../../services/holder.ts";
@@ -102,8 +102,12 @@ function awaitsWatchdog({ ledger, self, session }: Replica): boolean {
 const runsOrRests = ({ ledger }: Replica, name: string): boolean => {
   const group = groupName(name);
   const rests = ledger.maintained.has(group) || ledger.maintained.has(null) || ledger.stopped.has(group);
-  return rests || ledger.leases.get(group)?.report?.state === "running";
+  const state = ledger.leases.get(group)?.report?.state;
+  return rests || state === "running" || state === "stop-failed";
 };
+
+const whyDown = ({ report }: Lease): string =>
+  report?.state === "stop-failed" ? " (down: its stop has failed)" : "";
 
 function describeOutcome(
   replica: Replica,
@@ -121,7 +125,7 @@ function describeOutcome(
           return `${name} waits for its old lease to end`;
         return isKeptDown
           ? `${name} stays down until \`leasehold maintain ${name} off\``
-          : `${name} ${whereNow(lease)}`;
+          : `${name} ${whereNow(lease)}${whyDown(lease)}`;
       }),
     );
   const { stopped, away } = unfinished;
@@ -146,9 +150,7 @@ function describeOutcome(
   }
   const held = [...ledger.leases.values()]
     .filter(({ state, holder }) => state === "held" && sameSession(holder, session))
-    .map(({ group, report }) =>
-      report?.state === "stop-failed" ? `${group} (down: its stop has failed)` : group,
-    );
+    .map((lease) => `${lease.group}${whyDown(lease)}`);
   if (held.length > 0) return done("done", `${self} has restarted and keeps ${list(held)}`);
   return done("done", `${self} has restarted${away.length > 0 ? "" : " and holds nothing"}`);
 }

@@ -30,7 +30,7 @@ function arrive(guardedUntil: number, leaseLeft = FAR, dependent: readonly strin
     deps as never,
     { holding, guardedUntil, restart: { ...UNPLANNED, dependent } } as never,
   );
-  return { outcome, takeOver: () => Object.assign(member.resource, { presence: "present" }) };
+  return { world, outcome, takeOver: () => Object.assign(member.resource, { presence: "present" }) };
 }
 
 test("H2: a service that is taken over before its old guard fires is kept", async () => {
@@ -48,6 +48,13 @@ test("H2: one that is seen to be taken over only after that counts as interrupte
   const { ok, text } = await outcome();
   assert.equal(ok, false);
   assert.match(text, /too late to serve web without a break/);
+});
+
+test("H2: a late restart says that a group is down because its stop has failed", async () => {
+  const { world, outcome } = arrive(0);
+  const lease = world.ledger.leases.get(web)!;
+  world.ledger.leases.set(web, { ...lease, report: { ...lease.report!, state: "stop-failed" } });
+  assert.match((await outcome()).text, /now web is on alpha \(down: its stop has failed\)$/);
 });
 
 test("H2: a late restart names the other nodes' groups that needed its echoes", async () => {
