@@ -59,9 +59,13 @@ export function markBoot(folder: string): void {
 
 /** Permits one start. The guard, which starts next, removes the permit at the deadline. */
 export function permitStart(files: ServiceFiles, environment: Readonly<Record<string, string>>): void {
+  writeEnvironment(files, environment);
+  writeFileSync(files.permit, "", { mode: 0o600 });
+}
+
+export function writeEnvironment(files: ServiceFiles, environment: Readonly<Record<string, string>>): void {
   const lines = Object.entries(environment).map(([name, value]) => `${name}=${value}\n`);
   writeFileSync(files.environment, lines.join(""), { mode: 0o600 });
-  writeFileSync(files.permit, "", { mode: 0o600 });
 }
 
 export const forbidStart = ({ permit }: ServiceFiles): void => rmSync(permit, { force: true });

@@ -280,7 +280,7 @@ export async function endOtherGuards(
   known: ReadonlySet<number>,
 ): Promise<void> {
   const candidates = processesIn(home).filter((pid) => pid !== keep && !known.has(pid));
-  const others = candidates.filter((pid) => isGuardOf(pid, cgroup));
+  const others = candidates.filter((pid) => cgroupGuardedBy(pid) === cgroup);
   for (const pid of others) {
     try {
       process.kill(pid, "SIGKILL");
@@ -295,12 +295,16 @@ export async function endOtherGuards(
   }
 }
 
-function isGuardOf(pid: number, cgroup: string): boolean {
+/** The cgroups that the guards in `home` watch. */
+export const guardedCgroups = (home: string): ReadonlySet<string | null> =>
+  new Set(processesIn(home).map(cgroupGuardedBy));
+
+function cgroupGuardedBy(pid: number): string | null {
   try {
     const args = readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0");
-    if (args[0] === `${MARK} ${cgroup}`) return true;
-    return args[1] === "-e" && args[3] === MARK && args[4] === cgroup;
+    if (args[0]?.startsWith(`${MARK} `)) return args[0].slice(MARK.length + 1);
+    return args[1] === "-e" && args[3] === MARK ? (args[4] ?? null) : null;
   } catch {
-    return false;
+    return null;
   }
 }

@@ -5,7 +5,6 @@
 
 import type { ChildProcess } from "node:child_process";
 import { existsSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { LeaseholdError, messageOf } from "../../../errors.ts";
 import type { ServiceRunner, ServiceSpec } from "../../port.ts";
@@ -13,7 +12,7 @@ import { NotAdopted } from "../../resources.ts";
 import { close, reopen } from "../activators.ts";
 import { createCgroup, emptyCgroup, isPopulated, killAll, signalAll, waitEmpty } from "../cgroup.ts";
 import { isAlive, type MainProcess, recallMain } from "../exec.ts";
-import { forbidStart, groupOf, marksOf, permitStart } from "../files.ts";
+import { forbidStart, groupOf, marksOf } from "../files.ts";
 import { endOtherGuards, type ServiceGuard, startGuard } from "../guard.ts";
 import type { Output, ServiceOutputs } from "../output.ts";
 import { type Runs, runsOf, verifyStops } from "../processless.ts";
@@ -39,8 +38,6 @@ export interface RunnerOptions {
 
 /** How long the kernel may take to end killed processes before a stop counts as failed. */
 const KILL_MS = 5000;
-/** The guards' cgroup. No service can have this name. */
-const GUARDS = "@guards";
 const STOP_ORDERED = "its guard ordered its stop at the deadline";
 
 /** A service, from its start or adoption until its cgroup is empty. */
@@ -73,7 +70,6 @@ const covers = ({ cgroups }: RunningService, state: UnitState): boolean =>
 export class CgroupRunner implements ServiceRunner {
   readonly #options: RunnerOptions;
   readonly #places: ServicePlaces;
-  readonly #guards: string;
   readonly #services = new Map<string, RunningService>();
   readonly #reservations: Reservations;
   readonly #outputs: ServiceOutputs;
@@ -88,9 +84,8 @@ export class CgroupRunner implements ServiceRunner {
     this.#options = options;
     this.#places = places;
     this.#outputs = outputs;
-    this.#guards = join(places.home, GUARDS);
     this.#reservations = new Reservations(options.runtimeDirectory);
-    createCgroup(this.#guards); // fails early on a machine that forbids cgroups
+    createCgroup(this.#places.guards); // fails early on a machine that forbids cgroups
   }
 
   start(spec: ServiceSpec, token: bigint, deadline: Millis, adopt: boolean): Promise<void> {
@@ -109,7 +104,7 @@ export class CgroupRunner implements ServiceRunner {
     }
     const left = isKnown ? { main: null } : adopt && own === undefined ? this.#adoptable(spec, found) : null;
     if (left === null) await this.#discard(spec.name);
-    else this.#retire(spec.name);
+    else if (!isNew) this.#retire(spec.name);
     // Only the holder knows whether a start is due: the group may be under maintenance, or an earlier member down.
     if (adopt && own === undefined && left === null) throw new NotAdopted();
     let state = isKnown ? null : await this.#locate(spec);
@@ -119,14 +114,14 @@ export class CgroupRunner implements ServiceRunner {
     }
     const cgroups = this.#places.cgroups(spec.name);
     const [cgroup] = cgroups;
-    createCgroup(this.#guards);
+    createCgroup(this.#places.guards);
     if (spec.type !== "unit") createCgroup(cgroup);
     const opening = spec.type === "command" ? this.#outputs.open(spec.name) : null; // meanwhile
     opening?.catch(() => {});
-    permitStart(this.#places.files(spec.name), marksOf(this.#options.node, spec.name, token));
+    this.#places.permit(spec.name, token);
     const guard = await this.#startGuard(spec, cgroups, deadline);
     // The old guard ends only now, so an adopted service is guarded at every moment.
-    await endOtherGuards(cgroup, this.#guards, guard.pid, this.#guardsOfOthers(spec.name));
+    await endOtherGuards(cgroup, this.#places.guards, guard.pid, this.#guardsOfOthers(spec.name));
     const service: RunningService = {
       guard,
       cgroups,
@@ -163,7 +158,7 @@ export class CgroupRunner implements ServiceRunner {
     await ownTurn();
     const [deadline, unit] = [this.#latest(spec.name, granted), spec.type === "unit" ? spec.unit : ""];
     const { permit } = this.#places.files(spec.name);
-    const [home, spared] = [this.#guards, this.#places.spared(spec.name)];
+    const [home, spared] = [this.#places.guards, this.#places.spared(spec.name)];
     return await startGuard({ cgroup, parts, spared, home, deadline, unit, permit }, this.#options.now);
   }
 
@@ -439,7 +434,7 @@ export class CgroupRunner implements ServiceRunner {
     }
     await this.#services.get(name)?.guard.end();
     this.#services.delete(name);
-    await endOtherGuards(cgroups[0], this.#guards, null, this.#guardsOfOthers(name));
+    await endOtherGuards(cgroups[0], this.#places.guards, null, this.#guardsOfOthers(name));
     this.#places.forget(name, place);
   }
 

@@ -4,7 +4,18 @@ import { dirname, join } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { cgroupMount, isPopulated, removeCgroup } from "../cgroup.ts";
 import { forgetMain } from "../exec.ts";
-import { checkedName, filesOf, forbidStart, forgetStart, markBoot, type ServiceFiles } from "../files.ts";
+import {
+  checkedName,
+  filesOf,
+  forbidStart,
+  forgetStart,
+  markBoot,
+  marksOf,
+  permitStart,
+  type ServiceFiles,
+  writeEnvironment,
+} from "../files.ts";
+import { guardedCgroups } from "../guard.ts";
 import {
   hasFailedStop,
   presumedRuns,
@@ -18,9 +29,14 @@ import { type UnguardedProcess, unguardedOf } from "../unguarded.ts";
 import { runs, stateWithin, type UnitState, unitStates } from "../unit.ts";
 import { forgetUnitCgroup, recallUnitCgroups, recordUnitCgroup, type UnitCgroup } from "../unitcgroups.ts";
 
+/** No service can have this name. */
+const GUARDS = "@guards";
+
 export class ServicePlaces {
   /** Commands and resources run below this cgroup. */
   readonly home: string;
+  /** The guards' cgroup. */
+  readonly guards: string;
   readonly #node: string;
   readonly #runtimeDirectory: string;
   readonly #unitCgroups: Map<string, UnitCgroup>;
@@ -28,6 +44,8 @@ export class ServicePlaces {
   readonly #wereGuarded = new Set<string>();
   /** Those of them without a process that `running` has found active. */
   readonly #found = new Set<string>();
+  /** The units whose old guard was alive when this daemon began. It removes their permit when it fires. */
+  readonly #underOldGuard = new Set<string>();
   /** The other units of an earlier daemon. No stop follows for one that is over, so `running` forgets it. */
   readonly #unguarded = new Set<string>();
   /** The records that this daemon has made. They count even if they could not be written. */
@@ -37,16 +55,18 @@ export class ServicePlaces {
     this.#node = node;
     this.#runtimeDirectory = runtimeDirectory;
     this.home = join(cgroupMount(), "leasehold", checkedName(node));
+    this.guards = join(this.home, GUARDS);
     mkdirSync(runtimeDirectory, { recursive: true, mode: 0o700 });
     this.#unitCgroups = recallUnitCgroups(runtimeDirectory);
-    // Withdraw old permits, since their guards may be gone. An adopted unit gets a new permit.
     markBoot(runtimeDirectory);
-    for (const name of this.#unitCgroups.keys()) {
+    const guarded = guardedCgroups(this.guards);
+    for (const [name, { cgroup }] of this.#unitCgroups) {
       const wasGuarded = existsSync(this.files(name).permit);
       (wasGuarded ? this.#wereGuarded : this.#unguarded).add(name);
       // 0.5.0 starts a unit anew, and leaves the mark of an earlier guard.
       if (wasGuarded) rmSync(this.files(name).lapsed, { force: true });
-      forbidStart(this.files(name));
+      if (guarded.has(cgroup)) this.#underOldGuard.add(name);
+      else forbidStart(this.files(name)); // no permit without a guard (G9)
     }
   }
 
@@ -61,9 +81,16 @@ export class ServicePlaces {
     return this.#found.delete(name) || isPopulated(this.cgroups(name));
   }
 
-  /** Whether a guard has ordered the unit's stop. */
+  /** Whether a guard has ordered the unit's stop. That of 0.5.0 leaves no mark but the missing permit. */
   hasLapsed(name: string): boolean {
-    return existsSync(this.files(name).lapsed);
+    const { lapsed, permit } = this.files(name);
+    return existsSync(lapsed) || (this.#underOldGuard.has(name) && !existsSync(permit));
+  }
+
+  /** A permit that an old guard holds is not written again, because that would hide that the guard has fired. */
+  permit(name: string, token: bigint): void {
+    const write = this.#underOldGuard.has(name) ? writeEnvironment : permitStart;
+    write(this.files(name), marksOf(this.#node, name, token));
   }
 
   /** Null if an earlier daemon has left no record, until systemd has described the unit. */
@@ -108,6 +135,7 @@ export class ServicePlaces {
       forgetUnitCgroup(this.#runtimeDirectory, name);
       this.#unitCgroups.delete(name);
       this.#wereGuarded.delete(name);
+      this.#underOldGuard.delete(name);
       this.#found.delete(name);
       this.#runs.delete(name);
     }

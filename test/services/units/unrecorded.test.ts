@@ -1,6 +1,7 @@
 /** A daemon finds a unit, and no record of whether it has a process: after 0.5.0, a crash or damage. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { NOT_ADOPTED } from "../../../services/resources.ts";
 import { EXPORT, FORGET, judged, prepare } from "./exports.ts";
 import { has, machine, newDriver, until } from "./machine.ts";
 
@@ -32,6 +33,20 @@ for (const type of ["oneshot", "forking", "simple"])
     await crash();
     await machine.run(["sh", "-c", FORGET]);
     assert.equal((await newDriver().ask("kill")).value, null);
+    assert.equal(await has("/run/closed"), true);
+  });
+
+for (const pause of [0, 3])
+  test(`G8: a unit is not adopted if 0.5.0's guard fires after it was found, with a stop of ${pause} s`, async () => {
+    await prepare(`echo ${pause} > pause`);
+    const first = newDriver();
+    await first.ask("start", { unit, deadline: 2000, renewed: true });
+    const next = newDriver();
+    await next.ask("running");
+    await first.ask("extend", { deadline: 0 }); // and never again
+    await until("the guard's stop", () => has(pause > 0 ? "/run/closing" : "/run/closed"));
+    await machine.run(["sh", "-c", FORGET]);
+    assert.equal((await next.ask("start", { unit, adopt: true })).value, NOT_ADOPTED);
     assert.equal(await has("/run/closed"), true);
   });
 
