@@ -43,17 +43,15 @@ export function recordRuns(files: ServiceFiles, record: Runs): void {
 export const processlessIn = (record: Runs): string[] =>
   Object.entries(record).flatMap(([unit, run]) => (run.isProcessless ? unit : []));
 
-/**
- * Stands in for a missing record when the unit is to end. One that is reloading, stopping or failed no longer shows
- * whether it had a process, so it counts as one without if it can be.
- */
-export function presumedRuns(unit: string, state: UnitState): Runs {
-  const hasBeenUp = ({ active, startedAt, stoppedAt }: UnitState): boolean =>
-    active === "active" || active === "reloading" || (active !== "inactive" && stoppedAt > startedAt);
-  const presumed = [[unit, state] as const, ...state.parts]
-    .filter(([, own]) => own.canBeExited && hasBeenUp(own))
-    .map(([name]) => [name, { startedAt: 0, isProcessless: true }]);
-  return runsOf(unit, state, Object.fromEntries(presumed), Number.POSITIVE_INFINITY);
+/** Stands in for a missing record when the unit is to end. */
+export const presumedRuns = (unit: string, state: UnitState): Runs =>
+  runsOf(unit, state, null, Number.POSITIVE_INFINITY);
+
+/** A unit that is reloading, stopping or failed does not show whether it has had a process, only whether it must. */
+function presume({ canBeExited, active, startedAt, stoppedAt }: UnitState): Run | undefined {
+  const isUp = active === "active" || active === "reloading";
+  const wasUp = active !== "inactive" && stoppedAt > startedAt;
+  return canBeExited && (isUp || wasUp) ? { startedAt: 0, isProcessless: true } : undefined;
 }
 
 /**
@@ -63,7 +61,7 @@ export function presumedRuns(unit: string, state: UnitState): Runs {
 export function runsOf(unit: string, state: UnitState, before: Runs | null, startTimeout: Millis): Runs {
   const judge = (own: UnitState, known: Run | undefined): Run | undefined => {
     const { active, busy, exited, startedAt, mainEndedAt } = own;
-    if (active !== "active" || busy) return known;
+    if (active !== "active" || busy) return known ?? presume(own);
     if (known?.startedAt === startedAt) return known.isProcessless ? judgeAgain(own, known) : known;
     const isUnawaited = UNAWAITED.includes(own.type);
     if (isUnawaited && !exited) return undefined;

@@ -50,6 +50,20 @@ for (const pause of [0, 3])
     assert.equal(await has("/run/closed"), true);
   });
 
+test("G8: a unit from 0.5.0 that is first seen during its reload gets its stop command", async () => {
+  await prepare(":");
+  await rewrite(`${EXPORT}ExecReload=/bin/sleep 4\n`);
+  await newDriver().ask("start", { unit: "other.service" });
+  await crash();
+  await machine.run(["sh", "-c", FORGET]);
+  const next = newDriver();
+  await next.ask("start", { unit: "other.service", adopt: true });
+  await machine.run(["systemctl", "reload", "--no-block", "other.service"]);
+  await until("its record", () => has("/run/leasehold-test/group.unit.runs"));
+  assert.equal((await next.ask("stop")).value, null);
+  assert.equal(await has("/run/closed"), true);
+});
+
 test("G8: a kill does not spare the daemon of an init script that 0.5.0 has started", async () => {
   await rewrite(
     "[Service]\nType=forking\nRemainAfterExit=yes\nGuessMainPID=no\n" +
