@@ -47,10 +47,16 @@ export const processlessIn = (record: Runs): string[] =>
 export const presumedRuns = (unit: string, state: UnitState): Runs =>
   runsOf(unit, state, null, Number.POSITIVE_INFINITY);
 
-/** A unit that is reloading, stopping or failed does not show whether it has had a process, only whether it must. */
-function presume({ canBeExited, active, startedAt, stoppedAt }: UnitState): Run | undefined {
+/**
+ * A unit that is reloading, stopping or failed does not show whether it has had a process. If it has gone down
+ * while it was watched, and has no entry, it had one to the end.
+ */
+function presume(
+  { canBeExited, active, startedAt, stoppedAt }: UnitState,
+  wasWatched: boolean,
+): Run | undefined {
   const isUp = active === "active" || active === "reloading";
-  const wasUp = active !== "inactive" && stoppedAt > startedAt;
+  const wasUp = !wasWatched && active !== "inactive" && stoppedAt > startedAt;
   return canBeExited && (isUp || wasUp) ? { startedAt: 0, isProcessless: true } : undefined;
 }
 
@@ -61,7 +67,7 @@ function presume({ canBeExited, active, startedAt, stoppedAt }: UnitState): Run 
 export function runsOf(unit: string, state: UnitState, before: Runs | null, startTimeout: Millis): Runs {
   const judge = (own: UnitState, known: Run | undefined): Run | undefined => {
     const { active, busy, exited, startedAt, mainEndedAt } = own;
-    if (active !== "active" || busy) return known ?? presume(own);
+    if (active !== "active" || busy) return known ?? presume(own, before !== null);
     if (known?.startedAt === startedAt) return known.isProcessless ? judgeAgain(own, known) : known;
     const isUnawaited = UNAWAITED.includes(own.type);
     if (isUnawaited && !exited) return undefined;

@@ -214,6 +214,20 @@ test("G8: a script of the default type that leaves no process must stop it too",
   await machine.run(["systemctl", "reset-failed"]);
 });
 
+test("a part whose daemon fails needs no stop command, though it has RemainAfterExit=", async () => {
+  await machine.write(
+    "/etc/systemd/system/reloaded.service",
+    "[Unit]\nPartOf=whole.service\n[Service]\nRemainAfterExit=yes\n" +
+      "ExecStart=/bin/sh -c 'until rm /run/die; do sleep 0.1; done; exit 1'\nStandardError=null\n",
+  );
+  await machine.write("/etc/systemd/system/whole.service", WHOLE);
+  const driver = newDriver();
+  await driver.ask("start", { unit: "whole.service" });
+  await machine.write("/run/die", "");
+  await until("the report of its exit", () => driver.exits.length > 0);
+  assert.equal((await driver.ask("stop")).value, null);
+});
+
 for (const hasCrashed of [false, true])
   test(`a unit whose script leaves a daemon that ${hasCrashed ? "dies" : "runs"} needs no stop command`, async () => {
     await machine.write(
