@@ -49,7 +49,10 @@ sub processes {
   my @inner = grep { !/^\\./ && -d "$place/$_" } readdir($folder);
   return (get("$place/cgroup.procs") =~ /([1-9]\\d*)\\n/g, map { processes("$place/$_") } @inner);
 }
-sub populated { return grep { get("$_/cgroup.events") =~ /^populated 1$/m } ($cgroup, @parts) }
+sub is_populated { return get("$_[0]/cgroup.events") =~ /^populated 1$/m ? 1 : 0 }
+sub populated { return grep { is_populated($_) } ($cgroup, @parts) }
+# A cgroup has its unit's name.
+sub units { return map { m{/_?([^/]+)$} } @_ }
 put("$home/cgroup.procs", "0\\n") or exit 4;
 put('/proc/self/oom_score_adj', "-1000\\n");
 eval { setpriority(0, 0, -20) };
@@ -80,14 +83,24 @@ unlink($permit);
 put("$permit${LAPSED}", "\\n") if $unit ne '';
 # A unit that was restarted in another slice just now has its processes where only systemd finds them.
 my $elsewhere = !$spared{$cgroup} && !populated();
+my @empty = grep { !$spared{$_} && !is_populated($_) } ($cgroup, @parts);
+# The daemon may not have seen a start end that left no process. The mark tells the loop below.
+sub spare_exited {
+  return if !@empty;
+  open(my $states, '-|', 'systemctl', 'show', '--value', '-pSubState', '--', units(@empty)) or return;
+  my @states = grep { /\\S/ } <$states>;
+  my @exited = grep { shift(@states) eq "exited\\n" && !is_populated($_) } @empty;
+  put("$permit${LAPSED}", join("\\n", @exited, '')) if @exited;
+}
 # The cgroup may be empty between two processes of a unit, so systemd must stop the unit too.
 sub stop {
   my $pid = fork();
   return $pid if !defined $pid || $pid != 0;
   open(STDOUT, '>', '/dev/null');
   system('systemctl', 'kill', '--signal=KILL', '--', $unit) if $elsewhere;
-  # systemd skips the stop command of a unit that is reloading, and bounds the reload. A cgroup has its unit's name.
-  my @units = map { m{/_?([^/]+)$} } keys %spared;
+  spare_exited();
+  # systemd skips the stop command of a unit that is reloading, and bounds the reload.
+  my @units = units(keys %spared);
   while (@units && open(my $states, '-|', 'systemctl', 'is-active', '--', @units)) {
     last if !grep { /^reloading/ } <$states>;
     select(undef, undef, undef, 0.1);
@@ -99,6 +112,7 @@ my ($stop, $tries) = ($unit eq '' ? 0 : stop(), 0);
 while (1) {
   if (my @left = populated()) {
     # A unit without a process ends only by its stop command, and systemd's timeout bounds that.
+    $spared{$_} = 1 for split(/\\n/, get("$permit${LAPSED}"));
     for (grep { !$spared{$_} } @left) {
       put("$_/cgroup.kill", "1\\n") or kill('KILL', processes($_));
     }

@@ -31,6 +31,8 @@ import { forgetUnitCgroup, recallUnitCgroups, recordUnitCgroup, type UnitCgroup 
 
 /** No service can have this name. */
 const GUARDS = "@guards";
+/** The record of a unit until its start has ended. */
+const STARTING: Runs = {};
 
 export class ServicePlaces {
   /** Commands and resources run below this cgroup. */
@@ -93,9 +95,11 @@ export class ServicePlaces {
     write(this.files(name), marksOf(this.#node, name, token));
   }
 
-  /** Null if an earlier daemon has left no record, until systemd has described the unit. */
+  /** Null if an earlier daemon has left no record, or the guard has fired before this one saw the start end. */
   runsOf(name: string): Runs | null {
-    return this.#runs.get(name) ?? recallRuns(this.files(name));
+    const own = this.#runs.get(name);
+    if (own === STARTING && this.hasLapsed(name)) return null;
+    return own ?? recallRuns(this.files(name));
   }
 
   lacksRecord(name: string): boolean {
@@ -119,7 +123,7 @@ export class ServicePlaces {
   }
 
   recordUnit(name: string, place: UnitCgroup): void {
-    if (!this.#unitCgroups.has(name)) this.#runs.set(name, {});
+    if (!this.#unitCgroups.has(name)) this.#runs.set(name, STARTING);
     recordUnitCgroup(this.#runtimeDirectory, name, place);
     this.#unitCgroups.set(name, place);
     this.#unguarded.delete(name);

@@ -101,6 +101,21 @@ for (const [record, damage] of Object.entries({
     await machine.run(["systemctl", "reset-failed"]);
   });
 
+for (const isBusy of [false, true])
+  test(`G8: after a start that a frozen daemon misses, the stop ${isBusy ? "fails" : "ends"}`, async () => {
+    await prepare(`rm -f opening closing closed; echo 1 > pause; ${isBusy ? ": > busy" : ""}`);
+    await rewrite(EXPORT.replace(/ExecStart=.*/, "ExecStart=/bin/sh -c ': > /run/opening; sleep 1'"));
+    const driver = newDriver();
+    const started = driver.ask("start", { unit: "other.service", deadline: 4000, renewed: true });
+    await until("its start", () => has("/run/opening"));
+    await machine.run(["pkill", "-STOP", "-f", "unitdriver"]);
+    await (isBusy ? failureOf("other.service") : until("the end of its stop", () => has("/run/closed")));
+    await machine.run(["pkill", "-CONT", "-f", "unitdriver"]);
+    await started;
+    assert.match(String((await driver.ask("kill")).value), isBusy ? /has failed \(exit-code\)/ : /^null$/);
+    await machine.run(["systemctl", "reset-failed"]);
+  });
+
 for (const [what, seconds, verdict] of [
   ["ends after its daemon's crash needs its stop command", 1, /^the stop command of other/],
   ["the guard kills after its daemon's crash is no failed stop", 100, /^null$/],
