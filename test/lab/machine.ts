@@ -181,6 +181,11 @@ export function childrenOf(pid: number): number[] {
 
 /** The pid in this namespace of a child of `init` that has pid `inner` in the machine's own. */
 function outerPid(init: number, inner: number): number | null {
+  // A search misses a process whose parent ends meanwhile, as after a restart in place.
+  return searchPid(init, inner) ?? searchPid(init, inner);
+}
+
+function searchPid(init: number, inner: number): number | null {
   for (const pid of descendantsOf(init)) {
     try {
       const ids =
