@@ -63,9 +63,9 @@ export function watchArrival(deps: ArrivalDeps, inherited: Inheritance): Arrival
         currentSession(replica.ledger, replica.self)?.ready != null &&
         !awaitsWatchdog(replica) &&
         (replica.arbitration.phase !== "together" || replica.arbitration.eligible.ok) &&
-        awaited.every((group) => runsOrRests(replica, group));
+        awaited.every((group) => runsOrRests(deps, group));
       if (hasAdopted(replica)) await changed(loop, awaited.length > 0 ? START_MS : LEADER_MS, isSettled);
-      const step = describeOutcome(replica, interrupted, unfinished);
+      const step = describeOutcome(deps, interrupted, unfinished);
       const { dependent = [] } = unfinished;
       if (isInTime || dependent.length === 0) return step;
       const risk = `${list(dependent)} needed the echoes of ${replica.self}, and may have been interrupted`;
@@ -99,28 +99,36 @@ function awaitsWatchdog({ ledger, self, session }: Replica): boolean {
   return record?.armed != null && record.incarnation !== session.incarnation;
 }
 
-const runsOrRests = ({ ledger }: Replica, name: string): boolean => {
+/** The ledger keeps the previous process's report until this one has made its own. */
+function runs({ replica, holder }: ArrivalDeps, name: string): boolean {
+  const lease = replica.ledger.leases.get(groupName(name));
+  if (lease?.report?.state !== "running") return false;
+  return lease.holder?.node !== replica.self || holder.localGroups.get(lease.group)?.phase === "running";
+}
+
+const runsOrRests = (deps: ArrivalDeps, name: string): boolean => {
+  const { ledger } = deps.replica;
   const group = groupName(name);
   const rests = ledger.maintained.has(group) || ledger.maintained.has(null) || ledger.stopped.has(group);
-  const state = ledger.leases.get(group)?.report?.state;
-  return rests || state === "running" || state === "stop-failed";
+  return rests || runs(deps, name) || ledger.leases.get(group)?.report?.state === "stop-failed";
 };
 
 const whyDown = ({ report }: Lease): string =>
   report?.state === "stop-failed" ? " (down: its stop has failed)" : "";
 
 function describeOutcome(
-  replica: Replica,
+  deps: ArrivalDeps,
   interrupted: readonly string[],
   unfinished: Unfinished,
 ): RestartStep {
+  const { replica } = deps;
   const { ledger, self, session } = replica;
   const whereAre = (names: readonly string[]): string =>
     list(
       names.flatMap((name) => {
         const lease = ledger.leases.get(groupName(name));
         if (lease === undefined) return [];
-        const isKeptDown = maintainedBy(ledger, lease.group) !== null && lease.report?.state !== "running";
+        const isKeptDown = maintainedBy(ledger, lease.group) !== null && !runs(deps, name);
         if (lease.state === "held" && lease.holder?.node === self && !sameSession(lease.holder, session))
           return `${name} waits for its old lease to end`;
         return isKeptDown
@@ -145,8 +153,7 @@ function describeOutcome(
     );
   if (stopped.length > 0) {
     const text = `${self} has restarted, and stopped ${list(stopped)} for that; now ${whereAre(stopped)}`;
-    const runs = (name: string): boolean => ledger.leases.get(groupName(name))?.report?.state === "running";
-    return stopped.every(runs) ? done("done", text) : undone(text);
+    return stopped.every((name) => runs(deps, name)) ? done("done", text) : undone(text);
   }
   const held = [...ledger.leases.values()]
     .filter(({ state, holder }) => state === "held" && sameSession(holder, session))

@@ -57,6 +57,14 @@ test("H2: a late restart says that a group is down because its stop has failed",
   assert.match((await outcome()).text, /now web is on alpha \(down: its stop has failed\)$/);
 });
 
+test("H2: after a late restart, the previous process's report does not show that a group runs", async () => {
+  const { world, outcome } = arrive(0);
+  const lease = world.ledger.leases.get(web)!;
+  world.ledger.leases.set(web, { ...lease, report: { ...lease.report!, state: "running" } });
+  world.ledger.maintained.set(web, "root" as never);
+  assert.match((await outcome()).text, /now web stays down until `leasehold maintain web off`$/);
+});
+
 test("H2: a late restart names the other nodes' groups that needed its echoes", async () => {
   const [late, timely] = [arrive(bootNow() + FAR, 0, ["db"]), arrive(bootNow() + FAR, FAR, ["db"])];
   for (const each of [late, timely]) each.takeOver();

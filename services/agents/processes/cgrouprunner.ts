@@ -119,7 +119,10 @@ export class CgroupRunner implements ServiceRunner {
     const opening = spec.type === "command" ? this.#outputs.open(spec.name) : null; // meanwhile
     opening?.catch(() => {});
     this.#places.permit(spec.name, token);
-    const guard = await this.#startGuard(spec, cgroups, deadline);
+    const guard = await this.#startGuard(spec, cgroups, deadline).catch(async (error: unknown) => {
+      if (error instanceof NotAdopted) await this.#discard(spec.name);
+      throw error;
+    });
     // The old guard ends only now, so an adopted service is guarded at every moment.
     await endOtherGuards(cgroup, this.#places.guards, guard.pid, this.#guardsOfOthers(spec.name));
     const service: RunningService = {
@@ -159,6 +162,8 @@ export class CgroupRunner implements ServiceRunner {
     const [deadline, unit] = [this.#latest(spec.name, granted), spec.type === "unit" ? spec.unit : ""];
     const { permit } = this.#places.files(spec.name);
     const [home, spared] = [this.#places.guards, this.#places.spared(spec.name)];
+    // The old guard's stop may have filled a cgroup that the new one would have to spare.
+    if (!this.#services.has(spec.name) && this.#places.hasLapsed(spec.name)) throw new NotAdopted();
     return await startGuard({ cgroup, parts, spared, home, deadline, unit, permit }, this.#options.now);
   }
 

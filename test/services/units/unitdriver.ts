@@ -2,6 +2,7 @@
  * A daemon's stand-in inside a machine that systemd runs: does what it reads (JSON lines: an operation of the runner
  * with its arguments; deadlines in ms from now) and prints what came of it.
  */
+import { existsSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { activatorsOf } from "../../../services/agents/activators.ts";
@@ -29,6 +30,8 @@ interface Order {
   readonly deadline?: number;
   readonly timeout?: number;
   readonly adopt?: boolean;
+  /** The process stalls until this file exists, after it has begun the operation and before it starts a guard. */
+  readonly stallsUntil?: string;
   /** The lease goes on: from now on it is extended by `deadline` every 50 ms. */
   readonly renewed?: boolean;
 }
@@ -39,6 +42,11 @@ async function obey(order: Order): Promise<unknown> {
   const deadline = bootNow() + window;
   if (order.renewed === true) renewing = setInterval(() => runner.extend(name, bootNow() + window), 50);
   else clearInterval(renewing);
+  const { stallsUntil } = order;
+  if (stallsUntil !== undefined)
+    setImmediate(() => {
+      while (!existsSync(stallsUntil));
+    });
   switch (order.op) {
     case "start":
       return runner.start(

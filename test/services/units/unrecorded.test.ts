@@ -50,6 +50,17 @@ for (const pause of [0, 3])
     assert.equal(await has("/run/closed"), true);
   });
 
+test("G8: an adoption that stalls before its guard starts leaves the old guard's stop alone", async () => {
+  await prepare("echo 2 > pause");
+  await newDriver().ask("start", { unit, deadline: 2000, renewed: true });
+  const next = newDriver();
+  await next.ask("running");
+  await machine.run(["sh", "-c", `kill -STOP $(pgrep -of '[u]nitdriver'); ${FORGET}`]);
+  const adoption = { unit, adopt: true, deadline: 0, stallsUntil: "/run/closing" };
+  assert.equal((await next.ask("start", adoption)).value, NOT_ADOPTED);
+  assert.equal(await has("/run/closed"), true);
+});
+
 test("G8: a unit from 0.5.0 that is first seen during its reload gets its stop command", async () => {
   await prepare(":");
   await rewrite(`${EXPORT}ExecReload=/bin/sleep 4\n`);
