@@ -9,7 +9,7 @@ export interface ServiceFiles {
    * under a build that writes the unit's environment there.
    */
   readonly permit: string;
-  /** A unit's guard leaves this when it fires. The unit may still be active then, or in its stop command. */
+  /** A unit's guard lists here what it spares, when it fires. The unit may still be active, or in its stop command. */
   readonly lapsed: string;
   /** The environment of a unit's processes, including its stop commands. */
   readonly environment: string;

@@ -80,17 +80,18 @@ while (1) {
   }
 }
 unlink($permit);
-put("$permit${LAPSED}", "\\n") if $unit ne '';
+# The mark lists the spared cgroups, for the loop below and for the daemon.
+sub mark { open(my $f, '>>', "$permit${LAPSED}") or return; syswrite($f, join('', map { "$_\\n" } @_)) }
+mark(keys %spared) if $unit ne '';
 # A unit that was restarted in another slice just now has its processes where only systemd finds them.
 my $elsewhere = !$spared{$cgroup} && !populated();
 my @empty = grep { !$spared{$_} && !is_populated($_) } ($cgroup, @parts);
-# The daemon may not have seen a start end that left no process. The mark tells the loop below.
+# The daemon may not have seen a start end that left no process.
 sub spare_exited {
   return if !@empty;
   open(my $states, '-|', 'systemctl', 'show', '--value', '-pSubState', '--', units(@empty)) or return;
   my @states = grep { /\\S/ } <$states>;
-  my @exited = grep { shift(@states) eq "exited\\n" && !is_populated($_) } @empty;
-  put("$permit${LAPSED}", join("\\n", @exited, '')) if @exited;
+  mark(grep { shift(@states) eq "exited\\n" && !is_populated($_) } @empty);
 }
 # The cgroup may be empty between two processes of a unit, so systemd must stop the unit too.
 sub stop {

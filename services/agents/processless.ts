@@ -2,13 +2,14 @@
  * Units that are active without a process (RemainAfterExit=), because the kernel or another program does their work.
  * Only their stop command ends that work, so nothing kills the command, and its failure is a failed stop (G8).
  */
-import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { isPopulated, processesIn } from "./cgroup.ts";
 import type { ServiceFiles } from "./files.ts";
 import { stateWithin, type UnitState } from "./unit.ts";
+import type { UnitCgroup } from "./unitcgroups.ts";
 
 /** What one start of a unit has left. */
 interface Run {
@@ -21,6 +22,9 @@ interface Run {
 /** Of a unit and its parts, by name. */
 export type Runs = Readonly<Record<string, Run>>;
 
+/** No start has this time, so the unit is judged as soon as it is at rest. */
+const PRESUMED: Run = { startedAt: 0, isProcessless: true };
+
 /** The start job of these types ends when their program begins, so a script is still at work then. */
 const UNAWAITED = ["simple", "exec", "idle"];
 
@@ -31,6 +35,14 @@ export function recallRuns({ runs }: ServiceFiles): Runs | null {
   } catch {
     return null;
   }
+}
+
+/** The entries for the units that a guard has spared. Null unless a guard has fired and left its mark. */
+export function sparedRuns({ lapsed }: ServiceFiles, place: UnitCgroup): Runs | null {
+  if (!existsSync(lapsed)) return null;
+  const cgroups = readFileSync(lapsed, "utf8").split("\n");
+  const spared = [place, ...place.parts].filter(({ cgroup }) => cgroups.includes(cgroup));
+  return Object.fromEntries(spared.map(({ unit }) => [unit, PRESUMED]));
 }
 
 export function recordRuns(files: ServiceFiles, record: Runs): void {
@@ -57,7 +69,7 @@ function presume(
 ): Run | undefined {
   const isUp = active === "active" || active === "reloading";
   const wasUp = !wasWatched && active !== "inactive" && stoppedAt > startedAt;
-  return canBeExited && (isUp || wasUp) ? { startedAt: 0, isProcessless: true } : undefined;
+  return canBeExited && (isUp || wasUp) ? PRESUMED : undefined;
 }
 
 /**

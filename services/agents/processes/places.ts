@@ -23,6 +23,7 @@ import {
   type Runs,
   recallRuns,
   recordRuns,
+  sparedRuns,
 } from "../processless.ts";
 import { ownTurn } from "../spawnqueue.ts";
 import { type UnguardedProcess, unguardedOf } from "../unguarded.ts";
@@ -31,8 +32,6 @@ import { forgetUnitCgroup, recallUnitCgroups, recordUnitCgroup, type UnitCgroup 
 
 /** No service can have this name. */
 const GUARDS = "@guards";
-/** The record of a unit until its start has ended. */
-const STARTING: Runs = {};
 
 export class ServicePlaces {
   /** Commands and resources run below this cgroup. */
@@ -95,11 +94,12 @@ export class ServicePlaces {
     write(this.files(name), marksOf(this.#node, name, token));
   }
 
-  /** Null if an earlier daemon has left no record, or the guard has fired before this one saw the start end. */
+  /** A guard that has fired fills the gaps of the record. Null if neither says anything, as after 0.5.0. */
   runsOf(name: string): Runs | null {
-    const own = this.#runs.get(name);
-    if (own === STARTING && this.hasLapsed(name)) return null;
-    return own ?? recallRuns(this.files(name));
+    const [files, place] = [this.files(name), this.unitOf(name)];
+    const record = this.#runs.get(name) ?? recallRuns(files);
+    const spared = place === undefined ? null : sparedRuns(files, place);
+    return spared === null ? record : { ...spared, ...record };
   }
 
   lacksRecord(name: string): boolean {
@@ -123,7 +123,7 @@ export class ServicePlaces {
   }
 
   recordUnit(name: string, place: UnitCgroup): void {
-    if (!this.#unitCgroups.has(name)) this.#runs.set(name, STARTING);
+    if (!this.#unitCgroups.has(name)) this.#runs.set(name, {});
     recordUnitCgroup(this.#runtimeDirectory, name, place);
     this.#unitCgroups.set(name, place);
     this.#unguarded.delete(name);

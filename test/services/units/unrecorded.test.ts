@@ -52,12 +52,15 @@ for (const pause of [0, 3])
 
 test("G8: an adoption that stalls before its guard starts leaves the old guard's stop alone", async () => {
   await prepare("echo 2 > pause");
-  await newDriver().ask("start", { unit, deadline: 2000, renewed: true });
+  const first = newDriver();
+  await first.ask("start", { unit, deadline: 2000, renewed: true });
   const next = newDriver();
   await next.ask("running");
-  await machine.run(["sh", "-c", `kill -STOP $(pgrep -of '[u]nitdriver'); ${FORGET}`]);
-  const adoption = { unit, adopt: true, deadline: 0, stallsUntil: "/run/closing" };
-  assert.equal((await next.ask("start", adoption)).value, NOT_ADOPTED);
+  const adopted = next.ask("start", { unit, adopt: true, deadline: 0, stallsUntil: "/run/go" });
+  await first.ask("extend", { deadline: 0 }); // and never again
+  await until("the guard's stop", () => has("/run/closing"));
+  await machine.run(["sh", "-c", `${FORGET}; : > /run/go`]);
+  assert.equal((await adopted).value, NOT_ADOPTED);
   assert.equal(await has("/run/closed"), true);
 });
 
@@ -124,6 +127,25 @@ for (const isBusy of [false, true])
     await machine.run(["pkill", "-CONT", "-f", "unitdriver"]);
     await started;
     assert.match(String((await driver.ask("kill")).value), isBusy ? /has failed \(exit-code\)/ : /^null$/);
+    await machine.run(["systemctl", "reset-failed"]);
+  });
+
+for (const [what, type, script, verdict] of [
+  ["a script of the default type must stop", "simple", "sleep 1", /has failed \(exit-code\)/],
+  ["an init script with a daemon need not stop", "forking", "sleep 995 & sleep 1", /^null$/],
+] as const)
+  test(`G8: if a frozen daemon misses its end, ${what}`, async () => {
+    await prepare(": > busy; rm -f opening; echo 1 > pause");
+    const start = `GuessMainPID=no\nExecStart=/bin/sh -c ': > /run/opening; ${script}'`;
+    await rewrite(EXPORT.replace("oneshot", type).replace(/ExecStart=.*/, start));
+    const driver = newDriver();
+    const started = driver.ask("start", { unit: "other.service", deadline: 4000, renewed: true });
+    await (type === "simple" ? started : until("its start", () => has("/run/opening")));
+    await machine.run(["pkill", "-STOP", "-f", "unitdriver"]);
+    await failureOf("other.service");
+    await machine.run(["pkill", "-CONT", "-f", "unitdriver"]);
+    await started;
+    assert.match(String((await driver.ask("kill")).value), verdict);
     await machine.run(["systemctl", "reset-failed"]);
   });
 
