@@ -123,7 +123,7 @@ async function run(file: NodeFile): Promise<void> {
     closeInheritedFiles();
     checkFolders(file, process.ppid);
     await checkRoom(file);
-    checkInterfaces(file);
+    checkInterfaces(file, previousSettings());
     await checkSettings(file, identity, previousSettings());
   }
   mkdirSync(file.data, { recursive: true, mode: 0o700 });

@@ -172,12 +172,8 @@ export class Machine {
     const { interfaceFor, now, feed } = this.options;
     const iface = interfaceFor(action.ip);
     if (iface === null || now() >= action.deadline) {
-      feed({
-        type: "done",
-        action: action.id,
-        ok: false,
-        detail: iface === null ? `this node has no interface for ${action.ip}` : "late",
-      });
+      // A missing interface is no conflict. It fails the action that adds the address.
+      feed({ type: "done", action: action.id, ok: iface === null, detail: iface === null ? "" : "late" });
       return;
     }
     this.probeAddress(action, iface).then(

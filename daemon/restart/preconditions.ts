@@ -3,11 +3,13 @@ import { randomBytes } from "node:crypto";
 import { closeSync, readdirSync, readlinkSync, statfsSync, statSync } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { interfaceFor } from "../../configuration/interfaces.ts";
 import type { NodeFile } from "../../configuration/node.ts";
 import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { addressesOn, readLinks } from "../../network/links.ts";
 import { runningDaemon } from "../machine/withdraw.ts";
+import type { Settings } from "./settings.ts";
 
 /** LevelDB makes a table from its log, a new log and a manifest whenever it is opened. */
 const FREE_FILES_MIN = 8;
@@ -70,21 +72,29 @@ async function canReserve(folder: string, bytes: number): Promise<boolean> {
   }
 }
 
-/** Throws LeaseholdError "refused" if the node file mistypes an interface. */
-export function checkInterfaces(file: Pick<NodeFile, "cards">): void {
+/** Throws LeaseholdError "refused" if the node file mistypes an interface. `running` is undefined after 0.5.0. */
+export function checkInterfaces({ cards }: Pick<NodeFile, "cards">, running: Settings | undefined): void {
   const links = readLinks();
-  for (const { name, stationary, standby } of file.cards) {
+  for (const { name, stationary, standby } of cards) {
     const found = addressesOn(links).find(({ ip }) => ip === stationary.ip)?.card;
-    if (
-      found !== undefined &&
-      found !== standby?.name &&
-      !links.some((link) => [link.name, ...link.otherNames].includes(name))
-    )
-      throw new LeaseholdError(
-        "refused",
-        `the node file names the interface ${name}, which does not exist. ${stationary.ip} is on ${found}`,
-      );
+    const link = links.find((each) => [each.name, ...each.otherNames].includes(name));
+    if (found === undefined || found === standby?.name) continue;
+    if (link?.addresses.some(({ ip }) => ip === stationary.ip)) continue;
+    // A fault that the running daemon has too is no reason to keep that daemon.
+    if (link !== undefined && (running?.interfaces?.includes(name) ?? true)) continue;
+    const fault = link === undefined ? ", which does not exist. " : ", but ";
+    throw new LeaseholdError(
+      "refused",
+      `the node file names the interface ${name}${fault}${stationary.ip} is on ${found}`,
+    );
   }
+  const lost = running?.held?.find((ip) => interfaceFor(cards, ip) === null);
+  if (lost !== undefined)
+    throw new LeaseholdError(
+      "refused",
+      `this node holds ${lost}, and no interface of the node file carries that address. ` +
+        "Correct the prefix or `carries`, or move the group away first",
+    );
 }
 
 /** LevelDB lets children inherit its descriptors. They would pile up, and keep deleted logs on the disk. */

@@ -16,6 +16,10 @@ export interface Settings {
   readonly ports: Ports;
   /** Null unless the node works with others. One that is cut off must be able to load corrected files. */
   readonly keys: { readonly authority: string; readonly heartbeat: readonly string[] } | null;
+  /** The names of the node file's interfaces. */
+  readonly interfaces?: readonly string[];
+  /** The floating addresses that the node holds, or the first of very many. */
+  readonly held?: readonly string[];
 }
 
 type Keys = Pick<Identity, "tls" | "heartbeatKeys">;

@@ -1,6 +1,7 @@
 /** Ends a daemon: it either stops and releases its groups, or hands them to its next incarnation (G4). */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger } from "pino";
+import { interfaceFor } from "../../configuration/interfaces.ts";
 import type { NodeFile } from "../../configuration/node.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
@@ -69,7 +70,7 @@ export interface Shutdown {
   readonly manager: ServiceManager;
   /** The document in force. */
   readonly document: () => ClusterDocument;
-  readonly file: Pick<NodeFile, "node" | "runtime" | "cluster">;
+  readonly file: Pick<NodeFile, "node" | "runtime" | "cluster" | "cards">;
   /** The keys in use now. */
   readonly keys: () => Pick<Identity, "tls" | "heartbeatKeys">;
   /** The API and the periodic scans, which close first. */
@@ -117,9 +118,21 @@ export function createEnding(parts: Shutdown): Ending {
   };
 }
 
+/** Linux limits a variable of the environment to 128 KiB. */
+const HELD_MAX = 2000;
+
 function settingsInUse({ file, replica, document, keys }: Shutdown): Settings {
   const worksWithOthers = document().nodes.length > 1 && replica.validUntil > bootNow();
-  return settingsOf(file, worksWithOthers ? keys() : null);
+  const held = document()
+    .groups.filter(({ name }) => {
+      const lease = replica.ledger.leases.get(name);
+      return lease?.state === "held" && lease.holder?.node === file.node;
+    })
+    .flatMap(({ members }) => members.flatMap((member) => (member.type === "address" ? member.ip : [])))
+    .slice(0, HELD_MAX)
+    .filter((ip) => interfaceFor(file.cards, ip) !== null);
+  const interfaces = file.cards.map(({ name }) => name);
+  return { ...settingsOf(file, worksWithOthers ? keys() : null), interfaces, held };
 }
 
 async function shutDown(parts: Shutdown, why: string): Promise<void> {

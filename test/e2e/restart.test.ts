@@ -96,6 +96,8 @@ story("H5: a gap that outlasts the lease after all causes no shot, and is not ca
 for (const [mistake, change, reason] of [
   ["another data folder", [/^data: .*/m, "$&-2"], /`data: .*-2`, and the running daemon uses another folder/],
   ["a mistyped interface", ["lan0", "lna0"], /the interface lna0, which does not exist. \S+ is on lan0/],
+  ["another interface's name", ["lan0", "lo"], /the interface lo, but \S+ is on lan0/],
+  ["a prefix that leaves out a held address", ["/24", "/28"], /holds \S+, and no interface of the node file/],
 ] as const)
   story(`a reload with ${mistake} is refused, changes nothing, and shows in the status`, async () => {
     const [held, pid, text] = [
