@@ -25,6 +25,8 @@ export interface ServiceFiles {
 
 /** The guard adds this to the permit's path. */
 export const LAPSED = ".lapsed";
+/** In that file, precedes a cgroup that is not spared and had a process before the deadline. */
+export const HAD_PROCESS = "had ";
 
 /** Throws LeaseholdError "invalid-argument" for a name that is unsafe in a path. */
 export function filesOf(folder: string, name: string): ServiceFiles {

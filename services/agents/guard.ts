@@ -8,7 +8,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { processesIn } from "./cgroup.ts";
-import { LAPSED } from "./files.ts";
+import { HAD_PROCESS, LAPSED } from "./files.ts";
 
 /** Minimal installations of Red Hat's family come without it. */
 export const NO_PERL = "the program perl is missing; install it (Debian: perl-base)";
@@ -80,9 +80,13 @@ while (1) {
   }
 }
 unlink($permit);
+# Another guard's stop can take this unit along, so only a process from before the deadline shows a daemon.
+sub is_old { return get("/proc/$_[0]/stat") =~ /.*\\) (?:\\S+ ){19}(\\d+)/s && $1 < $deadline }
+sub has_daemon { is_old($_) and return 1 for processes($_[0]); return 0 }
 # The mark lists the spared cgroups, for the loop below and for the daemon.
 sub mark { open(my $f, '>>', "$permit${LAPSED}") or return; syswrite($f, join('', map { "$_\\n" } @_)) }
-mark(keys %spared) if $unit ne '';
+mark(keys %spared, map { "${HAD_PROCESS}$_" } grep { !$spared{$_} && has_daemon($_) } ($cgroup, @parts))
+  if $unit ne '';
 # A unit that was restarted in another slice just now has its processes where only systemd finds them.
 my $elsewhere = !$spared{$cgroup} && !populated();
 my @empty = grep { !$spared{$_} && !is_populated($_) } ($cgroup, @parts);

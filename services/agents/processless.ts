@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { isPopulated, processesIn } from "./cgroup.ts";
-import type { ServiceFiles } from "./files.ts";
+import { HAD_PROCESS, type ServiceFiles } from "./files.ts";
 import { stateWithin, type UnitState } from "./unit.ts";
 import type { UnitCgroup } from "./unitcgroups.ts";
 
@@ -37,12 +37,15 @@ export function recallRuns({ runs }: ServiceFiles): Runs | null {
   }
 }
 
-/** The entries for the units that a guard has spared. Null unless a guard has fired and left its mark. */
-export function sparedRuns({ lapsed }: ServiceFiles, place: UnitCgroup): Runs | null {
+/** What a guard that has fired knows about the unit and its parts. Null without its mark. */
+export function markedRuns({ lapsed }: ServiceFiles, place: UnitCgroup): Runs | null {
   if (!existsSync(lapsed)) return null;
-  const cgroups = readFileSync(lapsed, "utf8").split("\n");
-  const spared = [place, ...place.parts].filter(({ cgroup }) => cgroups.includes(cgroup));
-  return Object.fromEntries(spared.map(({ unit }) => [unit, PRESUMED]));
+  const lines = readFileSync(lapsed, "utf8").split("\n");
+  const marked = [place, ...place.parts].flatMap(({ unit, cgroup }) => {
+    if (lines.includes(cgroup)) return [[unit, PRESUMED]];
+    return lines.includes(HAD_PROCESS + cgroup) ? [[unit, { ...PRESUMED, isProcessless: false }]] : [];
+  });
+  return Object.fromEntries(marked);
 }
 
 export function recordRuns(files: ServiceFiles, record: Runs): void {
@@ -58,6 +61,23 @@ export const processlessIn = (record: Runs): string[] =>
 /** Stands in for a missing record when the unit is to end. */
 export const presumedRuns = (unit: string, state: UnitState): Runs =>
   runsOf(unit, state, null, Number.POSITIVE_INFINITY);
+
+/** The same once a guard has fired. A process in the cgroup may then be the stop command, and shows nothing. */
+export const lapsedRuns = (unit: string, state: UnitState): Runs =>
+  eachOf(unit, state, (own) => presume(own, false));
+
+function eachOf(
+  unit: string,
+  state: UnitState,
+  judge: (own: UnitState, name: string) => Run | undefined,
+): Runs {
+  return Object.fromEntries(
+    [[unit, state] as const, ...state.parts].flatMap(([name, own]) => {
+      const run = judge(own, name);
+      return run === undefined ? [] : [[name, run]];
+    }),
+  );
+}
 
 /**
  * A unit that is reloading, stopping or failed does not show whether it has had a process. If it has gone down
@@ -86,12 +106,7 @@ export function runsOf(unit: string, state: UnitState, before: Runs | null, star
     const wasDaemon = isUnawaited && mainEndedAt - startedAt > startTimeout;
     return { startedAt, isProcessless: exited && !wasDaemon && !isPopulated(own.cgroup) };
   };
-  return Object.fromEntries(
-    [[unit, state] as const, ...state.parts].flatMap(([name, own]) => {
-      const run = judge(own, before?.[name]);
-      return run === undefined ? [] : [[name, run]];
-    }),
-  );
+  return eachOf(unit, state, (own, name) => judge(own, before?.[name]));
 }
 
 /** A reload may leave a daemon. A process that is seen only once may be a command that began after the answer. */

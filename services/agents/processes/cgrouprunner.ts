@@ -12,7 +12,7 @@ import { NotAdopted } from "../../resources.ts";
 import { close, reopen } from "../activators.ts";
 import { createCgroup, emptyCgroup, isPopulated, killAll, signalAll, waitEmpty } from "../cgroup.ts";
 import { isAlive, type MainProcess, recallMain } from "../exec.ts";
-import { forbidStart, groupOf, marksOf } from "../files.ts";
+import { groupOf, marksOf } from "../files.ts";
 import { endOtherGuards, type ServiceGuard, startGuard } from "../guard.ts";
 import type { Output, ServiceOutputs } from "../output.ts";
 import { type Runs, runsOf, verifyStops } from "../processless.ts";
@@ -383,7 +383,7 @@ export class CgroupRunner implements ServiceRunner {
 
   /** Withdraws the permit and stops reporting the service's exit. */
   #retire(name: string): void {
-    forbidStart(this.#places.files(name));
+    this.#places.forbid(name);
     const service = this.#services.get(name);
     if (service !== undefined) this.#stopWatching(service);
   }
@@ -445,7 +445,7 @@ export class CgroupRunner implements ServiceRunner {
 
   #guardEnded(name: string, service: RunningService, why: string, atDeadline: boolean): void {
     // Without its guard a service may outlive its lease; after a kill at the deadline this finds nothing.
-    if (!service.over) forbidStart(this.#places.files(name)); // no permit without a guard (G9)
+    if (!service.over) this.#places.forbid(name); // no permit without a guard (G9)
     if (this.#services.get(name) === service) killAll(this.#places.unspared(name));
     this.#ended(name, service, atDeadline && this.#places.mayStopLate(name) ? STOP_ORDERED : why, atDeadline);
   }

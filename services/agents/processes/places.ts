@@ -18,12 +18,13 @@ import {
 import { guardedCgroups } from "../guard.ts";
 import {
   hasFailedStop,
+  lapsedRuns,
+  markedRuns,
   presumedRuns,
   processlessIn,
   type Runs,
   recallRuns,
   recordRuns,
-  sparedRuns,
 } from "../processless.ts";
 import { ownTurn } from "../spawnqueue.ts";
 import { type UnguardedProcess, unguardedOf } from "../unguarded.ts";
@@ -88,6 +89,12 @@ export class ServicePlaces {
     return existsSync(lapsed) || (this.#underOldGuard.has(name) && !existsSync(permit));
   }
 
+  /** Withdraws the permit. Unless the old guard has removed it, its absence says nothing about that guard. */
+  forbid(name: string): void {
+    if (!this.hasLapsed(name)) this.#underOldGuard.delete(name);
+    forbidStart(this.files(name));
+  }
+
   /** A permit that an old guard holds is not written again, because that would hide that the guard has fired. */
   permit(name: string, token: bigint): void {
     const write = this.#underOldGuard.has(name) ? writeEnvironment : permitStart;
@@ -98,8 +105,8 @@ export class ServicePlaces {
   runsOf(name: string): Runs | null {
     const [files, place] = [this.files(name), this.unitOf(name)];
     const record = this.#runs.get(name) ?? recallRuns(files);
-    const spared = place === undefined ? null : sparedRuns(files, place);
-    return spared === null ? record : { ...spared, ...record };
+    const marked = place === undefined ? null : markedRuns(files, place);
+    return marked === null ? record : { ...marked, ...record };
   }
 
   lacksRecord(name: string): boolean {
@@ -111,15 +118,19 @@ export class ServicePlaces {
     recordRuns(this.files(name), record);
   }
 
-  /** Those of a unit and its parts that only their stop command ends. Without a record, this asks systemd. */
+  /** Those of a unit and its parts that only their stop command ends. In doubt, this asks systemd. */
   async processless(name: string, patience: Millis): Promise<string[]> {
     const unit = this.unitOf(name)?.unit;
-    if (unit !== undefined && this.runsOf(name) === null) {
-      const state = await stateWithin(unit, patience);
-      // Not written: the next daemon can presume as much.
-      if (this.runsOf(name) === null) this.#runs.set(name, presumedRuns(unit, state));
-    }
+    // Not written: the next daemon can presume as much.
+    if (unit !== undefined && (this.runsOf(name) === null || this.hasLapsed(name)))
+      this.#runs.set(name, this.#completed(name, unit, await stateWithin(unit, patience)));
     return processlessIn(this.runsOf(name) ?? {});
+  }
+
+  /** The record of a unit that is to end, with presumptions for what neither a daemon nor a guard has seen. */
+  #completed(name: string, unit: string, state: UnitState): Runs {
+    const record = this.runsOf(name) ?? presumedRuns(unit, state);
+    return this.hasLapsed(name) ? { ...lapsedRuns(unit, state), ...this.runsOf(name) } : record;
   }
 
   recordUnit(name: string, place: UnitCgroup): void {
@@ -190,8 +201,7 @@ export class ServicePlaces {
         const own = each === unit ? state : state.parts.get(each);
         return own !== undefined && (hasFailedStop(own) || own.active === "deactivating");
       };
-      if (processlessIn(this.runsOf(name) ?? presumedRuns(unit, state)).some(isUnstopped))
-        found.unstopped.push(name);
+      if (processlessIn(this.#completed(name, unit, state)).some(isUnstopped)) found.unstopped.push(name);
     }
     return found;
   }

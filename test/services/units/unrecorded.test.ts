@@ -149,6 +149,27 @@ for (const [what, type, script, verdict] of [
     await machine.run(["systemctl", "reset-failed"]);
   });
 
+test("G8: after a missed start, a stop command that the guard finds running and kills has failed", async () => {
+  await prepare("rm -f opening closing; echo 9 > pause");
+  await rewrite(EXPORT.replace(/ExecStart=.*/, "ExecStart=/bin/sh -c ': > /run/opening; sleep 1'"));
+  void newDriver().ask("start", { unit: "other.service", deadline: 3000, renewed: true });
+  await until("its start", () => has("/run/opening"));
+  await crash();
+  // The guard is late, and that of a unit which this one requires stops both.
+  await machine.run([
+    "sh",
+    "-c",
+    "pkill -STOP -f '[l]easehold-guard'; sleep 3; systemctl stop --no-block other",
+  ]);
+  await until("its stop command", () => has("/run/closing"));
+  await machine.run(["pkill", "-CONT", "-f", "leasehold-guard"]);
+  await failureOf("other.service");
+  const next = newDriver();
+  assert.deepEqual((await next.ask("running")).value, ["group.unit"]);
+  assert.match(String((await next.ask("kill")).value), /has failed \(signal\)/);
+  await machine.run(["systemctl", "reset-failed"]);
+});
+
 for (const [what, seconds, verdict] of [
   ["ends after its daemon's crash needs its stop command", 1, /^the stop command of other/],
   ["the guard kills after its daemon's crash is no failed stop", 100, /^null$/],
