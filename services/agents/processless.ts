@@ -37,13 +37,18 @@ export function recallRuns({ runs }: ServiceFiles): Runs | null {
   }
 }
 
-/** What a guard that has fired knows about the unit and its parts. Null without its mark. */
-export function markedRuns({ lapsed }: ServiceFiles, place: UnitCgroup): Runs | null {
+/**
+ * What a guard that has fired knows about the unit and its parts. Null without its mark. In a unit that `isUnseen`
+ * since its adoption, a process may be a reload.
+ */
+export function markedRuns({ lapsed }: ServiceFiles, place: UnitCgroup, isUnseen: boolean): Runs | null {
   if (!existsSync(lapsed)) return null;
   const lines = readFileSync(lapsed, "utf8").split("\n");
   const marked = [place, ...place.parts].flatMap(({ unit, cgroup }) => {
     if (lines.includes(cgroup)) return [[unit, PRESUMED]];
-    return lines.includes(HAD_PROCESS + cgroup) ? [[unit, { ...PRESUMED, isProcessless: false }]] : [];
+    return !isUnseen && lines.includes(HAD_PROCESS + cgroup)
+      ? [[unit, { ...PRESUMED, isProcessless: false }]]
+      : [];
   });
   return Object.fromEntries(marked);
 }
@@ -58,9 +63,9 @@ export function recordRuns(files: ServiceFiles, record: Runs): void {
 export const processlessIn = (record: Runs): string[] =>
   Object.entries(record).flatMap(([unit, run]) => (run.isProcessless ? unit : []));
 
-/** Stands in for a missing record when the unit is to end. */
-export const presumedRuns = (unit: string, state: UnitState): Runs =>
-  runsOf(unit, state, null, Number.POSITIVE_INFINITY);
+/** Stands in for a missing record or entry when the unit is to end. */
+export const presumedRuns = (unit: string, state: UnitState, record: Runs | null): Runs =>
+  runsOf(unit, state, record, Number.POSITIVE_INFINITY);
 
 /** The same once a guard has fired. A process in the cgroup may then be the stop command, and shows nothing. */
 export const lapsedRuns = (unit: string, state: UnitState): Runs =>

@@ -105,8 +105,13 @@ export class ServicePlaces {
   runsOf(name: string): Runs | null {
     const [files, place] = [this.files(name), this.unitOf(name)];
     const record = this.#runs.get(name) ?? recallRuns(files);
-    const marked = place === undefined ? null : markedRuns(files, place);
+    const marked =
+      place === undefined ? null : markedRuns(files, place, record === null && !this.#isStarting(name));
     return marked === null ? record : { ...marked, ...record };
+  }
+
+  #isStarting(name: string): boolean {
+    return existsSync(this.files(name).starting);
   }
 
   lacksRecord(name: string): boolean {
@@ -122,15 +127,16 @@ export class ServicePlaces {
   async processless(name: string, patience: Millis): Promise<string[]> {
     const unit = this.unitOf(name)?.unit;
     // Not written: the next daemon can presume as much.
-    if (unit !== undefined && (this.runsOf(name) === null || this.hasLapsed(name)))
+    if (unit !== undefined && (this.runsOf(name) === null || this.hasLapsed(name) || this.#isStarting(name)))
       this.#runs.set(name, this.#completed(name, unit, await stateWithin(unit, patience)));
     return processlessIn(this.runsOf(name) ?? {});
   }
 
   /** The record of a unit that is to end, with presumptions for what neither a daemon nor a guard has seen. */
   #completed(name: string, unit: string, state: UnitState): Runs {
-    const record = this.runsOf(name) ?? presumedRuns(unit, state);
-    return this.hasLapsed(name) ? { ...lapsedRuns(unit, state), ...this.runsOf(name) } : record;
+    const record = this.runsOf(name);
+    const judged = presumedRuns(unit, state, record);
+    return { ...(this.hasLapsed(name) ? lapsedRuns(unit, state) : judged), ...this.runsOf(name) };
   }
 
   recordUnit(name: string, place: UnitCgroup): void {
@@ -232,7 +238,7 @@ export class ServicePlaces {
     const place = this.#unitCgroups.get(name);
     if (place === undefined) return [];
     const record = this.runsOf(name);
-    if (record === null && !existsSync(this.files(name).starting))
+    if (record === null && !this.#isStarting(name))
       return this.cgroups(name).filter((cgroup) => !isPopulated(cgroup));
     const units = processlessIn(record ?? {});
     return [place, ...place.parts].flatMap(({ unit, cgroup }) => (units.includes(unit) ? cgroup : []));

@@ -214,6 +214,22 @@ test("G8: a script of the default type that leaves no process must stop it too",
   await machine.run(["systemctl", "reset-failed"]);
 });
 
+test("G8: a unit whose start has failed only in a part needs its stop command", async () => {
+  await prepare(": > busy");
+  await machine.write(
+    "/etc/systemd/system/broken.service",
+    "[Unit]\nPartOf=lacking.service\n[Service]\nType=oneshot\nExecStart=/bin/false\n",
+  );
+  await machine.write(
+    "/etc/systemd/system/lacking.service",
+    `[Unit]\nWants=broken.service\nAfter=broken.service\n${EXPORT}`,
+  );
+  const driver = newDriver();
+  assert.equal((await driver.ask("start", { unit: "lacking.service" })).ok, false);
+  assert.match(String((await driver.ask("stop")).value), /^the stop command of lacking.service has failed/);
+  await machine.run(["systemctl", "reset-failed"]);
+});
+
 test("a part whose daemon fails needs no stop command, though it has RemainAfterExit=", async () => {
   await machine.write(
     "/etc/systemd/system/reloaded.service",
