@@ -22,6 +22,7 @@ import { foreignUnit, runs, startUnit, stopUnit, type UnitState, unitState, whyE
 import { watchMain, watchUnit } from "../watching.ts";
 
 import { launchCommand } from "./command.ts";
+import type { Endings } from "./endings.ts";
 import { placeOf, type ServicePlaces, unitsIn } from "./places.ts";
 
 export interface RunnerOptions {
@@ -70,6 +71,7 @@ const covers = ({ cgroups }: RunningService, state: UnitState): boolean =>
 export class CgroupRunner implements ServiceRunner {
   readonly #options: RunnerOptions;
   readonly #places: ServicePlaces;
+  readonly #endings: Endings;
   readonly #services = new Map<string, RunningService>();
   readonly #reservations: Reservations;
   readonly #outputs: ServiceOutputs;
@@ -83,6 +85,7 @@ export class CgroupRunner implements ServiceRunner {
   constructor(options: RunnerOptions, places: ServicePlaces, outputs: ServiceOutputs) {
     this.#options = options;
     this.#places = places;
+    this.#endings = places.endings;
     this.#outputs = outputs;
     this.#reservations = new Reservations(options.runtimeDirectory);
     createCgroup(this.#places.guards); // fails early on a machine that forbids cgroups
@@ -118,7 +121,7 @@ export class CgroupRunner implements ServiceRunner {
     if (spec.type !== "unit") createCgroup(cgroup);
     const opening = spec.type === "command" ? this.#outputs.open(spec.name) : null; // meanwhile
     opening?.catch(() => {});
-    this.#places.permit(spec.name, token);
+    this.#endings.permit(spec.name, marksOf(this.#options.node, spec.name, token));
     const guard = await this.#startGuard(spec, cgroups, deadline).catch(async (error: unknown) => {
       if (error instanceof NotAdopted) await this.#discard(spec.name);
       throw error;
@@ -138,7 +141,7 @@ export class CgroupRunner implements ServiceRunner {
     this.#relyOnGuard(spec.name, service, deadline);
     if (spec.type === "resource") return; // its agent starts it
     try {
-      if (left !== null && this.#places.hasLapsed(spec.name)) throw new NotAdopted();
+      if (left !== null && this.#endings.hasLapsed(spec.name)) throw new NotAdopted();
       if (spec.type === "unit") return await this.#runUnit(spec, deadline, service, left !== null);
       const output = await opening!;
       if (left?.main != null && isAlive(left.main) && isPopulated(cgroup)) {
@@ -161,9 +164,9 @@ export class CgroupRunner implements ServiceRunner {
     await ownTurn();
     const [deadline, unit] = [this.#latest(spec.name, granted), spec.type === "unit" ? spec.unit : ""];
     const { permit } = this.#places.files(spec.name);
-    const [home, spared] = [this.#places.guards, this.#places.spared(spec.name)];
+    const [home, spared] = [this.#places.guards, this.#endings.spared(spec.name)];
     // The old guard's stop may have filled a cgroup that the new one would have to spare.
-    if (!this.#services.has(spec.name) && this.#places.hasLapsed(spec.name)) throw new NotAdopted();
+    if (!this.#services.has(spec.name) && this.#endings.hasLapsed(spec.name)) throw new NotAdopted();
     return await startGuard({ cgroup, parts, spared, home, deadline, unit, permit }, this.#options.now);
   }
 
@@ -191,7 +194,7 @@ export class CgroupRunner implements ServiceRunner {
   /** The predecessor's service, if it can be adopted. */
   #adoptable(spec: ServiceSpec, found: UnitState | null): { readonly main: MainProcess | null } | null {
     if (spec.type === "unit")
-      return found !== null && runs(found) && !this.#places.hasLapsed(spec.name) ? { main: null } : null;
+      return found !== null && runs(found) && !this.#endings.hasLapsed(spec.name) ? { main: null } : null;
     if (spec.type === "resource") return { main: null };
     const main = recallMain(this.#places.files(spec.name).main);
     return main === null ? null : { main };
@@ -230,10 +233,10 @@ export class CgroupRunner implements ServiceRunner {
     const running = (state: UnitState): void => {
       if (!covers(service, state))
         void this.#queues.inTurn(name, () => this.#follow(spec, granted, service, state));
-      else this.#letStop(name, service, runsOf(unit, state, this.#places.runsOf(name), spec.startTimeout));
+      else this.#letStop(name, service, runsOf(unit, state, this.#endings.runsOf(name), spec.startTimeout));
     };
     // A reload of a unit without a process may leave a daemon.
-    const isInDoubt = (): boolean => isPopulated(this.#places.spared(name));
+    const isInDoubt = (): boolean => isPopulated(this.#endings.spared(name));
     const listener = { changed, running, isInDoubt };
     service.unwatch.push(
       watchUnit(this.#places.cgroups(name), { ...spec, isDown: service.isDown }, listener),
@@ -242,11 +245,11 @@ export class CgroupRunner implements ServiceRunner {
 
   #letStop(name: string, service: RunningService, record: Runs): void {
     try {
-      this.#places.recordRuns(name, record);
+      this.#endings.recordRuns(name, record);
     } catch (error) {
       this.#options.onTrouble(name, `the next daemon would not wait for its ExecStop=: ${messageOf(error)}`);
     }
-    service.guard.letStop(this.#places.spared(name));
+    service.guard.letStop(this.#endings.spared(name));
   }
 
   /** Guards a unit that an operator or an upgrade has restarted in another slice, or given another part (G8). */
@@ -315,7 +318,7 @@ export class CgroupRunner implements ServiceRunner {
 
   /** The guard of a unit without a process exits only after the stop command, and later members must not start. */
   #reportLapse(name: string, service: RunningService): boolean {
-    if (!service.guard.isDue(this.#options.now()) || !this.#places.mayStopLate(name)) return false;
+    if (!service.guard.isDue(this.#options.now()) || !this.#endings.mayStopLate(name)) return false;
     if (!service.over) this.#report(name, service, STOP_ORDERED, true);
     return true;
   }
@@ -345,7 +348,7 @@ export class CgroupRunner implements ServiceRunner {
     this.#extended.delete(name);
     this.#retire(name);
     // At once, also while a start or an orderly stop is under way. Without a record, systemd is asked first.
-    if (!this.#places.lacksRecord(name)) killAll(this.#places.unspared(name));
+    if (!this.#endings.lacksRecord(name)) killAll(this.#endings.unspared(name));
     await this.#queues.inTurn(name, async () => {
       await this.#letStopEnd(name);
       await this.#end(name);
@@ -383,7 +386,7 @@ export class CgroupRunner implements ServiceRunner {
 
   /** Withdraws the permit and stops reporting the service's exit. */
   #retire(name: string): void {
-    this.#places.forbid(name);
+    this.#endings.forbid(name);
     const service = this.#services.get(name);
     if (service !== undefined) this.#stopWatching(service);
   }
@@ -396,7 +399,7 @@ export class CgroupRunner implements ServiceRunner {
   /** Never throws. The caller goes on to `#clear`, which kills the service and verifies that it is gone. */
   async #stopInOrder(name: string, unit: string, timeout: Millis): Promise<void> {
     try {
-      await stopUnit(unit, timeout, await this.#places.processless(name, timeout));
+      await stopUnit(unit, timeout, await this.#endings.processless(name, timeout));
     } catch (error) {
       this.#options.onTrouble(name, `${unit} was not stopped in order and is killed: ${messageOf(error)}`);
     }
@@ -407,9 +410,9 @@ export class CgroupRunner implements ServiceRunner {
     const unit = this.#places.unitOf(name)?.unit;
     this.#retire(name);
     // Without an answer the kill goes ahead. A stop command that it hits has failed, and `#clear` sees that.
-    const processless = await this.#places.processless(name, KILL_MS).catch(() => []);
+    const processless = await this.#endings.processless(name, KILL_MS).catch(() => []);
     if (unit === undefined || processless.length === 0) return;
-    await emptyCgroup(this.#places.unspared(name), KILL_MS);
+    await emptyCgroup(this.#endings.unspared(name), KILL_MS);
     await this.#stopInOrder(name, unit, this.#reservations.stopTimeoutOf(unit) ?? KILL_MS);
   }
 
@@ -432,7 +435,7 @@ export class CgroupRunner implements ServiceRunner {
     await emptyCgroup(cgroups, KILL_MS);
     if (place !== undefined) {
       // The cgroups are also empty between two processes of a unit, so systemd must confirm the stop.
-      const processless = await this.#places.processless(name, KILL_MS);
+      const processless = await this.#endings.processless(name, KILL_MS);
       await stopUnit(place.unit, KILL_MS, processless);
       await emptyCgroup(cgroups, KILL_MS);
       await verifyStops(processless, KILL_MS);
@@ -445,9 +448,14 @@ export class CgroupRunner implements ServiceRunner {
 
   #guardEnded(name: string, service: RunningService, why: string, atDeadline: boolean): void {
     // Without its guard a service may outlive its lease; after a kill at the deadline this finds nothing.
-    if (!service.over) this.#places.forbid(name); // no permit without a guard (G9)
-    if (this.#services.get(name) === service) killAll(this.#places.unspared(name));
-    this.#ended(name, service, atDeadline && this.#places.mayStopLate(name) ? STOP_ORDERED : why, atDeadline);
+    if (!service.over) this.#endings.forbid(name); // no permit without a guard (G9)
+    if (this.#services.get(name) === service) killAll(this.#endings.unspared(name));
+    this.#ended(
+      name,
+      service,
+      atDeadline && this.#endings.mayStopLate(name) ? STOP_ORDERED : why,
+      atDeadline,
+    );
   }
 
   #ended(name: string, service: RunningService, why: string, byGuard = false): void {
