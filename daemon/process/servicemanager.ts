@@ -86,6 +86,7 @@ function wasRead(socket: string): Promise<boolean> {
 const oneLine = (text: string): string => text.replaceAll("\n", " ");
 
 const STATUS_MS = 50;
+const LOOK_AGAIN_MS = 100;
 
 interface WatchedLoop {
   isTurning(): boolean;
@@ -96,12 +97,14 @@ interface WatchedLoop {
 export function keepNotifying(manager: ServiceManager, loop: WatchedLoop, summary: () => string): () => void {
   if (!manager.present) return () => {};
   const period = manager.watchdogPeriod;
-  const timer =
-    period === null
-      ? null
-      : setInterval(() => {
-          if (loop.isTurning()) manager.alive();
-        }, period);
+  let timer: NodeJS.Timeout | undefined;
+  // After a stall, this timer may fire before the loop's. A whole period more could outlast the watchdog.
+  const feed = (every: Millis): void => {
+    const isTurning = loop.isTurning();
+    if (isTurning) manager.alive();
+    timer = setTimeout(feed, isTurning ? every : Math.min(every, LOOK_AGAIN_MS), every);
+  };
+  if (period !== null) timer = setTimeout(feed, period, period);
   // A takeover makes thousands of changes, and each summary reads all leases.
   let due: NodeJS.Timeout | undefined;
   const stop = loop.onChange(() => {
@@ -112,7 +115,7 @@ export function keepNotifying(manager: ServiceManager, loop: WatchedLoop, summar
   });
   return () => {
     clearTimeout(due);
-    if (timer !== null) clearInterval(timer);
+    clearTimeout(timer);
     stop();
   };
 }

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { type TestContext, test } from "node:test";
-import { connectServiceManager } from "../../daemon/process/servicemanager.ts";
+import { connectServiceManager, keepNotifying } from "../../daemon/process/servicemanager.ts";
 import { notifyAddress } from "../../network/kernel/notify.ts";
 import { stopped } from "../lab/shell.ts";
 
@@ -94,4 +94,19 @@ test("a path that cannot be a socket's is no address", () => {
   assert.equal(notifyAddress("relative"), null);
   assert.equal(notifyAddress(`/${"x".repeat(200)}`), null);
   assert.equal(notifyAddress("@abstract")?.[2], 0);
+});
+
+test("systemd's watchdog is fed only while the loop turns, and soon after a stall", (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout", "setInterval"] });
+  let [fed, isTurning] = [0, false];
+  const manager = { present: true, watchdogPeriod: 3000, alive: () => fed++ };
+  const loop = { isTurning: () => isTurning, onChange: () => () => {} };
+  t.after(keepNotifying(manager as never, loop as never, () => ""));
+  t.mock.timers.tick(3000);
+  assert.equal(fed, 0);
+  isTurning = true;
+  t.mock.timers.tick(100);
+  assert.equal(fed, 1);
+  t.mock.timers.tick(3000);
+  assert.equal(fed, 2);
 });
