@@ -97,6 +97,9 @@ export function takeInheritance(holder: Holder, handed: HandedOver, now: Millis)
       const known = members.find((other) => other.name === member.name);
       member.handed = known?.up === true;
       member.wasUp = member.handed;
+      // It may work now because an operator has started it by hand, outside its guard (X1).
+      if (known?.up === false && member.spec?.type === "resource")
+        member.exitedWhileStarting = `${member.name} had failed before the restart`;
       member.past = member.handed ? (known?.check ?? null) : null;
       member.exits = [...(known?.exits ?? [])];
       member.probe = { ...member.probe, clear: member.handed };

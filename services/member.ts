@@ -35,6 +35,7 @@ export interface LocalMember {
   announced: { readonly opening: number; readonly base: Millis; readonly count: number };
   /** When the service exited, within its restart window. */
   exits: readonly Millis[];
+  /** An end that counts once the start or the adoption is over. */
   exitedWhileStarting: string | null;
   /** It was up under this token before: being started again is a restart. */
   wasUp: boolean;

@@ -43,6 +43,19 @@ test("X2: a resource restarts only after the services that follow it have stoppe
   assert.equal(phaseOf(world), "running");
 });
 
+test("X1: a resource that has failed under maintenance restarts at its end, also after a handover", () => {
+  const world = serving();
+  world.commit({ type: "maintain", group: null, on: true, by: "root" });
+  world.exit("web", "disk");
+  world.machine.services.set("web.disk", world.machine.services.get("web.app")!); // started by hand
+  world.echo();
+  world.handOver();
+  world.contact();
+  assert.doesNotMatch(steps(world), /stop|kill/);
+  world.commit({ type: "maintain", group: null, on: false, by: "root" });
+  assert.equal(steps(world), "stop app start disk start app");
+});
+
 test("X2: the same holds after a failed check", () => {
   const world = serving("check: {command: [test], every: 200ms, timeout: 100ms, failures: 1}");
   world.ending = fails("check");

@@ -8,6 +8,8 @@ export interface ResourceRecord {
   readonly marks: Readonly<Record<string, string>>;
   /** `refused`: its agent has answered the start with a fault that lasts. */
   readonly phase: "starting" | "refused" | "up" | "stopping";
+  /** Why a monitor has failed since the start. What works afterwards may have been started by hand, unguarded. */
+  readonly failure?: string;
 }
 
 const SUFFIX = ".resource";

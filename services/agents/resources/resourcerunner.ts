@@ -108,16 +108,30 @@ export class ResourceRunner implements ServiceRunner {
     clearTimeout(wanted.timer);
     wanted.timer = setTimeout(async () => {
       wanted.timer = undefined;
+      const { failure } = this.#records.get(name) ?? {};
+      if (failure !== undefined) return this.#ended(name, failure, false);
       const health = await this.#operations.inTurn(name, () =>
         examine(this.#deps, wanted, "monitor", signal),
       );
       if (signal.aborted) return;
-      if (!works(health)) return this.#ended(name, health.why, false, health.cause);
+      if (!works(health)) {
+        this.#recordFailure(name, health.why);
+        return this.#ended(name, health.why, false, health.cause);
+      }
       if (health.state === "degraded" && !wanted.degraded)
         this.#deps.onTrouble(name, `it runs, but may fail soon: ${health.why}`);
       wanted.degraded = health.state === "degraded";
       this.#monitorAfter(wanted, wanted.spec.monitor.every);
     }, pause).unref();
+  }
+
+  #recordFailure(name: string, failure: string): void {
+    const record = this.#records.get(name);
+    try {
+      if (record !== undefined) this.#records.put({ ...record, failure });
+    } catch (error) {
+      this.#deps.onTrouble(name, `the next daemon would not know of its failure: ${messageOf(error)}`);
+    }
   }
 
   /** Applies new timeouts and monitor settings to resources that run. */

@@ -82,6 +82,17 @@ test("X1: a start that the previous daemon did not finish is not adopted", async
   await assert.rejects(start(thing(), true), { message: NOT_ADOPTED });
 });
 
+test("X1: a resource that has failed stays failed for the next daemon, though it works again", async () => {
+  await start(thing("monitor: {every: 200ms}"));
+  on("monitor", "exit 7");
+  await eventually("its failure", () => exits.length === 1);
+  on("monitor", "");
+  nextDaemon();
+  exits.length = 0;
+  await start(thing(), true);
+  await eventually("the same report", () => exits.length === 1);
+});
+
 test("X2: an earlier resource is stopped only after a later one", async () => {
   await start(thing("", "disk", 0));
   await start(thing("", "it", 1));
