@@ -1,4 +1,4 @@
-/** Refuses a restart, also an operator's, that might reset a machine, cause a shot or orphan a group (H3). Pure. */
+/** Refuses a restart, also an operator's, that might reset a machine, cause a shot, or harm a group (H3). Pure. */
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import {
   acceptedFor,
@@ -9,11 +9,14 @@ import {
 } from "../../consensus/ledger/query.ts";
 import { firesByClaim } from "../../consensus/ledger/unproven.ts";
 import { RETURN_GRACE_MS } from "../../fencing/policy.ts";
+import { holdsBack } from "../../services/placement/verdicts.ts";
 import { list } from "../operations/names.ts";
 import { describeBlocked, hasMajorityWithout, MARGIN, type PlannedMove, type RestartFacts } from "./plan.ts";
 
 /** Why the restart is refused, or null. `facts.gap` is the gap that remains after the `moves`. */
 export function hazardOf(facts: RestartFacts, moves: readonly PlannedMove[]): string | null {
+  const heldBack = heldBackBy(facts);
+  if (heldBack !== undefined) return describeHeldBack(facts.self, heldBack);
   const when = `before the next process has a session, because ${causeOf(facts)}`;
   const starved = starvedWatchdogs(facts);
   if (starved.length > 0) return `the watchdog might reset ${list(starved)} ${when}`;
@@ -23,6 +26,19 @@ export function hazardOf(facts: RestartFacts, moves: readonly PlannedMove[]): st
   const instead = facts.commits ? `, or run \`leasehold standby ${facts.self}\` first` : "";
   return `${list(orphans)} would be orphaned, because ${causeOf(facts)}${instead}`;
 }
+
+/** The report of an active member ends with the session, and the next process must first probe again (X3). */
+function heldBackBy({ ledger, self }: RestartFacts): string | undefined {
+  const record = currentSession(ledger, self);
+  if (record === null) return undefined;
+  return ledger.document?.groups.find(
+    (spec) => !ledger.stopped.has(spec.name) && holdsBack(ledger, spec, record),
+  )?.name;
+}
+
+export const describeHeldBack = (self: string, group: string): string =>
+  `a member of ${group} is active on ${self} without Leasehold, and another node might start it during the ` +
+  `restart. Stop that member here, or first run \`leasehold stop ${group}\``;
 
 function causeOf(facts: RestartFacts): string {
   if (isWalledIn(facts)) return `${describeBlocked(facts.blocked)}; check the firewall and the clocks`;

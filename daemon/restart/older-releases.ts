@@ -16,6 +16,7 @@ import type { NodeFile } from "../../configuration/node.ts";
 import { runningVersion } from "../../configuration/running.ts";
 import { parseYaml } from "../../configuration/yaml.ts";
 import type { Millis } from "../../consensus/core/types.ts";
+import { PHRASES } from "../../consensus/ledger/causes.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { HARD_PROOFS } from "../../fencing/jeopardy.ts";
@@ -26,7 +27,7 @@ import { list } from "../operations/names.ts";
 import { unreachedPeers } from "./connections.ts";
 import { type Away, type Move, moveAll, returnsOf } from "./detour.ts";
 import { expectedGap } from "./estimate.ts";
-import { outlastsGrace } from "./hazards.ts";
+import { describeHeldBack, outlastsGrace } from "./hazards.ts";
 import { UNPLANNED, type Unfinished } from "./nextprocess.ts";
 import { describeForfeit, describeGap, fits, MARGIN } from "./plan.ts";
 import { timeSync } from "./preconditions.ts";
@@ -74,6 +75,8 @@ export async function planForPrevious(
       throw new LeaseholdError("refused", describeForfeit(file.node, status.pair.peer));
     // A node without a session holds nothing, and must be able to load a corrected file.
     if (status.session.validForMs <= 0) return UNPLANNED;
+    const heldBack = await heldBackIn(cluster, status);
+    if (heldBack !== undefined) throw new LeaseholdError("refused", describeHeldBack(file.node, heldBack));
     const unreached = await unreachedPeers(file, identity, status);
     if (unreached.length > 0)
       throw new LeaseholdError(
@@ -176,6 +179,20 @@ async function giveWay(
   if (failure === undefined) return unfinished;
   await moveAll(move, returnsOf(away, self));
   throw refusal(`${failure[0]} cannot move (${failure[1]})`);
+}
+
+/** A group that this node keeps from the others (X3). That release tells the cause only by a fixed phrase. */
+async function heldBackIn(
+  cluster: ClusterClient,
+  { node, members, groups }: StatusReply,
+): Promise<string | undefined> {
+  const reason = members.find(({ name }) => name === node)?.reason ?? "";
+  if (!reason.includes(PHRASES["found-active"])) return undefined;
+  const hard = (await documentInForce(cluster)).groups.filter(({ proofs }) => proofs === "hard");
+  return groups.find(
+    ({ name, stopped }) =>
+      stopped === "" && reason.includes(` ${name} (`) && hard.some((spec) => spec.name === name),
+  )?.name;
 }
 
 /** A stop, or the start of an agent or a unit. A starting command is adopted. */

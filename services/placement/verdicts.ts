@@ -8,6 +8,7 @@ import {
   type Lease,
   type Ledger,
   type SessionId,
+  type SessionRecord,
   sameSession,
 } from "../../consensus/ledger/types.ts";
 
@@ -24,6 +25,13 @@ function hasFoundActive({ leases, standby }: Ledger, { name }: GroupSpec, sessio
   return sameSession(stopped.session, session) && hasCause(stopped, "found-active");
 }
 
+/** Whether the session keeps a group with hard proofs from the other nodes, because a member is active on its own. */
+export function holdsBack(ledger: Ledger, spec: GroupSpec, { id, ready }: SessionRecord): boolean {
+  if (spec.proofs !== "hard") return false;
+  const unfit = ready?.unfit?.find(({ group }) => group === spec.name);
+  return unfit === undefined ? hasFoundActive(ledger, spec, id) : hasCause(unfit, "found-active");
+}
+
 /** Why `node` must wait for another node's probe (X3), as a phrase after its name; or null. */
 export function probeObjection(
   ledger: Ledger,
@@ -37,9 +45,7 @@ export function probeObjection(
     const record = name === node || isWitness(ledger, name) ? null : currentSession(ledger, name);
     if (record === null) continue;
     const unfit = record.ready?.unfit?.find(({ group }) => group === spec.name);
-    const isActive =
-      unfit === undefined ? hasFoundActive(ledger, spec, record.id) : hasCause(unfit, "found-active");
-    if (spec.proofs === "hard" && isActive) return `must wait, because a member is active on ${name}`;
+    if (holdsBack(ledger, spec, record)) return `must wait, because a member is active on ${name}`;
     if (
       isNew &&
       alive(record.id) &&

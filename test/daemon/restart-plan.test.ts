@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeId } from "../../consensus/core/types.ts";
+import { PHRASES } from "../../consensus/ledger/causes.ts";
 import type { ClusterDocument, GroupSpec } from "../../consensus/ledger/types.ts";
 import { hazardOf, mayBeShot, starvedWatchdogs } from "../../daemon/restart/hazards.ts";
 import {
@@ -140,6 +141,25 @@ test("H3: a restart has a cost while this daemon is the last that can release an
     costOf(facts(FITS, { incarnation: second.incarnation, predecessor: 1 })),
     "this daemon is still stopping web, which would stay orphaned until alpha reboots",
   );
+});
+
+test("H3: a node that keeps a group from the others refuses a restart, unless the group is stopped", () => {
+  const { world, facts } = scene("beta");
+  world.done({ type: "raise-level", to: 3, by: "" });
+  world.configure(document({ groups: groups.map((group) => ({ ...group, proofs: "hard" as const })) }));
+  assert.equal(hazardOf(facts(FITS), []), null);
+  const unfit = [{ group: db, reason: `db.disk ${PHRASES["found-active"]}` }];
+  world.done({
+    type: "ready",
+    session: session("alpha"),
+    revision: world.ledger.revision,
+    guard: true,
+    reason: "",
+    unfit,
+  });
+  assert.match(hazardOf(facts(FITS), []) ?? "", /^a member of db is active on alpha.*leasehold stop db/);
+  world.done({ type: "want", group: db, running: false, by: "root" });
+  assert.equal(hazardOf(facts(FITS), []), null);
 });
 
 test("H3: a holder that serves without a majority loses its groups by any restart, however short", () => {
