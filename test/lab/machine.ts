@@ -6,7 +6,15 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmdirSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { until } from "./shell.ts";
 
@@ -179,26 +187,20 @@ export function childrenOf(pid: number): number[] {
   }
 }
 
-/** The pid in this namespace of a child of `init` that has pid `inner` in the machine's own. */
+/**
+ * The pid in this namespace of the process that has pid `inner` in that of `init`. A walk from `init` would miss a
+ * restarted daemon while its parent, the daemon before it, is ending.
+ */
 function outerPid(init: number, inner: number): number | null {
-  // A search misses a process whose parent ends meanwhile, as after a restart in place.
-  return searchPid(init, inner) ?? searchPid(init, inner);
-}
-
-function searchPid(init: number, inner: number): number | null {
-  for (const pid of descendantsOf(init)) {
+  for (const pid of readdirSync("/proc").filter((name) => /^\d+$/.test(name))) {
     try {
+      if (readlinkSync(`/proc/${pid}/ns/pid`) !== readlinkSync(`/proc/${init}/ns/pid`)) continue;
       const ids =
         /^NSpid:\s+(.*)$/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]?.split(/\s+/) ?? [];
-      if (Number(ids.at(-1)) === inner) return pid;
+      if (Number(ids.at(-1)) === inner) return Number(pid);
     } catch {
-      // it ended while we looked
+      // It has ended meanwhile, or is another user's.
     }
   }
   return null;
-}
-
-/** A restarted daemon is the child of the one before it, until that one has ended. */
-function descendantsOf(pid: number): number[] {
-  return childrenOf(pid).flatMap((child) => [child, ...descendantsOf(child)]);
 }
