@@ -195,10 +195,14 @@ async function heldBackIn(
   )?.name;
 }
 
-/** A stop, or the start of an agent or a unit. A starting command is adopted. */
-const hasOperation = ({ state, parts }: StatusReply["groups"][number]): boolean =>
+/** A stop, or the start of an agent or a unit. A starting command is adopted, and maintenance restarts nothing. */
+const hasOperation = ({ state, parts, maintained }: StatusReply["groups"][number]): boolean =>
   state === "stopping" ||
-  parts.some((part) => /^(re)?starting$/.test(part.state) && !["address", "command"].includes(part.type));
+  parts.some(
+    (part) =>
+      (part.state === "starting" || (part.state === "restarting" && maintained === "")) &&
+      !["address", "command"].includes(part.type),
+  );
 
 const SAMPLES = 5;
 
