@@ -21,6 +21,8 @@ export interface Power {
   readonly journal: string;
   /** Nodes for which no device answered the newest order, with what the devices reported. */
   readonly unanswered: ReadonlyMap<NodeId, { readonly devices: string; readonly at: Millis }>;
+  /** The nodes that an operator's request is switching from here, each with that operator. */
+  readonly requested: Map<NodeId, string>;
   /** Never rejects. An operator's order has a `cause`. `trouble` is empty unless a device failed. */
   power(
     order: PowerOrder,
@@ -46,6 +48,7 @@ export function createPower(deps: PowerDeps): Power {
   return {
     journal,
     unanswered,
+    requested: new Map(),
     keepOff: (node, holds) => void keptOff.set(node, holds),
     async power(order, cause) {
       const { node, action, outlets } = order;

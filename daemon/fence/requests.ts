@@ -36,7 +36,6 @@ const ACTIONS: Record<FenceRequest["action"], (switching: Switching) => Promise<
 
 export class FenceRequests {
   readonly #parts: NodeParts;
-  readonly #underway = new Map<NodeId, string>();
 
   constructor(parts: NodeParts) {
     this.#parts = parts;
@@ -80,10 +79,11 @@ export class FenceRequests {
     const cause = { by, reason: action === "test-really" ? reason || "fence test --really" : reason };
     const run = (): Promise<string> => ACTIONS[action]({ parts, node, levels, cause, report });
     if (action === "test" || action === "on") return run();
-    if (this.#underway.has(node))
-      throw new Error(`${this.#underway.get(node)} is switching ${node} already; wait for that to end`);
-    this.#underway.set(node, by);
-    return run().finally(() => this.#underway.delete(node));
+    const { requested } = parts.fencing;
+    if (requested.has(node))
+      throw new Error(`${requested.get(node)} is switching ${node} already; wait for that to end`);
+    requested.set(node, by);
+    return run().finally(() => requested.delete(node));
   }
 
   /** The ledger has the proofs. Failed shots and operators' orders are only in the journal of the node that acted. */

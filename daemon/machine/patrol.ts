@@ -120,7 +120,8 @@ export async function patrol(
       }
     },
     found: (findings) => {
-      if (findings.length === 0) log.info("all problems that were found on this machine are resolved");
+      if (findings.length + probes.findings.length === 0)
+        log.info("all problems that were found on this machine are resolved");
       found = findings;
       report();
     },

@@ -44,6 +44,8 @@ export interface DepartureDeps {
   readonly loop: Pick<EventLoop, "toReplica" | "onChange" | "renewedHere">;
   readonly proposer: Proposer;
   readonly tryConnections: () => Promise<Connections>;
+  /** The nodes that an operator's request is switching off and on from here. */
+  readonly switching: ReadonlyMap<NodeId, string>;
   readonly log: Pick<Logger, "info">;
 }
 
@@ -78,6 +80,7 @@ export async function depart(deps: DepartureDeps, departure: Departure): Promise
   const { replica, holder } = deps;
   const { ending } = departure;
   await checkRoom(deps.file);
+  await awaitSwitching(deps, departure);
   await takeTurn(departure);
   await awaitCompletion(() => isCompleting(holder));
   if (ending.signal.aborted) return toldToStop(replica.self);
@@ -99,6 +102,21 @@ function isBetweenHolders({ leases }: Ledger, group: string): boolean {
 
 const takeTurn = ({ turn, say, ending }: Departure): Promise<Millis | null> =>
   turn.take((note) => say(going("wanted", `waiting for its turn: ${note}`)), ending.signal);
+
+/** A test of the cabling waits for a boot, which may take much longer. */
+const SWITCHING_MS = 60_000;
+
+/** The next process would not switch the machine on again. */
+function whySwitching({ switching }: DepartureDeps): string | null {
+  const [[node, by] = []] = switching;
+  return node === undefined ? null : `${by} is switching ${node} by its fence device; restart afterwards`;
+}
+
+async function awaitSwitching({ loop, switching }: DepartureDeps, { say, ending }: Departure): Promise<void> {
+  if (switching.size === 0) return;
+  say(going("wanted", `waiting for \`leasehold fence\` to finish with ${list([...switching.keys()])}`));
+  await changed(loop, SWITCHING_MS, () => switching.size === 0 || ending.signal.aborted);
+}
 
 /** The next process could not adopt until the timers of a longer TTL have run out (N1). */
 async function awaitShorterTtl({ loop, replica }: DepartureDeps, say: Departure["say"]): Promise<void> {
@@ -132,7 +150,9 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
       ...connections,
     });
     const plan = planRestart(facts);
-    const hazard = hazardOf(plan.moves.length === 0 ? facts : { ...facts, gap: gapAfterMoves }, plan.moves);
+    const hazard =
+      whySwitching(deps) ??
+      hazardOf(plan.moves.length === 0 ? facts : { ...facts, gap: gapAfterMoves }, plan.moves);
     if (hazard !== null) return failed(self, hazard);
     if (hasCost(plan) && requests.every(({ unattended }) => unattended))
       return waits(self, describeCost(plan, facts));

@@ -38,7 +38,7 @@ function heldBackBy({ ledger, self }: RestartFacts): string | undefined {
 
 export const describeHeldBack = (self: string, group: string): string =>
   `a member of ${group} is active on ${self} without Leasehold, and another node might start it during the ` +
-  `restart. Stop that member here, or first run \`leasehold stop ${group}\``;
+  `restart. Stop that member here, or first run \`leasehold stop ${group}\`, also before \`systemctl restart\``;
 
 function causeOf(facts: RestartFacts): string {
   if (isWalledIn(facts)) return `${describeBlocked(facts.blocked)}; check the firewall and the clocks`;

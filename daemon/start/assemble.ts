@@ -212,7 +212,7 @@ export async function assemble(prepared: Prepared, takeover: Takeover | null): P
 /** Requests come from this node's API and from other nodes as calls, and from older releases through the log. */
 function openRestarts(
   { file, loop, log, inherited }: StartDeps,
-  { replica, holder }: NodeParts,
+  { replica, holder, fencing }: NodeParts,
   { streams, calls }: Transports,
   proposer: Deferred,
   manager: ServiceManager,
@@ -222,7 +222,18 @@ function openRestarts(
   const arrival = inherited === null ? null : watchArrival({ loop, replica, holder, log }, inherited);
   const onOutcome = (text: string): void => noteOutcome(file.runtime, text);
   const restarts = new Restarts(
-    { file, replica, holder, loop, proposer, log, onOutcome, tryConnections, advise },
+    {
+      file,
+      replica,
+      holder,
+      loop,
+      proposer,
+      log,
+      onOutcome,
+      tryConnections,
+      advise,
+      switching: fencing.requested,
+    },
     arrival,
   );
   calls.serve(RESTART_TOPIC, (_, request) => restarts.request(request as RestartRequest));

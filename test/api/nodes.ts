@@ -126,6 +126,7 @@ function open(
     replayedTo: { index: 0, term: 0 } as NodeParts["replayedTo"],
     tickGapMax: 20,
     fencing: {
+      requested: new Map(),
       perform: () => {},
       journal: "",
       unanswered: new Map(),

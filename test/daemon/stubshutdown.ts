@@ -47,6 +47,7 @@ export function stubShutdown(own: { readonly [Part in keyof Shutdown]?: unknown 
     sweeper: { handOn: () => null, close: () => {} },
     file: { data: tmpdir(), runtime: tmpdir(), cluster: { document: {}, ports: {} } },
     document: () => ({ nodes: [] }),
+    switching: new Map(),
     tryConnections: async () => ({ blocked: [], answering: [] }),
     transports: [],
     sockets: [],

@@ -279,3 +279,12 @@ story("H1: where the leader needs this node's acknowledgements, its restart caus
   );
   assert.deepEqual([await web(), (await cluster.settled(SETTLED_MS)).term], [held, term]);
 });
+
+test("H3: a restart waits for an operator's reboot of another machine", async () => {
+  const since = Date.now();
+  const rebooted = cluster.order("alpha", ["fence", "gamma", "--reboot", "--reason", "a test"]);
+  await until("the shot", SETTLED_MS, 10, () => cluster.rack.throws.length > 0 || null);
+  await reloadAndRead(cluster, "alpha");
+  assert.match(await rebooted, /gamma was read as off, and has power again/);
+  assert.match(linesSince("alpha", since).join("\n"), /waiting for `leasehold fence` to finish with gamma/);
+});
