@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger } from "pino";
 import type { Millis } from "../../consensus/core/types.ts";
+import { hasCause } from "../../consensus/ledger/causes.ts";
 import { currentSession, maintainedBy } from "../../consensus/ledger/query.ts";
 import { groupName, type Lease, sameSession } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
@@ -65,6 +66,7 @@ export function watchArrival(deps: ArrivalDeps, inherited: Inheritance): Arrival
         (replica.arbitration.phase !== "together" || replica.arbitration.eligible.ok) &&
         awaited.every((group) => runsOrRests(deps, group));
       if (hasAdopted(replica)) await changed(loop, awaited.length > 0 ? START_MS : LEADER_MS, isSettled);
+      await changed(loop, START_MS, () => !hasAdopted(replica) || !awaitsProbe(replica));
       const step = describeOutcome(deps, interrupted, unfinished);
       const { dependent = [] } = unfinished;
       if (isInTime || dependent.length === 0) return step;
@@ -97,6 +99,14 @@ async function awaitGuards({ localGroups }: Holder, guardedUntil: Millis): Promi
 function awaitsWatchdog({ ledger, self, session }: Replica): boolean {
   const record = ledger.watchdogs.get(self);
   return record?.armed != null && record.incarnation !== session.incarnation;
+}
+
+/** A leader of 0.5.0 would start such a group elsewhere, although a member may be active here (X3). */
+function awaitsProbe({ ledger, self }: Replica): boolean {
+  const { unfit = [] } = currentSession(ledger, self)?.ready ?? {};
+  return unfit.some(
+    (each) => hasCause(each, "not-probed") && ledger.leases.get(each.group)?.state === "vacant",
+  );
 }
 
 /** The ledger keeps the previous process's report until this one has made its own. */

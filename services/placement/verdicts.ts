@@ -40,14 +40,19 @@ export function probeObjection(
   alive: (session: SessionId) => boolean,
 ): string | null {
   if (!spec.members.some(({ type }) => type === "resource")) return null;
-  const isNew = ledger.leases.get(spec.name)?.stopped?.kind === "never-held";
+  const lease = ledger.leases.get(spec.name);
+  const stopped = lease?.state === "vacant" ? lease.stopped : null;
+  const isNew = lease?.stopped?.kind === "never-held";
+  // The node's earlier session may have kept the group down. A move or a takeover does not wait.
+  const wasDownBefore = ({ openedAt }: SessionRecord): boolean =>
+    spec.proofs === "hard" && stopped?.kind === "released" && stopped.index < openedAt;
   for (const { name } of ledger.document?.nodes ?? []) {
     const record = name === node || isWitness(ledger, name) ? null : currentSession(ledger, name);
     if (record === null) continue;
     const unfit = record.ready?.unfit?.find(({ group }) => group === spec.name);
     if (holdsBack(ledger, spec, record)) return `must wait, because a member is active on ${name}`;
     if (
-      isNew &&
+      (isNew || wasDownBefore(record)) &&
       alive(record.id) &&
       (hasCause(unfit, "not-probed") || record.ready?.revision !== ledger.revision)
     )

@@ -54,6 +54,31 @@ test("X3: storage is placed nowhere while a node has not probed it, or has found
   assert.equal(leader.holder, "alpha");
 });
 
+test("X3: storage that was down before a node's restart waits for that node's probe", () => {
+  const world = heldWorld(one({ members, proofs: "hard", accepts: ["released", "fenced"] }));
+  const leader = new Leader(world);
+  const want = (running: boolean) => world.done({ type: "want", group: web, running, by: "root" });
+  want(false);
+  world.done(world.releaseCommand(session("alpha"), web));
+  const next = session("gamma", 2);
+  world.open(next);
+  want(true);
+  for (const unfit of [[{ group: web, reason: NOT_PROBED }], []]) {
+    leader.later(60_000).act();
+    assert.equal(world.lease().state, "vacant");
+    world.done({
+      type: "ready",
+      session: next,
+      revision: world.ledger.revision,
+      guard: true,
+      reason: "",
+      unfit,
+    });
+  }
+  leader.later(60_000).act();
+  assert.equal(world.lease().state, "held");
+});
+
 test("a group with wrong parameters is tried nowhere until the next revision", () => {
   const world = heldWorld(one({ members }));
   const leader = new Leader(world);
