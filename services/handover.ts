@@ -44,6 +44,12 @@ export function hasOperation({ phase, members }: LocalGroup, unitsToo = true): b
   return first >= 0 && members.slice(first).some(isSlow);
 }
 
+/** A group with a resource that has failed and is left as it is, as under maintenance. 0.5.0 would forget that (X1). */
+export const groupWithFailure = ({ localGroups }: Holder): GroupName | undefined =>
+  [...localGroups.values()].find(({ members }) =>
+    members.some(({ spec, resource }) => spec?.type === "resource" && resource.awaited),
+  )?.name;
+
 /** Hands over every group that this daemon may serve. The holder emits no action afterwards. */
 export function handOver(holder: Holder, now: Millis): HolderAction[] {
   const { basis, gating } = holder;

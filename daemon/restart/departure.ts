@@ -8,7 +8,7 @@ import type { Replica } from "../../consensus/replica.ts";
 import { heardByMajority } from "../../consensus/sessions/suspicion.ts";
 import { PAIR_HANDOVER_FROM } from "../../fencing/pair-handover.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
-import { isCompleting } from "../../services/handover.ts";
+import { groupWithFailure, isCompleting } from "../../services/handover.ts";
 import type { Holder } from "../../services/holder.ts";
 import { DETOUR, FAILBACK, isPinned } from "../../services/placement/place.ts";
 import type { EventLoop } from "../loop.ts";
@@ -112,6 +112,15 @@ function whySwitching({ switching }: DepartureDeps): string | null {
   return node === undefined ? null : `${by} is switching ${node} by its fence device; restart afterwards`;
 }
 
+function whyForgotten(holder: Holder, { rehearsal }: ReadyProcess): string | null {
+  const group = rehearsal === null ? groupWithFailure(holder) : undefined;
+  if (group === undefined) return null;
+  return (
+    `a resource of ${group} has failed, and the older version would not restart it under its guard. ` +
+    "End the maintenance first, or run `systemctl restart leaseholdd`"
+  );
+}
+
 async function awaitSwitching({ loop, switching }: DepartureDeps, { say, ending }: Departure): Promise<void> {
   if (switching.size === 0) return;
   say(going("wanted", `waiting for \`leasehold fence\` to finish with ${list([...switching.keys()])}`));
@@ -152,6 +161,7 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
     const plan = planRestart(facts);
     const hazard =
       whySwitching(deps) ??
+      whyForgotten(holder, next) ??
       hazardOf(plan.moves.length === 0 ? facts : { ...facts, gap: gapAfterMoves }, plan.moves);
     if (hazard !== null) return failed(self, hazard);
     if (hasCost(plan) && requests.every(({ unattended }) => unattended))

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PHRASES } from "../../consensus/ledger/causes.ts";
 import { currentSession } from "../../consensus/ledger/query.ts";
+import { groupWithFailure } from "../../services/handover.ts";
 import { resourcesIn } from "../../services/resources.ts";
 import { groupWith } from "../services/resources/documents.ts";
 import { fails, phaseOf } from "./serving.ts";
@@ -46,14 +47,18 @@ test("X2: a resource restarts only after the services that follow it have stoppe
 test("X1: a resource that has failed under maintenance restarts at its end, also after a handover", () => {
   const world = serving();
   world.commit({ type: "maintain", group: null, on: true, by: "root" });
+  assert.equal(groupWithFailure(world.holding), undefined);
   world.exit("web", "disk");
+  assert.equal(groupWithFailure(world.holding), "web");
   world.machine.services.set("web.disk", world.machine.services.get("web.app")!); // started by hand
   world.echo();
   world.handOver();
   world.contact();
   assert.doesNotMatch(steps(world), /stop|kill/);
+  assert.equal(groupWithFailure(world.holding), "web");
   world.commit({ type: "maintain", group: null, on: false, by: "root" });
   assert.equal(steps(world), "stop app start disk start app");
+  assert.equal(groupWithFailure(world.holding), undefined);
 });
 
 test("X2: the same holds after a failed check", () => {
