@@ -193,7 +193,8 @@ function unfitHere({ foreign, probed, basis }: Holder): { readonly unfit?: reado
     unfit.set(group, { group, reason, ...causeAt(level, cause) });
   if (document.nodes.some(({ name, role }) => name === basis.self && role !== "witness"))
     for (const { group, key } of resourcesIn(document))
-      if (!probed.has(key)) add(group, PHRASES["not-probed"], "not-probed");
+      if (!probed.has(key) && !foreign.some((each) => each.group === group && each.cause === "found-active"))
+        add(group, PHRASES["not-probed"], "not-probed");
   for (const { group, text, cause = "other", advice } of foreign)
     if (group !== null && !advice && basis.view.groups.has(group) && !unfit.has(group))
       add(group, text, cause);

@@ -13,6 +13,7 @@ import { addressesOn, readLinks } from "../../network/links.ts";
 import { allInterfaceNames } from "../../network/port.ts";
 import { describeOrderingCycle } from "../../services/agents/unitorder.ts";
 import { WITHDRAWN } from "../../services/externalchanges.ts";
+import { resourcesIn } from "../../services/resources.ts";
 import type { Finding, FoundAddress } from "../../services/types.ts";
 import type { EventLoop } from "../loop.ts";
 import { ResourceProbes } from "../resources/probes.ts";
@@ -60,14 +61,15 @@ export async function patrol(
   const block = createAddressBlock(file.node, interfaces, file.guard);
   // An earlier daemon may have left a block.
   let mayBlock = true;
-  let found: readonly Finding[] = inherited?.findings ?? [];
+  let found: readonly Finding[] = inherited?.findings?.filter(({ cause }) => cause !== "found-active") ?? [];
+  // What the previous process has found active counts until this one has probed (X3).
+  let active = inherited?.findings?.filter(({ cause }) => cause === "found-active") ?? [];
   let outside: readonly Finding[] = [];
-  const report = (): void =>
-    loop.toHolder({
-      type: "foreign",
-      findings: [...probes.findings, ...found, ...outside],
-      probed: probes.probed,
-    });
+  const report = (): void => {
+    active = active.filter(({ group }) => !probes.hasProbed(group));
+    const findings = [...active, ...probes.findings, ...found, ...outside];
+    loop.toHolder({ type: "foreign", findings, probed: probes.probed });
+  };
   const probes = new ResourceProbes({
     self: file.node,
     probe: (spec) => thread.call("probe", spec),
@@ -76,6 +78,7 @@ export async function patrol(
     changed: report,
   });
   const reserve = (wanted: ClusterDocument): void => {
+    active = active.filter(({ group }) => resourcesIn(wanted).some((each) => each.group === group));
     probes.follow(wanted);
     // A reload of systemd would hold up the adoption of a unit without processes.
     const reloadAfter = Math.max(0, (inherited?.holding.validUntil ?? 0) - bootNow());
@@ -120,7 +123,7 @@ export async function patrol(
       }
     },
     found: (findings) => {
-      if (findings.length + probes.findings.length === 0)
+      if (findings.length + probes.findings.length + active.length === 0)
         log.info("all problems that were found on this machine are resolved");
       found = findings;
       report();

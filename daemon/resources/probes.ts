@@ -34,6 +34,10 @@ export class ResourceProbes {
     return new Set([...this.#groups].flatMap(([key, { findings }]) => (findings === null ? [] : [key])));
   }
 
+  hasProbed(group: string | null): boolean {
+    return [...this.#groups.values()].some((each) => each.group === group && each.findings !== null);
+  }
+
   follow(document: ClusterDocument): void {
     const isWitness = document.nodes.some(({ name, role }) => name === this.#deps.self && role === "witness");
     const groups = isWitness ? [] : resourcesIn(document);

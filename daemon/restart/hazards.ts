@@ -38,7 +38,8 @@ function heldBackBy({ ledger, self }: RestartFacts): string | undefined {
 
 export const describeHeldBack = (self: string, group: string): string =>
   `a member of ${group} is active on ${self} without Leasehold, and another node might start it during the ` +
-  `restart. Stop that member here, or first run \`leasehold stop ${group}\`, also before \`systemctl restart\``;
+  `restart. Stop that member here. Or run \`leasehold stop ${group}\`, also before \`systemctl restart\`, and ` +
+  "start the group only after you have stopped that member";
 
 function causeOf(facts: RestartFacts): string {
   if (isWalledIn(facts)) return `${describeBlocked(facts.blocked)}; check the firewall and the clocks`;

@@ -95,6 +95,18 @@ test("X3: a disk that is added to a running group waits for the other nodes' pro
   assert.equal(steps(world), "stop app stop disk stop volume start disk");
 });
 
+test("X3: a member that was active before a restart is reported as such until it has been probed", () => {
+  const world = serving();
+  const text = `web.disk ${FOUND_ACTIVE}`;
+  world.feed({
+    type: "foreign",
+    findings: [{ group: spec("web").name, text, cause: "found-active" }],
+    probed: new Set(),
+  });
+  world.pass(TTL);
+  assert.equal(currentSession(world.ledger, SELF)?.ready?.unfit?.[0]?.reason, text);
+});
+
 test("X3: a daemon that crashes during that wait goes on waiting", () => {
   const world = serving();
   const session = world.other();
