@@ -22,6 +22,7 @@ import { LeaseholdError } from "../../errors.ts";
 import { HARD_PROOFS } from "../../fencing/jeopardy.ts";
 import type { Identity } from "../../identity/identity.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
+import { ResourceRecords } from "../../services/agents/resources/records.ts";
 import { DETOUR, FAILBACK } from "../../services/placement/place.ts";
 import { list } from "../operations/names.ts";
 import { unreachedPeers } from "./connections.ts";
@@ -119,7 +120,7 @@ async function giveWay(
   const expected = expectedGap({ ...measures, ...size, sync, loading: 0, election: 0, opensAhead: false });
   const away: Away[] = [];
   const unfinished = { ...UNPLANNED, away, expected };
-  const busy = held.find(hasOperation);
+  const busy = held.find((group) => hasOperation(group, file.runtime));
   if (busy !== undefined)
     throw new LeaseholdError(
       "refused",
@@ -195,14 +196,20 @@ async function heldBackIn(
   )?.name;
 }
 
-/** A stop, or the start of an agent or a unit. A starting command is adopted, and maintenance restarts nothing. */
-const hasOperation = ({ state, parts, maintained }: StatusReply["groups"][number]): boolean =>
-  state === "stopping" ||
-  parts.some(
-    (part) =>
-      (part.state === "starting" || (part.state === "restarting" && maintained === "")) &&
-      !["address", "command"].includes(part.type),
-  );
+/** A stop, or the start of an agent or a unit. A starting command is adopted. */
+function hasOperation(
+  { name, state, parts, maintained }: StatusReply["groups"][number],
+  runtime: string,
+): boolean {
+  // A member that is down under maintenance is "restarting" too. Only a resource's record tells the two apart.
+  const isDown = (part: (typeof parts)[number]): boolean =>
+    maintained !== "" &&
+    part.state === "restarting" &&
+    (new ResourceRecords(runtime).get(`${name}.${part.name}`)?.phase ?? "up") === "up";
+  const isStarting = (part: (typeof parts)[number]): boolean =>
+    /^(re)?starting$/.test(part.state) && !["address", "command"].includes(part.type) && !isDown(part);
+  return state === "stopping" || parts.some(isStarting);
+}
 
 const SAMPLES = 5;
 
