@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url";
 import type { Millis } from "../../consensus/core/types.ts";
 import { FIRST_LEVEL, NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
 import { LeaseholdError } from "../../errors.ts";
+import type { DeviceAnswers } from "../../fencing/edges/devicewatch.ts";
 import type { PairHandover } from "../../fencing/pair-handover.ts";
 import type { Armed } from "../../fencing/watchdog.ts";
 import type { GuardCheck } from "../../network/gate.ts";
@@ -40,6 +41,8 @@ export interface Inheritance {
   readonly guardedUntil?: Millis;
   /** What keeps groups from this machine (R15). It counts until the next scan. Absent in 0.5.0 and before. */
   readonly findings?: readonly Finding[];
+  /** Without them, the fence devices would count as silent until they are asked. Absent in 0.5.0 and before. */
+  readonly deviceAnswers?: DeviceAnswers;
   /** The watchdog that was left running. It may be off the record by now (F6). Absent in 0.5.0 and before. */
   readonly watchdog?: Armed | null;
 }

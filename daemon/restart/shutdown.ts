@@ -7,6 +7,7 @@ import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
 import type { Store } from "../../consensus/store/port.ts";
 import { messageOf } from "../../errors.ts";
+import type { DeviceAnswers } from "../../fencing/edges/devicewatch.ts";
 import type { Identity } from "../../identity/identity.ts";
 import type { GuardCheck, KernelGate } from "../../network/gate.ts";
 import { bootNow, timerNow } from "../../network/kernel/clock.ts";
@@ -71,6 +72,7 @@ export interface Shutdown {
   /** The document in force. */
   readonly document: () => ClusterDocument;
   readonly file: Pick<NodeFile, "node" | "runtime" | "cluster" | "cards">;
+  readonly deviceAnswers: () => DeviceAnswers;
   /** The keys in use now. */
   readonly keys: () => Pick<Identity, "tls" | "heartbeatKeys">;
   /** The API and the periodic scans, which close first. */
@@ -253,6 +255,7 @@ async function handOver(
     guardedUntil,
     watchdog,
     findings: parts.holder.foreign,
+    deviceAnswers: parts.deviceAnswers(),
   };
   if (await next.take({ ...machine, holding, restart, letGoAt, pair })) {
     if (!next.listens) parts.manager.mainProcess(next.pid);

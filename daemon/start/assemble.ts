@@ -128,6 +128,7 @@ export async function assemble(prepared: Prepared, takeover: Takeover | null): P
   const transports = await openTransports(deps, storage, takeover?.ahead?.streams ?? null);
   const paths = followPaths(deps, storage, replica, transports);
   const deviceWatch: DeviceWatch = watchDevices({
+    known: inherited?.deviceAnswers,
     document,
     inspect: (node, outlet) => inspectOutlet(parts, node, outlet),
     afterRound: () => reportOutlets(parts, deviceWatch.facts()),
@@ -497,6 +498,7 @@ function partsToClose(
   const { gate, sweeper, thread } = machine;
   const { audit, store } = storage;
   return {
+    deviceAnswers: deviceWatch.answers,
     front: {
       close: async () => {
         watchers.foreign.close();

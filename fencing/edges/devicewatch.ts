@@ -5,7 +5,12 @@ import { messageOf } from "../../errors.ts";
 import type { DeviceFacts } from "../failoverreadiness.ts";
 import type { Inspection } from "../port.ts";
 
+/** The newest answer of each outlet, as plain data. */
+export type DeviceAnswers = readonly (readonly [key: string, Pick<DeviceFacts, "answeredAt" | "trouble">])[];
+
 export interface DeviceWatchOptions {
+  /** Those of the previous process, in a restart in place. They count until the first round. */
+  readonly known?: DeviceAnswers | undefined;
   /** The document in force. */
   readonly document: () => ClusterDocument | null;
   readonly inspect: (node: NodeId, outlet: Outlet) => Promise<Inspection>;
@@ -26,6 +31,7 @@ export interface DeviceWatch {
   facts(): readonly DeviceFacts[];
   /** Asks all outlets, or those of one node; resolves when each has answered or was given up. */
   round(only?: NodeId): Promise<OutletReading[]>;
+  answers(): DeviceAnswers;
   close(): void;
 }
 
@@ -46,6 +52,7 @@ const outletsOf = (document: ClusterDocument | null) =>
 
 /** Starts polling. A round queries one outlet at a time. */
 export function watchDevices({
+  known: handed = [],
   document,
   inspect,
   now,
@@ -53,7 +60,7 @@ export function watchDevices({
   afterRound,
   every = EVERY_MS,
 }: DeviceWatchOptions): DeviceWatch {
-  const answers = new Map<string, Pick<DeviceFacts, "answeredAt" | "trouble">>();
+  const answers = new Map<string, Pick<DeviceFacts, "answeredAt" | "trouble">>(handed);
   let timer: NodeJS.Timeout | undefined;
   let betweenRounds = false;
   let closed = false;
@@ -107,6 +114,7 @@ export function watchDevices({
       }));
     },
     round,
+    answers: () => [...answers],
     close() {
       closed = true;
       clearTimeout(timer);

@@ -52,6 +52,13 @@ story("H5: a reload keeps the lease, and the other nodes know of it beforehand",
   assert.ok(announced! >= 0 && announced! < opened!, seen.join("\n"));
 });
 
+story("a fence device that has answered counts right after a restart", async () => {
+  const isSilent = async () => /does not answer/.test(await cluster.order("alpha", ["status"]));
+  await until("the device's answer", SETTLED_MS, 200, async () => !(await isSilent()) || null);
+  await reloadAndRead(cluster, "alpha");
+  assert.equal(await isSilent(), false);
+});
+
 story("H3: a holder whose lease is too short moves its group first, says so, and takes it back", async () => {
   const since = Date.now();
   slow("alpha", TOO_SLOW_MS);
