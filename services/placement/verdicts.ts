@@ -45,7 +45,7 @@ export function probeObjection(
   const isNew = lease?.stopped?.kind === "never-held";
   // The node's earlier session may have kept the group down. A move or a takeover does not wait.
   const wasDownBefore = ({ openedAt }: SessionRecord): boolean =>
-    spec.proofs === "hard" && stopped?.kind === "released" && stopped.index < openedAt;
+    spec.proofs === "hard" && stopped !== null && "index" in stopped && stopped.index < openedAt;
   for (const { name } of ledger.document?.nodes ?? []) {
     const record = name === node || isWitness(ledger, name) ? null : currentSession(ledger, name);
     if (record === null) continue;
