@@ -69,13 +69,21 @@ test("waiting clients get the lease in order, except those that gave up", async 
   assert.deepEqual(order, ["b"]);
 });
 
+test("a repeat by the same owner is the same lease", async () => {
+  const wire = new Wire(`unix:${sockets[0]}`);
+  const request = { name: "repeated", owner: "someone-who-repeats", ttlMs: 600_000, waitMs: 0, note: "" };
+  const { acquired, token } = await wire.unary(LEASES.acquire, request);
+  assert.equal(acquired, true);
+  assert.equal((await wire.unary(LEASES.acquire, request)).token, token);
+  await wire.unary(LEASES.release, { name: request.name, owner: request.owner, token });
+  wire.close();
+});
+
 test("a lease that nobody keeps alive lapses, and the next owner is told a greater token", async () => {
   const wire = new Wire(`unix:${sockets[0]}`);
   const request = { name: "dead", owner: "someone-who-dies", ttlMs: 1000, waitMs: 0, note: "" };
   const dead = await wire.unary(LEASES.acquire, request);
   assert.equal(dead.acquired, true);
-  const again = await wire.unary(LEASES.acquire, request);
-  assert.equal(again.token, dead.token, "a repeat by the same owner is the same lease");
   const next = await leases.acquire("dead", { wait: 60_000 });
   assert.ok(next.token > BigInt(dead.token));
   const late = await wire.unary(LEASES.release, { name: "dead", owner: request.owner, token: dead.token });
