@@ -2,7 +2,7 @@
 
 import type { NodeId } from "../../consensus/core/types.ts";
 import { hasCause, isWrongIn } from "../../consensus/ledger/causes.ts";
-import { currentSession, isWitness } from "../../consensus/ledger/query.ts";
+import { currentSession, isRestarting, isWitness } from "../../consensus/ledger/query.ts";
 import {
   type GroupSpec,
   type Lease,
@@ -53,7 +53,8 @@ export function probeObjection(
     if (holdsBack(ledger, spec, record)) return `must wait, because a member is active on ${name}`;
     if (
       (isNew || wasDownBefore(record)) &&
-      alive(record.id) &&
+      // A restarting node is heard by its next session before the ledger has that one. An Expire ends the wait.
+      (alive(record.id) || isRestarting(ledger, name)) &&
       (hasCause(unfit, "not-probed") || record.ready?.revision !== ledger.revision)
     )
       return `waits until ${name} has probed the resources`;

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PHRASES } from "../../consensus/ledger/causes.ts";
+import { probeObjection } from "../../services/placement/verdicts.ts";
 import {
   alpha,
   beta,
@@ -77,6 +78,19 @@ test("X3: storage that was down before a node's restart waits for that node's pr
   }
   leader.later(60_000).act();
   assert.equal(world.lease().state, "held");
+});
+
+test("X3: a new group waits for the probe of a node that is in its restart", () => {
+  const world = readyWorld(one({ members, proofs: "hard", accepts: ["released", "fenced"] }));
+  const { ledger } = world;
+  const gamma = session("gamma");
+  const unfit = [{ group: web, reason: NOT_PROBED }];
+  world.done({ type: "ready", session: gamma, revision: ledger.revision, guard: true, reason: "", unfit });
+  const objection = () =>
+    probeObjection(ledger, ledger.document!.groups[0]!, alpha, ({ node }) => node !== gamma.node);
+  assert.equal(objection(), null);
+  world.done({ type: "restart", node: gamma.node, requestId: "1", by: "root" });
+  assert.equal(objection(), "waits until gamma has probed the resources");
 });
 
 test("a group with wrong parameters is tried nowhere until the next revision", () => {
