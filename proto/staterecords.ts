@@ -60,6 +60,7 @@ export function* recordsOf(ledger: Ledger): Generator<RecordToWire> {
   yield* each(ledger.stores, storeToWire);
   yield* each(ledger.stops, (stop) => ({ stop: stopToWire(stop) }));
   yield* each(ledger.watchdogs, (entry) => ({ watchdog: watchdogRecordToWire(...entry) }));
+  yield* each(ledger.active, activeToWire);
   yield* each(ledger.keys ?? [], (key) => ({ key: copyKeyRecord(key) }));
   yield* each(ledger.history, (decision) => ({ decision: decisionToWire(decision) }));
 }
@@ -109,6 +110,10 @@ const storeToWire = ([node, fact]: EntryOf<Ledger["stores"]>): RecordToWire => (
   },
 });
 
+const activeToWire = (record: Ledger["active"][number]): RecordToWire => ({
+  active: { ...record, incarnation: toUint64(record.incarnation, "an incarnation") },
+});
+
 /** Requires the field that a oneof selects. */
 const body = <T>(part: T | null | undefined): T => required(part, "a record's body");
 
@@ -121,6 +126,16 @@ export function takeRecord(ledger: Ledger, wire: Wire): void {
     case "key":
       ledger.keys = [...(ledger.keys ?? []), copyKeyRecord(body(wire.key))];
       return;
+    case "active": {
+      const found = body(wire.active);
+      const record = {
+        group: groupName(name(found.group, "a group's name")),
+        node: nodeId(name(found.node, "a node's name")),
+        incarnation: incarnation(fromUint64(found.incarnation, "an incarnation")),
+      };
+      ledger.active = [...ledger.active, record];
+      return;
+    }
     case "timing": {
       const { revision, ttl, rho } = body(wire.timing);
       const since = fromUint64(revision, "a revision");

@@ -1,8 +1,10 @@
 /** A revision can add storage to a group that is held already, so that no placement waits for the probes (X3). */
+import type { NodeId } from "../consensus/core/types.ts";
 import { hasCause } from "../consensus/ledger/causes.ts";
 import { shapeOf } from "../consensus/ledger/resources.ts";
 import type { GroupSpec, MemberSpec } from "../consensus/ledger/types.ts";
 import type { LocalGroup } from "./localgroup.ts";
+import { describeLeftActive } from "./placement/verdicts.ts";
 import type { LedgerView } from "./view.ts";
 
 const shapesIn = (members: readonly (MemberSpec | null)[]): string[] =>
@@ -15,7 +17,11 @@ function clearedIn({ served, token, spec, members }: LocalGroup): string[] {
 }
 
 /** Why the holder must keep the group as it is, and not yet follow `wanted`; or null. */
-export function awaitedProbe(view: LedgerView, local: LocalGroup, wanted: GroupSpec): string | null {
+export function awaitedProbe(
+  { view, self }: { readonly view: LedgerView; readonly self: NodeId },
+  local: LocalGroup,
+  wanted: GroupSpec,
+): string | null {
   if (wanted.proofs !== "hard" || (local.spec === wanted && local.served === local.token)) return null;
   const had = clearedIn(local);
   if (shapesIn(wanted.members).every((shape) => had.includes(shape))) return null;
@@ -26,5 +32,8 @@ export function awaitedProbe(view: LedgerView, local: LocalGroup, wanted: GroupS
       return `${node} has not probed the new members yet`;
     if (unfit !== undefined && hasCause(unfit, "found-active")) return `on ${node}, ${unfit.reason}`;
   }
-  return null;
+  if (view.expected !== null) return `${view.expected} has not probed the new members yet`;
+  const isAway = (node: NodeId) => node !== self && !view.peers.some((peer) => peer.node === node);
+  const left = view.active.find(({ group, node }) => group === wanted.name && isAway(node));
+  return left === undefined ? null : describeLeftActive(left.node);
 }

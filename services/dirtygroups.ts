@@ -65,6 +65,8 @@ function inputsChanged(holder: Holder, now: Millis): boolean {
   // fails. The peers' probes also matter for resources (X3).
   const probes = view.document !== null && resourcesIn(view.document).length > 0;
   record(inputs, down || probes || dirty.unwell.size > 0 ? view.peers : null);
+  record(inputs, view.active);
+  record(inputs, probes ? view.expected : null);
   record(inputs, down ? view.cards : null);
   const { changed } = inputs;
   inputs.at = 0;

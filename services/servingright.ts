@@ -273,7 +273,7 @@ function goalForOurs(
   if (leave !== null) return stop(false, leave.why);
   // A new grant has had its probes at the placement (X3).
   if ((local.token === lease.token || local.inherited === lease.token) && wanted !== undefined) {
-    const by = awaitedProbe(view, local, wanted);
+    const by = awaitedProbe(basis, local, wanted);
     const unfollowed = `revision ${view.revision} has a resource to start`;
     if (by !== null)
       return { type: "keep", token: lease.token, spec: local.spec ?? wanted, by, unfollowed, validUntil };

@@ -3,7 +3,7 @@
 import type { NodeId } from "../consensus/core/types.ts";
 import { macsOf } from "../consensus/ledger/addressoptions.ts";
 import { FIRST_LEVEL, levelOf } from "../consensus/ledger/levels.ts";
-import { currentSession, needsGuard } from "../consensus/ledger/query.ts";
+import { currentSession, isBetweenSessions, needsGuard, RESTART_TURN } from "../consensus/ledger/query.ts";
 import { inSubnet } from "../consensus/ledger/subnet.ts";
 import type { Handoff } from "../consensus/ledger/types.ts";
 import {
@@ -74,6 +74,9 @@ export interface LedgerView {
   /** The ledger's record of this node's interfaces. */
   readonly cards: readonly InterfaceFact[] | null;
   readonly peers: readonly Peer[];
+  readonly active: Ledger["active"];
+  /** The peer whose session has ended in the gap of a restart. */
+  readonly expected: NodeId | null;
 }
 
 export const emptyView: LedgerView = {
@@ -91,6 +94,8 @@ export const emptyView: LedgerView = {
   maintained: new Map(),
   cards: null,
   peers: [],
+  active: [],
+  expected: null,
 };
 
 /**
@@ -122,6 +127,8 @@ export function viewOf(
       : new Map(ledger.maintained),
     cards: ledger.cards.get(self) ?? null,
     peers: peersOf(ledger, self, before.peers),
+    active: ledger.active.length + before.active.length === 0 ? before.active : ledger.active,
+    expected: expectedPeer(ledger, self),
   };
   return { view: sameView(view, before) ? before : view, changed };
 }
@@ -138,7 +145,16 @@ const sameView = (a: LedgerView, b: LedgerView): boolean =>
   a.stopped === b.stopped &&
   a.maintained === b.maintained &&
   a.cards === b.cards &&
-  a.peers === b.peers;
+  a.peers === b.peers &&
+  a.active === b.active &&
+  a.expected === b.expected;
+
+function expectedPeer(ledger: Ledger, self: NodeId): NodeId | null {
+  if (!ledger.appLeases.has(RESTART_TURN)) return null;
+  const nodes = ledger.document?.nodes ?? [];
+  const peers = nodes.filter(({ name, role }) => name !== self && role !== "witness");
+  return peers.find(({ name }) => isBetweenSessions(ledger, name))?.name ?? null;
+}
 
 function namesOf(document: ClusterDocument | null): Pick<LedgerView, "groups" | "addresses" | "owners"> {
   const specs = document?.groups ?? [];

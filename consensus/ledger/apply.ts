@@ -50,6 +50,7 @@ export const createLedger = (epoch = 0): Ledger => ({
   stores: new Map(),
   stops: [],
   watchdogs: new Map(),
+  active: [],
   applied: logIndex(0),
   appliedTerm: term(0),
   history: [],

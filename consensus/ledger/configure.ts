@@ -1,6 +1,7 @@
 /** Applies a new revision of the document, unless it conflicts with a held lease. */
 
 import type { NodeId } from "../core/types.ts";
+import { forgetActive } from "./activemembers.ts";
 import { movedDisk } from "./disks.ts";
 import { documentFault, factsOf } from "./document.ts";
 import { closeFormer, forgetTimings } from "./forget.ts";
@@ -108,6 +109,7 @@ function reconcile(ledger: Ledger, document: ClusterDocument): LedgerEvent[] {
   for (const known of [ledger.standby, ledger.cards, ledger.restarts, ledger.watchdogs]) {
     for (const node of [...known.keys()]) if (!nodes.has(node)) known.delete(node);
   }
+  forgetActive(ledger, ({ node, group }) => !nodes.has(node) || !ledger.leases.has(group));
   events.push(...closeFormer(ledger, nodes));
   return events;
 }

@@ -187,3 +187,20 @@ export function isRestarting(ledger: Ledger, node: NodeId): boolean {
   const known = currentSession(ledger, node)?.id ?? ledger.ended.get(node);
   return known !== undefined && ledger.restarts.get(node)?.session.incarnation === known.incarnation;
 }
+
+/** The application lease of the node that restarts (H4). */
+export const RESTART_TURN = "leasehold/restart";
+
+/** Unlike the Restart, which stays if the node dies in its gap or the restart fails below level 4, the turn ends. */
+export const isHandingOver = (ledger: Ledger, node: NodeId): boolean =>
+  ledger.appLeases.has(RESTART_TURN) && isRestarting(ledger, node);
+
+/** Whether the ledger remembers a proof that this session's machine has stopped. */
+export const isProvenStopped = ({ stops }: Ledger, { node, incarnation }: SessionId): boolean =>
+  stops.some((stop) => stop.node === node && stop.incarnation >= incarnation);
+
+/** Whether the node's session has ended in the gap of a restart, and its next process is still expected. */
+export function isBetweenSessions(ledger: Ledger, node: NodeId): boolean {
+  if (!isHandingOver(ledger, node) || currentSession(ledger, node) !== null) return false;
+  return !isProvenStopped(ledger, ledger.ended.get(node)!);
+}

@@ -1,6 +1,7 @@
 /** Sessions in the ledger: admitted, ready, suspected, cleared, ended (N2, N5, N7). */
 
 import type { LogIndex, NodeId } from "../core/types.ts";
+import { recordActive } from "./activemembers.ts";
 import { acceptedUnder } from "./disks.ts";
 import { dropClaims, forgetTimings } from "./forget.ts";
 import { afterHolder, endPromises } from "./promises.ts";
@@ -114,6 +115,7 @@ export function ready(ledger: Ledger, command: CommandOf<"ready">): LedgerEvent[
   }
   const said = unfit.length === 0 ? {} : { unfit };
   putSession(ledger, { ...record, ready: { revision, guard, reason, ...said, ...leaving } });
+  recordActive(ledger, record.id, unfit);
   for (const lease of heldBy(ledger, record.id)) {
     // The holder knows this revision, so its accepted proofs apply from here on (N10).
     const spec = groupSpecOf(ledger, lease.group);

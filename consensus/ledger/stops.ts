@@ -2,6 +2,7 @@
  * A proven stop: a node's incarnations up to a given one have ended, regardless of heartbeats. Their sessions
  * end at once, and their groups become free if they accept that kind of proof.
  */
+import { forgetActive } from "./activemembers.ts";
 import { dropClaims, forgetTimings } from "./forget.ts";
 import { afterHolder, endPromises } from "./promises.ts";
 import { acceptedFor, acceptsProof, groupSpecOf, nodeSpecOf } from "./query.ts";
@@ -77,6 +78,7 @@ export function proveStop(
       events.push({ type: "orphaned", group, session, reason });
     }
   }
+  forgetActive(ledger, (record) => record.node === node && record.incarnation <= incarnation);
   ledger.stops.push({ index: at.index, at: at.at, node, incarnation, kind, by, evidence, attempts });
   if (ledger.stops.length > STOPS_LIMIT) ledger.stops.shift();
   dropClaims(ledger);

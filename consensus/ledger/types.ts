@@ -4,6 +4,7 @@
  */
 
 import type { LogIndex, Millis, NodeId, Term } from "../core/types.ts";
+import type { ActiveRecord } from "./activemembers.ts";
 import type { Cause } from "./causes.ts";
 import type {
   AppLease,
@@ -134,6 +135,8 @@ export interface Ledger {
   readonly stops: StopRecord[];
   /** What each node has last recorded about its watchdog (F6). */
   readonly watchdogs: Map<NodeId, WatchdogRecord>;
+  /** From level 4 on (X3). The list is replaced, never changed. */
+  active: readonly ActiveRecord[];
   applied: LogIndex;
   appliedTerm: Term;
   /** The newest decisions, oldest first, bounded; for `leasehold log` and `explain`. */

@@ -14,7 +14,7 @@ import type { NodeId } from "../../consensus/core/types.ts";
 import { movedDisk } from "../../consensus/ledger/disks.ts";
 import { documentFault, factsOf } from "../../consensus/ledger/document.ts";
 import { NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
-import { groupSpecOf } from "../../consensus/ledger/query.ts";
+import { groupSpecOf, RESTART_TURN } from "../../consensus/ledger/query.ts";
 import type { CommandOf } from "../../consensus/ledger/refuse.ts";
 import { eachGroup, type Steps } from "../../consensus/ledger/steps.ts";
 import { sameAddressKey } from "../../consensus/ledger/subnet.ts";
@@ -28,7 +28,6 @@ import type {
 import { addressesOf, type Lease } from "../../consensus/ledger/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { prepareDocument } from "../../proto/prepare.ts";
-import { RESTART_TURN } from "../../services/placement/place.ts";
 import { inSlices } from "../slices.ts";
 import { type AskOwners, describeConflicts, newAddresses } from "./addressconflicts.ts";
 import type { Answers, DocumentWorker, Ports } from "./documentworker.ts";

@@ -1,5 +1,6 @@
 /** Refuses a restart, also an operator's, that might reset a machine, cause a shot, or harm a group (H3). Pure. */
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
+import { CAUSES_FROM } from "../../consensus/ledger/causes.ts";
 import {
   acceptedFor,
   currentSession,
@@ -27,19 +28,18 @@ export function hazardOf(facts: RestartFacts, moves: readonly PlannedMove[]): st
   return `${list(orphans)} would be orphaned, because ${causeOf(facts)}${instead}`;
 }
 
-/** The report of an active member ends with the session, and the next process must first probe again (X3). */
+/** Below level 4 the report of an active member ends with the session, and the next process must probe again (X3). */
 function heldBackBy({ ledger, self }: RestartFacts): string | undefined {
-  const record = currentSession(ledger, self);
-  if (record === null) return undefined;
+  if (ledger.level >= CAUSES_FROM || currentSession(ledger, self) === null) return undefined;
   return ledger.document?.groups.find(
-    (spec) => !ledger.stopped.has(spec.name) && holdsBack(ledger, spec, record),
+    (spec) => !ledger.stopped.has(spec.name) && holdsBack(ledger, spec, self),
   )?.name;
 }
 
 export const describeHeldBack = (self: string, group: string): string =>
   `a member of ${group} is active on ${self} without Leasehold, and another node might start it during the ` +
-  `restart. Stop that member here. Or run \`leasehold stop ${group}\`, also before \`systemctl restart\`, and ` +
-  "start the group only after you have stopped that member";
+  `restart. Stop that member here, and allow 10 s for the next probe. Or run \`leasehold stop ${group}\`, ` +
+  "also before `systemctl restart`, and start the group only after you have stopped that member";
 
 function causeOf(facts: RestartFacts): string {
   if (isWalledIn(facts)) return `${describeBlocked(facts.blocked)}; check the firewall and the clocks`;

@@ -4,7 +4,7 @@
  */
 import type { Configuration, Millis, NodeId } from "../../consensus/core/types.ts";
 import { servesOn } from "../../consensus/jeopardy.ts";
-import { currentSession, maintainedBy, nodeSpecOf } from "../../consensus/ledger/query.ts";
+import { currentSession, maintainedBy, nodeSpecOf, RESTART_TURN } from "../../consensus/ledger/query.ts";
 import { continuesStore } from "../../consensus/ledger/stores.ts";
 import type {
   AppLease,
@@ -15,13 +15,7 @@ import type {
   SessionId,
 } from "../../consensus/ledger/types.ts";
 import { byMajority } from "../../consensus/sessions/arithmetic.ts";
-import {
-  bestSuccessor,
-  fitnessOf,
-  heldCounts,
-  type PlaceContext,
-  RESTART_TURN,
-} from "../../services/placement/place.ts";
+import { bestSuccessor, fitnessOf, heldCounts, type PlaceContext } from "../../services/placement/place.ts";
 import { list } from "../operations/names.ts";
 import type { Connections } from "./connections.ts";
 

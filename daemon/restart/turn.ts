@@ -4,10 +4,10 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
+import { RESTART_TURN } from "../../consensus/ledger/query.ts";
 import type { AppLease, Command } from "../../consensus/ledger/types.ts";
 import { RETURN_GRACE_MS } from "../../fencing/policy.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
-import { RESTART_TURN } from "../../services/placement/place.ts";
 import type { KeepAlive } from "../operations/appleases.ts";
 import { type Proposer, propose, refusalIn, type Verdict } from "../operations/proposal.ts";
 

@@ -23221,7 +23221,8 @@ export const leasehold = $root.leasehold = (() => {
              * @property {leasehold.v1.LedgerStateRecord.Stop.$Properties|null} [stop] LedgerStateRecord stop
              * @property {leasehold.v1.LedgerKey.$Properties|null} [key] LedgerStateRecord key
              * @property {leasehold.v1.LedgerWatchdogRecord.$Properties|null} [watchdog] LedgerStateRecord watchdog
-             * @property {"revision"|"timing"|"standby"|"stopped"|"maintained"|"cards"|"appLease"|"restart"|"session"|"ended"|"lease"|"decision"|"retired"|"store"|"end"|"stop"|"key"|"watchdog"} [body] LedgerStateRecord body
+             * @property {leasehold.v1.LedgerStateRecord.ActiveMember.$Properties|null} [active] LedgerStateRecord active
+             * @property {"revision"|"timing"|"standby"|"stopped"|"maintained"|"cards"|"appLease"|"restart"|"session"|"ended"|"lease"|"decision"|"retired"|"store"|"end"|"stop"|"key"|"watchdog"|"active"} [body] LedgerStateRecord body
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -23254,9 +23255,10 @@ export const leasehold = $root.leasehold = (() => {
              *   stop?: leasehold.v1.LedgerStateRecord.Stop.$Shape|null;
              *   key?: leasehold.v1.LedgerKey.$Shape|null;
              *   watchdog?: leasehold.v1.LedgerWatchdogRecord.$Shape|null;
+             *   active?: leasehold.v1.LedgerStateRecord.ActiveMember.$Shape|null;
              *   $unknowns?: Array.<Uint8Array>;
              * } & (
-             *   ({ body?: undefined; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "revision"; revision: leasehold.v1.LedgerStateRecord.Revision.$Shape; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "timing"; revision?: null; timing: leasehold.v1.LedgerStateRecord.Timing.$Shape; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "standby"; revision?: null; timing?: null; standby: leasehold.v1.LedgerStateRecord.NodeWord.$Shape; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "stopped"; revision?: null; timing?: null; standby?: null; stopped: leasehold.v1.LedgerStateRecord.GroupWord.$Shape; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "maintained"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained: leasehold.v1.LedgerStateRecord.GroupWord.$Shape; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "cards"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards: leasehold.v1.LedgerStateRecord.NodeCards.$Shape; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "appLease"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease: leasehold.v1.LedgerStateRecord.AppLease.$Shape; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "restart"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart: leasehold.v1.LedgerStateRecord.NodeRestart.$Shape; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "session"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session: leasehold.v1.LedgerStateRecord.SessionState.$Shape; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "ended"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended: leasehold.v1.LedgerSession.$Shape; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "lease"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease: leasehold.v1.LedgerStateRecord.LeaseState.$Shape; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "decision"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision: leasehold.v1.LedgerStateRecord.Decision.$Shape; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "retired"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired: string; store?: null; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "store"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store: leasehold.v1.LedgerStateRecord.NodeStore.$Shape; end?: null; stop?: null; key?: null; watchdog?: null }|{ body?: "end"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end: Long; stop?: null; key?: null; watchdog?: null }|{ body?: "stop"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop: leasehold.v1.LedgerStateRecord.Stop.$Shape; key?: null; watchdog?: null }|{ body?: "key"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key: leasehold.v1.LedgerKey.$Shape; watchdog?: null }|{ body?: "watchdog"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog: leasehold.v1.LedgerWatchdogRecord.$Shape })
+             *   ({ body?: undefined; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null }|{ body?: "revision"; revision: leasehold.v1.LedgerStateRecord.Revision.$Shape; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null }|{ body?: "timing"; revision?: null; timing: leasehold.v1.LedgerStateRecord.Timing.$Shape; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null }|{ body?: "standby"; revision?: null; timing?: null; standby: leasehold.v1.LedgerStateRecord.NodeWord.$Shape; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null }|{ body?: "stopped"; revision?: null; timing?: null; standby?: null; stopped: leasehold.v1.LedgerStateRecord.GroupWord.$Shape; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null }|{ body?: "maintained"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained: leasehold.v1.LedgerStateRecord.GroupWord.$Shape; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null }|{ body?: "cards"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards: leasehold.v1.LedgerStateRecord.NodeCards.$Shape; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null }|{ body?: "appLease"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease: leasehold.v1.LedgerStateRecord.AppLease.$Shape; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null }|{ body?: "restart"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart: leasehold.v1.LedgerStateRecord.NodeRestart.$Shape; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null }|{ body?: "session"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session: leasehold.v1.LedgerStateRecord.SessionState.$Shape; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null }|{ body?: "ended"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended: leasehold.v1.LedgerSession.$Shape; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null }|{ body?: "lease"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease: leasehold.v1.LedgerStateRecord.LeaseState.$Shape; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null }|{ body?: "decision"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision: leasehold.v1.LedgerStateRecord.Decision.$Shape; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null }|{ body?: "retired"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired: string; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null }|{ body?: "store"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store: leasehold.v1.LedgerStateRecord.NodeStore.$Shape; end?: null; stop?: null; key?: null; watchdog?: null; active?: null }|{ body?: "end"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end: Long; stop?: null; key?: null; watchdog?: null; active?: null }|{ body?: "stop"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop: leasehold.v1.LedgerStateRecord.Stop.$Shape; key?: null; watchdog?: null; active?: null }|{ body?: "key"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key: leasehold.v1.LedgerKey.$Shape; watchdog?: null; active?: null }|{ body?: "watchdog"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog: leasehold.v1.LedgerWatchdogRecord.$Shape; active?: null }|{ body?: "active"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active: leasehold.v1.LedgerStateRecord.ActiveMember.$Shape })
              * )} leasehold.v1.LedgerStateRecord.$Shape
              */
 
@@ -23419,17 +23421,25 @@ export const leasehold = $root.leasehold = (() => {
              */
             LedgerStateRecord.prototype.watchdog = null;
 
+            /**
+             * LedgerStateRecord active.
+             * @member {leasehold.v1.LedgerStateRecord.ActiveMember|null} active
+             * @memberof leasehold.v1.LedgerStateRecord
+             * @instance
+             */
+            LedgerStateRecord.prototype.active = null;
+
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
 
             /**
              * LedgerStateRecord body.
-             * @member {"revision"|"timing"|"standby"|"stopped"|"maintained"|"cards"|"appLease"|"restart"|"session"|"ended"|"lease"|"decision"|"retired"|"store"|"end"|"stop"|"key"|"watchdog"|undefined} body
+             * @member {"revision"|"timing"|"standby"|"stopped"|"maintained"|"cards"|"appLease"|"restart"|"session"|"ended"|"lease"|"decision"|"retired"|"store"|"end"|"stop"|"key"|"watchdog"|"active"|undefined} body
              * @memberof leasehold.v1.LedgerStateRecord
              * @instance
              */
             $Object.defineProperty(LedgerStateRecord.prototype, "body", {
-                get: $util.oneOfGetter($oneOfFields = ["revision", "timing", "standby", "stopped", "maintained", "cards", "appLease", "restart", "session", "ended", "lease", "decision", "retired", "store", "end", "stop", "key", "watchdog"]),
+                get: $util.oneOfGetter($oneOfFields = ["revision", "timing", "standby", "stopped", "maintained", "cards", "appLease", "restart", "session", "ended", "lease", "decision", "retired", "store", "end", "stop", "key", "watchdog", "active"]),
                 set: $oneOfSetter($oneOfFields)
             });
 
@@ -23501,6 +23511,8 @@ export const leasehold = $root.leasehold = (() => {
                     $root.leasehold.v1.LedgerKey.encode(message.key, writer.uint32(/* id 30, wireType 2 =*/242).fork(), _depth + 1).ldelim();
                 if (message.watchdog != null && $Object.hasOwnProperty.call(message, "watchdog"))
                     $root.leasehold.v1.LedgerWatchdogRecord.encode(message.watchdog, writer.uint32(/* id 40, wireType 2 =*/322).fork(), _depth + 1).ldelim();
+                if (message.active != null && $Object.hasOwnProperty.call(message, "active"))
+                    $root.leasehold.v1.LedgerStateRecord.ActiveMember.encode(message.active, writer.uint32(/* id 41, wireType 2 =*/330).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -23671,6 +23683,13 @@ export const leasehold = $root.leasehold = (() => {
                             message.body = "watchdog";
                             continue;
                         }
+                    case 41: {
+                            if (wireType !== 2)
+                                break;
+                            message.active = $root.leasehold.v1.LedgerStateRecord.ActiveMember.decode(reader, reader.size(), $undefined, _depth + 1, message.active);
+                            message.body = "active";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -23797,6 +23816,11 @@ export const leasehold = $root.leasehold = (() => {
                         throw $TypeError(".leasehold.v1.LedgerStateRecord.watchdog: object expected");
                     message.watchdog = $root.leasehold.v1.LedgerWatchdogRecord.fromObject(object.watchdog, _depth + 1);
                 }
+                if (object.active != null) {
+                    if (!$util.isObject(object.active))
+                        throw $TypeError(".leasehold.v1.LedgerStateRecord.active: object expected");
+                    message.active = $root.leasehold.v1.LedgerStateRecord.ActiveMember.fromObject(object.active, _depth + 1);
+                }
                 return message;
             };
 
@@ -23912,6 +23936,11 @@ export const leasehold = $root.leasehold = (() => {
                     if (options.oneofs)
                         object.body = "watchdog";
                 }
+                if (message.active != null && $Object.hasOwnProperty.call(message, "active")) {
+                    object.active = $root.leasehold.v1.LedgerStateRecord.ActiveMember.toObject(message.active, options, _depth + 1);
+                    if (options.oneofs)
+                        object.body = "active";
+                }
                 return object;
             };
 
@@ -23925,6 +23954,286 @@ export const leasehold = $root.leasehold = (() => {
             LedgerStateRecord.prototype.toJSON = function() {
                 return LedgerStateRecord.toObject(this, $protobuf.util.toJSONOptions);
             };
+
+            LedgerStateRecord.ActiveMember = (function() {
+
+                /**
+                 * Properties of an ActiveMember.
+                 * @typedef {Object} leasehold.v1.LedgerStateRecord.ActiveMember.$Properties
+                 * @property {string} [group] ActiveMember group
+                 * @property {string} [node] ActiveMember node
+                 * @property {Long} [incarnation] ActiveMember incarnation
+                 * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+                 */
+
+                /**
+                 * Properties of an ActiveMember.
+                 * @memberof leasehold.v1.LedgerStateRecord
+                 * @interface IActiveMember
+                 * @augments leasehold.v1.LedgerStateRecord.ActiveMember.$Properties
+                 * @deprecated Use leasehold.v1.LedgerStateRecord.ActiveMember.$Properties instead.
+                 */
+
+                /**
+                 * Shape of an ActiveMember.
+                 * @typedef {leasehold.v1.LedgerStateRecord.ActiveMember.$Properties} leasehold.v1.LedgerStateRecord.ActiveMember.$Shape
+                 */
+
+                /**
+                 * Constructs a new ActiveMember.
+                 * @memberof leasehold.v1.LedgerStateRecord
+                 * @classdesc Represents an ActiveMember.
+                 * @constructor
+                 * @param {leasehold.v1.LedgerStateRecord.ActiveMember.$Properties=} [properties] Properties to set
+                 * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+                 */
+                const ActiveMember = function (properties) {
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                /**
+                 * ActiveMember group.
+                 * @member {string} group
+                 * @memberof leasehold.v1.LedgerStateRecord.ActiveMember
+                 * @instance
+                 */
+                ActiveMember.prototype.group = "";
+
+                /**
+                 * ActiveMember node.
+                 * @member {string} node
+                 * @memberof leasehold.v1.LedgerStateRecord.ActiveMember
+                 * @instance
+                 */
+                ActiveMember.prototype.node = "";
+
+                /**
+                 * ActiveMember incarnation.
+                 * @member {Long} incarnation
+                 * @memberof leasehold.v1.LedgerStateRecord.ActiveMember
+                 * @instance
+                 */
+                ActiveMember.prototype.incarnation = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+                /**
+                 * Creates a new ActiveMember instance using the specified properties.
+                 * @function create
+                 * @memberof leasehold.v1.LedgerStateRecord.ActiveMember
+                 * @static
+                 * @param {leasehold.v1.LedgerStateRecord.ActiveMember.$Properties=} [properties] Properties to set
+                 * @returns {leasehold.v1.LedgerStateRecord.ActiveMember} ActiveMember instance
+                 * @type {{
+                 *   (properties: leasehold.v1.LedgerStateRecord.ActiveMember.$Shape): leasehold.v1.LedgerStateRecord.ActiveMember & leasehold.v1.LedgerStateRecord.ActiveMember.$Shape;
+                 *   (properties?: leasehold.v1.LedgerStateRecord.ActiveMember.$Properties): leasehold.v1.LedgerStateRecord.ActiveMember;
+                 * }}
+                 */
+                ActiveMember.create = function(properties) {
+                    return new ActiveMember(properties);
+                };
+
+                /**
+                 * Encodes the specified ActiveMember message. Does not implicitly {@link leasehold.v1.LedgerStateRecord.ActiveMember.verify|verify} messages.
+                 * @function encode
+                 * @memberof leasehold.v1.LedgerStateRecord.ActiveMember
+                 * @static
+                 * @param {leasehold.v1.LedgerStateRecord.ActiveMember.$Properties} message ActiveMember message or plain object to encode
+                 * @param {$protobuf.Writer} [writer] Writer to encode to
+                 * @returns {$protobuf.Writer} Writer
+                 */
+                ActiveMember.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== "")
+                        writer.uint32(/* id 1, wireType 2 =*/10).string(message.group);
+                    if (message.node != null && $Object.hasOwnProperty.call(message, "node") && message.node !== "")
+                        writer.uint32(/* id 2, wireType 2 =*/18).string(message.node);
+                    if (message.incarnation != null && $Object.hasOwnProperty.call(message, "incarnation") && (typeof message.incarnation === "object" ? message.incarnation.low || message.incarnation.high : message.incarnation !== 0))
+                        writer.uint32(/* id 3, wireType 0 =*/24).uint64(message.incarnation);
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                /**
+                 * Decodes an ActiveMember message from the specified reader or buffer.
+                 * @function decode
+                 * @memberof leasehold.v1.LedgerStateRecord.ActiveMember
+                 * @static
+                 * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+                 * @param {number} [length] Message length if known beforehand
+                 * @returns {leasehold.v1.LedgerStateRecord.ActiveMember & leasehold.v1.LedgerStateRecord.ActiveMember.$Shape} ActiveMember
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                ActiveMember.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message, value;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.leasehold.v1.LedgerStateRecord.ActiveMember();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        let wireType = tag & 7;
+                        switch (tag >>>= 3) {
+                        case 1: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.group = value;
+                                else
+                                    delete message.group;
+                                continue;
+                            }
+                        case 2: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.node = value;
+                                else
+                                    delete message.node;
+                                continue;
+                            }
+                        case 3: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                    message.incarnation = value;
+                                else
+                                    delete message.incarnation;
+                                continue;
+                            }
+                        }
+                        reader.skipType(wireType, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                /**
+                 * Creates an ActiveMember message from a plain object. Also converts values to their respective internal types.
+                 * @function fromObject
+                 * @memberof leasehold.v1.LedgerStateRecord.ActiveMember
+                 * @static
+                 * @param {Object.<string,*>} object Plain object
+                 * @returns {leasehold.v1.LedgerStateRecord.ActiveMember} ActiveMember
+                 */
+                ActiveMember.fromObject = function (object, _depth) {
+                    if (object instanceof $root.leasehold.v1.LedgerStateRecord.ActiveMember)
+                        return object;
+                    if (!$util.isObject(object))
+                        throw $TypeError(".leasehold.v1.LedgerStateRecord.ActiveMember: object expected");
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let message = new $root.leasehold.v1.LedgerStateRecord.ActiveMember();
+                    if (object.group != null)
+                        if (typeof object.group !== "string" || object.group.length)
+                            message.group = $String(object.group);
+                    if (object.node != null)
+                        if (typeof object.node !== "string" || object.node.length)
+                            message.node = $String(object.node);
+                    if (object.incarnation != null)
+                        if (typeof object.incarnation === "object" ? object.incarnation.low || object.incarnation.high : $Number(object.incarnation) !== 0)
+                            if ($util.Long)
+                                message.incarnation = $util.Long.fromValue(object.incarnation, true);
+                            else if (typeof object.incarnation === "string")
+                                message.incarnation = $parseInt(object.incarnation, 10);
+                            else if (typeof object.incarnation === "number")
+                                message.incarnation = object.incarnation;
+                            else if (typeof object.incarnation === "object")
+                                message.incarnation = new $util.LongBits(object.incarnation.low >>> 0, object.incarnation.high >>> 0).toNumber(true);
+                    return message;
+                };
+
+                /**
+                 * Creates a plain object from an ActiveMember message. Also converts values to other types if specified.
+                 * @function toObject
+                 * @memberof leasehold.v1.LedgerStateRecord.ActiveMember
+                 * @static
+                 * @param {leasehold.v1.LedgerStateRecord.ActiveMember} message ActiveMember
+                 * @param {$protobuf.IConversionOptions} [options] Conversion options
+                 * @returns {Object.<string,*>} Plain object
+                 */
+                ActiveMember.toObject = function (message, options, _depth) {
+                    if (!options)
+                        options = {};
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let object = {};
+                    if (options.defaults) {
+                        object.group = "";
+                        object.node = "";
+                        if ($util.Long) {
+                            let long = new $util.Long(0, 0, true);
+                            object.incarnation = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                        } else
+                            object.incarnation = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                    }
+                    if (message.group != null && $Object.hasOwnProperty.call(message, "group"))
+                        object.group = message.group;
+                    if (message.node != null && $Object.hasOwnProperty.call(message, "node"))
+                        object.node = message.node;
+                    if (message.incarnation != null && $Object.hasOwnProperty.call(message, "incarnation"))
+                        if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                            object.incarnation = typeof message.incarnation === "number" ? $BigInt(message.incarnation) : $util.Long.fromBits(message.incarnation.low >>> 0, message.incarnation.high >>> 0, true).toBigInt();
+                        else if (typeof message.incarnation === "number")
+                            object.incarnation = options.longs === $String ? $String(message.incarnation) : message.incarnation;
+                        else
+                            object.incarnation = options.longs === $String ? $util.Long.prototype.toString.call(message.incarnation) : options.longs === $Number ? new $util.LongBits(message.incarnation.low >>> 0, message.incarnation.high >>> 0).toNumber(true) : message.incarnation;
+                    return object;
+                };
+
+                /**
+                 * Converts this ActiveMember to JSON.
+                 * @function toJSON
+                 * @memberof leasehold.v1.LedgerStateRecord.ActiveMember
+                 * @instance
+                 * @returns {Object.<string,*>} JSON object
+                 */
+                ActiveMember.prototype.toJSON = function() {
+                    return ActiveMember.toObject(this, $protobuf.util.toJSONOptions);
+                };
+
+                return ActiveMember;
+            })();
 
             LedgerStateRecord.Revision = (function() {
 

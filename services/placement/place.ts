@@ -8,10 +8,11 @@ import {
   currentSession,
   groupSpecOf,
   interfaceFault,
-  isRestarting,
+  isHandingOver,
   isWitness,
   leaseOf,
   maintainedBy,
+  RESTART_TURN,
   unreadiness,
 } from "../../consensus/ledger/query.ts";
 import {
@@ -209,13 +210,8 @@ function candidatesFor(ledger: Ledger, spec: GroupSpec, lease: Lease, context: P
 
 /** The prefix of the request ids of failback moves. */
 export const FAILBACK = "failback-";
-/** The prefix for the moves that make way for a restart, and the application lease of the node that restarts (H4). */
+/** The prefix for the moves that make way for a restart (H3). */
 export const DETOUR = "for-restart-";
-export const RESTART_TURN = "leasehold/restart";
-
-/** Below level 4 the Restart of a failed restart stays in the ledger, and only the turn ends. */
-export const isHandingOver = (ledger: Ledger, node: NodeId): boolean =>
-  ledger.appLeases.has(RESTART_TURN) && isRestarting(ledger, node);
 
 /** Whether the group stays where a move has put it, instead of failing back. A detour ends with its restart. */
 export function isPinned({ appLeases }: Ledger, lease: Lease): boolean {

@@ -6,7 +6,13 @@
 
 import type { LogIndex, Millis, NodeId, Term } from "../../consensus/core/types.ts";
 import { mayBePromised } from "../../consensus/ledger/promises.ts";
-import { groupSpecOf, isWitness, maintainedBy, unwantedOn } from "../../consensus/ledger/query.ts";
+import {
+  groupSpecOf,
+  isHandingOver,
+  isWitness,
+  maintainedBy,
+  unwantedOn,
+} from "../../consensus/ledger/query.ts";
 import {
   type Command,
   type GroupName,
@@ -31,7 +37,7 @@ import {
 } from "./backoff.ts";
 import { claimsForShots } from "./claims.ts";
 import { awaitedFor } from "./newcomers.ts";
-import { bestSuccessor, FAILBACK, fitnessOf, heldCounts, isHandingOver, isPinned, place } from "./place.ts";
+import { bestSuccessor, FAILBACK, fitnessOf, heldCounts, isPinned, place } from "./place.ts";
 import { betterThan, rankOf } from "./preference.ts";
 import { isHeldBy } from "./replicas.ts";
 import { isWrongEverywhere } from "./verdicts.ts";

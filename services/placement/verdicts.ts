@@ -2,8 +2,15 @@
 
 import type { NodeId } from "../../consensus/core/types.ts";
 import { hasCause, isWrongIn } from "../../consensus/ledger/causes.ts";
-import { currentSession, isRestarting, isWitness } from "../../consensus/ledger/query.ts";
 import {
+  currentSession,
+  isBetweenSessions,
+  isProvenStopped,
+  isRestarting,
+  isWitness,
+} from "../../consensus/ledger/query.ts";
+import {
+  type GroupName,
   type GroupSpec,
   type Lease,
   type Ledger,
@@ -18,18 +25,29 @@ export function isWrongEverywhere({ revision }: Ledger, { state, stopped, failur
   return failures.get(stopped.session.node) === stopped.token && isWrongIn(stopped, revision);
 }
 
-/** Whether the group's last start was this session's, and found a member active. Standby overrides that. */
-function hasFoundActive({ leases, standby }: Ledger, { name }: GroupSpec, session: SessionId): boolean {
-  const stopped = leases.get(name)?.stopped;
-  if (stopped?.kind !== "released" || standby.has(session.node)) return false;
-  return sameSession(stopped.session, session) && hasCause(stopped, "found-active");
+/** Whether the group's last start found a member active on `node`, and nothing has replaced that finding. */
+function startFoundActive(ledger: Ledger, group: GroupName, node: NodeId): boolean {
+  const stopped = ledger.leases.get(group)?.stopped;
+  if (stopped?.kind !== "released" || stopped.session.node !== node) return false;
+  if (!hasCause(stopped, "found-active") || ledger.standby.has(node)) return false;
+  const record = currentSession(ledger, node);
+  if (record !== null && sameSession(record.id, stopped.session)) return true;
+  return !isProvenStopped(ledger, stopped.session) && (record === null || !hasProbed(ledger, group, record));
 }
 
-/** Whether the session keeps a group with hard proofs from the other nodes, because a member is active on its own. */
-export function holdsBack(ledger: Ledger, spec: GroupSpec, { id, ready }: SessionRecord): boolean {
-  if (spec.proofs !== "hard") return false;
-  const unfit = ready?.unfit?.find(({ group }) => group === spec.name);
-  return unfit === undefined ? hasFoundActive(ledger, spec, id) : hasCause(unfit, "found-active");
+const unfitFor = (record: SessionRecord | null, name: GroupName) =>
+  record?.ready?.unfit?.find(({ group }) => group === name);
+
+const hasProbed = ({ revision }: Ledger, group: GroupName, record: SessionRecord): boolean =>
+  record.ready?.revision === revision && !hasCause(unfitFor(record, group), "not-probed");
+
+/** Whether `node` keeps a group with hard proofs from the other nodes, because a member is active on its own. */
+export function holdsBack(ledger: Ledger, { name, proofs }: GroupSpec, node: NodeId): boolean {
+  if (proofs !== "hard") return false;
+  if (ledger.active.some((each) => each.group === name && each.node === node)) return true;
+  const unfit = unfitFor(currentSession(ledger, node), name);
+  if (unfit !== undefined && !hasCause(unfit, "not-probed")) return hasCause(unfit, "found-active");
+  return startFoundActive(ledger, name, node);
 }
 
 /** Why `node` must wait for another node's probe (X3), as a phrase after its name; or null. */
@@ -41,23 +59,26 @@ export function probeObjection(
 ): string | null {
   if (!spec.members.some(({ type }) => type === "resource")) return null;
   const lease = ledger.leases.get(spec.name);
-  const stopped = lease?.state === "vacant" ? lease.stopped : null;
+  const stopped = lease?.state === "vacant" && spec.proofs === "hard" ? lease.stopped : null;
   const isNew = lease?.stopped?.kind === "never-held";
-  // The node's earlier session may have kept the group down. A move or a takeover does not wait.
-  const wasDownBefore = ({ openedAt }: SessionRecord): boolean =>
-    spec.proofs === "hard" && stopped !== null && "index" in stopped && stopped.index < openedAt;
+  const awaitsProbeOf = (name: NodeId, record: SessionRecord | null): boolean => {
+    if (record === null) return (isNew || stopped !== null) && isBetweenSessions(ledger, name);
+    // The node's earlier session may have kept the group down. A move or a takeover does not wait.
+    const wasDownBefore = stopped !== null && "index" in stopped && stopped.index < record.openedAt;
+    // A restarting node is heard by its next session before the ledger has that one.
+    const isLive = () => alive(record.id) || isRestarting(ledger, name);
+    return (isNew || wasDownBefore) && isLive() && !hasProbed(ledger, spec.name, record);
+  };
   for (const { name } of ledger.document?.nodes ?? []) {
-    const record = name === node || isWitness(ledger, name) ? null : currentSession(ledger, name);
-    if (record === null) continue;
-    const unfit = record.ready?.unfit?.find(({ group }) => group === spec.name);
-    if (holdsBack(ledger, spec, record)) return `must wait, because a member is active on ${name}`;
-    if (
-      (isNew || wasDownBefore(record)) &&
-      // A restarting node is heard by its next session before the ledger has that one. An Expire ends the wait.
-      (alive(record.id) || isRestarting(ledger, name)) &&
-      (hasCause(unfit, "not-probed") || record.ready?.revision !== ledger.revision)
-    )
-      return `waits until ${name} has probed the resources`;
+    if (name === node || isWitness(ledger, name)) continue;
+    const record = currentSession(ledger, name);
+    if (holdsBack(ledger, spec, name))
+      return `must wait, because ${record === null ? describeLeftActive(name) : `a member is active on ${name}`}`;
+    if (awaitsProbeOf(name, record)) return `waits until ${name} has probed the resources`;
   }
   return null;
 }
+
+export const describeLeftActive = (node: NodeId): string =>
+  `a member was active on ${node} when it was last heard ` +
+  `(start its daemon; if it is off: leasehold fence confirm ${node})`;

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeId } from "../../consensus/core/types.ts";
 import { PHRASES } from "../../consensus/ledger/causes.ts";
+import { RESTART_TURN } from "../../consensus/ledger/query.ts";
 import type { ClusterDocument, GroupSpec } from "../../consensus/ledger/types.ts";
 import { hazardOf, mayBeShot, starvedWatchdogs } from "../../daemon/restart/hazards.ts";
 import {
@@ -13,7 +14,7 @@ import {
   type RestartFacts,
 } from "../../daemon/restart/plan.ts";
 import { turnOf } from "../../daemon/restart/turn.ts";
-import { DETOUR, isPinned, place, RESTART_TURN } from "../../services/placement/place.ts";
+import { DETOUR, isPinned, place } from "../../services/placement/place.ts";
 import {
   alpha,
   beta,

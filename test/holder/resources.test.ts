@@ -125,6 +125,31 @@ test("X3: a daemon that crashes during that wait goes on waiting", () => {
   assert.deepEqual([isMounted(), phaseOf(world)], [true, "running"]);
 });
 
+test("X3: that wait outlasts the daemon that has found the disk active", () => {
+  const world = serving();
+  world.commit({ type: "raise-level", to: 4, by: "" });
+  const session = world.other();
+  const wanted = groupWith("{filesystem: /dev/sdb, at: /srv/disk}");
+  world.configure(wanted);
+  const unfit = [{ group: wanted.name, reason: "no", cause: "found-active" }] as const;
+  world.commit({ type: "ready", session, revision: world.ledger.revision, guard: true, reason: "", unfit });
+  world.commit({ type: "suspect", session, reason: "" });
+  const { index: suspectIndex, term } = currentSession(world.ledger, session.node)!.suspect!;
+  world.commit({ type: "expire", session, suspectIndex, term, evidence: "" });
+  assert.deepEqual([currentSession(world.ledger, session.node), steps(world)], [null, ""]);
+  const { node, incarnation } = session;
+  world.commit({
+    type: "prove-stop",
+    node,
+    incarnation,
+    kind: "fenced",
+    by: SELF,
+    evidence: "",
+    attempts: [],
+  });
+  assert.match(steps(world), /start disk$/);
+});
+
 test("X3: at level 4 that wait follows the cause, and not the text", () => {
   const world = serving();
   world.commit({ type: "raise-level", to: 4, by: "" });

@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
+import { Readable } from "node:stream";
 import { test } from "node:test";
-import { PHRASES } from "../../consensus/ledger/causes.ts";
+import { type Cause, PHRASES } from "../../consensus/ledger/causes.ts";
+import type { SessionId } from "../../consensus/ledger/types.ts";
+import { turnOf } from "../../daemon/restart/turn.ts";
+import { decodeLedger, encodeLedger } from "../../proto/state.ts";
 import { probeObjection } from "../../services/placement/verdicts.ts";
 import {
   alpha,
@@ -91,6 +95,101 @@ test("X3: a new group waits for the probe of a node that is in its restart", () 
   assert.equal(objection(), null);
   world.done({ type: "restart", node: gamma.node, requestId: "1", by: "root" });
   assert.equal(objection(), "waits until gamma has probed the resources");
+});
+
+const HARD = one({ members, proofs: "hard", accepts: ["released", "fenced", "operator"] });
+
+function report(world: World, from: SessionId, ...causes: Cause[]): void {
+  const unfit = causes.map((cause) => ({ group: web, reason: "no", cause }));
+  world.done({
+    type: "ready",
+    session: from,
+    revision: world.ledger.revision,
+    guard: true,
+    reason: "",
+    unfit,
+  });
+}
+
+const objectionIn = ({ ledger }: World) =>
+  probeObjection(ledger, ledger.document!.groups[0]!, alpha, ({ node }) => node !== gamma);
+
+const confirmOff = (world: World, { node, incarnation }: SessionId) =>
+  world.done({
+    type: "prove-stop",
+    node,
+    incarnation,
+    kind: "operator",
+    by: alpha,
+    evidence: "",
+    attempts: [],
+  });
+
+/** gamma has reported an active member, and its daemon has ended. */
+function leftActive(): World {
+  const world = readyWorld(HARD);
+  world.done({ type: "raise-level", to: 4, by: "" });
+  report(world, session("gamma"), "found-active");
+  world.expire(session("gamma"));
+  return world;
+}
+
+test("X3: the report of an active member outlasts its daemon, until the next one has probed", () => {
+  const world = leftActive();
+  assert.match(objectionIn(world)!, /was active on gamma .* leasehold fence confirm gamma/);
+  const next = session("gamma", 2);
+  world.open(next);
+  report(world, next, "not-probed");
+  assert.equal(objectionIn(world), "must wait, because a member is active on gamma");
+  report(world, next);
+  assert.equal(objectionIn(world), null);
+});
+
+test("X3: that report is in a snapshot, and ends with its machine or the node's removal", async () => {
+  const world = leftActive();
+  const restored = await decodeLedger(Readable.from(encodeLedger(world.ledger)));
+  assert.deepEqual(restored.active, [{ group: web, node: gamma, incarnation: 1 }]);
+  world.done({ type: "standby", node: gamma, on: true, by: "root" });
+  assert.notEqual(objectionIn(world), null);
+  confirmOff(world, session("gamma"));
+  assert.equal(objectionIn(world), null);
+  const other = leftActive();
+  other.configure({ ...HARD, nodes: HARD.nodes.filter(({ name }) => name !== gamma) });
+  assert.deepEqual(other.ledger.active, []);
+});
+
+test("X3: the proof that an earlier boot has ended leaves a newer report standing", () => {
+  const world = leftActive();
+  world.open(session("gamma", 2));
+  report(world, session("gamma", 2), "found-active");
+  confirmOff(world, session("gamma"));
+  world.expire(session("gamma", 2));
+  assert.match(objectionIn(world)!, /was active on gamma/);
+});
+
+test("X3: what a start has found active outlasts the daemon too", () => {
+  const world = readyWorld(HARD);
+  world.give(session("gamma"));
+  world.done({ ...world.releaseCommand(session("gamma"), web, true), evidence: `it ${FOUND_ACTIVE}` });
+  world.expire(session("gamma"));
+  assert.match(objectionIn(world)!, /was active on gamma/);
+  confirmOff(world, session("gamma"));
+  assert.equal(objectionIn(world), null);
+});
+
+test("X3: a new group waits for a node whose session has ended in its gap, while it has the turn", () => {
+  for (const end of ["the turn lapses", "it is proven off"]) {
+    const world = readyWorld(HARD);
+    const turn = turnOf(gamma);
+    world.done({ type: "acquire", ...turn, ttl: 10_000 });
+    world.done({ type: "restart", node: gamma, requestId: "1", by: "root" });
+    world.expire(session("gamma"));
+    assert.equal(objectionIn(world), "waits until gamma has probed the resources");
+    const { name, owner, token } = world.ledger.appLeases.get(turn.name)!;
+    if (end === "it is proven off") confirmOff(world, session("gamma"));
+    else world.done({ type: "yield", name, owner, token });
+    assert.equal(objectionIn(world), null, end);
+  }
 });
 
 test("a group with wrong parameters is tried nowhere until the next revision", () => {
