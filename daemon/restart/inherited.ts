@@ -15,6 +15,7 @@ import type { Gate } from "../../network/port.ts";
 import { allInterfaceNames } from "../../network/port.ts";
 import type { HandedOver } from "../../services/types.ts";
 import type { Inheritance } from "./nextprocess.ts";
+import { recordFailures } from "./older-releases.ts";
 
 const LOOK_EVERY_MS = 20;
 
@@ -50,8 +51,10 @@ export async function keepInherited(
   inherited: Inheritance | null,
   bootId: string,
   gate: Gate,
+  runtime: string,
 ): Promise<(() => HandedOver) | null> {
   if (inherited?.bootId !== bootId) return null;
+  recordFailures(inherited.holding, runtime);
   const present = (): string[] => addressesOn(readLinks()).map(({ ip }) => ip);
   const kept = await keepGate(inherited.holding, { gate, present, now: bootNow });
   kept.look();

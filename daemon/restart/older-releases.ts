@@ -24,6 +24,7 @@ import type { Identity } from "../../identity/identity.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
 import { ResourceRecords } from "../../services/agents/resources/records.ts";
 import { DETOUR, FAILBACK } from "../../services/placement/place.ts";
+import type { HandedOver } from "../../services/types.ts";
 import { list } from "../operations/names.ts";
 import { unreachedPeers } from "./connections.ts";
 import { type Away, type Move, moveAll, returnsOf } from "./detour.ts";
@@ -209,6 +210,18 @@ function hasOperation(
   const isStarting = (part: (typeof parts)[number]): boolean =>
     /^(re)?starting$/.test(part.state) && !["address", "command"].includes(part.type) && !isDown(part);
   return state === "stopping" || parts.some(isStarting);
+}
+
+/** That release keeps a failed monitor only in memory, and a crash of this process must not forget it (X1). */
+export function recordFailures({ groups }: HandedOver, runtime: string): void {
+  const down = groups.flatMap(({ spec, members }) =>
+    members.flatMap(({ name, up }) => (up ? [] : `${spec.name}.${name}`)),
+  );
+  if (down.length === 0) return;
+  const records = new ResourceRecords(runtime);
+  for (const record of records.all())
+    if (down.includes(record.spec.name) && record.phase === "up" && record.failure === undefined)
+      records.put({ ...record, failure: "it had failed before the restart" });
 }
 
 const SAMPLES = 5;

@@ -111,7 +111,7 @@ export async function assemble(prepared: Prepared, takeover: Takeover | null): P
   for (const problem of setAside(macTakeover)) log.warn(problem);
   const dedicated = macTakeover.filter((each) => each.dedicated).map(({ card }) => card);
   const gate = createGate({ node: self, cards: [...interfaceNames(file), ...dedicated], guard: file.guard });
-  const takeHandover = await keepInherited(inherited, bootId, gate);
+  const takeHandover = await keepInherited(inherited, bootId, gate, file.runtime);
   const storage = takeover?.ahead?.storage ?? (await openStorage(first));
   const deps = {
     ...first,

@@ -1,9 +1,16 @@
 /** G4: the gate that was handed over open, while the next incarnation still reads its store. */
 import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { test } from "node:test";
 import { keepGate } from "../../daemon/restart/inherited.ts";
+import { recordFailures } from "../../daemon/restart/older-releases.ts";
+import { ResourceRecords } from "../../services/agents/resources/records.ts";
+import { resourceSpecOf } from "../../services/resources.ts";
 import { serving } from "../holder/serving.ts";
 import { TTL, type World } from "../holder/world.ts";
+import { groupWith } from "../services/resources/documents.ts";
 
 /** What a node that serves hands over, and the machine as its next incarnation finds it. */
 async function handedOver(change: (world: World) => void = () => {}) {
@@ -59,4 +66,22 @@ test("tables that had to be made anew are shut, and stay so until the next sessi
   read(0.1 * TTL);
   assert.deepEqual(world.machine.heard(world.now), []);
   assert.equal(kept.state().gateDies, null);
+});
+
+test("X1: a failure that 0.5.0 hands over is recorded, for the process after a crash", async (t) => {
+  const runtime = mkdtempSync(join(tmpdir(), "leasehold-inherited-"));
+  t.after(() => rmSync(runtime, { recursive: true }));
+  const spec = groupWith("{ocf: my:failed}, {ocf: my:working}");
+  const records = new ResourceRecords(runtime);
+  for (const member of spec.members)
+    if (member.type === "resource")
+      records.put({ spec: resourceSpecOf(spec, member, 0), marks: {}, phase: "up" });
+  const handed = (await handedOver()).world.handed!;
+  const members = spec.members.map(({ name }) => ({ name, up: name !== "failed", exits: [], check: null }));
+  recordFailures({ ...handed, groups: [{ ...handed.groups[0]!, spec, members }] }, runtime);
+  const failed = new ResourceRecords(runtime).all().filter(({ failure }) => failure !== undefined);
+  assert.deepEqual(
+    failed.map((record) => record.spec.name),
+    ["web.failed"],
+  );
 });
