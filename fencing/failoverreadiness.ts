@@ -297,8 +297,10 @@ function withoutProof(
   const whole = (level: number): boolean =>
     able.every((device) => device.level !== level || isFresh(device, now));
   if ([...levels].some(whole)) return null;
-  const silent = able.filter((device) => !isFresh(device, now)).map(({ name }) => name);
-  const names = listed([...new Set(silent)], "and");
+  const silent = able.filter((device) => !isFresh(device, now));
+  const names = listed([...new Set(silent.map(({ name }) => name))], "and");
+  if (silent.every(({ answeredAt, trouble }) => answeredAt === null && trouble === undefined))
+    return { dead, of: `${of} unless ${names} can switch it off`, why: "the first query has not ended yet" };
   const why =
     `${names} ${silent.length === 1 ? "does" : "do"} not answer, ` +
     `so no device could show ${dead} to be off`;

@@ -224,8 +224,13 @@ const TABLE: readonly [string, ReadinessFacts, string][] = [
       "beta): no fence device switches beta off",
   ],
   [
-    "two, a device that never answered",
+    "two, a device that has not been asked yet",
     { ...TWO, devices: [switches(alpha), switches(beta, null)] },
+    "If beta fails, alpha takes nothing over unless pdu can switch it off: the first query has not ended yet",
+  ],
+  [
+    "two, a device that never answered",
+    { ...TWO, devices: [switches(alpha), { ...switches(beta, null), trouble: "no route" }] },
     "If beta fails, alpha takes nothing over: pdu does not answer, so no device could show beta to be off",
   ],
   [
@@ -243,7 +248,14 @@ const TABLE: readonly [string, ReadinessFacts, string][] = [
   ],
   [
     "two, half of a level answers",
-    { ...TWO, devices: [switches(alpha), switches(beta), { ...switches(beta, null), name: "ups" }] },
+    {
+      ...TWO,
+      devices: [
+        switches(alpha),
+        switches(beta),
+        { ...switches(beta, null), name: "ups", trouble: "no route" },
+      ],
+    },
     "If beta fails, alpha takes nothing over: ups does not answer, so no device could show beta to be off",
   ],
   [
