@@ -23,7 +23,7 @@ export const copyLedger = (ledger: Ledger, history: Decision[] = [...ledger.hist
   stores: new Map(ledger.stores),
   stops: [...ledger.stops],
   watchdogs: new Map(ledger.watchdogs),
-  active: ledger.active,
+  active: [...ledger.active],
   applied: ledger.applied,
   appliedTerm: ledger.appliedTerm,
   history,
