@@ -83,7 +83,7 @@ export class NodeView implements ClusterView {
     const { loop, proposer, parts } = options;
     this.proposer = proposer;
     this.keys = new KeyRegister(proposer, stored);
-    this.power = new FenceRequests(parts);
+    this.power = new FenceRequests(parts, proposer);
     const { ask } = options;
     this.holders =
       ask === undefined

@@ -6,38 +6,43 @@ import { nodeSpecOf } from "../../consensus/ledger/query.ts";
 import type { Outlet } from "../../consensus/ledger/types.ts";
 import { newestOf } from "../../consensus/sessions/liveness.ts";
 import { messageOf } from "../../errors.ts";
+import type { Proposer } from "../operations/proposal.ts";
 import type { NodeParts } from "../parts.ts";
 import { readJournal } from "./journal.ts";
 import { INSPECT, inspectHere, isHeard, namesOf } from "./outlets.ts";
 import { testByReading, testBySwitching } from "./outlettest.ts";
-import { awaitTakeover, KEEP_OFF, type Switching, switchOff, switchOn } from "./switching.ts";
+import { awaitTakeover, endHoldBack, KEEP_OFF, type Switching, switchOff, switchOn } from "./switching.ts";
 
 const JOURNAL = "fence-journal";
 
 /** Each resolves with the last line for the operator. */
-const ACTIONS: Record<FenceRequest["action"], (switching: Switching) => Promise<string>> = {
-  async off(switching) {
-    await switchOff(switching);
-    await awaitTakeover(switching);
-    return `${switching.node} is off, and stays off until: leasehold fence ${switching.node} --on`;
-  },
-  async on(switching) {
-    await switchOn(switching);
-    return `${switching.node} has power`;
-  },
-  async reboot(switching) {
-    await ACTIONS.off(switching);
-    await switchOn(switching);
-    return `${switching.node} was read as off, and has power again`;
-  },
-  test: testByReading,
-  "test-really": testBySwitching,
-};
+const ACTIONS: Record<FenceRequest["action"], (switching: Switching, proposer: Proposer) => Promise<string>> =
+  {
+    async off(switching, proposer) {
+      const proof = await switchOff(switching);
+      await awaitTakeover(switching);
+      await endHoldBack(switching, proposer, proof);
+      return `${switching.node} is off, and stays off until: leasehold fence ${switching.node} --on`;
+    },
+    async on(switching) {
+      await switchOn(switching);
+      return `${switching.node} has power`;
+    },
+    async reboot(switching, proposer) {
+      await ACTIONS.off(switching, proposer);
+      await switchOn(switching);
+      return `${switching.node} was read as off, and has power again`;
+    },
+    test: testByReading,
+    "test-really": testBySwitching,
+  };
 
 export class FenceRequests {
   readonly #parts: NodeParts;
+  readonly #proposer: Proposer;
 
-  constructor(parts: NodeParts) {
+  constructor(parts: NodeParts, proposer: Proposer) {
+    this.#proposer = proposer;
     this.#parts = parts;
     const { calls, fencing, replica, self } = parts;
     calls?.serve(INSPECT, (_from, outlet) => inspectHere(parts, outlet as Outlet));
@@ -77,7 +82,8 @@ export class FenceRequests {
     if (node === parts.self && action !== "test")
       throw new Error(`${node} cannot switch itself and read the result; run this on another node`);
     const cause = { by, reason: action === "test-really" ? reason || "fence test --really" : reason };
-    const run = (): Promise<string> => ACTIONS[action]({ parts, node, levels, cause, report });
+    const run = (): Promise<string> =>
+      ACTIONS[action]({ parts, node, levels, cause, report }, this.#proposer);
     if (action === "test" || action === "on") return run();
     const { requested } = parts.fencing;
     if (requested.has(node))

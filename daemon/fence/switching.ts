@@ -1,10 +1,14 @@
 /**
- * Switches a node at an operator's request. That records no proof: the cluster loses the node as it would in a
- * power cut, and obtains its proof by the usual rules.
+ * Switches a node at an operator's request. The cluster loses the node as it would in a power cut, and obtains
+ * the proof for its leases by the usual rules.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
-import type { Outlet } from "../../consensus/ledger/types.ts";
+import { currentSession } from "../../consensus/ledger/query.ts";
+import type { Command, Outlet } from "../../consensus/ledger/types.ts";
+import { NEVER_SEEN } from "../../fencing/types.ts";
+import { holdsBack } from "../../services/placement/verdicts.ts";
+import { type Proposer, propose } from "../operations/proposal.ts";
 import type { NodeParts } from "../parts.ts";
 import { describeAttempts } from "./journal.ts";
 import { describeOutlet, inspectHere, isHeard, keepsRunning, namesOf } from "./outlets.ts";
@@ -57,9 +61,20 @@ async function offInTurn(switching: Switching, outlets: readonly Outlet[]): Retu
   }
 }
 
-/** Tries the levels in order, until one reads as off and the node has fallen silent. */
-export async function switchOff(switching: Switching, levels = switching.levels): Promise<void> {
+/**
+ * Tries the levels in order, until one reads as off and the node has fallen silent. Resolves with the proof that
+ * this amounts to. It is about an incarnation from before the order (F3).
+ */
+export async function switchOff(switching: Switching, levels = switching.levels): Promise<Command> {
   const { parts, node, report } = switching;
+  const { ledger } = parts.replica;
+  const known = currentSession(ledger, node)?.id ?? ledger.ended.get(node);
+  const stop = {
+    type: "prove-stop",
+    node,
+    incarnation: known?.incarnation ?? NEVER_SEEN,
+    by: parts.self,
+  } as const;
   await keepOff(switching, true);
   for (const outlets of levels) {
     const where = outlets.map(describeOutlet).join(" and ");
@@ -70,7 +85,11 @@ export async function switchOff(switching: Switching, levels = switching.levels)
       report("wanted", trouble === "" ? result : `${result} (${trouble})`);
       continue;
     }
-    if (!(await keepsRunning(parts, node))) return report("stopped", `${result}, and ${node} is silent`);
+    if (!(await keepsRunning(parts, node))) {
+      report("stopped", `${result}, and ${node} is silent`);
+      const evidence = `${where}: ${node} was read as off after an operator's order`;
+      return { ...stop, kind: "fenced", evidence, attempts };
+    }
     await switchOn({ ...switching, levels: [outlets] }).catch(({ message }: Error) =>
       report("wanted", message),
     );
@@ -93,6 +112,21 @@ export async function awaitTakeover({ parts, node, report }: Switching): Promise
   const ms = TAKEOVER_MS + 4 * (shot + 2 * timing.ttl);
   if (!(await within(parts, ms, () => !isAwaited(parts, node))))
     report("wanted", `the cluster has not taken over from ${node} yet; \`leasehold status\` says why`);
+}
+
+/** Nothing else obtains a proof about a node that has left a member active without a lease (X3). */
+export async function endHoldBack(
+  { parts, node, report }: Switching,
+  proposer: Proposer,
+  proof: Command,
+): Promise<void> {
+  const { ledger } = parts.replica;
+  const heldBack = () => ledger.document?.groups.find((spec) => holdsBack(ledger, spec, node));
+  if (heldBack() === undefined) return;
+  await new Promise((resolve) => propose(proposer, [proof], resolve));
+  const left = heldBack();
+  if (left !== undefined)
+    report("wanted", `${left.name} still waits for ${node}; \`leasehold status\` says why`);
 }
 
 /** Switches all levels on, since the cluster's own shot may have used another one. */

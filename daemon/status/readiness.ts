@@ -19,6 +19,7 @@ import { pingFindings } from "../../fencing/pingrounds.ts";
 import { mustDieOnSilence, proofWarnings } from "../../fencing/proofstatus.ts";
 import { describeFailure } from "../../services/placement/failures.ts";
 import { fitnessOf } from "../../services/placement/place.ts";
+import { leftActiveWarnings } from "../../services/placement/verdicts.ts";
 import { tooOldWarnings } from "../operations/upgrade.ts";
 import type { NodeParts } from "../parts.ts";
 import { diskOf, diskWarnings } from "./disk.ts";
@@ -76,6 +77,7 @@ function unguardedNodes({ replica: { ledger } }: NodeParts): string[] {
 export const fencingTroubles = ({ replica, selfFence, wallClock }: NodeParts): string[] => [
   ...(selfFence?.troubles() ?? []),
   ...proofWarnings(replica.ledger, wallClock()),
+  ...leftActiveWarnings(replica.ledger),
   ...replica.shotWarnings,
 ];
 

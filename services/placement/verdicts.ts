@@ -82,3 +82,15 @@ export function probeObjection(
 export const describeLeftActive = (node: NodeId): string =>
   `a member was active on ${node} when it was last heard ` +
   `(start its daemon; if it is off: leasehold fence confirm ${node})`;
+
+/** A node without a session shows no reason of its own in the status. */
+export function leftActiveWarnings(ledger: Ledger): string[] {
+  const { nodes = [], groups = [] } = ledger.document ?? {};
+  return nodes
+    .filter(({ name }) => currentSession(ledger, name) === null)
+    .flatMap(({ name: node }) =>
+      groups
+        .filter((spec) => holdsBack(ledger, spec, node))
+        .map(({ name }) => `no node may start ${name}: ${describeLeftActive(node)}`),
+    );
+}

@@ -1,0 +1,34 @@
+/** A member that is active without a lease, on a node whose daemon ends (X3). */
+import assert from "node:assert/strict";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { Cluster } from "../lab/cluster.ts";
+import { revise } from "../lab/macmoves.ts";
+import { until } from "../lab/shell.ts";
+import { installAgents } from "../services/resources/agents.ts";
+
+test("X3: it keeps its group from the others after a crash, until an operator switches the machine off", async (t) => {
+  const root = mkdtempSync(join(tmpdir(), "lhre-"));
+  installAgents(root);
+  const cluster = await Cluster.raise({ profile: "default", patient: true, device: "lab" });
+  t.after(() => cluster.close().then(() => rmSync(root, { recursive: true })));
+  const order = (...argv: string[]) => cluster.order("alpha", argv);
+  const shows = (text: RegExp) =>
+    until(`${text}`, 45_000, 200, async () => text.test(await order("status")) || null).catch(
+      async (error: Error) => assert.fail(`${error.message}\n${await order("status")}`),
+    );
+  for (const node of cluster.names) mkdirSync(join(root, node, "disk"), { recursive: true });
+  writeFileSync(join(root, "gamma/disk/there"), "");
+  const member = `{ocf: test:thing, name: disk, params: {at: ${root}/NODE/disk}}`;
+  await revise(cluster, (text) => text.replace(/^groups:\n/m, `$&  - {name: app, members: [${member}]}\n`));
+  await shows(/app.disk is active without Leasehold/);
+
+  await cluster.kill("gamma");
+  await shows(/a member was active on gamma when it was last heard/);
+  assert.deepEqual(cluster.rack.throws, [], "the cluster leaves the machine to its operator");
+
+  await order("fence", "gamma", "--off", "--reason", "test");
+  await shows(/^\s*app +(alpha|beta) +running/m);
+});
