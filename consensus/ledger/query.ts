@@ -191,9 +191,12 @@ export function isRestarting(ledger: Ledger, node: NodeId): boolean {
 /** The application lease of the node that restarts (H4). */
 export const RESTART_TURN = "leasehold/restart";
 
+/** Both processes of a node are the same owner. The API takes no short one. */
+export const turnOwner = (node: NodeId): string => `the restart of the node ${node}`;
+
 /** Unlike the Restart, which stays if the node dies in its gap or the restart fails below level 4, the turn ends. */
 export const isHandingOver = (ledger: Ledger, node: NodeId): boolean =>
-  ledger.appLeases.has(RESTART_TURN) && isRestarting(ledger, node);
+  ledger.appLeases.get(RESTART_TURN)?.owner === turnOwner(node) && isRestarting(ledger, node);
 
 /** Whether the ledger remembers a proof that this session's machine has stopped. */
 export const isProvenStopped = ({ stops }: Ledger, { node, incarnation }: SessionId): boolean =>

@@ -4,17 +4,16 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
-import { RESTART_TURN } from "../../consensus/ledger/query.ts";
+import { RESTART_TURN, turnOwner } from "../../consensus/ledger/query.ts";
 import type { AppLease, Command } from "../../consensus/ledger/types.ts";
 import { RETURN_GRACE_MS } from "../../fencing/policy.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
 import type { KeepAlive } from "../operations/appleases.ts";
 import { type Proposer, propose, refusalIn, type Verdict } from "../operations/proposal.ts";
 
-/** Both processes of a node are the same owner. The API takes no short one. */
 export const turnOf = (node: NodeId) => ({
   name: RESTART_TURN,
-  owner: `the restart of the node ${node}`,
+  owner: turnOwner(node),
   note: `${node} restarts`,
 });
 

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeId } from "../../consensus/core/types.ts";
 import { PHRASES } from "../../consensus/ledger/causes.ts";
-import { RESTART_TURN } from "../../consensus/ledger/query.ts";
+import { RESTART_TURN, turnOwner } from "../../consensus/ledger/query.ts";
 import type { ClusterDocument, GroupSpec } from "../../consensus/ledger/types.ts";
 import { hazardOf, mayBeShot, starvedWatchdogs } from "../../daemon/restart/hazards.ts";
 import {
@@ -183,7 +183,7 @@ test("H3: a group that was moved for a restart fails back once that restart is o
     { type: "grant", group: web, session: to!, fromToken, reason },
   );
   assert.equal(isPinned(world.ledger, world.lease()), false);
-  world.done({ type: "acquire", name: RESTART_TURN, owner: "alpha", ttl: 1000, note: "" });
+  world.done({ type: "acquire", name: RESTART_TURN, owner: turnOwner(alpha), ttl: 1000, note: "" });
   assert.equal(isPinned(world.ledger, world.lease()), true);
 });
 

@@ -189,6 +189,8 @@ test("X3: a new group waits for a node whose session has ended in its gap, while
     if (end === "it is proven off") confirmOff(world, session("gamma"));
     else world.done({ type: "yield", name, owner, token });
     assert.equal(objectionIn(world), null, end);
+    world.entry({ type: "acquire", ...turnOf(beta), ttl: 10_000 });
+    assert.equal(objectionIn(world), null, "the turn of another node");
   }
 });
 
