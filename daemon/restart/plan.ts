@@ -4,7 +4,13 @@
  */
 import type { Configuration, Millis, NodeId } from "../../consensus/core/types.ts";
 import { servesOn } from "../../consensus/jeopardy.ts";
-import { currentSession, maintainedBy, nodeSpecOf, RESTART_TURN } from "../../consensus/ledger/query.ts";
+import {
+  currentSession,
+  groupSpecOf,
+  maintainedBy,
+  nodeSpecOf,
+  RESTART_TURN,
+} from "../../consensus/ledger/query.ts";
 import { continuesStore } from "../../consensus/ledger/stores.ts";
 import type {
   AppLease,
@@ -16,6 +22,7 @@ import type {
 } from "../../consensus/ledger/types.ts";
 import { byMajority } from "../../consensus/sessions/arithmetic.ts";
 import { bestSuccessor, fitnessOf, heldCounts, type PlaceContext } from "../../services/placement/place.ts";
+import { holdsBack } from "../../services/placement/verdicts.ts";
 import { list } from "../operations/names.ts";
 import type { Connections } from "./connections.ts";
 
@@ -255,6 +262,12 @@ export function describeCost(
   }
   const maintained = names.filter((group) => maintainedBy(ledger, group) !== null);
   if (maintained.length > 0) sentences.push(`${list(maintained)} then stays down until its maintenance ends`);
+  for (const { name } of ledger.document?.nodes ?? []) {
+    const kept = names.filter(
+      (group) => name !== self && holdsBack(ledger, groupSpecOf(ledger, group)!, name),
+    );
+    if (kept.length > 0) sentences.push(`${list(kept)} then stays down while a member is active on ${name}`);
+  }
   if (dependent.length > 0)
     sentences.push(
       `the other nodes have no majority without ${self}, so ${list(dependent)} may be interrupted`,
