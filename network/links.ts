@@ -21,13 +21,12 @@ export interface LinkState {
 export function readLinks(): LinkState[] {
   const socket = openRoute();
   try {
-    const addresses = listAddresses(socket, null);
-    return listLinks(socket).map((link) => ({
-      ...link,
-      addresses: addresses
-        .filter(({ index }) => index === link.index)
-        .map(({ ip, prefix }) => ({ ip, prefix })),
-    }));
+    const byLink = new Map<number, Cidr[]>();
+    for (const { index, ip, prefix } of listAddresses(socket, null)) {
+      if (!byLink.has(index)) byLink.set(index, []);
+      byLink.get(index)?.push({ ip, prefix });
+    }
+    return listLinks(socket).map((link) => ({ ...link, addresses: byLink.get(link.index) ?? [] }));
   } finally {
     socket.close();
   }

@@ -18,7 +18,7 @@ import { going, heldOn, undone } from "../operations/requests.ts";
 import type { RestartRequest, RestartStep } from "../operations/restart.ts";
 import type { Connections } from "./connections.ts";
 import { type Away, moveAll, moveBy } from "./detour.ts";
-import { expectedGap, expectedWithoutApi, sizeOf } from "./estimate.ts";
+import { expectedGap, expectedWithoutApi, foreignShare, sizeOf } from "./estimate.ts";
 import { awaitCompletion, awaitOperations, changed, watchForLapse, yieldLeadership } from "./handover.ts";
 import { hazardOf } from "./hazards.ts";
 import type { ReadyProcess } from "./nextprocess.ts";
@@ -201,7 +201,7 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
 /** `commit` is null if the cluster commits nothing. */
 function measure(
   { replica, holder, loop, log }: DepartureDeps,
-  { loading, rehearsal }: ReadyProcess,
+  { loading, rehearsal, listing }: ReadyProcess,
   commit: Millis | null,
   {
     stayed,
@@ -217,6 +217,7 @@ function measure(
   const opensAhead = rehearsal !== null && !isAwaited({ ledger, self, configurations, alive });
   const leadsOthers = replica.role === "leader" && configurations.some(({ voters }) => voters.length > 1);
   const election = leadsOthers ? timing.electionMax : 0;
+  const size = sizeOf(ledger, self);
   const measures = {
     loading,
     rehearsal,
@@ -224,7 +225,8 @@ function measure(
     election,
     commit: commit ?? 0,
     sync,
-    ...sizeOf(ledger, self),
+    ...size,
+    listing: listing === undefined ? 0 : foreignShare(listing, size),
   };
   const gap = expectedGap(measures);
   log.info({ measures }, `the handover is expected to take ${Math.round(gap)} ms`);

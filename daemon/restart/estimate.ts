@@ -5,11 +5,19 @@
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import type { Ledger } from "../../consensus/ledger/types.ts";
 
+/** One reading of all interfaces and addresses of the machine. A host of containers has thousands. */
+export interface Listing {
+  readonly took: Millis;
+  readonly entries: number;
+}
+
 export interface Measures {
   /** How long the next process took to get ready. */
   readonly loading: Millis;
   /** How long its rehearsal took, which shows how fast this machine is now. Null for 0.5.0 and before. */
   readonly rehearsal: Millis | null;
+  /** What a listing takes for the entries that are not this node's own floating addresses. */
+  readonly listing?: Millis;
   /** Whether store and peer streams are opened before the gap (H1). */
   readonly opensAhead: boolean;
   /** How long the cluster has just taken to commit an entry. */
@@ -32,6 +40,8 @@ export interface Measures {
 const COMMITS = 3;
 /** The record of the start behind an append, and more if the store is closed and opened in the gap. */
 const SYNCS = { ahead: 2, inGap: 7 };
+/** For the gate, the leftovers, the watch, the interfaces' faults, the patrol and the local switch. */
+const LISTINGS = 7;
 /** The work of a handover, in rehearsals. */
 const WORK = { fixed: 2.5, store: 1.5, member: 0.0003, served: 0.0016, group: 0.011, service: 0.5 };
 /** An older release rewrites the units' drop-ins, and waits for a reload of systemd before it guards them. */
@@ -46,8 +56,15 @@ export function expectedGap(measures: Measures): Millis {
   const work = WORK.fixed + size + WORK.service * services + (opensAhead ? 0 : WORK.store + size);
   const waits = COMMITS * commit + (opensAhead ? SYNCS.ahead : SYNCS.inGap) * sync;
   const reload = rehearsal === null && (measures.units ?? 0) > 0 ? RELOAD_MS : 0;
-  return work * (rehearsal ?? REHEARSALS_PER_LOADING * loading) + waits + reload + election;
+  const listings = LISTINGS * (measures.listing ?? 0);
+  return work * (rehearsal ?? REHEARSALS_PER_LOADING * loading) + listings + waits + reload + election;
 }
+
+/** The addresses that the node serves count in `served` already, and leave with their groups. */
+export const foreignShare = (
+  { took, entries }: Listing,
+  { served, services }: Pick<Measures, "served" | "services">,
+): Millis => took * Math.max(0, 1 - (served - services) / Math.max(1, entries));
 
 /** The API closes before the streams are passed on, and opens after the adoption. */
 export const expectedWithoutApi = (gap: Millis, opensAhead: boolean): Millis => (opensAhead ? 3 : 2) * gap;

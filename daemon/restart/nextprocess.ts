@@ -18,6 +18,7 @@ import { spawnPromptly } from "../../network/kernel/priority.ts";
 import type { Finding, HandedOver } from "../../services/types.ts";
 import type { RestartRequest, RestartStep } from "../operations/restart.ts";
 import type { Away } from "./detour.ts";
+import type { Listing } from "./estimate.ts";
 import { fromText, toText, whyNotUnderstood } from "./handovertext.ts";
 import type { Settings } from "./settings.ts";
 
@@ -92,6 +93,7 @@ type FromNextProcess =
       readonly sweeps?: boolean;
       readonly listens?: boolean;
       readonly rehearsal?: Millis;
+      readonly listing?: Listing;
     }
   | { readonly type: "opened" }
   | { readonly type: "taken" }
@@ -128,6 +130,7 @@ export type NextProcess =
       readonly loading: Millis;
       /** How long its rehearsal took. Null for 0.5.0 and before. */
       readonly rehearsal: Millis | null;
+      readonly listing?: Listing | undefined;
       /** Has a next process that has rehearsed open what this one has closed. Resolves with false if it fails. */
       openAhead(part: Part): Promise<boolean>;
       /**
@@ -179,6 +182,7 @@ export async function prepareNextProcess(
     listens: readiness.listens === true,
     loading: bootNow() - startedAt,
     rehearsal: readiness.rehearsal ?? null,
+    listing: readiness.listing,
     openAhead: async (part) => {
       const outcome = await exchange(child, { type: "open-ahead", part }, "opened", READY_MS);
       if (outcome === "late") child.kill("SIGKILL");
@@ -312,6 +316,7 @@ export function reportFailedStart(reason: string): void {
 export interface Readiness {
   /** How long the rehearsal took. */
   readonly rehearsal: Millis;
+  readonly listing: Listing;
   /** Called when the previous process has closed the part, and still serves. 0.5.0 does not do that. */
   readonly openAhead: (part: Part) => Promise<unknown>;
 }
@@ -326,7 +331,7 @@ export interface Inherited {
  * Reports ready and waits for the handover. Throws LeaseholdError "refused" if the previous process could not read
  * this process's messages.
  */
-export async function awaitInheritance({ rehearsal, openAhead }: Readiness): Promise<Inherited> {
+export async function awaitInheritance({ openAhead, ...measures }: Readiness): Promise<Inherited> {
   const mark = process.env[MARK];
   delete process.env[MARK];
   delete process.env[PLANNER];
@@ -354,6 +359,6 @@ export async function awaitInheritance({ rehearsal, openAhead }: Readiness): Pro
       const { state } = message;
       resolve({ state: typeof state === "string" ? (fromText(state) as Inheritance) : state, taken });
     });
-    process.send?.({ ...READY, rehearsal } satisfies FromNextProcess);
+    process.send?.({ ...READY, ...measures } satisfies FromNextProcess);
   });
 }

@@ -28,13 +28,15 @@ import type { HandedOver } from "../../services/types.ts";
 import { list } from "../operations/names.ts";
 import { unreachedPeers } from "./connections.ts";
 import { type Away, type Move, moveAll, returnsOf } from "./detour.ts";
-import { expectedGap } from "./estimate.ts";
+import { expectedGap, foreignShare } from "./estimate.ts";
 import { describeHeldBack, outlastsGrace } from "./hazards.ts";
-import { UNPLANNED, type Unfinished } from "./nextprocess.ts";
+import { type Readiness, UNPLANNED, type Unfinished } from "./nextprocess.ts";
 import { describeForfeit, describeGap, fits, MARGIN } from "./plan.ts";
 import { timeSync } from "./preconditions.ts";
 import { differenceOf, settingsOf } from "./settings.ts";
 import { LEADER_MS, turnOf } from "./turn.ts";
+
+type OwnMeasures = Pick<Readiness, "rehearsal" | "listing">;
 
 const socketOf = ({ runtime }: Pick<NodeFile, "runtime">): string => join(runtime, "api.sock");
 
@@ -49,7 +51,7 @@ const TURN_TTL_MS: Millis = 20_000;
 export async function planForPrevious(
   file: NodeFile,
   identity: Identity,
-  rehearsal: Millis,
+  measures: OwnMeasures,
   log: Logger,
 ): Promise<Unfinished> {
   // A daemon does not load its client library otherwise.
@@ -92,7 +94,7 @@ export async function planForPrevious(
     token = taken.token;
     const askedAt = bootNow();
     await acquire(0);
-    const unfinished = await giveWay(cluster, file, { rehearsal, commit: bootNow() - askedAt }, log);
+    const unfinished = await giveWay(cluster, file, { ...measures, commit: bootNow() - askedAt }, log);
     // The first release would start a second process for the announcement.
     if (runningVersion(file.runtime) !== null) await announce(cluster, file.node);
     token = null;
@@ -108,7 +110,7 @@ export async function planForPrevious(
 async function giveWay(
   cluster: ClusterClient,
   file: NodeFile,
-  measures: { readonly rehearsal: Millis; readonly commit: Millis },
+  measures: OwnMeasures & { readonly commit: Millis },
   log: Logger,
 ): Promise<Unfinished> {
   const { status, ttl } = await statusWithTtl(cluster, file.cluster.document.timing.ttl);
@@ -118,7 +120,16 @@ async function giveWay(
   const services = held.flatMap(({ parts }) => parts).filter(({ type }) => type !== "address").length;
   const size = { members: membersOf(groups), groups: held.length, served: membersOf(held), services };
   const sync = await timeSync(file.data);
-  const expected = expectedGap({ ...measures, ...size, sync, loading: 0, election: 0, opensAhead: false });
+  const listing = foreignShare(measures.listing, size);
+  const expected = expectedGap({
+    ...measures,
+    ...size,
+    listing,
+    sync,
+    loading: 0,
+    election: 0,
+    opensAhead: false,
+  });
   const away: Away[] = [];
   const unfinished = { ...UNPLANNED, away, expected };
   const busy = held.find((group) => hasOperation(group, file.runtime));

@@ -15,10 +15,12 @@ import { readCertificateRole } from "../../consensus/transport/certificates.ts";
 import type { ReplicaEvent } from "../../consensus/types.ts";
 import type { Identity } from "../../identity/identity.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
+import { readLinks } from "../../network/links.ts";
 import { decodeEntry, decodeHeartbeat, encodeEntry, encodeHeartbeat } from "../../proto/codec.ts";
 import { createPlanner } from "../../services/placement/planner.ts";
 import { rehearseTakeover } from "../moves/rehearsal.ts";
 import { coreOptionsOf } from "../start/open.ts";
+import type { Listing } from "./estimate.ts";
 
 const TIMED_RUNS = 3;
 
@@ -32,6 +34,24 @@ export async function rehearseHandover(file: NodeFile, { tls }: Identity): Promi
   const began = bootNow();
   for (let run = 0; run < TIMED_RUNS; run++) await play().catch(() => {});
   return (bootNow() - began) / TIMED_RUNS;
+}
+
+/** The quicker of two, because the estimate multiplies it, and with it any pause of this process. */
+export function timeListing(): Listing {
+  const [first, second] = [listOnce(), listOnce()];
+  return first.took < second.took ? first : second;
+}
+
+/** A table that changes during the dump fails it, and has taken its time all the same. */
+function listOnce(): Listing {
+  const began = bootNow();
+  let entries = 0;
+  try {
+    for (const { addresses } of readLinks()) entries += 1 + addresses.length;
+  } catch {
+    entries = Number.MAX_SAFE_INTEGER;
+  }
+  return { took: bootNow() - began, entries };
 }
 
 const TICKS = 12;

@@ -10,7 +10,7 @@ import { openStreams, type Streams } from "../start/peer-streams.ts";
 import { tryGuard } from "./inherited.ts";
 import { awaitInheritance, type Inherited, previousPlans, type Readiness } from "./nextprocess.ts";
 import { planForPrevious } from "./older-releases.ts";
-import { rehearseHandover } from "./rehearsal.ts";
+import { rehearseHandover, timeListing } from "./rehearsal.ts";
 
 export interface Takeover extends Inherited {
   /** Null after 0.5.0 and before, which close both only with the handover. */
@@ -31,7 +31,8 @@ export async function takeOver(file: NodeFile, identity: Identity, log: Logger):
   const sweeper = openSweeper(file, log);
   putFirst(file, log, "second");
   const rehearsal = await rehearseHandover(file, identity);
-  const restart = previousPlans() ? null : await planForPrevious(file, identity, rehearsal, log);
+  const measures = { rehearsal, listing: timeListing() };
+  const restart = previousPlans() ? null : await planForPrevious(file, identity, measures, log);
   const note = (level: "info" | "warn", text: string): void => log[level](text);
   let storage: Storage | undefined;
   let ahead: Takeover["ahead"] = null;
@@ -43,6 +44,6 @@ export async function takeOver(file: NodeFile, identity: Identity, log: Logger):
     await streams.greeted(GREETING_MS);
     ahead = { storage, streams };
   };
-  const { state, taken } = await awaitInheritance({ rehearsal, openAhead });
+  const { state, taken } = await awaitInheritance({ ...measures, openAhead });
   return { state: { ...state, ...(guard && { guard }), ...(restart && { restart }) }, taken, ahead, sweeper };
 }

@@ -5,9 +5,11 @@ import type { NodeId } from "../../consensus/core/types.ts";
 import { PHRASES } from "../../consensus/ledger/causes.ts";
 import { RESTART_TURN, turnOwner } from "../../consensus/ledger/query.ts";
 import type { ClusterDocument, GroupSpec } from "../../consensus/ledger/types.ts";
+import { expectedGap, foreignShare } from "../../daemon/restart/estimate.ts";
 import { hazardOf, mayBeShot, starvedWatchdogs } from "../../daemon/restart/hazards.ts";
 import {
   describeCost,
+  fits,
   hasCost,
   IN_PLACE,
   planRestart,
@@ -27,6 +29,7 @@ import {
   session,
   web,
 } from "../ledger/world.ts";
+import { groupWith } from "../services/resources/documents.ts";
 
 const [FITS, TIGHT, TOO_LONG] = [70, 71, 141];
 const groups = [groupSpec("web", 100), groupSpec("db", 101)];
@@ -108,6 +111,27 @@ test("H3: a group that cannot move is stopped first only if the gap itself is to
     costOf(facts(TOO_LONG)),
     /under maintenance.*will be stopped.*stays down until its maintenance ends$/,
   );
+});
+
+test("H3: the cost says that a group stays down while a member is active on another node", () => {
+  const hard = groupSpec("web", 100, { ...groupWith("{ocf: my:disk}"), prefers: [] });
+  const { world, facts } = scene("beta");
+  world.done({ type: "raise-level", to: 4, by: "" });
+  world.configure(document({ groups: [hard, groups[1]!] }));
+  world.ready(session("beta"));
+  const unfit = [{ group: web, reason: "no", cause: "found-active" }] as const;
+  const { revision } = world.ledger;
+  world.done({ type: "ready", session: session("gamma"), revision, guard: true, reason: "", unfit });
+  assert.match(costOf(facts(TOO_LONG)), /web then stays down while a member is active on gamma$/);
+});
+
+test("H2: the addresses of containers count in the estimate, and the node's own count once", () => {
+  const size = { members: 1, groups: 1, served: 1, services: 0 };
+  const quiet = { ...size, loading: 300, rehearsal: 10, opensAhead: true, commit: 2, sync: 1, election: 0 };
+  const listing = { took: 60, entries: 10_000 };
+  assert.ok(fits(expectedGap(quiet), 1000));
+  assert.ok(!fits(expectedGap({ ...quiet, listing: foreignShare(listing, size) }), 1000));
+  assert.equal(foreignShare(listing, { served: 10_000, services: 0 }), 0);
 });
 
 test("H3: a group whose move has failed is not sent again", () => {

@@ -20,7 +20,11 @@ const part = {
 const NAMES = ["front", "streams", "listeners", "audit", "store", "gate", "thread"];
 
 /** Of a next process that has no store. */
-export const STUB_READINESS: Readiness = { rehearsal: 0, openAhead: async () => {} };
+export const STUB_READINESS: Readiness = {
+  rehearsal: 0,
+  listing: { took: 0, entries: 1 },
+  openAhead: async () => {},
+};
 
 export const stubReplica = () => ({
   self: "n1",
