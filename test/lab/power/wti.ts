@@ -17,6 +17,8 @@ export interface WtiOptions {
   switch(outlet: string, to: "on" | "off", plug: number): void | Promise<void>;
   /** Asks "Sure? (Y/N)" even after ",y". */
   readonly confirms?: boolean;
+  /** The disconnect timeout, in milliseconds. */
+  readonly idle?: number;
 }
 export interface Wti {
   readonly port: number;
@@ -40,7 +42,7 @@ export async function startWti(options: WtiOptions): Promise<Wti> {
       return void socket.destroy();
     }
     sessions.admitted += 1;
-    current = socket;
+    current = socket.setTimeout(options.idle ?? 0, () => socket.destroy());
     converse(socket, options)
       .catch(() => {})
       .finally(() => socket.end());

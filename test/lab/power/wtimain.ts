@@ -22,6 +22,8 @@ const isSpare = (plug: number): boolean => plug > front.outlets.length;
 
 await startWti({
   ...front,
+  // As the manual advises. A daemon that freezes during its own query would keep the only session.
+  idle: 4_000,
   outlets: Array.from({ length: 8 }, (_, i) => front.outlets[i] ?? "(undefined)"),
   password: readFileSync(front.passwordFile, "utf8").trim(),
   async isOn(_outlet, plug) {
