@@ -142,9 +142,17 @@ export function planRestart(facts: RestartFacts): RestartPlan {
   return { moves, stuck, stops: stuck.length > 0 && gap > usableOf(ttl), dependent, ...always };
 }
 
-const tooShortOf = ({ renewed, apiClosed }: RestartFacts): string[] =>
-  renewed
-    .filter(({ name, ttl }) => name !== RESTART_TURN && ttl < MARGIN * apiClosed)
+/** A client renews after a third of its TTL, and gives up a tenth before the end. */
+const SHARE_LEFT = 1 - 1 / 3 - 1 / 10;
+/** On a quiet machine the estimate is small beside the pauses between a client's tries. */
+const APP_TTL_MIN_MS: Millis = 2000;
+
+const appTtlNeeded = ({ apiClosed }: RestartFacts): Millis =>
+  Math.max(APP_TTL_MIN_MS, (MARGIN * apiClosed) / SHARE_LEFT);
+
+const tooShortOf = (facts: RestartFacts): string[] =>
+  facts.renewed
+    .filter(({ name, ttl }) => name !== RESTART_TURN && ttl < appTtlNeeded(facts))
     .map(({ name }) => name);
 
 /** Until level 4 has recorded the store's history, only the process after the holder's can release for it. */
@@ -291,7 +299,7 @@ export function describeCost(
   if (tooShort.length > 0)
     sentences.push(
       `an application that has no other endpoint may lose its lease on ${list(tooShort)}; ` +
-        `with a TTL of ${Math.ceil((MARGIN * facts.apiClosed) / 1000)} s the restart would not wait for it`,
+        `with a TTL of ${Math.ceil(appTtlNeeded(facts) / 1000)} s the restart would not wait for it`,
     );
   return sentences.join("; ");
 }

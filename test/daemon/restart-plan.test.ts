@@ -221,10 +221,11 @@ test("H3: an application's lease that would not outlast the closed API is a cost
   });
   assert.match(
     costOf(facts(FITS, renewed(600))),
-    /^an application .* may lose its lease on job; with a TTL of 1 s/,
+    /^an application .* may lose its lease on job; with a TTL of 2 s/,
   );
-  assert.equal(hasCost(planRestart(facts(FITS, renewed(600)))), true);
-  assert.equal(hasCost(planRestart(facts(FITS, renewed(700)))), false);
+  assert.equal(hasCost(planRestart(facts(FITS, renewed(1000)))), true);
+  assert.equal(hasCost(planRestart(facts(FITS, renewed(2000)))), false);
+  assert.match(costOf(facts(FITS, { ...renewed(2000), apiClosed: 800 })), /with a TTL of 3 s/);
 });
 
 test("H3: a restart has a cost if it ends the right of a pair's survivor to take over", () => {
