@@ -18,7 +18,7 @@ import { going, heldOn, undone } from "../operations/requests.ts";
 import type { RestartRequest, RestartStep } from "../operations/restart.ts";
 import type { Connections } from "./connections.ts";
 import { type Away, moveAll, moveBy } from "./detour.ts";
-import { expectedGap, expectedWithoutApi, foreignShare, sizeOf } from "./estimate.ts";
+import { expectedGap, expectedWithoutApi, foreignShare, type Listing, sizeOf } from "./estimate.ts";
 import { awaitCompletion, awaitOperations, changed, watchForLapse, yieldLeadership } from "./handover.ts";
 import { hazardOf } from "./hazards.ts";
 import type { ReadyProcess } from "./nextprocess.ts";
@@ -34,6 +34,7 @@ import {
   type RestartFacts,
 } from "./plan.ts";
 import { checkRoom, timeSync } from "./preconditions.ts";
+import { listingOfOlder } from "./rehearsal.ts";
 import type { Ending } from "./shutdown.ts";
 import { commitSoon, LEADER_MS, type Turn } from "./turn.ts";
 
@@ -145,6 +146,7 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
   await awaitShorterTtl(deps, say);
   const connections = await deps.tryConnections();
   const sync = await timeSync(deps.file.data);
+  const listing = next.listing ?? listingOfOlder();
   for (let commit = await takeTurn(departure); ; ) {
     await awaitOperations(holder, (groups) =>
       say(going("wanted", `waiting for the stop or start of ${list(groups)}`)),
@@ -153,7 +155,7 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
     await changed(loop, LEADER_MS, () => !away.some(({ group }) => isBetweenHolders(replica.ledger, group)));
     await yieldLeadership(loop, replica, connections.blocked);
     if (ending.signal.aborted) return toldToStop(self);
-    const { facts, opensAhead, gapAfterMoves } = measure(deps, next, commit, {
+    const { facts, opensAhead, gapAfterMoves } = measure(deps, { ...next, listing }, commit, {
       stayed,
       sync,
       ...connections,
@@ -201,7 +203,7 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
 /** `commit` is null if the cluster commits nothing. */
 function measure(
   { replica, holder, loop, log }: DepartureDeps,
-  { loading, rehearsal, listing }: ReadyProcess,
+  { loading, rehearsal, listing }: ReadyProcess & { readonly listing: Listing },
   commit: Millis | null,
   {
     stayed,
@@ -226,7 +228,7 @@ function measure(
     commit: commit ?? 0,
     sync,
     ...size,
-    listing: listing === undefined ? 0 : foreignShare(listing, size),
+    listing: foreignShare(listing, size),
   };
   const gap = expectedGap(measures);
   log.info({ measures }, `the handover is expected to take ${Math.round(gap)} ms`);

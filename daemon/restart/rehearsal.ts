@@ -42,6 +42,12 @@ export function timeListing(): Listing {
   return first.took < second.took ? first : second;
 }
 
+/** For a next process of 0.5.0, which takes none and lists more slowly. Only once, since it holds up heartbeats. */
+export function listingOfOlder(): Listing {
+  const { took, entries } = listOnce();
+  return { took: 2 * took, entries };
+}
+
 /** A table that changes during the dump fails it, and has taken its time all the same. */
 function listOnce(): Listing {
   const began = bootNow();
