@@ -270,10 +270,11 @@ export function describeCost(
   }
   const maintained = names.filter((group) => maintainedBy(ledger, group) !== null);
   if (maintained.length > 0) sentences.push(`${list(maintained)} then stays down until its maintenance ends`);
+  const specs = names.flatMap((group) => groupSpecOf(ledger, group) ?? []);
   for (const { name } of ledger.document?.nodes ?? []) {
-    const kept = names.filter(
-      (group) => name !== self && holdsBack(ledger, groupSpecOf(ledger, group)!, name),
-    );
+    const kept = specs
+      .filter((spec) => name !== self && holdsBack(ledger, spec, name))
+      .map((spec) => spec.name);
     if (kept.length > 0) sentences.push(`${list(kept)} then stays down while a member is active on ${name}`);
   }
   if (dependent.length > 0)
