@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { copyFileSync, readlinkSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import type { Measures } from "../../daemon/restart/estimate.ts";
 import { Cluster } from "../lab/cluster.ts";
 import { program } from "../lab/documents.ts";
 import { reloadAndRead } from "../lab/reloads.ts";
@@ -108,4 +109,22 @@ test("a reload starts the Node.js that is installed now, also from another folde
   });
   await reloadAndRead(cluster, "gamma");
   assert.equal(readlinkSync(`/proc/${cluster.pid("gamma")}/exe`), node);
+});
+
+test("H2: the machine's other interfaces count in the estimate of a reload, and of the way back", async (t) => {
+  const released = await releasedBuild(RELEASES.at(-1));
+  const cluster = await Cluster.raise({ profile: "default", patient: true, installed: released });
+  t.after(() => cluster.close());
+  const input = Array.from({ length: 100 }, (_, i) => `link add v${i} type veth peer name w${i}\n`).join("");
+  await run(inside(cluster.lab.node("alpha").namespace, ["ip", "-batch", "-"]), { input });
+  const countedAfter = async (build: string): Promise<number | undefined> => {
+    await cluster.settled(SETTLED_MS);
+    const since = Date.now();
+    await cluster.install("alpha", build);
+    await cluster.reload("alpha");
+    const lines = cluster.log("alpha", since) as readonly { msg: string; measures?: Measures }[];
+    return lines.findLast(({ measures }) => measures !== undefined)?.measures?.listing;
+  };
+  await countedAfter(CHECKOUT);
+  for (const build of [CHECKOUT, released]) assert.ok((await countedAfter(build))! > 0, build);
 });
