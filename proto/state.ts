@@ -3,7 +3,9 @@
  * that a large ledger does not block the event loop. Equal ledgers give equal bytes.
  */
 import { logIndex, term } from "../consensus/core/types.ts";
+import { recallActive } from "../consensus/ledger/activemembers.ts";
 import { createLedger } from "../consensus/ledger/apply.ts";
+import { CAUSES_FROM } from "../consensus/ledger/causes.ts";
 import { FIRST_LEVEL } from "../consensus/ledger/levels.ts";
 import type { ClusterDocument, Ledger, Revision } from "../consensus/ledger/types.ts";
 import { LeaseholdError } from "../errors.ts";
@@ -110,6 +112,7 @@ export class LedgerReader {
     }
     const ledger = this.#ledger;
     ledger.document = ledger.revisions.at(-1)?.document ?? null;
+    if (ledger.level < CAUSES_FROM) recallActive(ledger);
     return ledger;
   }
 

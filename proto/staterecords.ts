@@ -1,6 +1,7 @@
 /** The records of a ledger's snapshot: wire <-> core types. */
 
 import { logIndex, nodeId, term } from "../consensus/core/types.ts";
+import { CAUSES_FROM } from "../consensus/ledger/causes.ts";
 import { putLease } from "../consensus/ledger/records.ts";
 import {
   type AppLease,
@@ -60,7 +61,7 @@ export function* recordsOf(ledger: Ledger): Generator<RecordToWire> {
   yield* each(ledger.stores, storeToWire);
   yield* each(ledger.stops, (stop) => ({ stop: stopToWire(stop) }));
   yield* each(ledger.watchdogs, (entry) => ({ watchdog: watchdogRecordToWire(...entry) }));
-  yield* each(ledger.active, activeToWire);
+  if (ledger.level >= CAUSES_FROM) yield* each(ledger.active, activeToWire);
   yield* each(ledger.keys ?? [], (key) => ({ key: copyKeyRecord(key) }));
   yield* each(ledger.history, (decision) => ({ decision: decisionToWire(decision) }));
 }

@@ -10,7 +10,7 @@ import {
   type SessionId,
   sameSession,
 } from "../consensus/ledger/types.ts";
-import { awaitedProbe } from "./addedresources.ts";
+import { awaitedProbe, mayBeEarly } from "./addedresources.ts";
 import { failingIn } from "./checks.ts";
 import { brokenInterface, describeInterface, type InterfaceState } from "./interfaces.ts";
 import { type GroupGoal, inJeopardy, isStopped, type LocalGroup, type Right } from "./localgroup.ts";
@@ -271,9 +271,10 @@ function goalForOurs(
     return { type: "keep", token: lease.token, spec, by, unfollowed, validUntil };
   }
   if (leave !== null) return stop(false, leave.why);
-  // A new grant has had its probes at the placement (X3).
-  if ((local.token === lease.token || local.inherited === lease.token) && wanted !== undefined) {
-    const by = awaitedProbe(basis, local, wanted);
+  // A new grant has had its probes at the placement, unless the leader was older (X3).
+  const isNewGrant = local.token !== lease.token && local.inherited !== lease.token;
+  if (wanted !== undefined && (!isNewGrant || mayBeEarly(basis, local.name, lease))) {
+    const by = awaitedProbe(basis, local, lease.token, wanted);
     const unfollowed = `revision ${view.revision} has a resource to start`;
     if (by !== null)
       return { type: "keep", token: lease.token, spec: local.spec ?? wanted, by, unfollowed, validUntil };

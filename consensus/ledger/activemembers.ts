@@ -1,6 +1,9 @@
-/** Members that a node has found active without a lease. The finding outlasts the node's daemon, as they do (X3). */
+/**
+ * Members that a node has found active without a lease. The finding outlasts the node's daemon, as they do (X3).
+ * Below level 4 no snapshot has these records, so the nodes may differ in them. No command may depend on them.
+ */
 import type { NodeId } from "../core/types.ts";
-import { CAUSES_FROM, hasCause } from "./causes.ts";
+import { hasCause } from "./causes.ts";
 import type { GroupName, Incarnation, Ledger, SessionId, Unfit } from "./types.ts";
 
 export interface ActiveRecord {
@@ -16,13 +19,19 @@ export function recordActive(
   { node, incarnation }: SessionId,
   unfit: readonly Unfit[],
 ): void {
-  if (ledger.level < CAUSES_FROM) return;
   const isUnprobed = (group: GroupName) =>
     unfit.some((each) => each.group === group && hasCause(each, "not-probed"));
   forgetActive(ledger, (record) => record.node === node && !isUnprobed(record.group));
   const found = unfit.filter((each) => hasCause(each, "found-active"));
   if (found.length > 0)
     ledger.active = [...ledger.active, ...found.map(({ group }) => ({ group, node, incarnation }))];
+}
+
+/** Keeps only what the sessions tell, on which all nodes agree at any level. */
+export function recallActive(ledger: Ledger): void {
+  forgetActive(ledger, () => true);
+  for (const { id, ready } of ledger.sessions.values())
+    if (ready !== null) recordActive(ledger, id, ready.unfit ?? []);
 }
 
 /** Replaces the list only if it changes, so that a reader notices that by identity. */

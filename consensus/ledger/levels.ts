@@ -5,6 +5,7 @@
  * the levels.
  */
 
+import { recallActive } from "./activemembers.ts";
 import { hasAddressOptions } from "./addressoptions.ts";
 import { CAUSES_FROM } from "./causes.ts";
 import { hasChecks } from "./checks.ts";
@@ -74,6 +75,7 @@ export function raiseLevel(ledger: Ledger, command: CommandOf<"raise-level">): L
   if (to <= ledger.level) {
     return refuse(command, "duplicate", `Level ${ledger.level} is in force already.`);
   }
+  if (ledger.level < CAUSES_FROM && to >= CAUSES_FROM) recallActive(ledger);
   ledger.level = to;
   return [{ type: "level-raised", level: to, by }];
 }

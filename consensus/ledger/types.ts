@@ -135,7 +135,7 @@ export interface Ledger {
   readonly stops: StopRecord[];
   /** What each node has last recorded about its watchdog (F6). */
   readonly watchdogs: Map<NodeId, WatchdogRecord>;
-  /** From level 4 on (X3). The list is replaced, never changed. */
+  /** In snapshots from level 4 on (X3). The list is replaced, never changed. */
   active: readonly ActiveRecord[];
   applied: LogIndex;
   appliedTerm: Term;

@@ -150,6 +150,54 @@ test("X3: that wait outlasts the daemon that has found the disk active", () => {
   assert.match(steps(world), /start disk$/);
 });
 
+/** A vacant group with a disk at level 3, where a leader of 0.5.0 may grant it early. */
+function underOlderLeader() {
+  const world = new World();
+  const wanted = groupWith("{filesystem: /dev/sdb, at: /srv/disk}");
+  world.commit({ type: "raise-level", to: 3, by: "" });
+  world.configure(wanted);
+  world.start();
+  world.contact();
+  const probed = new Set(resourcesIn(world.ledger.document!).map(({ key }) => key));
+  world.feed({ type: "foreign", findings: [], probed });
+  const session = world.other();
+  const report = (...reasons: string[]) => {
+    const unfit = reasons.map((reason) => ({ group: wanted.name, reason }));
+    world.commit({ type: "ready", session, revision: world.ledger.revision, guard: true, reason: "", unfit });
+  };
+  return { world, session, report };
+}
+
+test("X3: a new group that is granted before another node's probe does not start until that has ended", () => {
+  const { world, report } = underOlderLeader();
+  report(NOT_PROBED);
+  world.grant();
+  assert.equal(steps(world), "");
+  report(`web.disk ${FOUND_ACTIVE}`);
+  assert.equal(steps(world), "");
+  report();
+  assert.equal(steps(world), "start disk");
+});
+
+test("X3: a group that is granted after the end of the daemon that found it active does not start", () => {
+  const { world, session, report } = underOlderLeader();
+  report();
+  world.grant();
+  assert.equal(steps(world), "start disk");
+  world.commit({ type: "want", group: spec("web").name, running: false, by: "root" });
+  assert.deepEqual([steps(world), world.lease().state], ["stop disk", "vacant"]);
+  report(`web.disk ${FOUND_ACTIVE}`);
+  world.commit({ type: "suspect", session, reason: "" });
+  const { index: suspectIndex, term } = currentSession(world.ledger, session.node)!.suspect!;
+  world.commit({ type: "expire", session, suspectIndex, term, evidence: "" });
+  world.commit({ type: "want", group: spec("web").name, running: true, by: "root" });
+  world.grant();
+  assert.equal(steps(world), "");
+  const proof = { kind: "operator", by: SELF, evidence: "", attempts: [] } as const;
+  world.commit({ type: "prove-stop", node: session.node, incarnation: session.incarnation, ...proof });
+  assert.equal(steps(world), "start disk");
+});
+
 test("X3: at level 4 that wait follows the cause, and not the text", () => {
   const world = serving();
   world.commit({ type: "raise-level", to: 4, by: "" });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test } from "node:test";
-import { type Cause, PHRASES } from "../../consensus/ledger/causes.ts";
+import { PHRASES } from "../../consensus/ledger/causes.ts";
 import type { SessionId } from "../../consensus/ledger/types.ts";
 import { turnOf } from "../../daemon/restart/turn.ts";
 import { decodeLedger, encodeLedger } from "../../proto/state.ts";
@@ -99,8 +99,10 @@ test("X3: a new group waits for the probe of a node that is in its restart", () 
 
 const HARD = one({ members, proofs: "hard", accepts: ["released", "fenced", "operator"] });
 
-function report(world: World, from: SessionId, ...causes: Cause[]): void {
-  const unfit = causes.map((cause) => ({ group: web, reason: "no", cause }));
+function report(world: World, from: SessionId, ...causes: (keyof typeof PHRASES)[]): void {
+  const unfit = causes.map((cause) =>
+    world.ledger.level < 4 ? { group: web, reason: PHRASES[cause] } : { group: web, reason: "no", cause },
+  );
   world.done({
     type: "ready",
     session: from,
@@ -126,23 +128,33 @@ const confirmOff = (world: World, { node, incarnation }: SessionId) =>
   });
 
 /** gamma has reported an active member, and its daemon has ended. */
-function leftActive(): World {
+function leftActive(level = 4): World {
   const world = readyWorld(HARD);
-  world.done({ type: "raise-level", to: 4, by: "" });
+  if (level > world.ledger.level) world.done({ type: "raise-level", to: level, by: "" });
   report(world, session("gamma"), "found-active");
   world.expire(session("gamma"));
   return world;
 }
 
-test("X3: the report of an active member outlasts its daemon, until the next one has probed", () => {
-  const world = leftActive();
-  assert.match(objectionIn(world)!, /was active on gamma .* leasehold fence confirm gamma/);
-  const next = session("gamma", 2);
-  world.open(next);
-  report(world, next, "not-probed");
-  assert.equal(objectionIn(world), "must wait, because a member is active on gamma");
-  report(world, next);
-  assert.equal(objectionIn(world), null);
+for (const level of [3, 4])
+  test(`X3: at level ${level} the report of an active member outlasts its daemon, until the next has probed`, () => {
+    const world = leftActive(level);
+    assert.match(objectionIn(world)!, /was active on gamma .* leasehold fence confirm gamma/);
+    const next = session("gamma", 2);
+    world.open(next);
+    report(world, next, "not-probed");
+    assert.equal(objectionIn(world), "must wait, because a member is active on gamma");
+    report(world, next);
+    assert.equal(objectionIn(world), null);
+  });
+
+test("X3: below level 4 a snapshot has only the reports of open sessions, and level 4 begins with those", async () => {
+  const world = leftActive(3);
+  report(world, session("beta"), "found-active");
+  const ofBeta = [{ group: web, node: beta, incarnation: 1 }];
+  assert.deepEqual((await decodeLedger(Readable.from(encodeLedger(world.ledger)))).active, ofBeta);
+  world.done({ type: "raise-level", to: 4, by: "" });
+  assert.deepEqual(world.ledger.active, ofBeta);
 });
 
 test("X3: that report is in a snapshot, and ends with its machine or the node's removal", async () => {
