@@ -43,7 +43,8 @@ export const describeHeldBack = (self: string, group: string): string =>
 
 function causeOf(facts: RestartFacts): string {
   if (isWalledIn(facts)) return `${describeBlocked(facts.blocked)}; check the firewall and the clocks`;
-  if (facts.commits) return "the cluster commits too slowly; check the disks of all nodes";
+  if (facts.commits)
+    return "the cluster commits too slowly; check the disks of all nodes, and the paths between them";
   return `${facts.self} gets nothing committed; check the firewalls for TCP to the peer port, and all nodes' disks`;
 }
 

@@ -67,6 +67,9 @@ export function watchArrival(deps: ArrivalDeps, inherited: Inheritance): Arrival
         awaited.every((group) => runsOrRests(deps, group));
       if (hasAdopted(replica)) await changed(loop, awaited.length > 0 ? START_MS : LEADER_MS, isSettled);
       await changed(loop, START_MS, () => !hasAdopted(replica) || !awaitsProbe(replica));
+      // A late echo on a busy machine is no loss of the majority.
+      if (sameSession(currentSession(replica.ledger, replica.self)?.id ?? null, replica.session))
+        await changed(loop, LEADER_MS, () => replica.validUntil > bootNow());
       const step = describeOutcome(deps, interrupted, unfinished);
       const { dependent = [] } = unfinished;
       if (isInTime || dependent.length === 0) return step;

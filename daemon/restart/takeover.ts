@@ -1,6 +1,7 @@
 /** The next process's way to the handover. It does all that it can while the previous one still serves (H1). */
 import type { Logger } from "pino";
 import type { NodeFile } from "../../configuration/node.ts";
+import { loadSerialPackage } from "../../fencing/edges/serial.ts";
 import type { Identity } from "../../identity/identity.ts";
 import { addressesOn, readLinks } from "../../network/links.ts";
 import type { Sweeper } from "../machine/sweeper.ts";
@@ -30,6 +31,7 @@ export async function takeOver(file: NodeFile, identity: Identity, log: Logger):
   const guard = await tryGuard(file);
   const sweeper = openSweeper(file, log);
   putFirst(file, log, "second");
+  if (file.serial !== null) await loadSerialPackage();
   const rehearsal = await rehearseHandover(file, identity);
   const measures = { rehearsal, listing: timeListing() };
   const restart = previousPlans() ? null : await planForPrevious(file, identity, measures, log);

@@ -67,6 +67,9 @@ export async function openSerialLine(options: SerialOptions): Promise<OpenSerial
   return line;
 }
 
+/** Loads the package ahead of a restart's gap (H1). A failure comes again when the line is opened. */
+export const loadSerialPackage = (): Promise<unknown> => thePackage().catch(() => null);
+
 async function thePackage(): Promise<NonNullable<SerialOptions["open"]>> {
   const { SerialPort } = await import("serialport");
   return (path, baudRate) => new SerialPort({ path, baudRate, autoOpen: true, lock: true });
