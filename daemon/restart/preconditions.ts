@@ -1,6 +1,6 @@
 /** Finds what would fail after the handover, while the previous process can still keep running. */
 import { randomBytes } from "node:crypto";
-import { closeSync, readdirSync, readlinkSync, statfsSync, statSync } from "node:fs";
+import { closeSync, readdirSync, statfsSync, statSync } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { interfaceFor } from "../../configuration/interfaces.ts";
@@ -9,6 +9,7 @@ import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { addressesOn, readLinks } from "../../network/links.ts";
 import { runningDaemon } from "../machine/withdraw.ts";
+import { descriptorsOf, targetOf } from "../process/descriptors.ts";
 import type { Settings } from "./settings.ts";
 
 /** LevelDB makes a table from its log, a new log and a manifest whenever it is opened. */
@@ -124,23 +125,6 @@ function identify(path: string): { readonly id: string; readonly size: number } 
     return { id: `${dev} ${ino}`, size };
   } catch {
     return null;
-  }
-}
-
-function descriptorsOf(pid: number | "self"): string[] {
-  const folder = `/proc/${pid}/fd`;
-  try {
-    return readdirSync(folder).map((fd) => join(folder, fd));
-  } catch {
-    return [];
-  }
-}
-
-function targetOf(descriptor: string): string {
-  try {
-    return readlinkSync(descriptor);
-  } catch {
-    return "";
   }
 }
 

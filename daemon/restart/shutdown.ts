@@ -90,7 +90,7 @@ export interface Shutdown {
   readonly thread: Pick<MachineThread, "call" | "close">;
   /** The sockets on the interfaces. */
   readonly sockets: readonly Closes[];
-  readonly selfFence?: Pick<SelfFence, "close" | "leave" | "settle">;
+  readonly selfFence?: Pick<SelfFence, "close" | "leave" | "release" | "settle">;
   readonly bootId: string;
   readonly guard: GuardCheck;
   /** Aborted when the end begins. Snapshot failures are expected afterwards. */
@@ -236,6 +236,8 @@ async function handOver(
   const halted = parts.thread.close(); // before the next process looks at the machine (M5)
   parts.listeners.close();
   const watchdog = parts.selfFence?.close() ?? null;
+  // A next process of 0.5.0 opens the device by itself, and a newer one borrows it (F6).
+  if (next.rehearsal === null) parts.selfFence?.release();
   // The sockets close by the next turn. Do not wait for the peers.
   for (const transport of parts.transports) void transport.close();
   if (!opensAhead) void parts.streams.close();
@@ -258,6 +260,7 @@ async function handOver(
     deviceAnswers: parts.deviceAnswers(),
   };
   if (await next.take({ ...machine, holding, restart, letGoAt, pair })) {
+    parts.selfFence?.release();
     if (!next.listens) parts.manager.mainProcess(next.pid);
     // Let pending signal handlers run.
     await new Promise(setImmediate);

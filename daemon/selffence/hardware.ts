@@ -1,15 +1,16 @@
 /** The only code that can reset this machine: its watchdog device, and sysrq. */
-import { closeSync, constants, openSync, readFileSync, writeSync } from "node:fs";
+import { closeSync, constants, fstatSync, openSync, readFileSync, statSync, writeSync } from "node:fs";
 import { basename } from "node:path";
 import type { WatchdogSpec } from "../../consensus/ledger/types.ts";
-import { controlDevice } from "../../network/kernel/syscalls.ts";
+import { controlDevice, copyDescriptor } from "../../network/kernel/syscalls.ts";
+import { descriptorOf } from "../process/descriptors.ts";
 import { whyKernelIsShared } from "./ownkernel.ts";
 
 /** It keeps running if this process ends without `disarm`. */
 export interface Watchdog {
   feed(): void;
   disarm(): void;
-  /** Leaves it running, and free for the next process. The kernel feeds it once more. */
+  /** Leaves it running. The kernel feeds it once more, unless the next process has borrowed it. */
   release(): void;
 }
 
@@ -34,6 +35,31 @@ function openOnOwnMachine(path: string): number {
   if (shared !== null)
     throw new Error(`this daemon runs in a container (${shared}), and must not reset its host`);
   return openSync(path, constants.O_WRONLY);
+}
+
+/** The previous process's open device, until this one arms it. */
+let borrowed: number | null = null;
+
+/**
+ * Keeps the device open through a restart in place, because systemd takes it whenever it is free (F6). This feeds
+ * nothing. Where the kernel forbids the copy, `arm` opens the device after the process `previous` has closed it.
+ */
+export function borrowWatchdog(previous: number): void {
+  const fd = descriptorOf(previous, /^\/dev\/watchdog\d*$/);
+  try {
+    if (fd !== null) borrowed = copyDescriptor(previous, fd);
+  } catch {
+    borrowed = null;
+  }
+}
+
+function openDevice(path: string): number {
+  const fd = borrowed;
+  borrowed = null;
+  if (fd === null) return openOnOwnMachine(path);
+  if (fstatSync(fd).rdev === statSync(path, { throwIfNoEntry: false })?.rdev) return fd;
+  closeSync(fd);
+  return openOnOwnMachine(path);
 }
 
 /** Opening such a device would reset the machine at the daemon's next stop, so ask before. */
@@ -77,7 +103,7 @@ export const resetHardware: ResetHardware = {
   arm(spec, onRecord) {
     if (hasNoWayOut(spec.device))
       throw new Error("it could never be disarmed; load its driver with nowayout=0");
-    const fd = openOnOwnMachine(spec.device);
+    const fd = openDevice(spec.device);
     const disarm = (): void => {
       writeSync(fd, "V");
       closeSync(fd);

@@ -5,7 +5,7 @@ import { mayBeLeft } from "../../fencing/watchdog.ts";
 import { bootNow, wallClock } from "../../network/kernel/clock.ts";
 import type { Holder } from "../../services/holder.ts";
 import type { StartDeps } from "../start/open.ts";
-import { resetHardware } from "./hardware.ts";
+import { borrowWatchdog, resetHardware } from "./hardware.ts";
 import { admitReset } from "./resets.ts";
 import { SelfFence } from "./selffence.ts";
 
@@ -18,6 +18,7 @@ export function openSelfFence(
   holder: Holder,
 ): SelfFence {
   const isAfterOlder = inherited !== null && inherited.watchdog === undefined;
+  if (inherited !== null && inherited.watchdog !== null) borrowWatchdog(PARENT_AT_START);
   const selfFence = new SelfFence({
     replica,
     hardware: resetHardware,

@@ -91,12 +91,17 @@ export class OwnWatchdog {
     this.trouble = trouble;
   }
 
-  /** Leaves the device running for the next process, and returns how it runs. */
-  release(): Armed | null {
-    const running = this.#open?.armed ?? this.#inherited;
+  /** Feeds the device a last time before a restart's gap, if it may (F5), and returns how it runs. */
+  handOver(): Armed | null {
+    const { replica, now } = this.#deps;
+    if (now() < replica.confirmedUntil) this.#open?.device.feed();
+    return this.#open?.armed ?? this.#inherited;
+  }
+
+  /** Closes the device, and leaves it running. */
+  release(): void {
     this.#open?.device.release();
     this.#open = null;
-    return running;
   }
 
   #consider(): WatchdogAct[] {

@@ -104,11 +104,16 @@ export class SelfFence {
     }
   }
 
-  /** For a restart in place. This process may stay for a while, so it frees the running device for the next one. */
+  /** For a restart in place. Returns how the device runs. It stays open until `release`. */
   close(): Armed | null {
     this.#closed = true;
     if (this.#timer !== null) clearTimeout(this.#timer);
-    return this.#watchdog.release();
+    return this.#watchdog.handOver();
+  }
+
+  /** This process may stay for a while, and only the last close can disarm the device. */
+  release(): void {
+    this.#watchdog.release();
   }
 
   #isAsked(): boolean {

@@ -43,6 +43,8 @@ const c = {
   open: libc.func("int open(const char *path, int flags)"),
   // Older C libraries have no `close_range`.
   closeRange: libc.func("long syscall(long number, uint32_t first, uint32_t last, uint32_t flags)"),
+  pidfdOpen: libc.func("long syscall(long number, int pid, uint32_t flags)"),
+  pidfdGetfd: libc.func("long syscall(long number, int pidfd, int fd, uint32_t flags)"),
   setns: libc.func("int setns(int fd, int kind)"),
   sched_setscheduler: libc.func("int sched_setscheduler(int pid, int policy, const void *parameters)"),
 };
@@ -339,6 +341,17 @@ export function setRealtime(pid: number, priority: number): void {
 export function keepDescriptorsFromChildren(): void {
   const [CLOSE_RANGE, AT_EXEC] = [436, 4];
   c.closeRange(CLOSE_RANGE, 3, 2 ** 32 - 1, AT_EXEC);
+}
+
+/** A copy of another process's descriptor, for the same open file. It closes on exec. Throws KernelError. */
+export function copyDescriptor(pid: number, fd: number): number {
+  const [PIDFD_OPEN, PIDFD_GETFD] = [434, 438];
+  const owner = check(c.pidfdOpen(PIDFD_OPEN, pid, 0), () => `opening the process ${pid}`);
+  try {
+    return check(c.pidfdGetfd(PIDFD_GETFD, owner, fd, 0), () => `copying a descriptor of the process ${pid}`);
+  } finally {
+    c.close(owner);
+  }
 }
 
 const SCHED_OTHER = 0;

@@ -111,12 +111,14 @@ test("F6: the next process waits for the device, and keeps the recorded timeout 
   assert.deepEqual(await node.live(6), ["arm 5000", "feed", "disarm", "arm 60000", "feed"]);
 });
 
-test("F6: a handover frees the device, and the next process records it with its first session", async () => {
+test("F6: a handover leaves the device running, and the next process records it with its first session", async () => {
   const node = new Node(withWatchdog());
   await node.live(3);
   const previous = node.fence;
   previous.close();
   previous.follow();
+  assert.deepEqual(await node.live(0), ["feed"]);
+  previous.release();
   assert.deepEqual(await node.live(0), ["release"]);
   node.replica.session = session("alpha", 2);
   const next = node.process();
@@ -138,7 +140,7 @@ test("F6: the next process disarms a watchdog whose record has ended around the 
   node.fence = node.process(node.fence.close());
   node.replica.session = session("alpha", 2);
   node.world.open(node.replica.session);
-  assert.deepEqual(await node.live(3), ["release", "arm 5000", "disarm"]);
+  assert.deepEqual(await node.live(3), ["feed", "arm 5000", "disarm"]);
 });
 
 test("F6: it does so after 0.5.0 too, which says nothing and keeps the device for a moment", async () => {
