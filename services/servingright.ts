@@ -274,10 +274,14 @@ function goalForOurs(
   // A new grant has had its probes at the placement, unless the leader was older (X3).
   const isNewGrant = local.token !== lease.token && local.inherited !== lease.token;
   if (wanted !== undefined && (!isNewGrant || mayBeEarly(basis, local.name, lease))) {
-    const by = awaitedProbe(basis, local, lease.token, wanted);
-    const unfollowed = `revision ${view.revision} has a resource to start`;
-    if (by !== null)
-      return { type: "keep", token: lease.token, spec: local.spec ?? wanted, by, unfollowed, validUntil };
+    const awaited = awaitedProbe(basis, local, lease.token, wanted);
+    if (awaited !== null) {
+      // The group's state is reported once, and the node that it waits for may change.
+      const by = "waiting until every other node has found its resources stopped";
+      const unfollowed = `revision ${view.revision} has a resource to start, and ${awaited}`;
+      const spec = (isNewGrant ? null : local.spec) ?? wanted;
+      return { type: "keep", token: lease.token, spec, by, unfollowed, validUntil };
+    }
   }
   if (changed !== null) return stop(false, changed);
   // `shouldLeave` has handled a group that is not in the document.

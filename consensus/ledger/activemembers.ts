@@ -1,6 +1,6 @@
 /**
  * Members that a node has found active without a lease. The finding outlasts the node's daemon, as they do (X3).
- * Below level 4 no snapshot has these records, so the nodes may differ in them. No command may depend on them.
+ * Below level 4 each node keeps these records by itself, so the nodes may differ. No command may depend on them.
  */
 import type { NodeId } from "../core/types.ts";
 import { hasCause } from "./causes.ts";

@@ -64,6 +64,7 @@ import { adviseOnUnit } from "../restart/unit.ts";
 import { openSelfFence } from "../selffence/open.ts";
 import { shareCounters } from "../status/droppedtraffic.ts";
 import { summaryOf } from "../status/status.ts";
+import { keepActiveMembers } from "../storage/activemembers.ts";
 import { Snapshots } from "../storage/snapshots.ts";
 import { followDocument } from "../storage/storedstate.ts";
 import { alsoOverSerial, createFencing } from "../twonodes/fencing.ts";
@@ -336,7 +337,10 @@ function nodeParts(deps: StartDeps, opened: Opened): NodeParts {
     snapshots: new Snapshots({
       store,
       feed: (event) => loop.toReplica(event),
-      beforeSaving: () => loop.linesWritten().then(() => audit.flush()),
+      beforeSaving: async (ledger) => {
+        await loop.linesWritten();
+        await Promise.all([audit.flush(), keepActiveMembers(deps.file.data, ledger)]);
+      },
       failed: (error) => {
         if (!ending.aborted) onPoisoned(messageOf(error));
       },

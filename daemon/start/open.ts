@@ -44,6 +44,7 @@ import type { Inheritance } from "../restart/nextprocess.ts";
 import type { Restarts } from "../restart/restarts.ts";
 import type { AskGroups } from "../status/holders.ts";
 import { PeerCounters } from "../status/peercounters.ts";
+import { restoreActiveMembers } from "../storage/activemembers.ts";
 import { openAudit } from "../storage/audit.ts";
 import { COMPACTION } from "../storage/snapshots.ts";
 import { storedStateOf } from "../storage/storedstate.ts";
@@ -89,6 +90,7 @@ export async function openStorage({ file, note }: Pick<StartDeps, "file" | "note
   const store = await openStore(join(file.data, "store"), owner);
   const { contents } = store;
   const stored = await storedStateOf(contents, file.cluster.document);
+  if (stored.restored !== null) await restoreActiveMembers(file.data, stored.restored.ledger);
   const incarnation = incarnationOf(countOf(contents.identity) * 2 ** 20 + randomInt(2 ** 20));
   const audit = await openAudit(join(file.data, "audit.jsonl"), (error) =>
     note("warn", `the audit file cannot be written, so decisions are missing from it: ${messageOf(error)}`),

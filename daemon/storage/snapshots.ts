@@ -1,6 +1,7 @@
 /** Saves, sends and receives snapshots, asynchronously to the event loop. */
 import { crc32 } from "node:zlib";
 import type { Millis } from "../../consensus/core/types.ts";
+import type { Ledger } from "../../consensus/ledger/types.ts";
 import type { IncomingSnapshot, Store, StoredSnapshot } from "../../consensus/store/port.ts";
 import type { ReplicaEffect, ReplicaEvent, SnapshotChunk } from "../../consensus/types.ts";
 import { assert, messageOf } from "../../errors.ts";
@@ -37,8 +38,8 @@ const KINDS: ReadonlySet<string> = new Set([
 export interface SnapshotOptions {
   readonly store: Store;
   readonly feed: (event: ReplicaEvent) => void;
-  /** Flushes the audit file before a snapshot replaces log entries. */
-  readonly beforeSaving: () => Promise<void>;
+  /** Writes down what is lost when the snapshot replaces log entries, such as the audit file's lines. */
+  readonly beforeSaving: (ledger: Ledger) => Promise<void>;
   /** The disk failed or is corrupt, so the node must stop (D2). */
   readonly failed: (error: unknown) => void;
   readonly note: (level: "info" | "warn", text: string) => void;
@@ -105,7 +106,7 @@ export class Snapshots {
   async #save({ mark, ledger }: Extract<SnapshotEffect, { type: "save-snapshot" }>): Promise<void> {
     const { store, feed, beforeSaving, note, now } = this.#options;
     const begunAt = now();
-    await beforeSaving();
+    await beforeSaving(ledger);
     const saved = await store.saveSnapshot(mark, pieces(encodeLedger(ledger)));
     if (saved !== null) {
       const took = Math.round(now() - begunAt);
