@@ -6,6 +6,7 @@
 import { membersOf } from "./core/config.ts";
 import type { Core } from "./core/core.ts";
 import type { LogIndex, Millis, NodeId } from "./core/types.ts";
+import { onlyRemembered } from "./ledger/activemembers.ts";
 import { levelNeeded, NEWEST_LEVEL } from "./ledger/levels.ts";
 import type { Batch, ClusterDocument, Command, Ledger } from "./ledger/types.ts";
 import { heardOf, newestOf, type PeerLiveness } from "./sessions/liveness.ts";
@@ -95,7 +96,9 @@ export class Levels {
    */
   holdsBack(commands: readonly Command[]): boolean {
     return commands.some(
-      (command) => command.type === "raise-level" && this.heldBackBy(command.to, this.coming()).length > 0,
+      (command) =>
+        command.type === "raise-level" &&
+        this.heldBackBy(command.to, this.coming()).length + onlyRemembered(this.deps.ledger).length > 0,
     );
   }
 
@@ -149,15 +152,16 @@ export class Levels {
 
   /**
    * The new build may be why a member is away, so a downgrade must stay possible. Only voters get every
-   * member's heartbeats.
+   * member's heartbeats. A member whose report would be lost with the raise is away at once (X3).
    */
   private away(now: Millis): readonly HeldBack[] {
     const { core, ledger, liveness } = this.deps;
     const nodes = ledger.document?.nodes ?? [];
     if (!nodes.some(({ name, voter }) => voter && name === core.options.self)) return [];
+    const awaited = onlyRemembered(ledger);
     return nodes.flatMap(({ name: node }) => {
       const since = heardOf(liveness, node)?.receivedAt ?? now;
-      return now - since < AWAY_MS ? [] : [{ node, speaks: null, since }];
+      return now - since < AWAY_MS && !awaited.includes(node) ? [] : [{ node, speaks: null, since }];
     });
   }
 

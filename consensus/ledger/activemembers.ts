@@ -3,7 +3,8 @@
  * Below level 4 each node keeps these records by itself, so the nodes may differ. No command may depend on them.
  */
 import type { NodeId } from "../core/types.ts";
-import { hasCause } from "./causes.ts";
+import { CAUSES_FROM, hasCause } from "./causes.ts";
+import { currentSession } from "./query.ts";
 import type { GroupName, Incarnation, Ledger, SessionId, Unfit } from "./types.ts";
 
 export interface ActiveRecord {
@@ -32,6 +33,17 @@ export function recallActive(ledger: Ledger): void {
   forgetActive(ledger, () => true);
   for (const { id, ready } of ledger.sessions.values())
     if (ready !== null) recordActive(ledger, id, ready.unfit ?? []);
+}
+
+/** The nodes with a record that `recallActive` would drop, or might when the raise of the level is applied. */
+export function onlyRemembered(ledger: Ledger): NodeId[] {
+  if (ledger.level >= CAUSES_FROM) return [];
+  const isTold = ({ node, group }: ActiveRecord): boolean => {
+    const { suspect, ready } = currentSession(ledger, node) ?? {};
+    const unfit = ready?.unfit?.find((each) => each.group === group);
+    return suspect === null && hasCause(unfit, "found-active");
+  };
+  return ledger.active.flatMap((record) => (isTold(record) ? [] : record.node));
 }
 
 /** Replaces the list only if it changes, so that a reader notices that by identity. */

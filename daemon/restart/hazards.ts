@@ -29,7 +29,7 @@ export function hazardOf(facts: RestartFacts, moves: readonly PlannedMove[]): st
 }
 
 /** Below level 4 the report of an active member ends with the session, and the next process must probe again (X3). */
-function heldBackBy({ ledger, self }: RestartFacts): string | undefined {
+export function heldBackBy({ ledger, self }: Pick<RestartFacts, "ledger" | "self">): string | undefined {
   if (ledger.level >= CAUSES_FROM || currentSession(ledger, self) === null) return undefined;
   return ledger.document?.groups.find(
     (spec) => !ledger.stopped.has(spec.name) && holdsBack(ledger, spec, self),

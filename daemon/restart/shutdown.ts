@@ -27,6 +27,7 @@ import {
   letPeerBeCertified,
   shortenLog,
 } from "./handover.ts";
+import { heldBackBy } from "./hazards.ts";
 import {
   type NextProcess,
   prepareNextProcess,
@@ -140,6 +141,12 @@ function settingsInUse({ file, replica, document, keys }: Shutdown): Settings {
 async function shutDown(parts: Shutdown, why: string): Promise<void> {
   const { loop, log } = parts;
   log.info(`${why}: stopping this node's groups, in reverse order`);
+  const heldBack = heldBackBy(parts.replica);
+  if (heldBack !== undefined)
+    log.warn(
+      `a member of ${heldBack} is active here without Leasehold. A node that runs 0.5.0 may start it too once ` +
+        `this daemon has stopped; to prevent that, run \`leasehold stop ${heldBack}\` on another node`,
+    );
   let clean = await releaseAll(parts);
   await parts.selfFence?.leave();
   for (let tries = 1; clean; tries++) {

@@ -2,7 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nodeId } from "../../consensus/core/types.ts";
+import { PHRASES } from "../../consensus/ledger/causes.ts";
 import { FIRST_LEVEL, NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
+import { groupName } from "../../consensus/ledger/types.ts";
 import { TRIAL_MS } from "../../consensus/levels.ts";
 import { changeNodes } from "../../daemon/operations/membership.ts";
 import { tooOldWarnings } from "../../daemon/operations/upgrade.ts";
@@ -261,4 +263,22 @@ test("the next level is the one that all members share, and a second upgrade sta
   const second = group.leader.replica.levelState(group.now);
   assert.equal(second.next, NEWEST_LEVEL);
   assert.ok(second.readySince !== null && second.readySince >= upgradedAt);
+});
+
+test("X3: the level is not raised while only the other nodes remember a node's active member", async () => {
+  const group = await inheritedCluster();
+  group.speak(NEWEST_LEVEL);
+  await group.live(2_000);
+  const { ledger, self } = group.leader.replica;
+  const { session } = group.at(NAMES.find((name) => name !== self)!).replica;
+  const unfit = [{ group: groupName("db"), reason: PHRASES["found-active"] }];
+  await group.decide({ type: "ready", session, revision: ledger.revision, guard: true, reason: "", unfit });
+  const holding = () => group.leader.replica.levelState(group.now).heldBackBy.map(({ node }) => node);
+  assert.deepEqual(holding(), []);
+  await group.stop(session.node);
+  await group.live(3_000);
+  assert.deepEqual(holding(), [session.node]);
+  raise(group, self, 1);
+  await group.live(1_000);
+  assert.equal(ledger.level, FIRST_LEVEL);
 });

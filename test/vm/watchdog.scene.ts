@@ -68,7 +68,7 @@ test("F6: a restart in place passes the watchdog on", async () => {
   await logged(RECORDED, 0);
   const from = clusterLog().length;
   // As systemd does with RuntimeWatchdogSec, this takes the device whenever it is free.
-  const rival = "until { true >/dev/watchdog; } 2>/dev/null; do sleep 0.01; done; touch /run/taken";
+  const rival = "until { true >/dev/watchdog; } 2>/dev/null; do sleep 0.5; done; touch /run/taken";
   await trio.machine.run(`setsid sh -c '${rival}' >/dev/null 2>&1 </dev/null & echo $! >/run/rival`);
   await trio.machine.run(`kill -USR2 ${DAEMON}`);
   await inGuest("[ $(grep -c 'is armed\"\\|the restart failed' /disk/log) -gt 1 ]");
