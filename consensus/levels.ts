@@ -70,6 +70,15 @@ export class Levels {
     this.checkedAt = Number.NEGATIVE_INFINITY;
   }
 
+  /** The newest level of the node's running daemon; null until it has said so. */
+  speaks(node: NodeId): number | null {
+    const reported = this.reported.get(node);
+    // A process that has started since may be of another build.
+    const isCurrent =
+      reported !== undefined && reported.incarnation >= (newestOf(this.deps.liveness, node) ?? 0);
+    return isCurrent ? reported.speaks : null;
+  }
+
   /** This leader has applied the cluster's first document. */
   founded(): void {
     this.founds = [...this.reported.values()].every(({ speaks }) => speaks >= NEWEST_LEVEL);
@@ -177,19 +186,16 @@ export class Levels {
   }
 
   private heldBackBy(level: number, coming: readonly NodeId[] = []): readonly HeldBack[] {
-    const { core, ledger, bootstrap, liveness } = this.deps;
+    const { core, ledger, bootstrap } = this.deps;
     const names = new Set((ledger.document ?? bootstrap).nodes.map(({ name }) => name));
     for (const name of coming) names.add(name);
     for (const configuration of core.unplacedConfigurations)
       for (const name of membersOf(configuration)) names.add(name);
     names.delete(core.options.self);
     return [...names].sort().flatMap((node) => {
-      const reported = this.reported.get(node);
-      // A process that has started since may be of another build.
-      const current = reported !== undefined && reported.incarnation >= (newestOf(liveness, node) ?? 0);
-      const speaks = current ? reported.speaks : null;
+      const speaks = this.speaks(node);
       if (speaks !== null && speaks >= level) return [];
-      return [{ node, speaks, since: reported?.at ?? this.startedAt }];
+      return [{ node, speaks, since: this.reported.get(node)?.at ?? this.startedAt }];
     });
   }
 }

@@ -28,6 +28,7 @@ import type {
 import { addressesOf, type Lease } from "../../consensus/ledger/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { prepareDocument } from "../../proto/prepare.ts";
+import { whyNeeded } from "../../services/placement/verdicts.ts";
 import { inSlices } from "../slices.ts";
 import { type AskOwners, describeConflicts, newAddresses } from "./addressconflicts.ts";
 import type { Answers, DocumentWorker, Ports } from "./documentworker.ts";
@@ -323,6 +324,11 @@ function* stillHeld(ledger: Ledger, document: ClusterDocument): Steps<string[]> 
   for (const lease of [...ledger.leases.values()]) {
     found.push(...objections(lease));
     yield;
+  }
+  for (const { name } of ledger.document?.nodes ?? []) {
+    const stays = document.nodes.some((each) => each.name === name && each.role !== "witness");
+    const needed = stays ? null : whyNeeded(ledger, name);
+    if (needed !== null) found.push(needed);
   }
   return found;
 }

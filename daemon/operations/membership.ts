@@ -10,6 +10,7 @@ import { currentSession } from "../../consensus/ledger/query.ts";
 import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
 import type { LevelState } from "../../consensus/levels.ts";
 import { LeaseholdError, messageOf } from "../../errors.ts";
+import { whyNeeded } from "../../services/placement/verdicts.ts";
 import { changesBetween, describeEdit } from "../paths/stalefiles.ts";
 import { checkAddresses, pathAddress } from "./nodeaddress.ts";
 import { type Proposer, proposeAndWait, refusalIn } from "./proposal.ts";
@@ -227,6 +228,7 @@ class MembershipChange {
       const voters = this.#ledger.document?.nodes.filter(({ voter }) => voter) ?? [];
       if (voters.every(({ name }) => name === node))
         throw new Refusal(`${node} is the last voter: promote another node first`);
+      this.#refuseIfNeeded(node);
       const verdict = await proposeAndWait(this.#context.proposer, [
         { type: "standby", node, on: true, by: this.#by },
       ]);
@@ -237,6 +239,7 @@ class MembershipChange {
       );
       await this.#edit(`remove node ${node}`, (document) => {
         if (!document.nodes.some(({ name }) => name === node)) return null;
+        this.#refuseIfNeeded(node);
         const groups = document.groups.map((group) => ({
           ...group,
           prefers: group.prefers.filter((each) => each.node !== node),
@@ -248,6 +251,11 @@ class MembershipChange {
     await this.#until("the leader has not committed the change yet", () =>
       this.#every((each) => !isMember(each, node)),
     );
+  }
+
+  #refuseIfNeeded(node: NodeId): void {
+    const needed = whyNeeded(this.#ledger, node);
+    if (needed !== null) throw new Refusal(needed);
   }
 
   get #ledger(): Ledger {

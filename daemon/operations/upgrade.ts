@@ -1,9 +1,11 @@
 /** Shows the protocol level (consensus/levels.ts) in status, and raises it for `leasehold upgrade finish`. */
 import type { FinishUpgradeRequest, Progress, StatusReply } from "../../api/messages.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
+import { onlyRemembered } from "../../consensus/ledger/activemembers.ts";
 import { levelNeeded, levelOf } from "../../consensus/ledger/levels.ts";
 import type { Command, Ledger } from "../../consensus/ledger/types.ts";
 import { type HeldBack, type LevelState, TRIAL_MS } from "../../consensus/levels.ts";
+import { describeLeftActive } from "../../services/placement/verdicts.ts";
 import { follow, type Proposer } from "./proposal.ts";
 
 export function upgradeNow(state: LevelState, now: number): NonNullable<StatusReply["upgrade"]> {
@@ -27,7 +29,9 @@ export const tooOldWarnings = ({ inForce, tooOld }: LevelState): string[] =>
       `and level ${inForce} is in force; install the newer version on it and restart its daemon`,
   );
 
-const why = ({ node, speaks }: HeldBack, away: boolean): string => {
+const why = (ledger: Ledger, { node, speaks }: HeldBack, away: boolean): string => {
+  if (onlyRemembered(ledger).includes(node))
+    return `the next level would forget that ${describeLeftActive(node)}`;
   if (away)
     return (
       `${node} is away, and has not said that it speaks a newer level: ` +
@@ -51,7 +55,7 @@ export function finishUpgrade(
 ): () => void {
   const { inForce, next, heldBackBy } = state();
   const whyNot = (held: readonly HeldBack[]): string =>
-    held.map((each) => why(each, isAway(each.node))).join("; ");
+    held.map((each) => why(proposer.ledger(), each, isAway(each.node))).join("; ");
   const end = (stage: Progress["stage"], text: string, ok: boolean): (() => void) => {
     report({ requestId, stage, text, done: true, ok });
     return () => {};

@@ -337,10 +337,8 @@ function nodeParts(deps: StartDeps, opened: Opened): NodeParts {
     snapshots: new Snapshots({
       store,
       feed: (event) => loop.toReplica(event),
-      beforeSaving: async (ledger) => {
-        await loop.linesWritten();
-        await Promise.all([audit.flush(), keepActiveMembers(deps.file.data, ledger)]);
-      },
+      beforeSaving: () => loop.linesWritten().then(() => audit.flush()),
+      keepBeside: (ledger) => keepActiveMembers(deps.file.data, ledger),
       failed: (error) => {
         if (!ending.aborted) onPoisoned(messageOf(error));
       },

@@ -12230,6 +12230,9 @@ export namespace leasehold {
             /** PeerSnapshotChunk checksum. */
             checksum: number;
 
+            /** PeerSnapshotChunk active. */
+            active: leasehold.v1.LedgerStateRecord.ActiveMember[];
+
             /**
              * Creates a new PeerSnapshotChunk instance using the specified properties.
              * @param [properties] Properties to set
@@ -12303,6 +12306,9 @@ export namespace leasehold {
 
                 /** PeerSnapshotChunk checksum */
                 checksum?: number;
+
+                /** PeerSnapshotChunk active */
+                active?: leasehold.v1.LedgerStateRecord.ActiveMember.$Properties[];
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

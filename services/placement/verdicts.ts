@@ -83,6 +83,17 @@ export const describeLeftActive = (node: NodeId): string =>
   `a member was active on ${node} when it was last heard ` +
   `(start its daemon; if it is off: leasehold fence confirm ${node})`;
 
+/** Why the document must go on naming `node` as one that can hold groups; or null. A removal proves no stop. */
+export function whyNeeded(ledger: Ledger, node: NodeId): string | null {
+  const group = ledger.document?.groups.find((spec) => holdsBack(ledger, spec, node))?.name;
+  if (group === undefined || isWitness(ledger, node)) return null;
+  const found =
+    currentSession(ledger, node) === null
+      ? describeLeftActive(node)
+      : `a member is active on ${node} (stop it there; \`leasehold explain ${group}\` names it)`;
+  return `without ${node}, another node would start ${group}, but ${found}`;
+}
+
 /** A node without a session shows no reason of its own in the status. */
 export function leftActiveWarnings(ledger: Ledger): string[] {
   const { nodes = [], groups = [] } = ledger.document ?? {};

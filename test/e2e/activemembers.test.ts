@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { parse, stringify } from "yaml";
 import { Cluster } from "../lab/cluster.ts";
 import { revise } from "../lab/macmoves.ts";
 import { until } from "../lab/shell.ts";
@@ -28,6 +29,13 @@ test("X3: it keeps its group from the others after a crash, until an operator sw
   await cluster.kill("gamma");
   await shows(/a member was active on gamma when it was last heard/);
   assert.deepEqual(cluster.rack.throws, [], "the cluster leaves the machine to its operator");
+  await assert.rejects(order("node", "remove", "gamma"), /without gamma, another node would start app/);
+  const asWitness = (text: string): string => {
+    const { nodes, groups, ...rest } = parse(text);
+    nodes.at(-1).role = "witness";
+    return stringify({ ...rest, nodes, groups: groups.map((group: object) => ({ ...group, prefers: [] })) });
+  };
+  await assert.rejects(revise(cluster, asWitness), /without gamma, another node would start app/);
 
   await order("fence", "gamma", "--off", "--reason", "test");
   await shows(/^\s*app +(alpha|beta) +running/m);

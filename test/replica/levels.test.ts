@@ -7,7 +7,7 @@ import { FIRST_LEVEL, NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
 import { groupName } from "../../consensus/ledger/types.ts";
 import { TRIAL_MS } from "../../consensus/levels.ts";
 import { changeNodes } from "../../daemon/operations/membership.ts";
-import { tooOldWarnings } from "../../daemon/operations/upgrade.ts";
+import { finishUpgrade, tooOldWarnings } from "../../daemon/operations/upgrade.ts";
 import { readinessNow } from "../../daemon/status/readiness.ts";
 import { partsOf } from "../daemon/parts.ts";
 import { check, command, spec } from "../holder/world.ts";
@@ -278,6 +278,17 @@ test("X3: the level is not raised while only the other nodes remember a node's a
   await group.stop(session.node);
   await group.live(3_000);
   assert.deepEqual(holding(), [session.node]);
+  let said = "";
+  finishUpgrade(
+    { ledger: () => ledger, propose: () => assert.fail("it is refused at once"), onChange: () => () => {} },
+    () => group.leader.replica.levelState(group.now),
+    () => true,
+    { requestId: "r", by: "root" },
+    ({ text }) => {
+      said = text;
+    },
+  );
+  assert.match(said, /would forget that a member was active on \w .*fence confirm/);
   raise(group, self, 1);
   await group.live(1_000);
   assert.equal(ledger.level, FIRST_LEVEL);
