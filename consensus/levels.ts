@@ -6,7 +6,8 @@
 import { membersOf } from "./core/config.ts";
 import type { Core } from "./core/core.ts";
 import type { LogIndex, Millis, NodeId } from "./core/types.ts";
-import { onlyRemembered } from "./ledger/activemembers.ts";
+import { activeFault, onlyRemembered } from "./ledger/activemembers.ts";
+import { CAUSES_FROM } from "./ledger/causes.ts";
 import { levelNeeded, NEWEST_LEVEL } from "./ledger/levels.ts";
 import type { Batch, ClusterDocument, Command, Ledger } from "./ledger/types.ts";
 import { heardOf, newestOf, type PeerLiveness } from "./sessions/liveness.ts";
@@ -70,15 +71,6 @@ export class Levels {
     this.checkedAt = Number.NEGATIVE_INFINITY;
   }
 
-  /** The newest level of the node's running daemon; null until it has said so. */
-  speaks(node: NodeId): number | null {
-    const reported = this.reported.get(node);
-    // A process that has started since may be of another build.
-    const isCurrent =
-      reported !== undefined && reported.incarnation >= (newestOf(this.deps.liveness, node) ?? 0);
-    return isCurrent ? reported.speaks : null;
-  }
-
   /** This leader has applied the cluster's first document. */
   founded(): void {
     this.founds = [...this.reported.values()].every(({ speaks }) => speaks >= NEWEST_LEVEL);
@@ -101,14 +93,17 @@ export class Levels {
 
   /**
    * Whether the commands raise the level beyond what a member supports. The leader must then refuse them. The
-   * proposer may not know that such a member has joined or was downgraded.
+   * proposer may not know that such a member has joined or was downgraded. The same holds for a document that
+   * gets round an active member, until the ledger refuses that itself (X3).
    */
   holdsBack(commands: readonly Command[]): boolean {
-    return commands.some(
-      (command) =>
-        command.type === "raise-level" &&
-        this.heldBackBy(command.to, this.coming()).length + onlyRemembered(this.deps.ledger).length > 0,
-    );
+    const { ledger } = this.deps;
+    return commands.some((command) => {
+      if (command.type === "configure")
+        return ledger.level < CAUSES_FROM && activeFault(ledger, command.document) !== null;
+      if (command.type !== "raise-level") return false;
+      return this.heldBackBy(command.to, this.coming()).length + onlyRemembered(ledger).length > 0;
+    });
   }
 
   /** The newest level in this node's log, applied or not: a build that does not speak it cannot read that log. */
@@ -186,16 +181,19 @@ export class Levels {
   }
 
   private heldBackBy(level: number, coming: readonly NodeId[] = []): readonly HeldBack[] {
-    const { core, ledger, bootstrap } = this.deps;
+    const { core, ledger, bootstrap, liveness } = this.deps;
     const names = new Set((ledger.document ?? bootstrap).nodes.map(({ name }) => name));
     for (const name of coming) names.add(name);
     for (const configuration of core.unplacedConfigurations)
       for (const name of membersOf(configuration)) names.add(name);
     names.delete(core.options.self);
     return [...names].sort().flatMap((node) => {
-      const speaks = this.speaks(node);
+      const reported = this.reported.get(node);
+      // A process that has started since may be of another build.
+      const current = reported !== undefined && reported.incarnation >= (newestOf(liveness, node) ?? 0);
+      const speaks = current ? reported.speaks : null;
       if (speaks !== null && speaks >= level) return [];
-      return [{ node, speaks, since: this.reported.get(node)?.at ?? this.startedAt }];
+      return [{ node, speaks, since: reported?.at ?? this.startedAt }];
     });
   }
 }

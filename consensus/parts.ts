@@ -62,14 +62,7 @@ export function createParts(state: ReplicaState, store: StartedStore | null, now
     holdsBack: (commands) => levels.holdsBack(commands),
   });
   const { origins, apps } = requests;
-  const snapshots = new Snapshots({
-    core,
-    ledger,
-    emit,
-    step,
-    compaction: options.compaction,
-    speaks: (peer) => levels.speaks(peer),
-  });
+  const snapshots = new Snapshots({ core, ledger, emit, step, compaction: options.compaction });
   const members = new Membership({ core, ledger, emit, step, origins, liveness, timing });
   const leaderTasks = new LeaderTasks({
     core,

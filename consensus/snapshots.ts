@@ -5,7 +5,6 @@
 
 import { assert } from "../errors.ts";
 import type { CoreEffect, Entry, LogIndex, Millis, NodeId, SnapshotMark, Term } from "./core/types.ts";
-import { CAUSES_FROM } from "./ledger/causes.ts";
 import { copyLedger } from "./ledger/copy.ts";
 import type { Ledger } from "./ledger/types.ts";
 import * as sending from "./snapshotsender.ts";
@@ -14,8 +13,6 @@ import type { Compaction, Envelope, ReplicaEvent, SnapshotChunk } from "./types.
 
 export interface SnapshotsDeps extends ReplicaDeps {
   readonly compaction: Compaction | undefined;
-  /** The newest level of a peer's running daemon; null until it has said so. */
-  readonly speaks: (peer: NodeId) => number | null;
 }
 
 type Taken = Extract<ReplicaEvent, { type: "chunk-taken" }>;
@@ -79,19 +76,7 @@ export class Snapshots {
   }
 
   chunkRead(event: Extract<ReplicaEvent, { type: "snapshot-read" }>, now: Millis): void {
-    this.follow(
-      sending.chunkRead(this.sending, event, (to) => this.activeFor(to), now),
-      now,
-    );
-  }
-
-  /** Without these records, the peer could start a group whose disk is mounted elsewhere (X3). */
-  private activeFor(peer: NodeId): Pick<SnapshotChunk, "active"> | null {
-    const { level, active } = this.deps.ledger;
-    if (level >= CAUSES_FROM || active.length === 0) return {};
-    const speaks = this.deps.speaks(peer);
-    if (speaks === null) return null;
-    return speaks >= CAUSES_FROM ? { active } : {};
+    this.follow(sending.chunkRead(this.sending, event, now), now);
   }
 
   answered(from: NodeId, answer: Extract<Envelope, { type: "snapshot-answer" }>, now: Millis): void {

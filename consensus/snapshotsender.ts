@@ -3,7 +3,7 @@
  * the transfer. The daemon reads the disk. A transfer keeps the snapshot that it began with.
  */
 import type { CoreEvent, LogIndex, Millis, NodeId, SnapshotMark, Term } from "./core/types.ts";
-import type { Envelope, ReplicaEffect, ReplicaEvent, SnapshotChunk } from "./types.ts";
+import type { Envelope, ReplicaEffect, ReplicaEvent } from "./types.ts";
 
 interface Stream {
   readonly number: number;
@@ -64,13 +64,8 @@ export function begin(
   return [...closed, { type: "read-snapshot", stream: number, offset: 0 }];
 }
 
-/** Sends the chunk that was read, with what `extraFor` adds. If that is null, a later try sends it. */
-export function chunkRead(
-  sending: SnapshotSender,
-  { stream: number, chunk }: Read,
-  extraFor: (to: NodeId) => Pick<SnapshotChunk, "active"> | null,
-  now: Millis,
-): Step {
+/** Sends the chunk that was read. */
+export function chunkRead(sending: SnapshotSender, { stream: number, chunk }: Read, now: Millis): Step {
   const stream = [...sending.streams.values()].find((each) => each.number === number);
   if (stream === undefined) return nothing;
   if (chunk === null) return end(sending, stream, false);
@@ -78,9 +73,7 @@ export function chunkRead(
   stream.mark = chunk.snapshot;
   stream.offset = chunk.offset;
   stream.sentAt = now;
-  const extra = extraFor(stream.to);
-  if (extra === null) return nothing;
-  const envelope: Envelope = { type: "snapshot-chunk", term: stream.term, ...chunk, ...extra };
+  const envelope: Envelope = { type: "snapshot-chunk", term: stream.term, ...chunk };
   return { effects: [{ type: "send", to: stream.to, envelope }], sent: null };
 }
 

@@ -98,8 +98,6 @@ export type Envelope =
       readonly data: Uint8Array;
       /** CRC-32 of `data`. */
       readonly checksum: number;
-      /** Below level 4: the sender's newest records, which the snapshot may lack (X3). */
-      readonly active?: Ledger["active"];
     }
   /** About the snapshot whose last entry is `index`. */
   | {

@@ -1,7 +1,6 @@
 /** Snapshot chunks and the receiver's answers: wire <-> core types. */
 import { logIndex, term } from "../consensus/core/types.ts";
 import type { Envelope } from "../consensus/types.ts";
-import { activeFromWire, activeToWire } from "./activemembers.ts";
 import { snapshotMarkFromWire, snapshotMarkToWire } from "./entries.ts";
 import type { leasehold } from "./generated/leasehold.js";
 import { fromUint64, name, refuse, required, toUint32, toUint64 } from "./wire.ts";
@@ -34,7 +33,6 @@ export function snapshotChunkToWire(chunk: Chunk): leasehold.v1.PeerSnapshotChun
     offset: toUint64(offset, "an offset"),
     data,
     checksum: toUint32(checksum, "a checksum"),
-    active: chunk.active?.map(activeToWire) ?? [],
   };
 }
 
@@ -49,7 +47,6 @@ export function snapshotChunkFromWire(wire: leasehold.v1.PeerSnapshotChunk): Chu
     offset: fromUint64(wire.offset, "an offset"),
     data: Uint8Array.from(wire.data),
     checksum: wire.checksum,
-    ...(wire.active.length > 0 && { active: wire.active.map(activeFromWire) }),
   });
 }
 

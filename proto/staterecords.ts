@@ -17,7 +17,6 @@ import {
   sessionKey,
   token,
 } from "../consensus/ledger/types.ts";
-import { activeFromWire, activeToWire } from "./activemembers.ts";
 import { causeFromWire, causeToWire } from "./causes.ts";
 import { groupState, unfitFromWire, unfitToWire } from "./commands.ts";
 import { documentFromWire, documentToWire, proofKind } from "./document.ts";
@@ -62,7 +61,7 @@ export function* recordsOf(ledger: Ledger): Generator<RecordToWire> {
   yield* each(ledger.stores, storeToWire);
   yield* each(ledger.stops, (stop) => ({ stop: stopToWire(stop) }));
   yield* each(ledger.watchdogs, (entry) => ({ watchdog: watchdogRecordToWire(...entry) }));
-  if (ledger.level >= CAUSES_FROM) yield* each(ledger.active, (record) => ({ active: activeToWire(record) }));
+  if (ledger.level >= CAUSES_FROM) yield* each(ledger.active, activeToWire);
   yield* each(ledger.keys ?? [], (key) => ({ key: copyKeyRecord(key) }));
   yield* each(ledger.history, (decision) => ({ decision: decisionToWire(decision) }));
 }
@@ -112,6 +111,10 @@ const storeToWire = ([node, fact]: EntryOf<Ledger["stores"]>): RecordToWire => (
   },
 });
 
+const activeToWire = (record: Ledger["active"][number]): RecordToWire => ({
+  active: { ...record, incarnation: toUint64(record.incarnation, "an incarnation") },
+});
+
 /** Requires the field that a oneof selects. */
 const body = <T>(part: T | null | undefined): T => required(part, "a record's body");
 
@@ -124,9 +127,16 @@ export function takeRecord(ledger: Ledger, wire: Wire): void {
     case "key":
       ledger.keys = [...(ledger.keys ?? []), copyKeyRecord(body(wire.key))];
       return;
-    case "active":
-      ledger.active = [...ledger.active, activeFromWire(body(wire.active))];
+    case "active": {
+      const found = body(wire.active);
+      const record = {
+        group: groupName(name(found.group, "a group's name")),
+        node: nodeId(name(found.node, "a node's name")),
+        incarnation: incarnation(fromUint64(found.incarnation, "an incarnation")),
+      };
+      ledger.active = [...ledger.active, record];
       return;
+    }
     case "timing": {
       const { revision, ttl, rho } = body(wire.timing);
       const since = fromUint64(revision, "a revision");

@@ -3,11 +3,11 @@
  * that is held already, or a leader of 0.5.0 has granted it.
  */
 import type { NodeId } from "../consensus/core/types.ts";
+import { describeLeftActive } from "../consensus/ledger/activemembers.ts";
 import { CAUSES_FROM, hasCause } from "../consensus/ledger/causes.ts";
 import { shapeOf } from "../consensus/ledger/resources.ts";
 import type { GroupName, GroupSpec, MemberSpec, Token } from "../consensus/ledger/types.ts";
 import type { LocalGroup } from "./localgroup.ts";
-import { describeLeftActive } from "./placement/verdicts.ts";
 import type { LeaseView, LedgerView } from "./view.ts";
 
 const shapesIn = (members: readonly (MemberSpec | null)[]): string[] =>

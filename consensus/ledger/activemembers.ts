@@ -4,8 +4,17 @@
  */
 import type { NodeId } from "../core/types.ts";
 import { CAUSES_FROM, hasCause } from "./causes.ts";
-import { currentSession } from "./query.ts";
-import type { GroupName, Incarnation, Ledger, SessionId, Unfit } from "./types.ts";
+import { currentSession, groupSpecOf, isProvenStopped, isWitness, nodeSpecOf } from "./query.ts";
+import {
+  type ClusterDocument,
+  type GroupName,
+  type GroupSpec,
+  type Incarnation,
+  type Ledger,
+  type SessionId,
+  sameSession,
+  type Unfit,
+} from "./types.ts";
 
 export interface ActiveRecord {
   readonly group: GroupName;
@@ -44,6 +53,62 @@ export function onlyRemembered(ledger: Ledger): NodeId[] {
     return suspect === null && hasCause(unfit, "found-active");
   };
   return ledger.active.flatMap((record) => (isTold(record) ? [] : record.node));
+}
+
+/** A record of a node without a session, with the last session that its keeper has seen end. */
+export interface LeftActive extends ActiveRecord {
+  readonly ended: SessionId;
+}
+
+/** What a node that did not apply these reports, or ran 0.5.0 then, cannot find in its ledger. */
+export function leftActive(ledger: Ledger): LeftActive[] {
+  if (ledger.level >= CAUSES_FROM) return [];
+  return ledger.active.flatMap((record) => {
+    const ended = ledger.ended.get(record.node);
+    return ended === undefined || currentSession(ledger, record.node) !== null ? [] : { ...record, ended };
+  });
+}
+
+/** Takes another node's record, unless only one of the two ledgers has seen a later session or a proof. */
+export function learnActive(ledger: Ledger, { ended, ...record }: LeftActive): void {
+  const { node, group, incarnation } = record;
+  if (ledger.level >= CAUSES_FROM || nodeSpecOf(ledger, node) === null || !ledger.leases.has(group)) return;
+  if (currentSession(ledger, node) !== null || !sameSession(ledger.ended.get(node) ?? null, ended)) return;
+  if (isProvenStopped(ledger, { ...ended, incarnation })) return;
+  if (!ledger.active.some((each) => each.node === node && each.group === group))
+    ledger.active = [...ledger.active, record];
+}
+
+export const describeLeftActive = (node: NodeId): string =>
+  `a member was active on ${node} when it was last heard ` +
+  `(start its daemon; if it is off: leasehold fence confirm ${node})`;
+
+const resourcesOf = (spec: GroupSpec | undefined): string[] =>
+  (spec?.proofs === "hard" ? spec.members : []).flatMap((member) =>
+    member.type === "resource"
+      ? JSON.stringify([member.kind, member.subject, member.parameters, member.args])
+      : [],
+  );
+
+/**
+ * Why `next` would get round a record; or null. A removal proves no stop. A record names only the group, so a silent
+ * node says nothing about the same disk under another name.
+ */
+export function activeFault(ledger: Ledger, next: ClusterDocument): string | null {
+  for (const { node, group } of ledger.active) {
+    const resources = resourcesOf(groupSpecOf(ledger, group) ?? undefined);
+    if (resources.length === 0 || isWitness(ledger, node)) continue;
+    const isSilent = currentSession(ledger, node)?.suspect !== null;
+    const found = isSilent
+      ? describeLeftActive(node)
+      : `a member is active on ${node} (stop it there; \`leasehold explain ${group}\` names it)`;
+    if (!next.nodes.some(({ name, role }) => name === node && role !== "witness"))
+      return `without ${node}, another node would start ${group}, but ${found}`;
+    const kept = resourcesOf(next.groups.find(({ name }) => name === group));
+    if (isSilent && !resources.every((resource) => kept.includes(resource)))
+      return `${group} must keep its name, its resources and its hard proofs, because ${found}`;
+  }
+  return null;
 }
 
 /** Replaces the list only if it changes, so that a reader notices that by identity. */

@@ -1,7 +1,8 @@
 /** Applies a new revision of the document, unless it conflicts with a held lease. */
 
 import type { NodeId } from "../core/types.ts";
-import { forgetActive } from "./activemembers.ts";
+import { activeFault, forgetActive } from "./activemembers.ts";
+import { CAUSES_FROM } from "./causes.ts";
 import { movedDisk } from "./disks.ts";
 import { documentFault, factsOf } from "./document.ts";
 import { closeFormer, forgetTimings } from "./forget.ts";
@@ -35,6 +36,9 @@ export function configure(ledger: Ledger, at: EntryPosition, command: CommandOf<
   if (invalid !== null) return refuse(command, "document-invalid", invalid);
   const held = heldFault(ledger, document);
   if (held !== null) return refuse(command, "group-held", held);
+  // Below that level the nodes may differ in these records, and only the leader refuses.
+  const active = ledger.level >= CAUSES_FROM ? activeFault(ledger, document) : null;
+  if (active !== null) return refuse(command, "group-held", `A disk may be in use: ${active}.`);
   const former = document.nodes.find(({ name }) => ledger.retired.has(name));
   if (former !== undefined) {
     // A peer that remembers the removed node would mistake the new one for it (Raft rule 35).

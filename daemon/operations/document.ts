@@ -11,6 +11,7 @@ import type {
 } from "../../api/messages.ts";
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
+import { activeFault } from "../../consensus/ledger/activemembers.ts";
 import { movedDisk } from "../../consensus/ledger/disks.ts";
 import { documentFault, factsOf } from "../../consensus/ledger/document.ts";
 import { NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
@@ -28,7 +29,6 @@ import type {
 import { addressesOf, type Lease } from "../../consensus/ledger/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { prepareDocument } from "../../proto/prepare.ts";
-import { whyNeeded } from "../../services/placement/verdicts.ts";
 import { inSlices } from "../slices.ts";
 import { type AskOwners, describeConflicts, newAddresses } from "./addressconflicts.ts";
 import type { Answers, DocumentWorker, Ports } from "./documentworker.ts";
@@ -172,7 +172,7 @@ export class DocumentOperations {
     const command = { type: "configure", baseRevision: revision, document, by, note } as const;
     const tooNew = tooNewFor(this.#ledger, command);
     if (tooNew !== null) return this.#refused([wholeDocument(tooNew)]);
-    const fault = documentFault(document);
+    const fault = documentFault(document) ?? activeFault(this.#ledger, document);
     if (fault !== null) return this.#refused([wholeDocument(fault)]);
     const held = await inSlices(stillHeld(this.#ledger, document));
     if (held.length > 0) return this.#refused(held.map(wholeDocument));
@@ -324,11 +324,6 @@ function* stillHeld(ledger: Ledger, document: ClusterDocument): Steps<string[]> 
   for (const lease of [...ledger.leases.values()]) {
     found.push(...objections(lease));
     yield;
-  }
-  for (const { name } of ledger.document?.nodes ?? []) {
-    const stays = document.nodes.some((each) => each.name === name && each.role !== "witness");
-    const needed = stays ? null : whyNeeded(ledger, name);
-    if (needed !== null) found.push(needed);
   }
   return found;
 }

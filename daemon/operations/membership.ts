@@ -6,11 +6,11 @@
 import type { ChangeNodesRequest, Progress } from "../../api/messages.ts";
 import { isMember, isVoter } from "../../consensus/core/config.ts";
 import { type Configuration, type NodeId, nodeId } from "../../consensus/core/types.ts";
+import { activeFault } from "../../consensus/ledger/activemembers.ts";
 import { currentSession } from "../../consensus/ledger/query.ts";
 import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
 import type { LevelState } from "../../consensus/levels.ts";
 import { LeaseholdError, messageOf } from "../../errors.ts";
-import { whyNeeded } from "../../services/placement/verdicts.ts";
 import { changesBetween, describeEdit } from "../paths/stalefiles.ts";
 import { checkAddresses, pathAddress } from "./nodeaddress.ts";
 import { type Proposer, proposeAndWait, refusalIn } from "./proposal.ts";
@@ -228,7 +228,12 @@ class MembershipChange {
       const voters = this.#ledger.document?.nodes.filter(({ voter }) => voter) ?? [];
       if (voters.every(({ name }) => name === node))
         throw new Refusal(`${node} is the last voter: promote another node first`);
-      this.#refuseIfNeeded(node);
+      const current = this.#ledger.document!;
+      const active = activeFault(this.#ledger, {
+        ...current,
+        nodes: current.nodes.filter((each) => each !== spec),
+      });
+      if (active !== null) throw new Refusal(active);
       const verdict = await proposeAndWait(this.#context.proposer, [
         { type: "standby", node, on: true, by: this.#by },
       ]);
@@ -239,7 +244,6 @@ class MembershipChange {
       );
       await this.#edit(`remove node ${node}`, (document) => {
         if (!document.nodes.some(({ name }) => name === node)) return null;
-        this.#refuseIfNeeded(node);
         const groups = document.groups.map((group) => ({
           ...group,
           prefers: group.prefers.filter((each) => each.node !== node),
@@ -251,11 +255,6 @@ class MembershipChange {
     await this.#until("the leader has not committed the change yet", () =>
       this.#every((each) => !isMember(each, node)),
     );
-  }
-
-  #refuseIfNeeded(node: NodeId): void {
-    const needed = whyNeeded(this.#ledger, node);
-    if (needed !== null) throw new Refusal(needed);
   }
 
   get #ledger(): Ledger {

@@ -1,11 +1,10 @@
 /** Shows the protocol level (consensus/levels.ts) in status, and raises it for `leasehold upgrade finish`. */
 import type { FinishUpgradeRequest, Progress, StatusReply } from "../../api/messages.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
-import { onlyRemembered } from "../../consensus/ledger/activemembers.ts";
+import { describeLeftActive, onlyRemembered } from "../../consensus/ledger/activemembers.ts";
 import { levelNeeded, levelOf } from "../../consensus/ledger/levels.ts";
 import type { Command, Ledger } from "../../consensus/ledger/types.ts";
 import { type HeldBack, type LevelState, TRIAL_MS } from "../../consensus/levels.ts";
-import { describeLeftActive } from "../../services/placement/verdicts.ts";
 import { follow, type Proposer } from "./proposal.ts";
 
 export function upgradeNow(state: LevelState, now: number): NonNullable<StatusReply["upgrade"]> {

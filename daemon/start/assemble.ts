@@ -64,7 +64,7 @@ import { adviseOnUnit } from "../restart/unit.ts";
 import { openSelfFence } from "../selffence/open.ts";
 import { shareCounters } from "../status/droppedtraffic.ts";
 import { summaryOf } from "../status/status.ts";
-import { keepActiveMembers } from "../storage/activemembers.ts";
+import { keepActiveMembers, shareActiveMembers } from "../storage/activemembers.ts";
 import { Snapshots } from "../storage/snapshots.ts";
 import { followDocument } from "../storage/storedstate.ts";
 import { alsoOverSerial, createFencing } from "../twonodes/fencing.ts";
@@ -337,8 +337,10 @@ function nodeParts(deps: StartDeps, opened: Opened): NodeParts {
     snapshots: new Snapshots({
       store,
       feed: (event) => loop.toReplica(event),
-      beforeSaving: () => loop.linesWritten().then(() => audit.flush()),
-      keepBeside: (ledger) => keepActiveMembers(deps.file.data, ledger),
+      beforeSaving: async (ledger) => {
+        await loop.linesWritten();
+        await Promise.all([audit.flush(), keepActiveMembers(deps.file.data, ledger)]);
+      },
       failed: (error) => {
         if (!ending.aborted) onPoisoned(messageOf(error));
       },
@@ -456,9 +458,10 @@ async function startWatchers(deps: StartDeps, opened: Opened, parts: NodeParts) 
   const foreign = await patrol(file, document, thread, ours, watch.addresses, loop, log, deps.inherited);
   const stopCounters = shareCounters(parts);
   const onChange = (listener: () => void) => loop.onChange(listener);
+  const stopActive = shareActiveMembers(parts, onChange);
   const stopPeers = opened.paths.stop;
   const stopRemoval = reportRemoval(file.node, replica, onChange, streams, log);
-  return { watch, unaddressed, stopPolling, foreign, stopCounters, stopPeers, stopRemoval };
+  return { watch, unaddressed, stopPolling, foreign, stopCounters, stopActive, stopPeers, stopRemoval };
 }
 
 function startPolling({ file, log }: StartDeps, opened: Opened): () => void {
@@ -516,6 +519,7 @@ function partsToClose(
         watchers.stopPeers();
         watchers.stopPolling();
         watchers.stopCounters();
+        watchers.stopActive();
         watchers.stopRemoval();
         watchers.watch.close();
         watchers.unaddressed.close();

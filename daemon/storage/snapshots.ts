@@ -38,10 +38,8 @@ const KINDS: ReadonlySet<string> = new Set([
 export interface SnapshotOptions {
   readonly store: Store;
   readonly feed: (event: ReplicaEvent) => void;
-  /** Flushes the audit file before a snapshot replaces log entries. */
-  readonly beforeSaving: () => Promise<void>;
-  /** Writes down what a snapshot of this ledger, saved or received, does not have. */
-  readonly keepBeside: (ledger: Ledger) => Promise<void>;
+  /** Writes down what is lost when the snapshot replaces log entries, such as the audit file's lines. */
+  readonly beforeSaving: (ledger: Ledger) => Promise<void>;
   /** The disk failed or is corrupt, so the node must stop (D2). */
   readonly failed: (error: unknown) => void;
   readonly note: (level: "info" | "warn", text: string) => void;
@@ -65,7 +63,6 @@ export class Snapshots {
   #incoming: Incoming | null = null;
   /** Chunks are taken one after the other. */
   #taking: Promise<void> = Promise.resolve();
-  #keeping: Promise<void> = Promise.resolve();
 
   constructor(options: SnapshotOptions) {
     this.#options = options;
@@ -109,7 +106,7 @@ export class Snapshots {
   async #save({ mark, ledger }: Extract<SnapshotEffect, { type: "save-snapshot" }>): Promise<void> {
     const { store, feed, beforeSaving, note, now } = this.#options;
     const begunAt = now();
-    await Promise.all([beforeSaving(), this.#keepBeside(ledger)]);
+    await beforeSaving(ledger);
     const saved = await store.saveSnapshot(mark, pieces(encodeLedger(ledger)));
     if (saved !== null) {
       const took = Math.round(now() - begunAt);
@@ -119,11 +116,6 @@ export class Snapshots {
       );
     }
     feed({ type: "snapshot-saved", index: mark.index, ok: saved !== null });
-  }
-
-  #keepBeside(ledger: Ledger): Promise<void> {
-    this.#keeping = this.#keeping.then(() => this.#options.keepBeside(ledger));
-    return this.#keeping;
   }
 
   async #read({ stream, offset }: Extract<SnapshotEffect, { type: "read-snapshot" }>): Promise<void> {
@@ -191,12 +183,6 @@ export class Snapshots {
       return refuse(messageOf(error));
     }
     if (ledger.applied !== index) return refuse(`it is of entry ${ledger.applied}, not of ${index}`);
-    // They may be newer than the snapshot. The entries after it then lead to the same records.
-    if (chunk.active !== undefined) {
-      ledger.active = chunk.active;
-      await this.#keepBeside(ledger);
-      if (this.#incoming !== incoming) return;
-    }
     feed({ ...about, result: { type: "whole", ledger } });
   }
 

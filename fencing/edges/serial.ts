@@ -53,6 +53,8 @@ const BACKLOG_MS = 150;
 const UNTAKEN_MAX = 8;
 /** Limits the wait at close. A driver may take half a minute to drain its output. */
 const CLOSE_MS = 200;
+/** Carries the commits of a restart in place within the default TTL. */
+const ENOUGH_BAUD = 115_200;
 /** One start bit, eight of data, one stop bit. */
 const BITS_PER_BYTE = 10;
 
@@ -62,6 +64,12 @@ const BITS_PER_BYTE = 10;
  */
 export async function openSerialLine(options: SerialOptions): Promise<OpenSerialLine> {
   const open = options.open ?? (await thePackage());
+  if (options.baud < ENOUGH_BAUD)
+    options.note(
+      "warn",
+      `at ${options.baud} baud, the serial line has time for little but heartbeats, so a surrender is slow ` +
+        `and a restart without IP loses its leases; set serial.baud to ${ENOUGH_BAUD} on both nodes`,
+    );
   const line = new Line(options, open);
   line.open();
   return line;

@@ -12230,9 +12230,6 @@ export namespace leasehold {
             /** PeerSnapshotChunk checksum. */
             checksum: number;
 
-            /** PeerSnapshotChunk active. */
-            active: leasehold.v1.LedgerStateRecord.ActiveMember[];
-
             /**
              * Creates a new PeerSnapshotChunk instance using the specified properties.
              * @param [properties] Properties to set
@@ -12306,9 +12303,6 @@ export namespace leasehold {
 
                 /** PeerSnapshotChunk checksum */
                 checksum?: number;
-
-                /** PeerSnapshotChunk active */
-                active?: leasehold.v1.LedgerStateRecord.ActiveMember.$Properties[];
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

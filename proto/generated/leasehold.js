@@ -36514,7 +36514,6 @@ export const leasehold = $root.leasehold = (() => {
              * @property {Long} [offset] PeerSnapshotChunk offset
              * @property {Uint8Array} [data] PeerSnapshotChunk data
              * @property {number} [checksum] PeerSnapshotChunk checksum
-             * @property {Array.<leasehold.v1.LedgerStateRecord.ActiveMember.$Properties>} [active] PeerSnapshotChunk active
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -36540,7 +36539,6 @@ export const leasehold = $root.leasehold = (() => {
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
             const PeerSnapshotChunk = function (properties) {
-                this.active = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -36604,14 +36602,6 @@ export const leasehold = $root.leasehold = (() => {
             PeerSnapshotChunk.prototype.checksum = 0;
 
             /**
-             * PeerSnapshotChunk active.
-             * @member {Array.<leasehold.v1.LedgerStateRecord.ActiveMember>} active
-             * @memberof leasehold.v1.PeerSnapshotChunk
-             * @instance
-             */
-            PeerSnapshotChunk.prototype.active = $util.emptyArray;
-
-            /**
              * Creates a new PeerSnapshotChunk instance using the specified properties.
              * @function create
              * @memberof leasehold.v1.PeerSnapshotChunk
@@ -36657,9 +36647,6 @@ export const leasehold = $root.leasehold = (() => {
                     writer.uint32(/* id 6, wireType 2 =*/50).bytes(message.data);
                 if (message.checksum != null && $Object.hasOwnProperty.call(message, "checksum") && message.checksum !== 0)
                     writer.uint32(/* id 7, wireType 0 =*/56).uint32(message.checksum);
-                if (message.active != null && message.active.length)
-                    for (let i = 0; i < message.active.length; ++i)
-                        $root.leasehold.v1.LedgerStateRecord.ActiveMember.encode(message.active[i], writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -36764,14 +36751,6 @@ export const leasehold = $root.leasehold = (() => {
                                 delete message.checksum;
                             continue;
                         }
-                    case 8: {
-                            if (wireType !== 2)
-                                break;
-                            if (!(message.active && message.active.length))
-                                message.active = [];
-                            message.active.push($root.leasehold.v1.LedgerStateRecord.ActiveMember.decode(reader, reader.size(), $undefined, _depth + 1));
-                            continue;
-                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -36857,16 +36836,6 @@ export const leasehold = $root.leasehold = (() => {
                 if (object.checksum != null)
                     if ($Number(object.checksum) !== 0)
                         message.checksum = object.checksum >>> 0;
-                if (object.active) {
-                    if (!$Array.isArray(object.active))
-                        throw $TypeError(".leasehold.v1.PeerSnapshotChunk.active: array expected");
-                    message.active = $Array(object.active.length);
-                    for (let i = 0; i < object.active.length; ++i) {
-                        if (!$util.isObject(object.active[i]))
-                            throw $TypeError(".leasehold.v1.PeerSnapshotChunk.active: object expected");
-                        message.active[i] = $root.leasehold.v1.LedgerStateRecord.ActiveMember.fromObject(object.active[i], _depth + 1);
-                    }
-                }
                 return message;
             };
 
@@ -36887,8 +36856,6 @@ export const leasehold = $root.leasehold = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let object = {};
-                if (options.arrays || options.defaults)
-                    object.active = [];
                 if (options.defaults) {
                     if ($util.Long) {
                         let long = new $util.Long(0, 0, true);
@@ -36951,11 +36918,6 @@ export const leasehold = $root.leasehold = (() => {
                     object.data = options.bytes === $String ? $util.base64.encode(message.data, 0, message.data.length) : options.bytes === $Array ? $Array.prototype.slice.call(message.data) : message.data;
                 if (message.checksum != null && $Object.hasOwnProperty.call(message, "checksum"))
                     object.checksum = message.checksum;
-                if (message.active && message.active.length) {
-                    object.active = $Array(message.active.length);
-                    for (let j = 0; j < message.active.length; ++j)
-                        object.active[j] = $root.leasehold.v1.LedgerStateRecord.ActiveMember.toObject(message.active[j], options, _depth + 1);
-                }
                 return object;
             };
 

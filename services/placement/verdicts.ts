@@ -1,6 +1,7 @@
 /** What resources say about where their group can run. */
 
 import type { NodeId } from "../../consensus/core/types.ts";
+import { describeLeftActive } from "../../consensus/ledger/activemembers.ts";
 import { hasCause, isWrongIn } from "../../consensus/ledger/causes.ts";
 import {
   currentSession,
@@ -77,21 +78,6 @@ export function probeObjection(
     if (awaitsProbeOf(name, record)) return `waits until ${name} has probed the resources`;
   }
   return null;
-}
-
-export const describeLeftActive = (node: NodeId): string =>
-  `a member was active on ${node} when it was last heard ` +
-  `(start its daemon; if it is off: leasehold fence confirm ${node})`;
-
-/** Why the document must go on naming `node` as one that can hold groups; or null. A removal proves no stop. */
-export function whyNeeded(ledger: Ledger, node: NodeId): string | null {
-  const group = ledger.document?.groups.find((spec) => holdsBack(ledger, spec, node))?.name;
-  if (group === undefined || isWitness(ledger, node)) return null;
-  const found =
-    currentSession(ledger, node) === null
-      ? describeLeftActive(node)
-      : `a member is active on ${node} (stop it there; \`leasehold explain ${group}\` names it)`;
-  return `without ${node}, another node would start ${group}, but ${found}`;
 }
 
 /** A node without a session shows no reason of its own in the status. */

@@ -36,6 +36,14 @@ test("X3: it keeps its group from the others after a crash, until an operator sw
     return stringify({ ...rest, nodes, groups: groups.map((group: object) => ({ ...group, prefers: [] })) });
   };
   await assert.rejects(revise(cluster, asWitness), /without gamma, another node would start app/);
+  for (const [from, to] of [
+    ["name: app", "name: other"],
+    ["NODE/disk", "NODE//disk"],
+  ] as const)
+    await assert.rejects(
+      revise(cluster, (text) => text.replace(from, to)),
+      /app must keep its name, its resources/,
+    );
 
   await order("fence", "gamma", "--off", "--reason", "test");
   await shows(/^\s*app +(alpha|beta) +running/m);

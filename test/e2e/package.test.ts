@@ -99,6 +99,15 @@ test("what needrestart runs keeps the lease too", async () => {
   assert.deepEqual(await group(held.holder), held);
 });
 
+test("what needrestart runs leaves the daemon alone after a downgrade, and says so", async () => {
+  const { holder } = await group("alpha");
+  const daemon = "systemctl show --property MainPID,ExecReload leaseholdd";
+  const before = await sh(holder, daemon);
+  const older = "mount --bind /bin/true /usr/bin/leasehold; /etc/needrestart/restart.d/leaseholdd.service";
+  assert.match(await sh(holder, `unshare -m sh -ec '${older}' 2>&1`), /Run: systemctl restart leaseholdd$/);
+  assert.equal(await sh(holder, daemon), before);
+});
+
 test("after a restart in place, `systemctl restart` still lets the daemon release its groups", async () => {
   const { holder } = await group("alpha");
   await sh(holder, "leasehold restart; systemctl restart leaseholdd");

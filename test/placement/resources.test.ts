@@ -1,8 +1,14 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test } from "node:test";
+import { activeFault } from "../../consensus/ledger/activemembers.ts";
 import { PHRASES } from "../../consensus/ledger/causes.ts";
-import type { SessionId } from "../../consensus/ledger/types.ts";
+import {
+  type ClusterDocument,
+  type GroupSpec,
+  groupName,
+  type SessionId,
+} from "../../consensus/ledger/types.ts";
 import { turnOf } from "../../daemon/restart/turn.ts";
 import { decodeLedger, encodeLedger } from "../../proto/state.ts";
 import { probeObjection } from "../../services/placement/verdicts.ts";
@@ -157,7 +163,7 @@ test("X3: below level 4 a snapshot has only the reports of open sessions, and le
   assert.deepEqual(world.ledger.active, ofBeta);
 });
 
-test("X3: that report is in a snapshot, and ends with its machine or the node's removal", async () => {
+test("X3: that report is in a snapshot, and ends with its machine", async () => {
   const world = leftActive();
   const restored = await decodeLedger(Readable.from(encodeLedger(world.ledger)));
   assert.deepEqual(restored.active, [{ group: web, node: gamma, incarnation: 1 }]);
@@ -165,9 +171,33 @@ test("X3: that report is in a snapshot, and ends with its machine or the node's 
   assert.notEqual(objectionIn(world), null);
   confirmOff(world, session("gamma"));
   assert.equal(objectionIn(world), null);
-  const other = leftActive();
-  other.configure({ ...HARD, nodes: HARD.nodes.filter(({ name }) => name !== gamma) });
-  assert.deepEqual(other.ledger.active, []);
+});
+
+const [STORED] = HARD.groups as [GroupSpec];
+const WAYS_ROUND: Record<string, Partial<ClusterDocument>> = {
+  "without the node": { nodes: HARD.nodes.filter(({ name }) => name !== gamma) },
+  "with it as a witness": {
+    nodes: HARD.nodes.map((each) => (each.name === gamma ? { ...each, role: "witness" } : each)),
+  },
+  "without the group": { groups: [] },
+  "with another name for the group": { groups: [{ ...STORED, name: groupName("other") }] },
+  "without its resource": { groups: [{ ...STORED, members: groupSpec("web", 100).members }] },
+};
+for (const [what, change] of Object.entries(WAYS_ROUND))
+  test(`X3: a document ${what} is refused until that report has ended`, () => {
+    const world = leftActive();
+    const next = { ...HARD, ...change };
+    world.refused(configureCommand(world.ledger.revision, next), "group-held");
+    confirmOff(world, session("gamma"));
+    world.configure(next);
+  });
+
+test("X3: a group's resources can be corrected while the node that reports them is heard", () => {
+  const world = readyWorld(HARD);
+  world.done({ type: "raise-level", to: 4, by: "" });
+  report(world, session("gamma"), "found-active");
+  assert.equal(activeFault(world.ledger, { ...HARD, ...WAYS_ROUND["without its resource"] }), null);
+  assert.match(activeFault(world.ledger, { ...HARD, ...WAYS_ROUND["without the node"] })!, /stop it there/);
 });
 
 test("X3: the proof that an earlier boot has ended leaves a newer report standing", () => {

@@ -140,7 +140,6 @@ export class Group {
       store,
       feed: (event) => this.give(member, event),
       beforeSaving: async () => {},
-      keepBeside: async () => {},
       failed: (error) => {
         if (member.running) throw error;
       },

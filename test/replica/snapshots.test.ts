@@ -2,9 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type NodeId, nodeId } from "../../consensus/core/types.ts";
-import { PHRASES } from "../../consensus/ledger/causes.ts";
-import { NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
-import { groupName, sessionKey } from "../../consensus/ledger/types.ts";
+import { sessionKey } from "../../consensus/ledger/types.ts";
 import { acquire, Group, kept, type Member } from "./group.ts";
 
 const BOUNDS = { entries: 50, bytes: 1 << 20, pause: 0 };
@@ -51,27 +49,6 @@ test("a node starts again from its snapshot and the entries after it", async () 
   assert.equal(count(again, "install-snapshot"), 0, "nothing was sent that it had");
   await group.until("it is in again", () => again.replica.validUntil > group.now);
 });
-
-for (const speaks of [NEWEST_LEVEL, 3])
-  test(`X3: a snapshot brings an ended daemon's report only to a peer that speaks 4 (${speaks})`, async () => {
-    const group = await three();
-    const { ledger, self } = group.leader.replica;
-    const [behind, reporter] = ["c", "b", "a"].filter((name) => name !== self) as [string, string];
-    await group.stop(behind);
-    const { session } = group.at(reporter).replica;
-    const unfit = [{ group: groupName("db"), reason: PHRASES["found-active"] }];
-    await group.decide({ type: "ready", session, revision: ledger.revision, guard: true, reason: "", unfit });
-    await group.stop(reporter);
-    await group.start(reporter);
-    await group.until("its session has ended", () => !ledger.sessions.has(sessionKey(session)));
-    await group.done(600, acquire);
-    const again = await group.start(behind);
-    await group.live(500);
-    group.speak(speaks, [behind]);
-    await group.until("it took the snapshot", () => count(again, "restored") > 0);
-    assert.equal(ledger.active.length, 1);
-    assert.deepEqual(again.replica.ledger.active, speaks === 3 ? [] : ledger.active);
-  });
 
 test("a node that is too far behind takes the leader's snapshot in pieces, and goes on with entries", async () => {
   const group = await three();

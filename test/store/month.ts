@@ -92,7 +92,6 @@ class LeaderProcess extends Play {
         if (!this.#ended) this.give(event);
       },
       beforeSaving: () => audit.flush(),
-      keepBeside: async () => {},
       failed: (error) => {
         throw error;
       },

@@ -79,6 +79,13 @@ export class Endings {
     return existsSync(this.#places.files(name).starting);
   }
 
+  /** Whether an old guard still holds a unit that has never had a process to watch, in any of its parts. */
+  isHeldProcessless(name: string): boolean {
+    if (!this.#underOldGuard.has(name) || this.hasLapsed(name) || this.#isStarting(name)) return false;
+    const runs = Object.values(this.runsOf(name) ?? {});
+    return runs.length > 0 && runs.every(({ isProcessless }) => isProcessless);
+  }
+
   lacksRecord(name: string): boolean {
     return this.#places.unitOf(name) !== undefined && this.runsOf(name) === null;
   }

@@ -101,9 +101,12 @@ export class ServicePlaces {
       : [];
     const names = [...new Set([...commands, ...this.#unitCgroups.keys()])];
     const populated = names.filter((name) => isPopulated(this.cgroups(name)));
-    const exited = await this.#exited(names.filter((name) => !populated.includes(name)));
-    for (const name of exited.active) if (this.#wereGuarded.has(name)) this.#found.add(name);
-    const running = [...populated, ...exited.active, ...exited.unstopped];
+    const empty = names.filter((name) => !populated.includes(name));
+    // All groups wait for this list, and systemd answers nothing while it reloads. The unit's watch asks later.
+    const held = empty.filter((name) => this.#wereGuarded.has(name) && this.endings.isHeldProcessless(name));
+    const exited = await this.#exited(empty.filter((name) => !held.includes(name)));
+    for (const name of [...held, ...exited.active]) if (this.#wereGuarded.has(name)) this.#found.add(name);
+    const running = [...populated, ...held, ...exited.active, ...exited.unstopped];
     for (const name of this.#unguarded) if (!running.includes(name)) this.forget(name, this.unitOf(name));
     this.#unguarded.clear();
     return running;

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { dirname } from "node:path";
 import { test } from "node:test";
 import { NOT_ADOPTED } from "../../../services/resources.ts";
 import { EXPORT, FORGET, judged, prepare } from "./exports.ts";
@@ -19,6 +20,43 @@ test("a unit that is active without a process is ours, is adopted, and is stoppe
   assert.equal(await machine.run(["cat", "/run/once"]), "start\n");
   await machine.run(["pkill", "-STOP", "-f", "unitdriver"]);
   await until("its stop", async () => (await machine.run(["cat", "/run/once"])) === "start\nstop\n");
+});
+
+test("H2: a guarded unit without a process is adopted while systemd answers nothing, and watched afterwards", async () => {
+  await machine.write(
+    "/etc/systemd/system/silent.service",
+    "[Service]\nRemainAfterExit=yes\nType=oneshot\nExecStart=/bin/true\n",
+  );
+  await machine.run(["systemctl", "daemon-reload"]);
+  const unit = { unit: "silent.service", deadline: 60_000 };
+  await newDriver().ask("start", unit);
+  await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+  const next = newDriver();
+  await next.up;
+  const counting = "/usr/local/bin/systemctl";
+  await machine.write(counting, '#!/bin/sh\necho $1 >> /run/orders\nexec /usr/bin/systemctl "$@"\n');
+  await machine.run(["chmod", "+x", counting]);
+  // A reload lasts as long as its generators.
+  const generator = "/etc/systemd/system-generators/slow";
+  await machine.run(["mkdir", "-p", dirname(generator)]);
+  await machine.write(
+    generator,
+    "#!/bin/sh\n: > /run/reloading\ntimeout 15 sh -c 'while [ -e /run/reloading ]; do sleep 0.05; done'\nrm -f /run/reloading\n",
+  );
+  await machine.run(["chmod", "+x", generator]);
+  const reloaded = machine.run(["systemctl", "daemon-reload"]);
+  try {
+    await until("the reload", () => has("/run/reloading"));
+    assert.deepEqual((await next.ask("running")).value, ["group.unit"]);
+    assert.equal(await machine.run(["cat", "/run/orders"]), "daemon-reload\n");
+    assert.equal((await next.ask("start", { ...unit, adopt: true })).value, null);
+    assert.ok(await has("/run/reloading"), "the adoption has not waited for the reload");
+  } finally {
+    await machine.run(["rm", "-f", counting, generator, "/run/reloading"]);
+    await reloaded;
+  }
+  await machine.run(["systemctl", "stop", "silent.service"]);
+  await until("the report of its end", () => next.exits.length > 0);
 });
 
 test("a unit without a process that is adopted during its reload gets its ExecStop= at the deadline", async () => {
