@@ -18,7 +18,14 @@ import { going, heldOn, undone } from "../operations/requests.ts";
 import type { RestartRequest, RestartStep } from "../operations/restart.ts";
 import type { Connections } from "./connections.ts";
 import { type Away, moveAll, moveBy } from "./detour.ts";
-import { expectedGap, expectedWithoutApi, foreignShare, type Listing, sizeOf } from "./estimate.ts";
+import {
+  asFollower,
+  expectedGap,
+  expectedWithoutApi,
+  foreignShare,
+  type Listing,
+  sizeOf,
+} from "./estimate.ts";
 import { awaitCompletion, awaitOperations, changed, watchForLapse, yieldLeadership } from "./handover.ts";
 import { hazardOf } from "./hazards.ts";
 import type { ReadyProcess } from "./nextprocess.ts";
@@ -147,7 +154,9 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
   const connections = await deps.tryConnections();
   const sync = await timeSync(deps.file.data);
   const listing = next.listing ?? listingOfOlder();
-  for (let commit = await takeTurn(departure); ; ) {
+  let commit = await takeTurn(departure);
+  if (commit !== null && leadsOthers(replica)) commit = asFollower(commit, sync);
+  for (;;) {
     await awaitOperations(holder, (groups) =>
       say(going("wanted", `waiting for the stop or start of ${list(groups)}`)),
     );
@@ -200,6 +209,9 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
   }
 }
 
+const leadsOthers = ({ role, configurations }: Replica): boolean =>
+  role === "leader" && configurations.some(({ voters }) => voters.length > 1);
+
 /** `commit` is null if the cluster commits nothing. */
 function measure(
   { replica, holder, loop, log }: DepartureDeps,
@@ -217,8 +229,7 @@ function measure(
   const alive: RestartFacts["alive"] = (id) =>
     heardByMajority(liveness, configurations, id, timing.suspectAfter, now);
   const opensAhead = rehearsal !== null && !isAwaited({ ledger, self, configurations, alive });
-  const leadsOthers = replica.role === "leader" && configurations.some(({ voters }) => voters.length > 1);
-  const election = leadsOthers ? timing.electionMax : 0;
+  const election = leadsOthers(replica) ? timing.electionMax : 0;
   const size = sizeOf(ledger, self);
   const measures = {
     loading,

@@ -60,6 +60,9 @@ export function expectedGap(measures: Measures): Millis {
   return work * (rehearsal ?? REHEARSALS_PER_LOADING * loading) + listings + waits + reload + election;
 }
 
+/** A follower's commit takes one more round trip than its leader's. The next process will follow. */
+export const asFollower = (commit: Millis, sync: Millis): Millis => commit + Math.max(0, commit - sync);
+
 /** The addresses that the node serves count in `served` already, and leave with their groups. */
 export const foreignShare = (
   { took, entries }: Listing,

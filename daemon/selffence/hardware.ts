@@ -1,7 +1,9 @@
 /** The only code that can reset this machine: its watchdog device, and sysrq. */
+
 import { closeSync, constants, fstatSync, openSync, readFileSync, statSync, writeSync } from "node:fs";
 import { basename } from "node:path";
 import type { WatchdogSpec } from "../../consensus/ledger/types.ts";
+import { messageOf } from "../../errors.ts";
 import { controlDevice, copyDescriptor } from "../../network/kernel/syscalls.ts";
 import { descriptorOf } from "../process/descriptors.ts";
 import { whyKernelIsShared } from "./ownkernel.ts";
@@ -44,12 +46,16 @@ let borrowed: number | null = null;
  * Keeps the device open through a restart in place, because systemd takes it whenever it is free (F6). This feeds
  * nothing. Where the kernel forbids the copy, `arm` opens the device after the process `previous` has closed it.
  */
-export function borrowWatchdog(previous: number): void {
+export function borrowWatchdog(previous: number, warn: (text: string) => void): void {
   const fd = descriptorOf(previous, /^\/dev\/watchdog\d*$/);
   try {
     if (fd !== null) borrowed = copyDescriptor(previous, fd);
-  } catch {
+  } catch (error) {
     borrowed = null;
+    warn(
+      `the previous daemon's watchdog cannot be passed on (${messageOf(error)}), so systemd takes it if ` +
+        "RuntimeWatchdogSec is set; unset that, or set kernel.yama.ptrace_scope below 3",
+    );
   }
 }
 

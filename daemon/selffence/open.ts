@@ -18,7 +18,8 @@ export function openSelfFence(
   holder: Holder,
 ): SelfFence {
   const isAfterOlder = inherited !== null && inherited.watchdog === undefined;
-  if (inherited !== null && inherited.watchdog !== null) borrowWatchdog(PARENT_AT_START);
+  if (inherited !== null && inherited.watchdog !== null)
+    borrowWatchdog(PARENT_AT_START, (text) => note("warn", text));
   const selfFence = new SelfFence({
     replica,
     hardware: resetHardware,

@@ -25,7 +25,7 @@ type Reset =
 const TICK_MS = 1_000;
 /** How often a stopping daemon looks whether its watchdog is off the record, and for how long. */
 const LEAVING = { everyMs: 100, times: 100 };
-const SETTLING_TIMES = 10;
+const SETTLING_TIMES = 30;
 
 export class SelfFence {
   readonly #deps: SelfFenceDeps;
@@ -96,9 +96,14 @@ export class SelfFence {
       );
   }
 
-  /** Call before a handover. A next process of 0.5.0 would not disarm a device whose record has just ended. */
-  async settle(): Promise<void> {
-    for (let i = 0; i < SETTLING_TIMES && this.#watchdog.isOutdated; i++) {
+  /**
+   * Call before a handover. A next process of 0.5.0 cannot borrow the device, and another program may feed it once it
+   * is closed. So it goes off the record first (F6).
+   */
+  async settle(isNextOlder: boolean): Promise<void> {
+    this.#watchdog.leaving ||= isNextOlder;
+    const isUnsettled = (): boolean => (isNextOlder ? this.#watchdog.mayRun : this.#watchdog.isOutdated);
+    for (let i = 0; i < SETTLING_TIMES && isUnsettled(); i++) {
       this.tick();
       await sleep(LEAVING.everyMs);
     }

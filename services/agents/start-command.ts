@@ -1,5 +1,7 @@
 /** Runs a command in the foreground inside a cgroup. */
 import { type ChildProcess, spawn } from "node:child_process";
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
 import type { Readable } from "node:stream";
 import { LeaseholdError } from "../../errors.ts";
 import { keepDescriptorsFromChildren } from "../../network/kernel/syscalls.ts";
@@ -35,6 +37,22 @@ export interface Start {
   readonly output: number;
 }
 
+/**
+ * needrestart takes the last part of a cgroup's path for the unit of a process, or else guesses an init script. It
+ * would start that beside the command, outside any lease.
+ */
+const INNER = "leaseholdd.service";
+
+function innerOf(cgroup: string): string {
+  const inner = join(cgroup, INNER);
+  try {
+    mkdirSync(inner);
+  } catch {
+    // It exists, or the shell reports that it cannot enter.
+  }
+  return inner;
+}
+
 /** Resolves once the process is inside its cgroup. Throws LeaseholdError "service" when it cannot be run. */
 export function startCommand(start: Start): Promise<ChildProcess> {
   const environment = inherited();
@@ -43,7 +61,7 @@ export function startCommand(start: Start): Promise<ChildProcess> {
   keepDescriptorsFromChildren();
   const child = spawn(
     "/bin/sh",
-    ["-c", ENTER, "leasehold-start", start.cgroup, start.permit, program, ...start.command.slice(1)],
+    ["-c", ENTER, "leasehold-start", innerOf(start.cgroup), start.permit, program, ...start.command.slice(1)],
     {
       detached: true, // a session of its own
       stdio: ["ignore", start.output, start.output, "pipe"],

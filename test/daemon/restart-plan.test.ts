@@ -5,7 +5,7 @@ import type { NodeId } from "../../consensus/core/types.ts";
 import { PHRASES } from "../../consensus/ledger/causes.ts";
 import { RESTART_TURN, turnOwner } from "../../consensus/ledger/query.ts";
 import type { ClusterDocument, GroupSpec } from "../../consensus/ledger/types.ts";
-import { expectedGap, foreignShare } from "../../daemon/restart/estimate.ts";
+import { asFollower, expectedGap, foreignShare } from "../../daemon/restart/estimate.ts";
 import { hazardOf, mayBeShot, starvedWatchdogs } from "../../daemon/restart/hazards.ts";
 import {
   describeCost,
@@ -132,6 +132,14 @@ test("H2: the addresses of containers count in the estimate, and the node's own 
   assert.ok(fits(expectedGap(quiet), 1000));
   assert.ok(!fits(expectedGap({ ...quiet, listing: foreignShare(listing, size) }), 1000));
   assert.equal(foreignShare(listing, { served: 10_000, services: 0 }), 0);
+});
+
+test("H2: a leader counts the second round trip that its next process needs over a slow path", () => {
+  const size = { members: 1, groups: 1, served: 1, services: 0 };
+  const serial = { ...size, loading: 300, rehearsal: 10, opensAhead: true, commit: 80, sync: 1, election: 0 };
+  assert.ok(fits(expectedGap(serial), 1000));
+  assert.ok(!fits(expectedGap({ ...serial, commit: asFollower(80, 1) }), 1000));
+  assert.equal(asFollower(80, 80), 80, "a slow disk is waited for once");
 });
 
 test("H3: a group whose move has failed is not sent again", () => {

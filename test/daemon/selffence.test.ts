@@ -243,3 +243,16 @@ test("F7: a unit's stop that systemd begins late is not hopeless while it has ti
   assert.deepEqual([isHopeless("unit", 219_000), isHopeless("unit", 220_000)], [false, true]);
   assert.equal(isHopeless("command", 100_000), true);
 });
+
+test("F6: the watchdog goes off the record before a handover to a daemon that cannot borrow it", async () => {
+  const node = new Node(withWatchdog());
+  await node.live(3);
+  await node.fence.settle(false);
+  assert.deepEqual(node.proposed, []);
+  const settled = node.fence.settle(true);
+  node.world.entry(...node.proposed.splice(0));
+  await settled;
+  assert.equal(node.world.ledger.watchdogs.get(node.replica.session.node)?.armed, null);
+  assert.deepEqual(await node.live(1), ["feed", "disarm"]);
+  assert.equal(node.fence.close(), null);
+});

@@ -252,6 +252,12 @@ for (const [where, mounting] of [
   });
 }
 
+test("needrestart finds the daemon's unit in a command's cgroup, and so starts no other", async () => {
+  await start(SLEEP);
+  const [pid] = processesIn(web);
+  assert.match(readFileSync(`/proc/${pid}/cgroup`, "utf8"), /^0::.*\/web\/leaseholdd\.service$/m);
+});
+
 test("without cgroup.kill, processes in a service's child cgroups also end at the deadline", async () => {
   const { child } = await startDriver(WINDOW, "fresh", ":");
   const inner = join(web, "inner");

@@ -22,7 +22,7 @@ test("a unit that is active without a process is ours, is adopted, and is stoppe
   await until("its stop", async () => (await machine.run(["cat", "/run/once"])) === "start\nstop\n");
 });
 
-test("H2: a guarded unit without a process is adopted while systemd answers nothing, and watched afterwards", async () => {
+test("H2: a guarded unit without a process is adopted while systemd is silent, and watched later", async () => {
   await machine.write(
     "/etc/systemd/system/silent.service",
     "[Service]\nRemainAfterExit=yes\nType=oneshot\nExecStart=/bin/true\n",
@@ -41,7 +41,8 @@ test("H2: a guarded unit without a process is adopted while systemd answers noth
   await machine.run(["mkdir", "-p", dirname(generator)]);
   await machine.write(
     generator,
-    "#!/bin/sh\n: > /run/reloading\ntimeout 15 sh -c 'while [ -e /run/reloading ]; do sleep 0.05; done'\nrm -f /run/reloading\n",
+    "#!/bin/sh\n: > /run/reloading\n" +
+      "timeout 15 sh -c 'while [ -e /run/reloading ]; do sleep 0.05; done'\nrm -f /run/reloading\n",
   );
   await machine.run(["chmod", "+x", generator]);
   const reloaded = machine.run(["systemctl", "daemon-reload"]);
