@@ -11,7 +11,7 @@ import type {
 } from "../../api/messages.ts";
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
-import { activeFault } from "../../consensus/ledger/activemembers.ts";
+import { activeFault, activeWarnings } from "../../consensus/ledger/activemembers.ts";
 import { movedDisk } from "../../consensus/ledger/disks.ts";
 import { documentFault, factsOf } from "../../consensus/ledger/document.ts";
 import { NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
@@ -178,7 +178,7 @@ export class DocumentOperations {
     if (held.length > 0) return this.#refused(held.map(wholeDocument));
     const conflicts = await this.#conflicts(document);
     if (conflicts.problems.length > 0) return this.#refused(conflicts.problems.map(wholeDocument));
-    const warnings = [...verdict.warnings, ...conflicts.warnings];
+    const warnings = [...verdict.warnings, ...conflicts.warnings, ...activeWarnings(this.#ledger, document)];
     if (options.dryRun || changes.length === 0) {
       // The changes are relative to `revision`, even if a newer one was committed during the check.
       return { ok: true, problems: [], changes, warnings, revision };

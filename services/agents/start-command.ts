@@ -1,6 +1,7 @@
 /** Runs a command in the foreground inside a cgroup. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdirSync } from "node:fs";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Readable } from "node:stream";
 import { LeaseholdError } from "../../errors.ts";
@@ -51,6 +52,21 @@ function innerOf(cgroup: string): string {
     // It exists, or the shell reports that it cannot enter.
   }
   return inner;
+}
+
+/** A process may fork while it is moved. */
+const MOVE_ROUNDS = 3;
+
+/** Moves the processes that 0.5.0 has started to where a new one would be. A failure leaves them guarded. */
+export async function moveInside(cgroup: string): Promise<void> {
+  for (let round = 0; round < MOVE_ROUNDS; round++) {
+    const listed = await readFile(join(cgroup, "cgroup.procs"), "utf8").catch(() => "");
+    // 0 is a process of another PID namespace, and would move this one.
+    const pids = listed.split("\n").filter((pid) => Number(pid) > 0);
+    if (pids.length === 0) return;
+    const procs = join(innerOf(cgroup), "cgroup.procs");
+    for (const pid of pids) await writeFile(procs, pid).catch(() => {});
+  }
 }
 
 /** Resolves once the process is inside its cgroup. Throws LeaseholdError "service" when it cannot be run. */

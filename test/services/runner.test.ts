@@ -258,6 +258,16 @@ test("needrestart finds the daemon's unit in a command's cgroup, and so starts n
   assert.match(readFileSync(`/proc/${pid}/cgroup`, "utf8"), /^0::.*\/web\/leaseholdd\.service$/m);
 });
 
+test("it finds that unit too once a command of 0.5.0 is adopted", async () => {
+  const { child } = await startDriver(FAR);
+  child.kill("SIGKILL");
+  const pids = processesIn(web);
+  for (const pid of pids) writeFileSync(join(web, "cgroup.procs"), String(pid));
+  await start(SLEEP, FAR, true);
+  await until("the move", () => processesIn(join(web, "leaseholdd.service")).length === pids.length);
+  assert.deepEqual(processesIn(web), pids);
+});
+
 test("without cgroup.kill, processes in a service's child cgroups also end at the deadline", async () => {
   const { child } = await startDriver(WINDOW, "fresh", ":");
   const inner = join(web, "inner");

@@ -32,7 +32,7 @@ export function whyNoLabs(command: string): string | null {
 /** Runs a command apart, and resolves with its exit status. A failed run keeps its folder, which has its logs. */
 export async function runApart(command: readonly string[], hasLabs: boolean): Promise<number> {
   // The name is short, because the path of a Unix socket has at most 107 bytes.
-  const folder = mkdtempSync(join(tmpdir(), "lh"));
+  const folder = mkdtempSync(join(tmpdir().length <= 20 ? tmpdir() : "/tmp", "lh"));
   // Some tests start programs as another user.
   chmodSync(folder, 0o1777);
   const [program, ...args] = hasLabs ? [...APART, ...command] : command;

@@ -18,9 +18,9 @@ import type { Output, ServiceOutputs } from "../output.ts";
 import { type Runs, runsOf, verifyStops } from "../processless.ts";
 import { type Reservation, Reservations } from "../reserved.ts";
 import { ownTurn, Queues } from "../spawnqueue.ts";
+import { moveInside } from "../start-command.ts";
 import { foreignUnit, runs, startUnit, stopUnit, type UnitState, unitState, whyEnded } from "../unit.ts";
 import { watchMain, watchUnit } from "../watching.ts";
-
 import { launchCommand } from "./command.ts";
 import type { Endings } from "./endings.ts";
 import { placeOf, type ServicePlaces, unitsIn } from "./places.ts";
@@ -139,6 +139,7 @@ export class CgroupRunner implements ServiceRunner {
     };
     this.#services.set(spec.name, service);
     this.#relyOnGuard(spec.name, service, deadline);
+    if (left !== null && spec.type !== "unit") void moveInside(cgroup);
     if (spec.type === "resource") return; // its agent starts it
     try {
       if (left !== null && this.#endings.hasLapsed(spec.name)) throw new NotAdopted();
