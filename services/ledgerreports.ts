@@ -7,7 +7,7 @@ import type { Millis } from "../consensus/core/types.ts";
 import { CAUSES_FROM, type Cause, causeAt, hasCause, PHRASES } from "../consensus/ledger/causes.ts";
 import { FAILING_FROM, LEAVING_FROM } from "../consensus/ledger/levels.ts";
 import { polledText } from "../consensus/ledger/polled.ts";
-import { acceptedFor, sameUnfit } from "../consensus/ledger/query.ts";
+import { acceptedFor, needsGuard, sameUnfit } from "../consensus/ledger/query.ts";
 import { continuesStore } from "../consensus/ledger/stores.ts";
 import type { Handoff } from "../consensus/ledger/types.ts";
 import {
@@ -16,6 +16,7 @@ import {
   type GroupName,
   type GroupState,
   type SessionId,
+  type SessionRecord,
   sameSession,
   type Unfit,
 } from "../consensus/ledger/types.ts";
@@ -399,8 +400,18 @@ function releaseOf(
   // Below that level, a node is granted groups during its shutdown. Withdrawing the guard in the same entry ends
   // that loop. The other leases must be released first, or they could be orphaned.
   if ((holder.drainTokens?.size ?? 0) > 0) return null;
-  const { revision } = basis.view;
-  return [{ type: "ready", session: record.id, revision, guard: false, reason: "shutting down" }, release];
+  return [readyForNothing(basis.view, record), release];
+}
+
+/** A group that needs no guard must be named. What the node has found stays on record (X3). */
+function readyForNothing({ revision, document }: LedgerView, { id, ready }: SessionRecord): Command {
+  const reason = "shutting down";
+  const found = ready?.unfit ?? [];
+  const others = (document?.groups ?? []).filter(
+    (spec) => !needsGuard(spec) && !found.some(({ group }) => group === spec.name),
+  );
+  const unfit = [...found, ...others.map(({ name }) => ({ group: name, reason }))];
+  return { type: "ready", session: id, revision, guard: false, reason, ...(unfit.length > 0 && { unfit }) };
 }
 
 const causeOfRelease = ({ level, revision }: LedgerView, cause: Cause) =>

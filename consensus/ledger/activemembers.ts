@@ -83,7 +83,7 @@ export const describeLeftActive = (node: NodeId): string =>
   `a member was active on ${node} when it was last heard ` +
   `(start its daemon; if it is off: leasehold fence confirm ${node})`;
 
-const resourcesOf = (spec: GroupSpec | undefined): string[] =>
+export const resourcesOf = (spec: GroupSpec | undefined): string[] =>
   (spec?.proofs === "hard" ? spec.members : []).flatMap((member) =>
     member.type === "resource"
       ? JSON.stringify([member.kind, member.subject, member.parameters, member.args])
@@ -108,56 +108,7 @@ export function activeFault(ledger: Ledger, next: ClusterDocument): string | nul
     if (isSilent && !resources.every((resource) => kept.includes(resource)))
       return `${group} must keep its name, its resources and its hard proofs, because ${found}`;
   }
-  return returningFault(ledger, next);
-}
-
-const resourcesIn = (document: ClusterDocument | null): Set<string> =>
-  new Set(document?.groups.flatMap(resourcesOf));
-
-/** The resources that `next` adds, and the nodes that may run and cannot probe them. Null unless there are both. */
-function unprobedIn(ledger: Ledger, next: ClusterDocument) {
-  const silent = next.nodes.flatMap(({ name, role }) => {
-    const ended = currentSession(ledger, name) === null ? ledger.ended.get(name) : undefined;
-    return role === "witness" || ended === undefined || isProvenStopped(ledger, ended) ? [] : name;
-  });
-  if (silent.length === 0) return null;
-  const known = resourcesIn(ledger.document);
-  const added = next.groups.flatMap((spec) =>
-    resourcesOf(spec).flatMap((resource) => (known.has(resource) ? [] : { group: spec.name, resource })),
-  );
-  return added.length === 0 ? null : { silent, added };
-}
-
-/** A resource that was dropped may have been left to an operator on the node that is silent now. */
-function returningFault(ledger: Ledger, next: ClusterDocument): string | null {
-  const { silent: [node] = [], added = [] } = unprobedIn(ledger, next) ?? {};
-  for (const { document, revision } of added.length === 0 ? [] : ledger.revisions.toReversed()) {
-    const earlier = resourcesIn(document);
-    const group = added.find(({ resource }) => earlier.has(resource))?.group;
-    if (group !== undefined)
-      return (
-        `${group} takes back a resource of revision ${revision}, which ${node} may use and cannot probe ` +
-        `(start its daemon; if it is off: leasehold fence confirm ${node})`
-      );
-  }
   return null;
-}
-
-/** No node probes a resource that is in no group, and a silent node probes none. */
-export function activeWarnings(ledger: Ledger, next: ClusterDocument): string[] {
-  const kept = ledger.active.length === 0 ? null : resourcesIn(next);
-  const dropped = ledger.active.flatMap(({ node, group }) =>
-    resourcesOf(groupSpecOf(ledger, group) ?? undefined).every((resource) => kept?.has(resource))
-      ? []
-      : `a member of ${group} is active on ${node}, and this revision leaves it to you; stop it there`,
-  );
-  const { silent = [], added = [] } = unprobedIn(ledger, next) ?? {};
-  const groups = [...new Set(added.map(({ group }) => group))].join(", ");
-  const unprobed = silent.map(
-    (node) =>
-      `${node} is silent and cannot probe the new resources of ${groups}; make sure that it does not use them`,
-  );
-  return [...dropped, ...unprobed];
 }
 
 /** Replaces the list only if it changes, so that a reader notices that by identity. */

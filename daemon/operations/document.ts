@@ -11,7 +11,7 @@ import type {
 } from "../../api/messages.ts";
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
-import { activeFault, activeWarnings } from "../../consensus/ledger/activemembers.ts";
+import { activeFault } from "../../consensus/ledger/activemembers.ts";
 import { movedDisk } from "../../consensus/ledger/disks.ts";
 import { documentFault, factsOf } from "../../consensus/ledger/document.ts";
 import { NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
@@ -34,6 +34,7 @@ import { type AskOwners, describeConflicts, newAddresses } from "./addressconfli
 import type { Answers, DocumentWorker, Ports } from "./documentworker.ts";
 import { withHiddenValues } from "./hiddenvalues.ts";
 import { type Proposer, proposeAndWait, refusalIn } from "./proposal.ts";
+import { returningFault, unprobedWarnings } from "./unprobed.ts";
 import { tooNewFor } from "./upgrade.ts";
 
 interface Checked {
@@ -172,13 +173,20 @@ export class DocumentOperations {
     const command = { type: "configure", baseRevision: revision, document, by, note } as const;
     const tooNew = tooNewFor(this.#ledger, command);
     if (tooNew !== null) return this.#refused([wholeDocument(tooNew)]);
-    const fault = documentFault(document) ?? activeFault(this.#ledger, document);
+    const fault =
+      documentFault(document) ??
+      activeFault(this.#ledger, document) ??
+      returningFault(this.#ledger, document);
     if (fault !== null) return this.#refused([wholeDocument(fault)]);
     const held = await inSlices(stillHeld(this.#ledger, document));
     if (held.length > 0) return this.#refused(held.map(wholeDocument));
     const conflicts = await this.#conflicts(document);
     if (conflicts.problems.length > 0) return this.#refused(conflicts.problems.map(wholeDocument));
-    const warnings = [...verdict.warnings, ...conflicts.warnings, ...activeWarnings(this.#ledger, document)];
+    const warnings = [
+      ...verdict.warnings,
+      ...conflicts.warnings,
+      ...unprobedWarnings(this.#ledger, document),
+    ];
     if (options.dryRun || changes.length === 0) {
       // The changes are relative to `revision`, even if a newer one was committed during the check.
       return { ok: true, problems: [], changes, warnings, revision };

@@ -46,7 +46,7 @@ import type { Ending } from "./shutdown.ts";
 import { commitSoon, LEADER_MS, type Turn } from "./turn.ts";
 
 export interface DepartureDeps {
-  readonly file: Pick<NodeFile, "data" | "runtime">;
+  readonly file: Pick<NodeFile, "data" | "runtime" | "serial">;
   readonly replica: Replica;
   readonly holder: Holder;
   readonly loop: Pick<EventLoop, "toReplica" | "onChange" | "renewedHere">;
@@ -209,12 +209,16 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
   }
 }
 
+/** A pair's peer that is heard without a stream. A serial line delays the echoes while it carries commits (H3). */
+const onLineAlone = ({ self, arbitration: { phase, peer } }: Replica, answering: readonly NodeId[]) =>
+  phase === "together" && peer !== null && !answering.includes(peer) ? [{ from: self, to: peer }] : [];
+
 const leadsOthers = ({ role, configurations }: Replica): boolean =>
   role === "leader" && configurations.some(({ voters }) => voters.length > 1);
 
 /** `commit` is null if the cluster commits nothing. */
 function measure(
-  { replica, holder, loop, log }: DepartureDeps,
+  { file, replica, holder, loop, log }: DepartureDeps,
   { loading, rehearsal, listing }: ReadyProcess & { readonly listing: Listing },
   commit: Millis | null,
   {
@@ -261,7 +265,7 @@ function measure(
     incarnation: session.incarnation,
     predecessor: holder.predecessor,
     stayed,
-    blocked,
+    blocked: [...blocked, ...(file.serial === null ? [] : onLineAlone(replica, answering))],
     answering,
     leader: replica.leader,
     shooter: rehearsal === null ? olderShooter(replica) : null,

@@ -1,6 +1,7 @@
 /** Transcripts of a holder whose right to serve ends, returns or belongs to an earlier daemon. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { unreadiness } from "../../consensus/ledger/query.ts";
 import { incarnation } from "../../consensus/ledger/types.ts";
 import { awaits, fails, phaseOf, serving } from "./serving.ts";
 import { newHolder, OTHER, spec, TTL, WEB, World } from "./world.ts";
@@ -251,6 +252,19 @@ test("below level 4, a group that comes back during the shutdown goes back untou
     world.told().filter((line) => !line.startsWith("gate")),
     ["remove 10.0.0.11", "propose release db", "propose ready guard=false, release web", "drained clean"],
   );
+});
+
+test("below level 4, a group with hard proofs that comes back during the shutdown is not placed here again", () => {
+  const hard = spec("web", { accepts: ["released", "fenced", "operator"] });
+  const world = serving(hard, spec("db"));
+  world.ending = (action) =>
+    action.type === "stop-service" && action.group !== "web" ? "later" : { ok: true, detail: "" };
+  world.feed({ type: "shutdown" });
+  world.grant("web");
+  world.finish();
+  world.pass(10);
+  const [record] = [...world.ledger.sessions.values()].filter(({ ready }) => ready?.guard === false);
+  assert.equal(unreadiness(world.ledger, record!, hard), "must not have it: shutting down");
 });
 
 test("without a majority a shutdown cleans the machine and says that it is not clean", () => {

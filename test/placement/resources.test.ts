@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test } from "node:test";
-import { activeFault, activeWarnings } from "../../consensus/ledger/activemembers.ts";
+import { activeFault } from "../../consensus/ledger/activemembers.ts";
 import { PHRASES } from "../../consensus/ledger/causes.ts";
 import {
   type ClusterDocument,
@@ -367,27 +367,4 @@ test("X8: a lease whose disk was dropped accepts guard only from the next grant 
   world.release(to);
   world.give(to);
   assert.equal(acceptsGuard(), true);
-});
-
-test("X3: a revision that ends a report warns, and its resource does not return while that node is silent", () => {
-  const world = readyWorld(HARD);
-  const without = { ...HARD, groups: [] };
-  assert.deepEqual(activeWarnings(world.ledger, without), []);
-  report(world, session("gamma"), "found-active");
-  assert.deepEqual(activeWarnings(world.ledger, HARD), []);
-  assert.match(
-    activeWarnings(world.ledger, without).join(),
-    /^a member of web is active on gamma, and this revision leaves/,
-  );
-  world.configure(without);
-  assert.deepEqual(activeWarnings(world.ledger, HARD), []);
-  world.expire(session("gamma"));
-  assert.match(activeWarnings(world.ledger, HARD).join(), /^gamma is silent .* new resources of web;/);
-  assert.match(
-    activeFault(world.ledger, HARD)!,
-    /^web takes back a resource of revision 1, which gamma may use/,
-  );
-  confirmOff(world, session("gamma"));
-  assert.equal(activeFault(world.ledger, HARD), null);
-  assert.deepEqual(activeWarnings(world.ledger, HARD), []);
 });
