@@ -148,6 +148,8 @@ export interface ApplyRequest {
   readonly baseRevision: number;
   readonly by: string;
   readonly note: string;
+  /** Change a group's resources although a node that is heard reports one as active without a lease. */
+  readonly force?: boolean;
 }
 export interface Problem {
   /** 0 if the problem concerns the whole document. */
@@ -182,6 +184,8 @@ export interface RollbackRequest {
   readonly dryRun: boolean;
   /** Refuse unless this revision is in force; 0 or absent for any. The first release ignores it. */
   readonly baseRevision?: number;
+  /** As in `ApplyRequest`. */
+  readonly force?: boolean;
 }
 
 export interface ConfirmStopRequest {

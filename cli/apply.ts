@@ -12,6 +12,14 @@ import { EXIT, print, requester } from "./output.ts";
 
 type Change = (dryRun: boolean, baseRevision: number) => Promise<ApplyReply>;
 
+interface ChangeFlags {
+  readonly dryRun?: boolean;
+  readonly force?: boolean;
+  readonly json?: boolean;
+}
+
+const FORCE = "change or drop a resource that is active on a node without Leasehold, and forget that";
+
 export function addConfiguration(program: Command): void {
   program
     .command("apply")
@@ -20,36 +28,36 @@ export function addConfiguration(program: Command): void {
     .option("--dry-run", "only check it and show what it would change")
     .option("--base <revision>", "refuse unless this revision is in force", wholeNumber, 0)
     .option("--note <text>", "the reason, shown in the history", "")
+    .option("--force", FORCE)
     .option("--json", "the answer as one JSON object")
-    .action(
-      async (options: { file: string; dryRun?: boolean; base: number; note: string; json?: boolean }) => {
-        const file = options.file === "-" ? "standard input" : options.file;
-        const decoded = decodeText(readBytes(options.file));
-        if (!decoded.ok) {
-          refuse(file, decoded.faults, options.json === true);
-          return;
-        }
-        const yaml = decoded.text;
-        await withCluster(program.opts(), (cluster) => {
-          const request = { yaml, file, by: requester(), note: options.note };
-          const change: Change = (dryRun, baseRevision) =>
-            cluster.apply({ ...request, dryRun, baseRevision });
-          return makeChange(cluster, file, change, options.base, options);
-        });
-      },
-    );
+    .action(async (options: ChangeFlags & { file: string; base: number; note: string }) => {
+      const file = options.file === "-" ? "standard input" : options.file;
+      const decoded = decodeText(readBytes(options.file));
+      if (!decoded.ok) {
+        refuse(file, decoded.faults, options.json === true);
+        return;
+      }
+      const yaml = decoded.text;
+      await withCluster(program.opts(), (cluster) => {
+        const request = { yaml, file, by: requester(), note: options.note };
+        const change: Change = (dryRun, baseRevision) =>
+          cluster.apply({ ...request, dryRun, baseRevision, ...(options.force && { force: true }) });
+        return makeChange(cluster, file, change, options.base, options);
+      });
+    });
 
   program
     .command("rollback")
     .argument("<revision>", "its number, as history lists it", wholeNumber)
     .description("make the document of an earlier revision the one in force again")
     .option("--dry-run", "only show what it would change")
+    .option("--force", FORCE)
     .option("--json", "the answer as one JSON object")
-    .action(async (revision: number, options: { dryRun?: boolean; json?: boolean }) => {
+    .action(async (revision: number, options: ChangeFlags) => {
       await withCluster(program.opts(), (cluster) => {
         const by = requester();
         const change: Change = (dryRun, baseRevision) =>
-          cluster.rollback({ revision, by, dryRun, baseRevision });
+          cluster.rollback({ revision, by, dryRun, baseRevision, ...(options.force && { force: true }) });
         return makeChange(cluster, `revision ${revision}`, change, 0, options);
       });
     });
@@ -82,7 +90,7 @@ async function makeChange(
   file: string,
   change: Change,
   base: number,
-  { dryRun, json }: { readonly dryRun?: boolean; readonly json?: boolean },
+  { dryRun, json }: ChangeFlags,
 ): Promise<void> {
   const checked = await change(true, base);
   if (!json) for (const line of renderChange(file, checked)) print(line);

@@ -83,7 +83,7 @@ export const describeLeftActive = (node: NodeId): string =>
   `a member was active on ${node} when it was last heard ` +
   `(start its daemon; if it is off: leasehold fence confirm ${node})`;
 
-export const resourcesOf = (spec: GroupSpec | undefined): string[] =>
+const resourcesOf = (spec: GroupSpec | undefined): string[] =>
   (spec?.proofs === "hard" ? spec.members : []).flatMap((member) =>
     member.type === "resource"
       ? JSON.stringify([member.kind, member.subject, member.parameters, member.args])
@@ -91,10 +91,10 @@ export const resourcesOf = (spec: GroupSpec | undefined): string[] =>
   );
 
 /**
- * Why `next` would get round a record; or null. A removal proves no stop. A record names only the group, so a silent
- * node says nothing about the same disk under another name.
+ * Why `next` would get round a record; or null. A removal proves no stop, and a record names only the group. `force`
+ * lets an operator correct a resource while its node is heard. The ledger and the leader cannot know of that flag.
  */
-export function activeFault(ledger: Ledger, next: ClusterDocument): string | null {
+export function activeFault(ledger: Ledger, next: ClusterDocument, { force = true } = {}): string | null {
   for (const { node, group } of ledger.active) {
     const resources = resourcesOf(groupSpecOf(ledger, group) ?? undefined);
     if (resources.length === 0 || isWitness(ledger, node)) continue;
@@ -105,8 +105,10 @@ export function activeFault(ledger: Ledger, next: ClusterDocument): string | nul
     if (!next.nodes.some(({ name, role }) => name === node && role !== "witness"))
       return `without ${node}, another node would start ${group}, but ${found}`;
     const kept = resourcesOf(next.groups.find(({ name }) => name === group));
-    if (isSilent && !resources.every((resource) => kept.includes(resource)))
-      return `${group} must keep its name, its resources and its hard proofs, because ${found}`;
+    if (resources.every((resource) => kept.includes(resource)) || (force && !isSilent)) continue;
+    const fault = `${group} must keep its name, its resources and its hard proofs, because ${found}`;
+    if (isSilent) return fault;
+    return `${fault}. If the document names the wrong thing, add --force: Leasehold then forgets that member`;
   }
   return null;
 }

@@ -12,10 +12,10 @@ import type {
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
 import { activeFault } from "../../consensus/ledger/activemembers.ts";
-import { movedDisk } from "../../consensus/ledger/disks.ts";
+import { disksOf, movedDisk } from "../../consensus/ledger/disks.ts";
 import { documentFault, factsOf } from "../../consensus/ledger/document.ts";
 import { NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
-import { groupSpecOf, RESTART_TURN } from "../../consensus/ledger/query.ts";
+import { currentSession, groupSpecOf, isProvenStopped, RESTART_TURN } from "../../consensus/ledger/query.ts";
 import type { CommandOf } from "../../consensus/ledger/refuse.ts";
 import { eachGroup, type Steps } from "../../consensus/ledger/steps.ts";
 import { sameAddressKey } from "../../consensus/ledger/subnet.ts";
@@ -34,7 +34,6 @@ import { type AskOwners, describeConflicts, newAddresses } from "./addressconfli
 import type { Answers, DocumentWorker, Ports } from "./documentworker.ts";
 import { withHiddenValues } from "./hiddenvalues.ts";
 import { type Proposer, proposeAndWait, refusalIn } from "./proposal.ts";
-import { returningFault, unprobedWarnings } from "./unprobed.ts";
 import { tooNewFor } from "./upgrade.ts";
 
 interface Checked {
@@ -46,6 +45,7 @@ interface ChangeOptions {
   readonly note: string;
   readonly dryRun: boolean;
   readonly baseRevision: number;
+  readonly force?: boolean | undefined;
 }
 
 const REMEMBERED_MS = 10_000;
@@ -95,12 +95,12 @@ export class DocumentOperations {
   }
 
   /** Applies an earlier revision again, if it is still valid. */
-  async rollback({ revision, by, dryRun, baseRevision }: RollbackRequest): Promise<ApplyReply> {
+  async rollback({ revision, by, dryRun, baseRevision, force }: RollbackRequest): Promise<ApplyReply> {
     const base = baseRevision || this.#ledger.revision;
     const kept = this.#revision(revision);
     const yaml = await this.#worker.run<"render">({ type: "render", document: kept.document });
     const note = `rollback to revision ${revision}`;
-    return this.#change(yaml, `revision ${revision}`, { by, note, dryRun, baseRevision: base });
+    return this.#change(yaml, `revision ${revision}`, { by, note, dryRun, force, baseRevision: base });
   }
 
   async document(revision: number, hideValues?: boolean): Promise<GetDocumentReply> {
@@ -174,19 +174,13 @@ export class DocumentOperations {
     const tooNew = tooNewFor(this.#ledger, command);
     if (tooNew !== null) return this.#refused([wholeDocument(tooNew)]);
     const fault =
-      documentFault(document) ??
-      activeFault(this.#ledger, document) ??
-      returningFault(this.#ledger, document);
+      documentFault(document) ?? activeFault(this.#ledger, document, { force: options.force === true });
     if (fault !== null) return this.#refused([wholeDocument(fault)]);
     const held = await inSlices(stillHeld(this.#ledger, document));
     if (held.length > 0) return this.#refused(held.map(wholeDocument));
     const conflicts = await this.#conflicts(document);
     if (conflicts.problems.length > 0) return this.#refused(conflicts.problems.map(wholeDocument));
-    const warnings = [
-      ...verdict.warnings,
-      ...conflicts.warnings,
-      ...unprobedWarnings(this.#ledger, document),
-    ];
+    const warnings = [...verdict.warnings, ...conflicts.warnings, ...unprobedDisks(this.#ledger, document)];
     if (options.dryRun || changes.length === 0) {
       // The changes are relative to `revision`, even if a newer one was committed during the check.
       return { ok: true, problems: [], changes, warnings, revision };
@@ -334,6 +328,22 @@ function* stillHeld(ledger: Ledger, document: ClusterDocument): Steps<string[]> 
     yield;
   }
   return found;
+}
+
+/** A warning for each new disk, and each node that may run and cannot probe it (X3). */
+function unprobedDisks(ledger: Ledger, next: ClusterDocument): string[] {
+  const silent = next.nodes.filter(({ name, role }) => {
+    const ended = currentSession(ledger, name) === null ? ledger.ended.get(name) : undefined;
+    return role !== "witness" && ended !== undefined && !isProvenStopped(ledger, ended);
+  });
+  if (silent.length === 0) return [];
+  const known = new Set(ledger.document?.groups.flatMap(disksOf));
+  const added = [...new Set(next.groups.flatMap(disksOf))].filter((disk) => !known.has(disk));
+  return added.flatMap((disk) =>
+    silent.map(
+      ({ name }) => `${name} is silent and cannot probe the ${disk}; make sure that it does not use it`,
+    ),
+  );
 }
 
 function describeRemovedGroup({ state, group }: Lease, holder: string): string {

@@ -449,6 +449,7 @@ export const leasehold = $root.leasehold = (() => {
             ApplyRequest.prototype.baseRevision = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             ApplyRequest.prototype.by = "";
             ApplyRequest.prototype.note = "";
+            ApplyRequest.prototype.force = false;
 
             ApplyRequest.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -469,6 +470,8 @@ export const leasehold = $root.leasehold = (() => {
                     writer.uint32(42).string(message.by);
                 if (message.note != null && $Object.hasOwnProperty.call(message, "note") && message.note !== "")
                     writer.uint32(50).string(message.note);
+                if (message.force != null && $Object.hasOwnProperty.call(message, "force") && message.force !== false)
+                    writer.uint32(56).bool(message.force);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -554,6 +557,15 @@ export const leasehold = $root.leasehold = (() => {
                                 message.note = value;
                             else
                                 delete message.note;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.force = value;
+                            else
+                                delete message.force;
                             continue;
                         }
                     }
@@ -1284,6 +1296,7 @@ export const leasehold = $root.leasehold = (() => {
             RollbackRequest.prototype.by = "";
             RollbackRequest.prototype.dryRun = false;
             RollbackRequest.prototype.baseRevision = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            RollbackRequest.prototype.force = false;
 
             RollbackRequest.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -1300,6 +1313,8 @@ export const leasehold = $root.leasehold = (() => {
                     writer.uint32(24).bool(message.dryRun);
                 if (message.baseRevision != null && $Object.hasOwnProperty.call(message, "baseRevision") && (typeof message.baseRevision === "object" ? message.baseRevision.low || message.baseRevision.high : message.baseRevision !== 0))
                     writer.uint32(32).uint64(message.baseRevision);
+                if (message.force != null && $Object.hasOwnProperty.call(message, "force") && message.force !== false)
+                    writer.uint32(40).bool(message.force);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1367,6 +1382,15 @@ export const leasehold = $root.leasehold = (() => {
                                 message.baseRevision = value;
                             else
                                 delete message.baseRevision;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.force = value;
+                            else
+                                delete message.force;
                             continue;
                         }
                     }

@@ -26,6 +26,9 @@ test("X3: it keeps its group from the others after a crash, until an operator sw
   await revise(cluster, (text) => text.replace(/^groups:\n/m, `$&  - {name: app, members: [${member}]}\n`));
   await shows(/app.disk is active without Leasehold/);
 
+  await assert.rejects(order("rollback", "1"), /app must keep its name, .* add --force/);
+  assert.match(await order("rollback", "1", "--force", "--dry-run"), /^- group app/m);
+
   await cluster.kill("gamma");
   await shows(/a member was active on gamma when it was last heard/);
   assert.deepEqual(cluster.rack.throws, [], "the cluster leaves the machine to its operator");
@@ -44,6 +47,11 @@ test("X3: it keeps its group from the others after a crash, until an operator sw
       revise(cluster, (text) => text.replace(from, to)),
       /app must keep its name, its resources/,
     );
+
+  const disk = "  - {name: db, members: [{filesystem: /dev/none, at: /srv/none}]}\n";
+  const file = join(root, "with-disk.yaml");
+  writeFileSync(file, (await order("config")).replace(/^groups:\n/m, `$&${disk}`));
+  assert.match(await order("apply", "-f", file, "--dry-run"), /gamma is silent and cannot probe the disk/);
 
   await order("fence", "gamma", "--off", "--reason", "test");
   await shows(/^\s*app +(alpha|beta) +running/m);

@@ -192,13 +192,15 @@ for (const [what, change] of Object.entries(WAYS_ROUND))
     world.configure(next);
   });
 
-test("X3: a group's resources can be corrected while the node that reports them is heard", () => {
-  const world = readyWorld(HARD);
-  world.done({ type: "raise-level", to: 4, by: "" });
-  report(world, session("gamma"), "found-active");
-  assert.equal(activeFault(world.ledger, { ...HARD, ...WAYS_ROUND["without its resource"] }), null);
-  assert.match(activeFault(world.ledger, { ...HARD, ...WAYS_ROUND["without the node"] })!, /stop it there/);
-});
+for (const [what, change] of Object.entries(WAYS_ROUND))
+  test(`X3: while the reporting node is heard, a document ${what} is refused, or needs force`, () => {
+    const world = readyWorld(HARD);
+    world.done({ type: "raise-level", to: 4, by: "" });
+    report(world, session("gamma"), "found-active");
+    const next = { ...HARD, ...change };
+    assert.match(activeFault(world.ledger, next, { force: false })!, /active on gamma \(stop it there/);
+    assert.equal(activeFault(world.ledger, next, { force: true }) === null, change.groups !== undefined);
+  });
 
 test("X3: the proof that an earlier boot has ended leaves a newer report standing", () => {
   const world = leftActive();
