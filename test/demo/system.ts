@@ -49,6 +49,15 @@ function allows(path: string, mode: number): boolean {
   }
 }
 
+const ownsMounts = (): boolean =>
+  spawnSync("nsenter", ["--mount=/proc/self/ns/mnt", "true"], { stdio: "ignore" }).status !== 1;
+
+/** Inside a user namespace, /run is another one. A socket's path has room for 107 bytes. */
+function shortTmpdir(): string {
+  const isFit = !tmpdir().startsWith("/run/") && tmpdir().length <= 20 && allows(tmpdir(), constants.W_OK);
+  return isFit ? tmpdir() : "/tmp";
+}
+
 /** Adds the folders of `ip` and `nft` to PATH, because an ordinary user's lacks them. */
 export function thisSystem(): System {
   const folders = [...(process.env.PATH ?? "").split(delimiter), "/usr/sbin", "/sbin"].filter(Boolean);
@@ -57,7 +66,9 @@ export function thisSystem(): System {
     platform: process.platform,
     isRoot: process.getuid?.() === 0,
     isBelowRun: process.argv.slice(0, 2).some((path) => realpathSync(path).startsWith("/run/")),
-    tryNamespaces: (rights) => attempt(rights, "true") === 0,
+    hasRoom: allows(shortTmpdir(), constants.W_OK),
+    // Root of a user namespace can make new namespaces, and cannot change the mounts that it has come with.
+    tryNamespaces: (rights) => (rights !== "own" || ownsMounts()) && attempt(rights, "true") === 0,
     missingPrograms: () =>
       PROGRAMS.filter((program) => !folders.some((folder) => allows(join(folder, program), constants.X_OK))),
     tryLab(rights) {
@@ -80,10 +91,8 @@ export const isInUserNamespace = (): boolean => process.env[INSIDE] === "1";
 export async function rerunInUserNamespace(): Promise<number> {
   const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
   for (const signal of signals) process.on(signal, () => child.kill(signal));
-  // The usual folder of the labs may belong to another user. Inside, /run is another one.
-  // A socket's path has room for 107 bytes.
-  const isFit = !tmpdir().startsWith("/run/") && tmpdir().length <= 20 && allows(tmpdir(), constants.W_OK);
-  const folder = mkdtempSync(join(isFit ? tmpdir() : "/tmp", "leasehold-demo-"));
+  // The usual folder of the labs may belong to another user.
+  const folder = mkdtempSync(join(shortTmpdir(), "leasehold-demo-"));
   const child = spawn(
     "unshare",
     [...unshare("user-namespace"), "sh", "-c", `${OWN_RUN} && exec "$@"`, "sh", ...process.argv],

@@ -10,6 +10,7 @@ const ROOT: System = {
   isBelowRun: false,
   tryNamespaces: () => true,
   missingPrograms: () => [],
+  hasRoom: true,
   tryLab: () => null,
   cgroups: () => "writable",
 };
@@ -45,6 +46,7 @@ const WITHOUT_DAEMONS: readonly (readonly [why: RegExp, Partial<System>])[] = [
     { platform: "darwin", tryNamespaces: asked, missingPrograms: asked, tryLab: asked, cgroups: asked },
   ],
   [/no namespaces/, { tryNamespaces: () => false, missingPrograms: () => ["nft"] }],
+  [/not writable/, { hasRoom: false }],
   [/no virtual networks/, { tryLab: () => "networks" }],
   [/nftables/, { tryLab: () => "nftables" }],
   [/cgroup v2/, { cgroups: () => "none" }],

@@ -11,6 +11,8 @@ export interface System {
   readonly isRoot: boolean;
   /** The clone or Node.js lies below /run, which the user namespace covers with a folder of its own. */
   readonly isBelowRun: boolean;
+  /** There is a temporary folder for the daemons' files. */
+  readonly hasRoom: boolean;
 
   tryNamespaces(rights: Rights): boolean;
   missingPrograms(): readonly string[];
@@ -56,6 +58,8 @@ export function chooseVenue(system: System): Venue {
     const what = missing.length === 1 ? `the program ${missing[0]} is` : `${missing.length} programs are`;
     return simulator(`${what} missing`, `Install ${missing.join(", ")}; on Debian: sudo npm run setup`);
   }
+  if (!system.hasRoom)
+    return simulator("/tmp is not writable", "Set TMPDIR to a writable folder with a short path.");
   const cgroups = system.cgroups();
   if (cgroups === "none") return simulator("no cgroup v2 is mounted here", OTHER_KERNEL);
   let obstacle: Obstacle = "namespaces";
