@@ -96,11 +96,13 @@ export class Levels {
    * proposer may not know that such a member has joined or was downgraded. The same holds for a document that
    * gets round an active member, until the ledger refuses that itself (X3).
    */
-  holdsBack(commands: readonly Command[]): boolean {
+  holdsBack(commands: readonly Command[], from: NodeId | null): boolean {
     const { ledger } = this.deps;
+    // A daemon of 0.5.0 has neither looked for one nor been forced.
+    const force = from === null || (this.speaksNow(from) ?? 0) >= CAUSES_FROM;
     return commands.some((command) => {
       if (command.type === "configure")
-        return ledger.level < CAUSES_FROM && activeFault(ledger, command.document) !== null;
+        return ledger.level < CAUSES_FROM && activeFault(ledger, command.document, { force }) !== null;
       if (command.type !== "raise-level") return false;
       return this.heldBackBy(command.to, this.coming()).length + onlyRemembered(ledger).length > 0;
     });
@@ -180,20 +182,25 @@ export class Levels {
     });
   }
 
+  /** Null unless the node's newest process has said it. One that has started since may be of another build. */
+  private speaksNow(node: NodeId): number | null {
+    const reported = this.reported.get(node);
+    const isCurrent =
+      reported !== undefined && reported.incarnation >= (newestOf(this.deps.liveness, node) ?? 0);
+    return isCurrent ? reported.speaks : null;
+  }
+
   private heldBackBy(level: number, coming: readonly NodeId[] = []): readonly HeldBack[] {
-    const { core, ledger, bootstrap, liveness } = this.deps;
+    const { core, ledger, bootstrap } = this.deps;
     const names = new Set((ledger.document ?? bootstrap).nodes.map(({ name }) => name));
     for (const name of coming) names.add(name);
     for (const configuration of core.unplacedConfigurations)
       for (const name of membersOf(configuration)) names.add(name);
     names.delete(core.options.self);
     return [...names].sort().flatMap((node) => {
-      const reported = this.reported.get(node);
-      // A process that has started since may be of another build.
-      const current = reported !== undefined && reported.incarnation >= (newestOf(liveness, node) ?? 0);
-      const speaks = current ? reported.speaks : null;
+      const speaks = this.speaksNow(node);
       if (speaks !== null && speaks >= level) return [];
-      return [{ node, speaks, since: reported?.at ?? this.startedAt }];
+      return [{ node, speaks, since: this.reported.get(node)?.at ?? this.startedAt }];
     });
   }
 }

@@ -59,7 +59,7 @@ export function createParts(state: ReplicaState, store: StartedStore | null, now
     view,
     wallClock: () => state.wallClock,
     notReady: (at) => state.whyNotReady(at),
-    holdsBack: (commands) => levels.holdsBack(commands),
+    holdsBack: (commands, from) => levels.holdsBack(commands, from),
   });
   const { origins, apps } = requests;
   const snapshots = new Snapshots({ core, ledger, emit, step, compaction: options.compaction });

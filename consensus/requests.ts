@@ -30,8 +30,8 @@ export interface RequestsDeps extends ReplicaDeps {
   readonly wallClock: () => number;
   /** Why this node may not report yet that it is ready; null when it may (N1). */
   readonly notReady: (now: Millis) => string | null;
-  /** Whether the commands raise the level beyond what a member supports. */
-  readonly holdsBack: (commands: readonly Command[]) => boolean;
+  /** Whether the leader must refuse the commands for the sake of an upgrade. `from` is null for its own. */
+  readonly holdsBack: (commands: readonly Command[], from: NodeId | null) => boolean;
 }
 
 type Outcome = Extract<Envelope, { type: "proposed" }>["result"];
@@ -103,7 +103,7 @@ export class Requests {
           this.answer(id, { ok: false, reason: "term-changed" });
           return;
         }
-        this.append(id, envelope.term, envelope.commands, now);
+        this.append(id, envelope.term, envelope.commands, now, from);
         return;
       }
       case "proposed": {
@@ -140,9 +140,15 @@ export class Requests {
   // Calls to the core
 
   /** Appends one entry. A release includes the successor's grant, and a move includes its Promise (S1). */
-  private append(id: number, term: Term | null, commands: readonly Command[], now: Millis): void {
+  private append(
+    id: number,
+    term: Term | null,
+    commands: readonly Command[],
+    now: Millis,
+    from: NodeId | null = null,
+  ): void {
     const { core, ledger, view, holdsBack } = this.deps;
-    if (this.comesEarly(commands, now) || (core.role === "leader" && holdsBack(commands))) {
+    if (this.comesEarly(commands, now) || (core.role === "leader" && holdsBack(commands, from))) {
       this.answer(id, { ok: false, reason: "term-changed" }); // The proposer retries.
       return;
     }

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from "../core/types.ts";
 import { CAUSES_FROM, hasCause } from "./causes.ts";
-import { currentSession, groupSpecOf, isProvenStopped, isWitness, nodeSpecOf } from "./query.ts";
+import { currentSession, isProvenStopped, nodeSpecOf } from "./query.ts";
 import {
   type ClusterDocument,
   type GroupName,
@@ -12,6 +12,7 @@ import {
   type Incarnation,
   type Ledger,
   type SessionId,
+  type SessionRecord,
   sameSession,
   type Unfit,
 } from "./types.ts";
@@ -79,6 +80,31 @@ export function learnActive(ledger: Ledger, { ended, ...record }: LeftActive): v
     ledger.active = [...ledger.active, record];
 }
 
+/** Whether the group's last start found a member active on `node`, and nothing has replaced that finding. */
+function startFoundActive(ledger: Ledger, group: GroupName, node: NodeId): boolean {
+  const stopped = ledger.leases.get(group)?.stopped;
+  if (stopped?.kind !== "released" || stopped.session.node !== node) return false;
+  if (!hasCause(stopped, "found-active") || ledger.standby.has(node)) return false;
+  const record = currentSession(ledger, node);
+  if (record !== null && sameSession(record.id, stopped.session)) return true;
+  return !isProvenStopped(ledger, stopped.session) && (record === null || !hasProbed(ledger, group, record));
+}
+
+const unfitFor = (record: SessionRecord | null, name: GroupName) =>
+  record?.ready?.unfit?.find(({ group }) => group === name);
+
+export const hasProbed = ({ revision }: Ledger, group: GroupName, record: SessionRecord): boolean =>
+  record.ready?.revision === revision && !hasCause(unfitFor(record, group), "not-probed");
+
+/** Whether `node` keeps a group with hard proofs from the other nodes, because a member is active on its own. */
+export function holdsBack(ledger: Ledger, { name, proofs }: GroupSpec, node: NodeId): boolean {
+  if (proofs !== "hard") return false;
+  if (ledger.active.some((each) => each.group === name && each.node === node)) return true;
+  const unfit = unfitFor(currentSession(ledger, node), name);
+  if (unfit !== undefined && !hasCause(unfit, "not-probed")) return hasCause(unfit, "found-active");
+  return startFoundActive(ledger, name, node);
+}
+
 export const describeLeftActive = (node: NodeId): string =>
   `a member was active on ${node} when it was last heard ` +
   `(start its daemon; if it is off: leasehold fence confirm ${node})`;
@@ -90,14 +116,25 @@ const resourcesOf = (spec: GroupSpec | undefined): string[] =>
       : [],
   );
 
+/** Those of a probe, and those of a start. */
+function reportsIn(ledger: Ledger): { node: NodeId; spec: GroupSpec }[] {
+  const { nodes = [], groups = [] } = ledger.document ?? {};
+  return groups
+    .filter(({ proofs }) => proofs === "hard")
+    .flatMap((spec) =>
+      nodes.flatMap(({ name: node, role }) =>
+        role !== "witness" && holdsBack(ledger, spec, node) ? { node, spec } : [],
+      ),
+    );
+}
+
 /**
- * Why `next` would get round a record; or null. A removal proves no stop, and a record names only the group. `force`
- * lets an operator correct a resource while its node is heard. The ledger and the leader cannot know of that flag.
+ * Why `next` would get round a report; or null. A removal proves no stop, and a record names only the group. `force`
+ * lets an operator correct a resource while its node is heard. The ledger does not learn of that flag.
  */
 export function activeFault(ledger: Ledger, next: ClusterDocument, { force = true } = {}): string | null {
-  for (const { node, group } of ledger.active) {
-    const resources = resourcesOf(groupSpecOf(ledger, group) ?? undefined);
-    if (resources.length === 0 || isWitness(ledger, node)) continue;
+  for (const { node, spec } of reportsIn(ledger)) {
+    const [group, resources] = [spec.name, resourcesOf(spec)];
     const isSilent = currentSession(ledger, node)?.suspect !== null;
     const found = isSilent
       ? describeLeftActive(node)

@@ -4,10 +4,10 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
+import { holdsBack } from "../../consensus/ledger/activemembers.ts";
 import { currentSession } from "../../consensus/ledger/query.ts";
 import type { Command, Outlet } from "../../consensus/ledger/types.ts";
 import { NEVER_SEEN } from "../../fencing/types.ts";
-import { holdsBack } from "../../services/placement/verdicts.ts";
 import { type Proposer, propose } from "../operations/proposal.ts";
 import type { NodeParts } from "../parts.ts";
 import { describeAttempts } from "./journal.ts";

@@ -49,7 +49,7 @@ export function leftoverAddresses(
 /** Starts the scans, and gives their findings to the holder. */
 export async function patrol(
   file: NodeFile,
-  document: () => ClusterDocument,
+  { document, ledger }: { readonly document: () => ClusterDocument; readonly ledger: Ledger },
   thread: Pick<MachineThread, "call" | "onRestart">,
   ours: OwnAddresses,
   watched: () => Iterable<string>,
@@ -77,6 +77,7 @@ export async function patrol(
     retune: (specs) => void thread.call("retune", specs).catch(() => {}),
     changed: report,
   });
+  const stopFollowing = loop.onChange(() => probes.followStarts(ledger));
   const reserve = (wanted: ClusterDocument): void => {
     active = active.filter(({ group }) => resourcesIn(wanted).some((each) => each.group === group));
     probes.follow(wanted);
@@ -137,6 +138,7 @@ export async function patrol(
   return {
     close: () => {
       patrolling.close();
+      stopFollowing();
       probes.close();
       outsiders.close();
       block.close();

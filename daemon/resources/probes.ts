@@ -1,6 +1,6 @@
 /** Probes the document's resources at startup, after a change, and periodically (X3). */
-import { PHRASES } from "../../consensus/ledger/causes.ts";
-import type { ClusterDocument } from "../../consensus/ledger/types.ts";
+import { hasCause, PHRASES } from "../../consensus/ledger/causes.ts";
+import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
 import type { ProbeFinding } from "../../services/agents/resources/steps.ts";
 import type { ResourceSpec } from "../../services/port.ts";
 import { type GroupResources, resourcesIn } from "../../services/resources.ts";
@@ -54,6 +54,20 @@ export class ResourceProbes {
     queueMicrotask(this.#deps.changed);
   }
 
+  /** Probes at once after a start has found a member active here, so that the report does not rest on that start. */
+  followStarts({ leases }: Pick<Ledger, "leases">): void {
+    for (const watched of this.#groups.values()) {
+      const stopped = leases.get(watched.group)?.stopped;
+      if (stopped?.kind !== "released" || stopped.session.node !== this.#deps.self) continue;
+      if (stopped.index === watched.probedAfter || !hasCause(stopped, "found-active")) continue;
+      clearTimeout(watched.timer);
+      // A new object, so that the answer to an earlier probe is dropped.
+      const again = { ...watched, probedAfter: stopped.index };
+      this.#groups.set(watched.key, again);
+      void this.#probe(again);
+    }
+  }
+
   close(): void {
     for (const { timer } of this.#groups.values()) clearTimeout(timer);
     this.#groups.clear();
@@ -89,6 +103,8 @@ export class ResourceProbes {
 interface Watched extends GroupResources {
   findings: readonly Finding[] | null;
   timer?: NodeJS.Timeout;
+  /** The index of the newest Release that has caused a probe. */
+  probedAfter?: number;
 }
 
 /** Agents print the time, and each new text would be an entry in the log. */

@@ -40,7 +40,7 @@ import {
   planRestart,
   type RestartFacts,
 } from "./plan.ts";
-import { checkRoom, timeSync } from "./preconditions.ts";
+import { checkMemory, checkRoom, timeSync } from "./preconditions.ts";
 import { listingOfOlder } from "./rehearsal.ts";
 import type { Ending } from "./shutdown.ts";
 import { commitSoon, LEADER_MS, type Turn } from "./turn.ts";
@@ -88,6 +88,7 @@ export async function depart(deps: DepartureDeps, departure: Departure): Promise
   const { replica, holder } = deps;
   const { ending } = departure;
   await checkRoom(deps.file);
+  await checkMemory();
   await awaitSwitching(deps, departure);
   await takeTurn(departure);
   await awaitCompletion(() => isCompleting(holder));

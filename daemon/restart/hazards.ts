@@ -1,5 +1,6 @@
 /** Refuses a restart, also an operator's, that might reset a machine, cause a shot, or harm a group (H3). Pure. */
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
+import { holdsBack } from "../../consensus/ledger/activemembers.ts";
 import { CAUSES_FROM } from "../../consensus/ledger/causes.ts";
 import {
   acceptedFor,
@@ -10,7 +11,6 @@ import {
 } from "../../consensus/ledger/query.ts";
 import { firesByClaim } from "../../consensus/ledger/unproven.ts";
 import { RETURN_GRACE_MS } from "../../fencing/policy.ts";
-import { holdsBack } from "../../services/placement/verdicts.ts";
 import { list } from "../operations/names.ts";
 import { describeBlocked, hasMajorityWithout, MARGIN, type PlannedMove, type RestartFacts } from "./plan.ts";
 

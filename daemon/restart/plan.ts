@@ -4,6 +4,7 @@
  */
 import type { Configuration, Millis, NodeId } from "../../consensus/core/types.ts";
 import { servesOn } from "../../consensus/jeopardy.ts";
+import { holdsBack } from "../../consensus/ledger/activemembers.ts";
 import {
   currentSession,
   groupSpecOf,
@@ -22,7 +23,6 @@ import type {
 } from "../../consensus/ledger/types.ts";
 import { byMajority } from "../../consensus/sessions/arithmetic.ts";
 import { bestSuccessor, fitnessOf, heldCounts, type PlaceContext } from "../../services/placement/place.ts";
-import { holdsBack } from "../../services/placement/verdicts.ts";
 import { list } from "../operations/names.ts";
 import type { Connections } from "./connections.ts";
 

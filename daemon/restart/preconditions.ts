@@ -1,8 +1,8 @@
 /** Finds what would fail after the handover, while the previous process can still keep running. */
 import { randomBytes } from "node:crypto";
-import { closeSync, readdirSync, statfsSync, statSync } from "node:fs";
-import { rm, writeFile } from "node:fs/promises";
-import { basename, join } from "node:path";
+import { closeSync, existsSync, readdirSync, statfsSync, statSync } from "node:fs";
+import { readFile, rm, writeFile } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
 import { interfaceFor } from "../../configuration/interfaces.ts";
 import type { NodeFile } from "../../configuration/node.ts";
 import type { Millis } from "../../consensus/core/types.ts";
@@ -39,6 +39,41 @@ export async function checkRoom({ data, runtime }: Pick<NodeFile, "data" | "runt
         `the file system of ${folder} is full; make room, and restart again`,
       );
   }
+}
+
+/** The next process needs what this one has, and a little for its start. */
+const MEMORY_SPARE = 16 * 2 ** 20;
+
+const numberIn = (path: string, pattern = /^(\d+)$/m): Promise<number> =>
+  readFile(path, "utf8").then(
+    (text) => Number(pattern.exec(text)?.[1]),
+    () => Number.NaN,
+  );
+
+/**
+ * Throws LeaseholdError "refused" if a limit of this daemon's cgroup has no room for a second process. The kernel may
+ * kill neither, so it would stall both. A missing number, as where there is no limit, refuses nothing.
+ */
+export async function checkMemory(own?: { readonly cgroup: string; readonly bytes: number }): Promise<void> {
+  const { cgroup, bytes } = own ?? (await ownMemory());
+  for (let folder = cgroup; existsSync(join(folder, "cgroup.procs")); folder = dirname(folder)) {
+    const cached = await numberIn(join(folder, "memory.stat"), /^inactive_file (\d+)$/m);
+    const needed = (await numberIn(join(folder, "memory.current"))) - cached + bytes + MEMORY_SPARE;
+    for (const [file, setting] of Object.entries({ "memory.max": "MemoryMax", "memory.high": "MemoryHigh" }))
+      if ((await numberIn(join(folder, file))) < needed)
+        throw new LeaseholdError(
+          "refused",
+          `two daemons run for a moment, and need ${Math.ceil(needed / 2 ** 20)} MiB; ` +
+            `raise ${setting}= of ${basename(folder)}, or run \`systemctl restart leaseholdd\``,
+        );
+  }
+}
+
+async function ownMemory(): Promise<{ cgroup: string; bytes: number }> {
+  const path = /^0::(.*)$/m.exec(await readFile("/proc/self/cgroup", "utf8"))?.[1] ?? "/";
+  const bytes = 1024 * (await numberIn("/proc/self/status", /^RssAnon:\s*(\d+)/m));
+  // The memory controller is on version 2 only where that is mounted here.
+  return { cgroup: join("/sys/fs/cgroup", path), bytes };
 }
 
 /** The quickest of up to three syncs in the folder, so that one hiccup moves no group. 0 if it cannot be written. */

@@ -455,7 +455,16 @@ async function startWatchers(deps: StartDeps, opened: Opened, parts: NodeParts) 
   });
   unaddressed.changed();
   const stopPolling = startPolling(deps, opened);
-  const foreign = await patrol(file, document, thread, ours, watch.addresses, loop, log, deps.inherited);
+  const foreign = await patrol(
+    file,
+    { document, ledger: replica.ledger },
+    thread,
+    ours,
+    watch.addresses,
+    loop,
+    log,
+    deps.inherited,
+  );
   const stopCounters = shareCounters(parts);
   const onChange = (listener: () => void) => loop.onChange(listener);
   const stopActive = shareActiveMembers(parts, onChange);

@@ -1,54 +1,15 @@
 /** What resources say about where their group can run. */
 
 import type { NodeId } from "../../consensus/core/types.ts";
-import { describeLeftActive } from "../../consensus/ledger/activemembers.ts";
-import { hasCause, isWrongIn } from "../../consensus/ledger/causes.ts";
-import {
-  currentSession,
-  isBetweenSessions,
-  isProvenStopped,
-  isRestarting,
-  isWitness,
-} from "../../consensus/ledger/query.ts";
-import {
-  type GroupName,
-  type GroupSpec,
-  type Lease,
-  type Ledger,
-  type SessionId,
-  type SessionRecord,
-  sameSession,
-} from "../../consensus/ledger/types.ts";
+import { describeLeftActive, hasProbed, holdsBack } from "../../consensus/ledger/activemembers.ts";
+import { isWrongIn } from "../../consensus/ledger/causes.ts";
+import { currentSession, isBetweenSessions, isRestarting, isWitness } from "../../consensus/ledger/query.ts";
+import type { GroupSpec, Lease, Ledger, SessionId, SessionRecord } from "../../consensus/ledger/types.ts";
 
 /** Lasts until the next revision, `leasehold start` or `leasehold move`. */
 export function isWrongEverywhere({ revision }: Ledger, { state, stopped, failures, move }: Lease): boolean {
   if (state !== "vacant" || move !== null || stopped?.kind !== "released") return false;
   return failures.get(stopped.session.node) === stopped.token && isWrongIn(stopped, revision);
-}
-
-/** Whether the group's last start found a member active on `node`, and nothing has replaced that finding. */
-function startFoundActive(ledger: Ledger, group: GroupName, node: NodeId): boolean {
-  const stopped = ledger.leases.get(group)?.stopped;
-  if (stopped?.kind !== "released" || stopped.session.node !== node) return false;
-  if (!hasCause(stopped, "found-active") || ledger.standby.has(node)) return false;
-  const record = currentSession(ledger, node);
-  if (record !== null && sameSession(record.id, stopped.session)) return true;
-  return !isProvenStopped(ledger, stopped.session) && (record === null || !hasProbed(ledger, group, record));
-}
-
-const unfitFor = (record: SessionRecord | null, name: GroupName) =>
-  record?.ready?.unfit?.find(({ group }) => group === name);
-
-const hasProbed = ({ revision }: Ledger, group: GroupName, record: SessionRecord): boolean =>
-  record.ready?.revision === revision && !hasCause(unfitFor(record, group), "not-probed");
-
-/** Whether `node` keeps a group with hard proofs from the other nodes, because a member is active on its own. */
-export function holdsBack(ledger: Ledger, { name, proofs }: GroupSpec, node: NodeId): boolean {
-  if (proofs !== "hard") return false;
-  if (ledger.active.some((each) => each.group === name && each.node === node)) return true;
-  const unfit = unfitFor(currentSession(ledger, node), name);
-  if (unfit !== undefined && !hasCause(unfit, "not-probed")) return hasCause(unfit, "found-active");
-  return startFoundActive(ledger, name, node);
 }
 
 /** Why `node` must wait for another node's probe (X3), as a phrase after its name; or null. */

@@ -370,3 +370,25 @@ test("X8: a lease whose disk was dropped accepts guard only from the next grant 
   world.give(to);
   assert.equal(acceptsGuard(), true);
 });
+
+test("X3: what a start has found active is kept like the report of a probe", () => {
+  const world = readyWorld(HARD);
+  world.done({ type: "raise-level", to: 4, by: "" });
+  const from = session("gamma");
+  world.done({ type: "claim", group: web, successor: from, fromToken: world.lease(web).token, reason: "" });
+  world.done({ type: "grant", group: web, session: from, fromToken: world.lease(web).token, reason: "" });
+  const { token } = world.lease(web);
+  world.done({
+    type: "release",
+    group: web,
+    session: from,
+    token,
+    failed: true,
+    evidence: "",
+    cause: "found-active",
+  });
+  assert.match(activeFault(world.ledger, { ...HARD, groups: [] }, { force: false })!, /add --force/);
+  world.expire(from);
+  for (const change of Object.values(WAYS_ROUND))
+    world.refused(configureCommand(world.ledger.revision, { ...HARD, ...change }), "group-held");
+});

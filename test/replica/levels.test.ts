@@ -3,14 +3,16 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nodeId } from "../../consensus/core/types.ts";
 import { PHRASES } from "../../consensus/ledger/causes.ts";
+import { documentFault } from "../../consensus/ledger/document.ts";
 import { FIRST_LEVEL, NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
-import { groupName } from "../../consensus/ledger/types.ts";
+import { type GroupSpec, groupName } from "../../consensus/ledger/types.ts";
 import { TRIAL_MS } from "../../consensus/levels.ts";
 import { changeNodes } from "../../daemon/operations/membership.ts";
 import { finishUpgrade, tooOldWarnings } from "../../daemon/operations/upgrade.ts";
 import { readinessNow } from "../../daemon/status/readiness.ts";
 import { partsOf } from "../daemon/parts.ts";
 import { check, command, spec } from "../holder/world.ts";
+import { groupWith } from "../services/resources/documents.ts";
 import { Group } from "./group.ts";
 
 const NAMES = ["a", "b", "c"] as const;
@@ -126,11 +128,11 @@ test("a founder waits a day as well where a member of an earlier release was in 
 });
 
 /** `upgrade finish`, as the daemon of `at` passes it on. */
-const raise = (group: Group, at: string, id: number): void =>
+const raise = (group: Group, at: string, id: number, to = NEWEST_LEVEL): void =>
   group.give(group.at(at), {
     type: "propose",
     id,
-    commands: [{ type: "raise-level", to: NEWEST_LEVEL, by: "root" }],
+    commands: [{ type: "raise-level", to, by: "root" }],
   });
 
 test("a leader refuses to raise the level for a node that has not heard of a downgrade", async () => {
@@ -293,3 +295,34 @@ test("X3: the level is not raised while only the other nodes remember a node's a
   await group.live(1_000);
   assert.equal(ledger.level, FIRST_LEVEL);
 });
+
+for (const speaks of [3, NEWEST_LEVEL])
+  test(`X3: only a peer that knows --force may have a reported resource dropped (level ${speaks})`, async () => {
+    const group = await inheritedCluster();
+    const { ledger, self } = group.leader.replica;
+    const [asker, reporter] = NAMES.filter((name) => name !== self) as [string, string];
+    group.speak(3);
+    raise(group, self, 100, 3);
+    await group.until("level 3 is in force", () => ledger.level === 3);
+    const configure = (groups: GroupSpec[]) =>
+      ({
+        type: "configure",
+        baseRevision: ledger.revision,
+        document: { ...ledger.document!, groups },
+        by: "",
+        note: "",
+      }) as const;
+    const db = { ...groupWith("{filesystem: /dev/shared, at: /srv/data}"), prefers: [] };
+    await group.decide(configure([db]));
+    assert.equal(ledger.document!.groups.length, 1, documentFault(configure([db]).document) ?? "");
+    const unfit = [{ group: db.name, reason: PHRASES["found-active"] }];
+    const { session } = group.at(reporter).replica;
+    await group.decide({ type: "ready", session, revision: ledger.revision, guard: true, reason: "", unfit });
+    await group.stop(asker);
+    const again = await group.start(asker);
+    await group.live(2_000);
+    group.speak(speaks, [asker]);
+    group.give(again, { type: "propose", id: 2, commands: [configure([])] });
+    await group.live(1_000);
+    assert.equal(ledger.document!.groups.length, speaks === 3 ? 1 : 0);
+  });

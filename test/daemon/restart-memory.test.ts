@@ -1,0 +1,33 @@
+import assert from "node:assert/strict";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { checkMemory } from "../../daemon/restart/preconditions.ts";
+
+const MIB = 2 ** 20;
+
+test("a restart in place is refused if a memory limit has no room for the second daemon", async (t) => {
+  const root = mkdtempSync(join(tmpdir(), "lhme-"));
+  t.after(() => rmSync(root, { recursive: true }));
+  const [slice, cgroup] = [join(root, "system.slice"), join(root, "system.slice/leaseholdd.service")];
+  mkdirSync(cgroup, { recursive: true });
+  const set = (folder: string, files: Record<string, string | number>): void => {
+    for (const [name, value] of Object.entries(files)) writeFileSync(join(folder, name), `${value}\n`);
+  };
+  for (const folder of [slice, cgroup])
+    set(folder, {
+      "cgroup.procs": "",
+      "memory.current": 190 * MIB,
+      "memory.stat": `anon ${80 * MIB}\ninactive_file ${100 * MIB}`,
+      "memory.max": "max",
+    });
+  const check = () => checkMemory({ cgroup, bytes: 75 * MIB });
+  await check();
+  set(cgroup, { "memory.max": 140 * MIB });
+  await assert.rejects(check(), /need 181 MiB; raise MemoryMax= of leaseholdd.service/);
+  set(cgroup, { "memory.max": 200 * MIB });
+  await check();
+  set(slice, { "memory.high": 140 * MIB });
+  await assert.rejects(check(), /raise MemoryHigh= of system.slice/);
+});
