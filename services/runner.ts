@@ -34,7 +34,7 @@ export function createRunner(options: RunnerOptions): Runner {
     kill: (name) => services.kill(name),
     running: () => services.running(),
     onExit: (listener) => services.onExit(listener),
-    probe: (spec) => services.probe(spec),
+    probe: (spec, wasActive) => services.probe(spec, wasActive),
     retune: (specs) => services.retune(specs),
     reserve: (units, reloadAfter) => processes.reserve(units, reloadAfter),
     units: () => places.units(),

@@ -1,6 +1,6 @@
 /** Probes the document's resources at startup, after a change, and periodically (X3). */
 import { hasCause, PHRASES } from "../../consensus/ledger/causes.ts";
-import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
+import type { ClusterDocument, GroupName, Ledger } from "../../consensus/ledger/types.ts";
 import type { ProbeFinding } from "../../services/agents/resources/steps.ts";
 import type { ResourceSpec } from "../../services/port.ts";
 import { type GroupResources, resourcesIn } from "../../services/resources.ts";
@@ -8,7 +8,7 @@ import type { Finding } from "../../services/types.ts";
 
 export interface ProbeDeps {
   readonly self: string;
-  readonly probe: (spec: ResourceSpec) => Promise<ProbeFinding | null>;
+  readonly probe: (spec: ResourceSpec, group: GroupName) => Promise<ProbeFinding | null>;
   readonly retune: (specs: readonly ResourceSpec[]) => void;
   readonly changed: () => void;
 }
@@ -89,7 +89,7 @@ export class ResourceProbes {
   async #findingsOf({ group, specs }: GroupResources): Promise<Finding[]> {
     const findings: Finding[] = [];
     for (const spec of specs) {
-      const found = await this.#deps.probe(spec);
+      const found = await this.#deps.probe(spec, group);
       if (found?.type === "unfit") findings.push({ group, text: `${spec.name}: ${found.why}` });
       if (found?.type !== "active") continue;
       // Only the first finding of a group reaches the ledger.

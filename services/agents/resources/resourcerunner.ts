@@ -148,7 +148,7 @@ export class ResourceRunner implements ServiceRunner {
   }
 
   /** Null also for a resource that this node has started. A start does not wait for a probe. */
-  probe(spec: ResourceSpec): Promise<ProbeFinding | null> {
+  probe(spec: ResourceSpec, wasActive = false): Promise<ProbeFinding | null> {
     const { name, shape } = spec;
     const isOurs = () =>
       this.#isResource(name) || this.#records.all().some((each) => each.spec.shape === shape);
@@ -157,7 +157,7 @@ export class ResourceRunner implements ServiceRunner {
       if (isOurs()) return null;
       const control = new AbortController();
       this.#probes.set(name, control);
-      const found = await probeResource(this.#deps, spec, control.signal);
+      const found = await probeResource(this.#deps, spec, control.signal, wasActive);
       this.#probes.delete(name);
       return control.signal.aborted || isOurs() ? null : found;
     });

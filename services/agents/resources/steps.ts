@@ -99,12 +99,17 @@ export interface ProbeFinding {
   readonly why: string;
 }
 
-/** Looks for a resource that this node has not started (X3). */
+/** Looks for a resource that this node has not started (X3). `wasActive`: a probe that fails does not end that. */
 export function probeResource(
   deps: StepDeps,
   spec: ResourceSpec,
   cancel: AbortSignal,
+  wasActive: boolean,
 ): Promise<ProbeFinding | null> {
+  const inDoubt = (why: string): ProbeFinding =>
+    wasActive
+      ? { type: "active", why: `no probe has found it stopped since: ${why}` }
+      : { type: "unfit", why };
   const request = {
     name: spec.name,
     action: "probe",
@@ -121,8 +126,9 @@ export function probeResource(
     const { state, why } = health;
     if (works(health) || (state === "failed" && spec.kind === "filesystem"))
       return { type: "active", why: setting === null ? why : `${why}; ${setting}` };
-    if (setting !== null) return { type: "unfit", why: setting };
     // A later member may fail only because the earlier ones are not here.
-    return state === "failed" && spec.position === 0 ? { type: "unfit", why } : null;
-  }).catch((error) => ({ type: "unfit", why: messageOf(error) }));
+    const hasFailed = state === "failed" && spec.position === 0;
+    if (setting !== null && !(hasFailed && wasActive)) return { type: "unfit", why: setting };
+    return hasFailed ? inDoubt(why) : null;
+  }).catch((error) => inDoubt(messageOf(error)));
 }

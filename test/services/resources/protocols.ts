@@ -161,6 +161,17 @@ test("a script that does nothing because its unit is masked does not count as ru
   await runner.stop(spec.name, 0);
 });
 
+test("X3: a probe that hangs or fails does not end the finding of an active resource", async () => {
+  const spec = specOf(`lsb: ${script}, args: [${WORK}/it], monitor: {timeout: 1s}`);
+  for (const status of ["sleep 30", "exit 4"]) {
+    on("status", status);
+    assert.equal((await runner.probe(spec, false))?.type, "unfit");
+    assert.equal((await runner.probe(spec, true))?.type, "active");
+  }
+  on("status", "exit 3");
+  assert.equal(await runner.probe(spec, true), null);
+});
+
 test("a script whose stop only sends a signal is given the time to end", async () => {
   const spec = specOf(`lsb: ${script}, args: [${WORK}/it]`);
   await start(spec);
