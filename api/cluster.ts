@@ -86,7 +86,7 @@ export function clusterService(
         checkRevision(request.baseRevision, "base_revision");
         checkText(request.by, "the requester");
         checkText(request.note, "the note");
-        return view.apply(request);
+        return view.apply(forcedOnlyIfAsked(request));
       },
       MESSAGE_BYTES_MAX,
     ),
@@ -100,7 +100,7 @@ export function clusterService(
       }
       checkText(request.by, "the requester");
       checkRevision(request.baseRevision ?? 0, "base_revision");
-      return view.rollback(request);
+      return view.rollback(forcedOnlyIfAsked(request));
     }),
     explain: unary(context, CLUSTER.explain, ({ group }) =>
       view.explain(checkName(group, "the name of the group")),
@@ -172,3 +172,9 @@ function pass<Step extends { readonly done: boolean }>(out: Outflow<Step>, step:
   out.send(step);
   if (step.done) out.end();
 }
+
+/** A request without `force` reaches the view as it did before that field. */
+const forcedOnlyIfAsked = <T extends { readonly force?: boolean }>({ force, ...request }: T) => ({
+  ...request,
+  ...(force === true && { force }),
+});

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from "../core/types.ts";
 import { CAUSES_FROM, hasCause } from "./causes.ts";
-import { currentSession, isProvenStopped, nodeSpecOf } from "./query.ts";
+import { currentSession, groupSpecOf, isProvenStopped, isWitness, nodeSpecOf } from "./query.ts";
 import {
   type ClusterDocument,
   type GroupName,
@@ -36,6 +36,13 @@ export function recordActive(
   const found = unfit.filter((each) => hasCause(each, "found-active"));
   if (found.length > 0)
     ledger.active = [...ledger.active, ...found.map(({ group }) => ({ group, node, incarnation }))];
+}
+
+/** Follows the Release of a start that has found a member active. The node's next Ready replaces the record. */
+export function recordStart(ledger: Ledger, group: GroupName, { node, incarnation }: SessionId): void {
+  const isKnown = ledger.active.some((each) => each.node === node && each.group === group);
+  if (!isKnown && groupSpecOf(ledger, group)?.proofs === "hard")
+    ledger.active = [...ledger.active, { group, node, incarnation }];
 }
 
 /** Keeps only what the sessions tell, on which all nodes agree at any level. */
@@ -86,8 +93,10 @@ function startFoundActive(ledger: Ledger, group: GroupName, node: NodeId): boole
   if (stopped?.kind !== "released" || stopped.session.node !== node) return false;
   if (!hasCause(stopped, "found-active") || ledger.standby.has(node)) return false;
   const record = currentSession(ledger, node);
-  if (record !== null && sameSession(record.id, stopped.session)) return true;
-  return !isProvenStopped(ledger, stopped.session) && (record === null || !hasProbed(ledger, group, record));
+  // Without a session, the record of that start counts.
+  if (record === null) return false;
+  if (sameSession(record.id, stopped.session)) return true;
+  return !isProvenStopped(ledger, stopped.session) && !hasProbed(ledger, group, record);
 }
 
 const unfitFor = (record: SessionRecord | null, name: GroupName) =>
@@ -116,25 +125,14 @@ const resourcesOf = (spec: GroupSpec | undefined): string[] =>
       : [],
   );
 
-/** Those of a probe, and those of a start. */
-function reportsIn(ledger: Ledger): { node: NodeId; spec: GroupSpec }[] {
-  const { nodes = [], groups = [] } = ledger.document ?? {};
-  return groups
-    .filter(({ proofs }) => proofs === "hard")
-    .flatMap((spec) =>
-      nodes.flatMap(({ name: node, role }) =>
-        role !== "witness" && holdsBack(ledger, spec, node) ? { node, spec } : [],
-      ),
-    );
-}
-
 /**
  * Why `next` would get round a report; or null. A removal proves no stop, and a record names only the group. `force`
  * lets an operator correct a resource while its node is heard. The ledger does not learn of that flag.
  */
 export function activeFault(ledger: Ledger, next: ClusterDocument, { force = true } = {}): string | null {
-  for (const { node, spec } of reportsIn(ledger)) {
-    const [group, resources] = [spec.name, resourcesOf(spec)];
+  for (const { node, group } of ledger.active) {
+    const resources = resourcesOf(groupSpecOf(ledger, group) ?? undefined);
+    if (resources.length === 0 || isWitness(ledger, node)) continue;
     const isSilent = currentSession(ledger, node)?.suspect !== null;
     const found = isSilent
       ? describeLeftActive(node)

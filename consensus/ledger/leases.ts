@@ -1,6 +1,8 @@
 /** Claim, Grant, Release, Adopt and Report. Each names a session and a token (N6). */
 
+import { forgetActive, recordStart } from "./activemembers.ts";
 import { exclusiveTo } from "./addressoptions.ts";
+import { hasCause } from "./causes.ts";
 import { acceptedUnder, disksOf } from "./disks.ts";
 import { afterHolder } from "./promises.ts";
 import {
@@ -92,6 +94,8 @@ export function grant(ledger: Ledger, at: EntryPosition, command: CommandOf<"gra
     return refuse(command, "stale-token", `${lease.group} has been granted in this entry already.`);
   }
   const ended = lease.move;
+  // Its next start looks again (X3).
+  forgetActive(ledger, ({ node, group }) => node === record.id.node && group === lease.group);
   putLease(ledger, {
     ...lease,
     state: "held",
@@ -148,6 +152,7 @@ export function release(ledger: Ledger, at: EntryPosition, command: CommandOf<"r
   const { session, token, failed } = command;
   const proof = proofOf(command, at);
   const failures = failed ? new Map(lease.failures).set(session.node, token) : lease.failures;
+  if (proof.kind === "released" && hasCause(proof, "found-active")) recordStart(ledger, lease.group, session);
   const succession = afterHolder(ledger, { ...lease, failures }, proof);
   return [
     { type: "released", group: lease.group, session, token, failed },

@@ -70,12 +70,10 @@ export async function patrol(
     const findings = [...active, ...probes.findings, ...found, ...outside];
     loop.toHolder({ type: "foreign", findings, probed: probes.probed });
   };
-  // The ledger knows that also after a restart of this daemon.
-  const isReported = (group: string): boolean =>
-    ledger.active.some((each) => each.node === file.node && each.group === group);
   const probes = new ResourceProbes({
     self: file.node,
-    probe: (spec, group) => thread.call("probe", spec, isReported(group)),
+    probe: (spec, wasActive) => thread.call("probe", spec, wasActive),
+    isReported: (group) => ledger.active.some((each) => each.node === file.node && each.group === group),
     // A new thread gets the settings with the adoptions.
     retune: (specs) => void thread.call("retune", specs).catch(() => {}),
     changed: report,

@@ -8,7 +8,9 @@ import type { Finding } from "../../services/types.ts";
 
 export interface ProbeDeps {
   readonly self: string;
-  readonly probe: (spec: ResourceSpec, group: GroupName) => Promise<ProbeFinding | null>;
+  readonly probe: (spec: ResourceSpec, wasActive: boolean) => Promise<ProbeFinding | null>;
+  /** Whether the ledger has this node's report on the group, also one of an earlier daemon. */
+  readonly isReported: (group: GroupName) => boolean;
   readonly retune: (specs: readonly ResourceSpec[]) => void;
   readonly changed: () => void;
 }
@@ -46,7 +48,8 @@ export class ResourceProbes {
     this.close();
     this.#deps.retune(groups.flatMap(({ specs }) => specs));
     for (const group of groups) {
-      const watched: Watched = { ...group, findings: before.get(group.key)?.findings ?? null };
+      const { findings = null, active = new Set<string>() } = before.get(group.key) ?? {};
+      const watched: Watched = { ...group, findings, active };
       this.#groups.set(group.key, watched);
       void this.#probe(watched);
     }
@@ -86,10 +89,17 @@ export class ResourceProbes {
     this.#deps.changed();
   }
 
-  async #findingsOf({ group, specs }: GroupResources): Promise<Finding[]> {
+  async #findingsOf({ group, specs, active, findings: before }: Watched): Promise<Finding[]> {
     const findings: Finding[] = [];
+    // The ledger does not say which member it was. Only the first cannot fail for the lack of another.
+    const isInherited = before === null && this.#deps.isReported(group);
+    let hasLostEarlier = false;
     for (const spec of specs) {
-      const found = await this.#deps.probe(spec, group);
+      const wasActive = isInherited ? spec.position === 0 : active.has(spec.name) && !hasLostEarlier;
+      const found = await this.#deps.probe(spec, wasActive);
+      if (found?.type === "active") active.add(spec.name);
+      // A member may fail from now on only because this one has stopped.
+      else if (active.delete(spec.name)) hasLostEarlier = true;
       if (found?.type === "unfit") findings.push({ group, text: `${spec.name}: ${found.why}` });
       if (found?.type !== "active") continue;
       // Only the first finding of a group reaches the ledger.
@@ -102,6 +112,8 @@ export class ResourceProbes {
 
 interface Watched extends GroupResources {
   findings: readonly Finding[] | null;
+  /** The members that were found active, and not stopped since. */
+  readonly active: Set<string>;
   timer?: NodeJS.Timeout;
   /** The index of the newest Release that has caused a probe. */
   probedAfter?: number;

@@ -12,6 +12,7 @@ test("X3: a node probes at once, and once, after its start has found a member ac
   const probes = new ResourceProbes({
     self,
     probe: async () => (++asked === 1 ? null : { type: "active", why: "it is mounted" }),
+    isReported: () => false,
     retune: () => {},
     changed: () => {},
   });
@@ -31,4 +32,34 @@ test("X3: a node probes at once, and once, after its start has found a member ac
   await settle();
   assert.equal(asked, 2);
   assert.equal(probes.findings[0]?.cause, "found-active");
+});
+
+test("X3: only a member that was found active keeps its report through a probe that fails", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const document = documentOf(yamlWith("{filesystem: /dev/a, at: /srv/a}, {filesystem: /dev/b, at: /srv/b}"));
+  let states = ["stopped", "active"];
+  const probes = new ResourceProbes({
+    self: document.nodes[0]!.name,
+    probe: async ({ position }, wasActive) => {
+      const state = states[position];
+      if (state === "stopped") return null;
+      return { type: state === "active" || wasActive ? "active" : "unfit", why: "" };
+    },
+    isReported: () => true,
+    retune: () => {},
+    changed: () => {},
+  });
+  t.after(() => probes.close());
+  probes.follow(document);
+  const reportsAfter = async (...next: string[]): Promise<boolean> => {
+    await settle();
+    states = next;
+    t.mock.timers.tick(60_000);
+    await settle();
+    return probes.findings.some(({ cause }) => cause === "found-active");
+  };
+  assert.equal(await reportsAfter("stopped", "fails"), true);
+  assert.equal(await reportsAfter("fails", "stopped"), false);
+  assert.equal(await reportsAfter("active", "active"), true);
+  assert.equal(await reportsAfter("stopped", "fails"), false, "it fails for the lack of the first");
 });

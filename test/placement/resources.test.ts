@@ -1,13 +1,15 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test } from "node:test";
-import { activeFault } from "../../consensus/ledger/activemembers.ts";
+import { activeFault, holdsBack, recordActive } from "../../consensus/ledger/activemembers.ts";
 import { PHRASES } from "../../consensus/ledger/causes.ts";
+import { copyLedger } from "../../consensus/ledger/copy.ts";
 import {
   type ClusterDocument,
   type GroupSpec,
   groupName,
   type SessionId,
+  sessionKey,
 } from "../../consensus/ledger/types.ts";
 import { turnOf } from "../../daemon/restart/turn.ts";
 import { decodeLedger, encodeLedger } from "../../proto/state.ts";
@@ -388,6 +390,15 @@ test("X3: what a start has found active is kept like the report of a probe", () 
     cause: "found-active",
   });
   assert.match(activeFault(world.ledger, { ...HARD, groups: [] }, { force: false })!, /add --force/);
+  const cleared = copyLedger(world.ledger);
+  recordActive(cleared, from, []);
+  assert.equal(
+    activeFault(cleared, { ...HARD, groups: [] }, { force: false }),
+    null,
+    "a later probe ends it",
+  );
+  cleared.sessions.delete(sessionKey(from));
+  assert.equal(holdsBack(cleared, STORED, gamma), false, "also once its daemon has stopped");
   world.expire(from);
   for (const change of Object.values(WAYS_ROUND))
     world.refused(configureCommand(world.ledger.revision, { ...HARD, ...change }), "group-held");

@@ -127,7 +127,7 @@ export function probeResource(
     if (works(health) || (state === "failed" && spec.kind === "filesystem"))
       return { type: "active", why: setting === null ? why : `${why}; ${setting}` };
     // A later member may fail only because the earlier ones are not here.
-    const hasFailed = state === "failed" && spec.position === 0;
+    const hasFailed = state === "failed" && (spec.position === 0 || wasActive);
     if (setting !== null && !(hasFailed && wasActive)) return { type: "unfit", why: setting };
     return hasFailed ? inDoubt(why) : null;
   }).catch((error) => inDoubt(messageOf(error)));
