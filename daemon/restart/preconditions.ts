@@ -44,6 +44,9 @@ export async function checkRoom({ data, runtime }: Pick<NodeFile, "data" | "runt
 /** The next process needs what this one has, and a little for its start. */
 const MEMORY_SPARE = 16 * 2 ** 20;
 
+/** Caches fill any limit in time, and the kernel takes them back. */
+const RECLAIMABLE = /^(?:active_file|inactive_file|slab_reclaimable) (\d+)$/gm;
+
 const numberIn = (path: string, pattern = /^(\d+)$/m): Promise<number> =>
   readFile(path, "utf8").then(
     (text) => Number(pattern.exec(text)?.[1]),
@@ -57,7 +60,8 @@ const numberIn = (path: string, pattern = /^(\d+)$/m): Promise<number> =>
 export async function checkMemory(own?: { readonly cgroup: string; readonly bytes: number }): Promise<void> {
   const { cgroup, bytes } = own ?? (await ownMemory());
   for (let folder = cgroup; existsSync(join(folder, "cgroup.procs")); folder = dirname(folder)) {
-    const cached = await numberIn(join(folder, "memory.stat"), /^inactive_file (\d+)$/m);
+    const stat = await readFile(join(folder, "memory.stat"), "utf8").catch(() => "");
+    const cached = [...stat.matchAll(RECLAIMABLE)].reduce((sum, [, size]) => sum + Number(size), 0);
     const needed = (await numberIn(join(folder, "memory.current"))) - cached + bytes + MEMORY_SPARE;
     for (const [file, setting] of Object.entries({ "memory.max": "MemoryMax", "memory.high": "MemoryHigh" }))
       if ((await numberIn(join(folder, file))) < needed)

@@ -19,7 +19,7 @@ test("a restart in place is refused if a memory limit has no room for the second
     set(folder, {
       "cgroup.procs": "",
       "memory.current": 190 * MIB,
-      "memory.stat": `anon ${80 * MIB}\ninactive_file ${100 * MIB}`,
+      "memory.stat": `anon ${80 * MIB}\ninactive_file ${10 * MIB}\nactive_file ${90 * MIB}`,
       "memory.max": "max",
     });
   const check = () => checkMemory({ cgroup, bytes: 75 * MIB });
