@@ -74,11 +74,15 @@ export async function patrol(
     self: file.node,
     probe: (spec, wasActive) => thread.call("probe", spec, wasActive),
     isReported: (group) => ledger.active.some((each) => each.node === file.node && each.group === group),
+    inherited: active,
     // A new thread gets the settings with the adoptions.
     retune: (specs) => void thread.call("retune", specs).catch(() => {}),
     changed: report,
   });
-  const stopFollowing = loop.onChange(() => probes.followStarts(ledger));
+  const stopFollowing = loop.onChange(() => {
+    probes.followStarts(ledger);
+    probes.followReports();
+  });
   const reserve = (wanted: ClusterDocument): void => {
     active = active.filter(({ group }) => resourcesIn(wanted).some((each) => each.group === group));
     probes.follow(wanted);

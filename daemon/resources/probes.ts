@@ -11,6 +11,8 @@ export interface ProbeDeps {
   readonly probe: (spec: ResourceSpec, wasActive: boolean) => Promise<ProbeFinding | null>;
   /** Whether the ledger has this node's report on the group, also one of an earlier daemon. */
   readonly isReported: (group: GroupName) => boolean;
+  /** What the previous process of a restart in place has found. */
+  readonly inherited?: readonly Finding[];
   readonly retune: (specs: readonly ResourceSpec[]) => void;
   readonly changed: () => void;
 }
@@ -48,13 +50,41 @@ export class ResourceProbes {
     this.close();
     this.#deps.retune(groups.flatMap(({ specs }) => specs));
     for (const group of groups) {
-      const { findings = null, active = new Set<string>() } = before.get(group.key) ?? {};
-      const watched: Watched = { ...group, findings, active };
+      const known = before.get(group.key);
+      const watched: Watched = {
+        ...group,
+        findings: known?.findings ?? null,
+        active: known?.active ?? this.#inheritedIn(group),
+        mayMissReport: known?.mayMissReport ?? !this.#deps.isReported(group.group),
+      };
       this.#groups.set(group.key, watched);
       void this.#probe(watched);
     }
     // The caller may be inside the loop's notification.
     queueMicrotask(this.#deps.changed);
+  }
+
+  #inheritedIn({ specs }: GroupResources): Set<string> {
+    const names = specs.map(({ name }) => name);
+    return new Set(names.filter((name) => this.#deps.inherited?.some(({ member }) => member === name)));
+  }
+
+  /** A daemon may probe before it has replayed its log. It starts over if a report of an earlier daemon turns up. */
+  followReports(): void {
+    for (const watched of this.#groups.values()) {
+      if (!watched.mayMissReport || !this.#deps.isReported(watched.group)) continue;
+      watched.mayMissReport = false;
+      if (watched.active.size > 0) continue;
+      this.#probeAnew({ ...watched, findings: null });
+      queueMicrotask(this.#deps.changed);
+    }
+  }
+
+  /** Takes a new object, so that the answer to an earlier probe is dropped. */
+  #probeAnew(watched: Watched): void {
+    clearTimeout(watched.timer);
+    this.#groups.set(watched.key, watched);
+    void this.#probe(watched);
   }
 
   /** Probes at once after a start has found a member active here, so that the report does not rest on that start. */
@@ -63,11 +93,7 @@ export class ResourceProbes {
       const stopped = leases.get(watched.group)?.stopped;
       if (stopped?.kind !== "released" || stopped.session.node !== this.#deps.self) continue;
       if (stopped.index === watched.probedAfter || !hasCause(stopped, "found-active")) continue;
-      clearTimeout(watched.timer);
-      // A new object, so that the answer to an earlier probe is dropped.
-      const again = { ...watched, probedAfter: stopped.index };
-      this.#groups.set(watched.key, again);
-      void this.#probe(again);
+      this.#probeAnew({ ...watched, probedAfter: stopped.index, mayMissReport: false });
     }
   }
 
@@ -95,7 +121,7 @@ export class ResourceProbes {
     const isInherited = before === null && this.#deps.isReported(group);
     let hasLostEarlier = false;
     for (const spec of specs) {
-      const wasActive = isInherited ? spec.position === 0 : active.has(spec.name) && !hasLostEarlier;
+      const wasActive = (isInherited && spec.position === 0) || (active.has(spec.name) && !hasLostEarlier);
       const found = await this.#deps.probe(spec, wasActive);
       if (found?.type === "active") active.add(spec.name);
       // A member may fail from now on only because this one has stopped.
@@ -104,7 +130,7 @@ export class ResourceProbes {
       if (found?.type !== "active") continue;
       // Only the first finding of a group reaches the ledger.
       const text = `${spec.name} ${PHRASES["found-active"]} (${found.why}); stop it, and keep it from starting at boot`;
-      findings.unshift({ group, text, cause: "found-active" });
+      findings.unshift({ group, text, cause: "found-active", member: spec.name });
     }
     return findings;
   }
@@ -114,6 +140,8 @@ interface Watched extends GroupResources {
   findings: readonly Finding[] | null;
   /** The members that were found active, and not stopped since. */
   readonly active: Set<string>;
+  /** The ledger had no report of this node when the first probe began. */
+  mayMissReport: boolean;
   timer?: NodeJS.Timeout;
   /** The index of the newest Release that has caused a probe. */
   probedAfter?: number;

@@ -47,6 +47,14 @@ const MEMORY_SPARE = 16 * 2 ** 20;
 /** Caches fill any limit in time, and the kernel takes them back. */
 const RECLAIMABLE = /^(?:active_file|inactive_file|slab_reclaimable) (\d+)$/gm;
 
+interface Memory {
+  /** The folder of this process's cgroup, and the process's size without its files. */
+  readonly cgroup: string;
+  readonly bytes: number;
+  /** What the machine has left, with swap. */
+  readonly available: number;
+}
+
 const numberIn = (path: string, pattern = /^(\d+)$/m): Promise<number> =>
   readFile(path, "utf8").then(
     (text) => Number(pattern.exec(text)?.[1]),
@@ -54,11 +62,17 @@ const numberIn = (path: string, pattern = /^(\d+)$/m): Promise<number> =>
   );
 
 /**
- * Throws LeaseholdError "refused" if a limit of this daemon's cgroup has no room for a second process. The kernel may
- * kill neither, so it would stall both. A missing number, as where there is no limit, refuses nothing.
+ * Throws LeaseholdError "refused" if the machine or a cgroup's limit has no room for a second process. The kernel
+ * may kill neither, so it would stall both. A missing number, as where there is no limit, refuses nothing.
  */
-export async function checkMemory(own?: { readonly cgroup: string; readonly bytes: number }): Promise<void> {
-  const { cgroup, bytes } = own ?? (await ownMemory());
+export async function checkMemory(own?: Memory): Promise<void> {
+  const { cgroup, bytes, available } = own ?? (await ownMemory());
+  if (available < bytes + MEMORY_SPARE)
+    throw new LeaseholdError(
+      "refused",
+      `a second daemon runs for a moment and needs ${Math.ceil((bytes + MEMORY_SPARE) / 2 ** 20)} MiB, which this ` +
+        "machine lacks; free some memory, or run `systemctl restart leaseholdd`",
+    );
   for (let folder = cgroup; existsSync(join(folder, "cgroup.procs")); folder = dirname(folder)) {
     const stat = await readFile(join(folder, "memory.stat"), "utf8").catch(() => "");
     const cached = [...stat.matchAll(RECLAIMABLE)].reduce((sum, [, size]) => sum + Number(size), 0);
@@ -73,11 +87,13 @@ export async function checkMemory(own?: { readonly cgroup: string; readonly byte
   }
 }
 
-async function ownMemory(): Promise<{ cgroup: string; bytes: number }> {
+async function ownMemory(): Promise<Memory> {
   const path = /^0::(.*)$/m.exec(await readFile("/proc/self/cgroup", "utf8"))?.[1] ?? "/";
   const bytes = 1024 * (await numberIn("/proc/self/status", /^RssAnon:\s*(\d+)/m));
+  const free = (field: string) => numberIn("/proc/meminfo", new RegExp(`^${field}:\\s*(\\d+)`, "m"));
+  const available = 1024 * ((await free("MemAvailable")) + (await free("SwapFree")));
   // The memory controller is on version 2 only where that is mounted here.
-  return { cgroup: join("/sys/fs/cgroup", path), bytes };
+  return { cgroup: join("/sys/fs/cgroup", path), bytes, available };
 }
 
 /** The quickest of up to three syncs in the folder, so that one hiccup moves no group. 0 if it cannot be written. */

@@ -3,6 +3,8 @@ import { test } from "node:test";
 import { setImmediate as settle } from "node:timers/promises";
 import { groupName, type Lease } from "../../consensus/ledger/types.ts";
 import { ResourceProbes } from "../../daemon/resources/probes.ts";
+import { resourcesIn } from "../../services/resources.ts";
+import type { Finding } from "../../services/types.ts";
 import { documentOf, yamlWith } from "../services/resources/documents.ts";
 
 test("X3: a node probes at once, and once, after its start has found a member active", async (t) => {
@@ -62,4 +64,32 @@ test("X3: only a member that was found active keeps its report through a probe t
   assert.equal(await reportsAfter("fails", "stopped"), false);
   assert.equal(await reportsAfter("active", "active"), true);
   assert.equal(await reportsAfter("stopped", "fails"), false, "it fails for the lack of the first");
+});
+
+test("X3: a failing probe keeps an earlier daemon's report, by its handover or by the log", async (t) => {
+  const document = documentOf(yamlWith("{filesystem: /dev/a, at: /srv/a}, {filesystem: /dev/b, at: /srv/b}"));
+  let isReported = false;
+  const started = async (inherited: Finding[]): Promise<ResourceProbes> => {
+    const probes = new ResourceProbes({
+      self: document.nodes[0]!.name,
+      probe: async (_, wasActive) => ({ type: wasActive ? "active" : "unfit", why: "it hangs" }),
+      isReported: () => isReported,
+      inherited,
+      retune: () => {},
+      changed: () => {},
+    });
+    t.after(() => probes.close());
+    probes.follow(document);
+    await settle();
+    return probes;
+  };
+  const activeIn = ({ findings }: ResourceProbes) => findings.flatMap(({ member }) => member ?? []);
+  const [first, second] = resourcesIn(document)[0]!.specs.map(({ name }) => name) as [string, string];
+  assert.deepEqual(activeIn(await started([{ group: null, text: "", member: second }])), [second]);
+  const cold = await started([]);
+  isReported = true;
+  cold.followReports();
+  assert.equal(cold.probed.size, 0, "the first answer no longer counts");
+  await settle();
+  assert.deepEqual(activeIn(cold), [first]);
 });

@@ -22,8 +22,9 @@ test("a restart in place is refused if a memory limit has no room for the second
       "memory.stat": `anon ${80 * MIB}\ninactive_file ${10 * MIB}\nactive_file ${90 * MIB}`,
       "memory.max": "max",
     });
-  const check = () => checkMemory({ cgroup, bytes: 75 * MIB });
+  const check = (available = 1000 * MIB) => checkMemory({ cgroup, bytes: 75 * MIB, available });
   await check();
+  await assert.rejects(check(21 * MIB), /needs 91 MiB, which this machine lacks/);
   set(cgroup, { "memory.max": 140 * MIB });
   await assert.rejects(check(), /need 181 MiB; raise MemoryMax= of leaseholdd.service/);
   set(cgroup, { "memory.max": 200 * MIB });

@@ -7,6 +7,7 @@ import { test } from "node:test";
 import { parse, stringify } from "yaml";
 import { Cluster } from "../lab/cluster.ts";
 import { revise } from "../lab/macmoves.ts";
+import { reloadAndRead } from "../lab/reloads.ts";
 import { until } from "../lab/shell.ts";
 import { installAgents } from "../services/resources/agents.ts";
 
@@ -28,6 +29,14 @@ test("X3: it keeps its group from the others after a crash, until an operator sw
 
   await assert.rejects(order("rollback", "1"), /app must keep its name, .* add --force/);
   assert.match(await order("rollback", "1", "--force", "--dry-run"), /^- group app/m);
+
+  writeFileSync(join(root, "gamma/disk/on-monitor"), "exit 1");
+  await reloadAndRead(cluster, "gamma");
+  await shows(/no probe has found it stopped since/);
+  writeFileSync(join(root, "gamma/disk/on-monitor"), "echo after a crash >&2; exit 1");
+  await cluster.kill("gamma");
+  await cluster.start("gamma");
+  await shows(/no probe has found it stopped since: .*after a crash/);
 
   await cluster.kill("gamma");
   await shows(/a member was active on gamma when it was last heard/);
