@@ -5,6 +5,7 @@
 import { chmodSync, rmSync } from "node:fs";
 import { createServer as createNetServer, type Server as NetServer, type Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
+import { oncePortIsFree } from "../admission/takenport.ts";
 import { BACKLOG, createTlsListener, type Refusal } from "../admission/tlslistener.ts";
 import { LeaseholdError } from "../errors.ts";
 import { requirePreface } from "./http2preface.ts";
@@ -71,7 +72,7 @@ export class Listeners {
     if (failure !== null) throw taken(socket, failure);
     chmodSync(socket, 0o600);
     for (const address of addresses) {
-      const error = await this.#openTcp(address, port);
+      const error = await oncePortIsFree(() => this.#openTcp(address, port));
       if (error === null) continue;
       if (error.code !== "EADDRNOTAVAIL") throw taken(`${address}:${port}`, error);
       this.#options.note(

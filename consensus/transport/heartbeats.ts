@@ -5,6 +5,7 @@
  */
 
 import { TokenBucket } from "../../admission/quota.ts";
+import { oncePortIsFree } from "../../admission/takenport.ts";
 import type { NodeId } from "../core/types.ts";
 import { inSubnet } from "../ledger/subnet.ts";
 import type { ClusterDocument } from "../ledger/types.ts";
@@ -110,7 +111,11 @@ export interface OpenHeartbeats extends HeartbeatSocket {
  * because an interface may appear late at boot. Throws `unavailable` if the port is taken or the kernel lacks
  * such sockets.
  */
-export async function openHeartbeats(options: HeartbeatOptions): Promise<OpenHeartbeats> {
+export function openHeartbeats(options: HeartbeatOptions): Promise<OpenHeartbeats> {
+  return oncePortIsFree(() => bound(options));
+}
+
+async function bound(options: HeartbeatOptions): Promise<OpenHeartbeats> {
   const heartbeats = new Heartbeats(options);
   try {
     heartbeats.bind();

@@ -6,6 +6,7 @@
 import { createServer, type ServerHttp2Stream } from "node:http2";
 import type { Server as NetServer } from "node:net";
 import type { TLSSocket } from "node:tls";
+import { isPortTaken, oncePortIsFree } from "../../admission/takenport.ts";
 import {
   BACKLOG,
   createTlsListener,
@@ -84,7 +85,9 @@ export class PeerListener {
    */
   async bind(): Promise<void> {
     const { addresses, port } = this.#options;
-    const failures = await Promise.all(addresses.map((address) => this.#listen(address)));
+    const failures = await Promise.all(
+      addresses.map((address) => oncePortIsFree(() => this.#listen(address, { isStart: true }))),
+    );
     for (const [at, failure] of failures.entries()) {
       if (failure?.code === "EADDRINUSE") {
         throw new LeaseholdError(
@@ -128,7 +131,7 @@ export class PeerListener {
     await Promise.all(closing);
   }
 
-  #listen(address: string): Promise<NodeJS.ErrnoException | null> {
+  #listen(address: string, { isStart = false } = {}): Promise<NodeJS.ErrnoException | null> {
     const { tls, peerAddresses, now } = this.#options;
     const server = createTlsListener({
       tls,
@@ -142,7 +145,7 @@ export class PeerListener {
       server.on("error", (error: NodeJS.ErrnoException) => {
         server.close();
         this.#listening.delete(address);
-        this.#retry(address, error);
+        if (!(isStart && isPortTaken(error))) this.#retry(address, error);
         resolve(error);
       });
       const where = {

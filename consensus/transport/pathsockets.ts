@@ -1,4 +1,5 @@
 /** The UDP sockets of the heartbeats. Each belongs to one path, so it identifies the path in both directions. */
+import { isPortTaken } from "../../admission/takenport.ts";
 import { LeaseholdError, messageOf } from "../../errors.ts";
 import type { DropCounters, Note } from "./dropcounters.ts";
 import type { DatagramSocket, Datagrams, PacketFilter } from "./port.ts";
@@ -51,12 +52,13 @@ export class PathSockets {
 
   bind(): void {
     const { addresses, port } = this.#options;
-    const failures = addresses.map((_, path) => this.#open(path));
+    const failures = addresses.map((_, path) => this.#open(path, REBIND_MS, { isStart: true }));
     const taken = failures.findIndex((failure) => failure?.errno === "EADDRINUSE");
     if (taken >= 0) {
       throw new LeaseholdError(
         "unavailable",
         `heartbeats: UDP port ${port} of ${addresses[taken]} is taken: is another daemon running on this node?`,
+        { cause: failures[taken] },
       );
     }
     if (failures.every((failure) => failure !== null && failure.errno !== "EADDRNOTAVAIL")) {
@@ -173,12 +175,12 @@ export class PathSockets {
   }
 
   /** Binds a path's own address. On failure it schedules a retry and returns the error. */
-  #open(path: number, pause = REBIND_MS): SocketError | null {
+  #open(path: number, pause = REBIND_MS, { isStart = false } = {}): SocketError | null {
     try {
       this.listenAt(path, this.#addresses[path]!);
       return null;
     } catch (error) {
-      this.#retry(path, error as SocketError, pause);
+      if (!(isStart && isPortTaken(error))) this.#retry(path, error as SocketError, pause);
       return error as SocketError;
     }
   }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { createSocket } from "node:dgram";
 import { test } from "node:test";
+import { setTimeout as wait } from "node:timers/promises";
 import { nodeId } from "../../consensus/core/types.ts";
 import { incarnation } from "../../consensus/ledger/types.ts";
 import type { Heartbeat } from "../../consensus/sessions/types.ts";
@@ -251,8 +252,8 @@ test("a taken port is refused with what to look for", async () => {
     code: "unavailable",
     message: /is another daemon running/,
   });
-  await one.socket.close();
-  const again = await open("n1", [a], port, {});
+  // A child of the previous daemon may have the socket for a moment longer.
+  const [again] = await Promise.all([open("n1", [a], port, {}), wait(20).then(() => one.socket.close())]);
   await again.socket.close();
   again.socket.send([n2], beat(1));
 });

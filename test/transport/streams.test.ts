@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
+import { setTimeout as sleep, setTimeout as wait } from "node:timers/promises";
 import { nodeId, term } from "../../consensus/core/types.ts";
 import { incarnation } from "../../consensus/ledger/types.ts";
 import { QUEUE_MAX } from "../../consensus/transport/outgoing.ts";
@@ -321,12 +321,12 @@ test("an envelope that cannot be written is dropped alone", async () => {
   await Promise.all([one.streams.close(), two.streams.close()]);
 });
 
-test("a port that is taken is refused with what to look for, and closing frees it", () =>
+test("a port that is taken is waited for a moment, and then refused with what to look for", () =>
   pair(async (_one, two, at) => {
     const again = () => openNode(ours, "n2", { addresses: [at.b], port: at.port }, {});
     await assert.rejects(again, { code: "unavailable", message: /is another daemon running/ });
-    await two.streams.close();
-    const third = await again();
+    // A child of the previous daemon may have the socket for a moment longer.
+    const [third] = await Promise.all([again(), wait(20).then(() => two.streams.close())]);
     await third.streams.close();
   }));
 
