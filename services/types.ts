@@ -58,8 +58,6 @@ export interface HandedOver {
  * null, the node may not get any group that relies on the guard.
  */
 export interface Finding {
-  /** The resource that a probe has found active. */
-  readonly member?: string;
   readonly group: GroupName | null;
   readonly text: string;
   readonly cause?: Cause;

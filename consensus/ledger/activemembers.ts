@@ -121,7 +121,7 @@ export const describeLeftActive = (node: NodeId): string =>
 const resourcesOf = (spec: GroupSpec | undefined): string[] =>
   (spec?.proofs === "hard" ? spec.members : []).flatMap((member) =>
     member.type === "resource"
-      ? JSON.stringify([member.kind, member.subject, member.parameters, member.args])
+      ? JSON.stringify([member.kind, member.subject, Object.entries(member.parameters).sort(), member.args])
       : [],
   );
 

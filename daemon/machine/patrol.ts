@@ -17,6 +17,7 @@ import { resourcesIn } from "../../services/resources.ts";
 import type { Finding, FoundAddress } from "../../services/types.ts";
 import type { EventLoop } from "../loop.ts";
 import { ResourceProbes } from "../resources/probes.ts";
+import { Sightings } from "../resources/sightings.ts";
 import type { Inheritance } from "../restart/nextprocess.ts";
 import { reservationsOf, startPatrol } from "./foreign.ts";
 import type { OwnAddresses } from "./ownedaddresses.ts";
@@ -74,7 +75,7 @@ export async function patrol(
     self: file.node,
     probe: (spec, wasActive) => thread.call("probe", spec, wasActive),
     isReported: (group) => ledger.active.some((each) => each.node === file.node && each.group === group),
-    inherited: active,
+    sightings: new Sightings(file.runtime),
     // A new thread gets the settings with the adoptions.
     retune: (specs) => void thread.call("retune", specs).catch(() => {}),
     changed: report,

@@ -5,14 +5,14 @@ import type { ProbeFinding } from "../../services/agents/resources/steps.ts";
 import type { ResourceSpec } from "../../services/port.ts";
 import { type GroupResources, resourcesIn } from "../../services/resources.ts";
 import type { Finding } from "../../services/types.ts";
+import type { Sightings } from "./sightings.ts";
 
 export interface ProbeDeps {
   readonly self: string;
   readonly probe: (spec: ResourceSpec, wasActive: boolean) => Promise<ProbeFinding | null>;
   /** Whether the ledger has this node's report on the group, also one of an earlier daemon. */
   readonly isReported: (group: GroupName) => boolean;
-  /** What the previous process of a restart in place has found. */
-  readonly inherited?: readonly Finding[];
+  readonly sightings: Sightings;
   readonly retune: (specs: readonly ResourceSpec[]) => void;
   readonly changed: () => void;
 }
@@ -54,7 +54,6 @@ export class ResourceProbes {
       const watched: Watched = {
         ...group,
         findings: known?.findings ?? null,
-        active: known?.active ?? this.#inheritedIn(group),
         mayMissReport: known?.mayMissReport ?? !this.#deps.isReported(group.group),
       };
       this.#groups.set(group.key, watched);
@@ -64,17 +63,12 @@ export class ResourceProbes {
     queueMicrotask(this.#deps.changed);
   }
 
-  #inheritedIn({ specs }: GroupResources): Set<string> {
-    const names = specs.map(({ name }) => name);
-    return new Set(names.filter((name) => this.#deps.inherited?.some(({ member }) => member === name)));
-  }
-
   /** A daemon may probe before it has replayed its log. It starts over if a report of an earlier daemon turns up. */
   followReports(): void {
     for (const watched of this.#groups.values()) {
       if (!watched.mayMissReport || !this.#deps.isReported(watched.group)) continue;
       watched.mayMissReport = false;
-      if (watched.active.size > 0) continue;
+      if (watched.specs.some((spec) => this.#deps.sightings.has(spec))) continue;
       this.#probeAnew({ ...watched, findings: null });
       queueMicrotask(this.#deps.changed);
     }
@@ -115,22 +109,24 @@ export class ResourceProbes {
     this.#deps.changed();
   }
 
-  async #findingsOf({ group, specs, active, findings: before }: Watched): Promise<Finding[]> {
+  async #findingsOf({ group, specs, findings: before }: Watched): Promise<Finding[]> {
     const findings: Finding[] = [];
-    // The ledger does not say which member it was. Only the first cannot fail for the lack of another.
-    const isInherited = before === null && this.#deps.isReported(group);
+    const { sightings, isReported } = this.#deps;
+    // A report without a sighting is from 0.5.0 or an earlier boot, and does not say which member it was.
+    const isUnnamed = before === null && isReported(group) && !specs.some((spec) => sightings.has(spec));
     let hasLostEarlier = false;
     for (const spec of specs) {
-      const wasActive = (isInherited && spec.position === 0) || (active.has(spec.name) && !hasLostEarlier);
+      const standsAlone = spec.position === 0 || spec.kind === "filesystem";
+      const wasActive = sightings.has(spec) ? standsAlone || !hasLostEarlier : isUnnamed && standsAlone;
       const found = await this.#deps.probe(spec, wasActive);
-      if (found?.type === "active") active.add(spec.name);
+      if (found?.type === "active") sightings.add(spec);
       // A member may fail from now on only because this one has stopped.
-      else if (active.delete(spec.name)) hasLostEarlier = true;
+      else if (sightings.delete(spec)) hasLostEarlier = true;
       if (found?.type === "unfit") findings.push({ group, text: `${spec.name}: ${found.why}` });
       if (found?.type !== "active") continue;
       // Only the first finding of a group reaches the ledger.
       const text = `${spec.name} ${PHRASES["found-active"]} (${found.why}); stop it, and keep it from starting at boot`;
-      findings.unshift({ group, text, cause: "found-active", member: spec.name });
+      findings.unshift({ group, text, cause: "found-active" });
     }
     return findings;
   }
@@ -138,8 +134,6 @@ export class ResourceProbes {
 
 interface Watched extends GroupResources {
   findings: readonly Finding[] | null;
-  /** The members that were found active, and not stopped since. */
-  readonly active: Set<string>;
   /** The ledger had no report of this node when the first probe began. */
   mayMissReport: boolean;
   timer?: NodeJS.Timeout;

@@ -1,11 +1,20 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
 import { setImmediate as settle } from "node:timers/promises";
 import { groupName, type Lease } from "../../consensus/ledger/types.ts";
 import { ResourceProbes } from "../../daemon/resources/probes.ts";
+import { Sightings } from "../../daemon/resources/sightings.ts";
 import { resourcesIn } from "../../services/resources.ts";
-import type { Finding } from "../../services/types.ts";
 import { documentOf, yamlWith } from "../services/resources/documents.ts";
+
+function runtimeFolder(t: TestContext): string {
+  const folder = mkdtempSync(join(tmpdir(), "probes-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
 
 test("X3: a node probes at once, and once, after its start has found a member active", async (t) => {
   const document = documentOf(yamlWith("{filesystem: /dev/shared, at: /srv/data}"));
@@ -15,6 +24,7 @@ test("X3: a node probes at once, and once, after its start has found a member ac
     self,
     probe: async () => (++asked === 1 ? null : { type: "active", why: "it is mounted" }),
     isReported: () => false,
+    sightings: new Sightings(runtimeFolder(t)),
     retune: () => {},
     changed: () => {},
   });
@@ -38,7 +48,7 @@ test("X3: a node probes at once, and once, after its start has found a member ac
 
 test("X3: only a member that was found active keeps its report through a probe that fails", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
-  const document = documentOf(yamlWith("{filesystem: /dev/a, at: /srv/a}, {filesystem: /dev/b, at: /srv/b}"));
+  const document = documentOf(yamlWith("{filesystem: /dev/a, at: /srv/a}, {lsb: database}"));
   let states = ["stopped", "active"];
   const probes = new ResourceProbes({
     self: document.nodes[0]!.name,
@@ -48,6 +58,7 @@ test("X3: only a member that was found active keeps its report through a probe t
       return { type: state === "active" || wasActive ? "active" : "unfit", why: "" };
     },
     isReported: () => true,
+    sightings: new Sightings(runtimeFolder(t)),
     retune: () => {},
     changed: () => {},
   });
@@ -66,15 +77,15 @@ test("X3: only a member that was found active keeps its report through a probe t
   assert.equal(await reportsAfter("stopped", "fails"), false, "it fails for the lack of the first");
 });
 
-test("X3: a failing probe keeps an earlier daemon's report, by its handover or by the log", async (t) => {
-  const document = documentOf(yamlWith("{filesystem: /dev/a, at: /srv/a}, {filesystem: /dev/b, at: /srv/b}"));
+test("X3: a failing probe keeps an earlier daemon's report, by its sighting or by the log", async (t) => {
+  const document = documentOf(yamlWith("{filesystem: /dev/a, at: /srv/a}, {lsb: database}"));
   let isReported = false;
-  const started = async (inherited: Finding[]): Promise<ResourceProbes> => {
+  const started = async (folder: string): Promise<ResourceProbes> => {
     const probes = new ResourceProbes({
       self: document.nodes[0]!.name,
       probe: async (_, wasActive) => ({ type: wasActive ? "active" : "unfit", why: "it hangs" }),
       isReported: () => isReported,
-      inherited,
+      sightings: new Sightings(folder),
       retune: () => {},
       changed: () => {},
     });
@@ -83,13 +94,16 @@ test("X3: a failing probe keeps an earlier daemon's report, by its handover or b
     await settle();
     return probes;
   };
-  const activeIn = ({ findings }: ResourceProbes) => findings.flatMap(({ member }) => member ?? []);
-  const [first, second] = resourcesIn(document)[0]!.specs.map(({ name }) => name) as [string, string];
-  assert.deepEqual(activeIn(await started([{ group: null, text: "", member: second }])), [second]);
-  const cold = await started([]);
+  const activeIn = ({ findings }: ResourceProbes) =>
+    findings.filter(({ cause }) => cause === "found-active").map(({ text }) => text.split(" ")[0]);
+  const [first, second] = resourcesIn(document)[0]!.specs;
+  const folder = runtimeFolder(t);
+  new Sightings(folder).add(second!);
+  assert.deepEqual(activeIn(await started(folder)), [second!.name]);
+  const cold = await started(runtimeFolder(t));
   isReported = true;
   cold.followReports();
   assert.equal(cold.probed.size, 0, "the first answer no longer counts");
   await settle();
-  assert.deepEqual(activeIn(cold), [first]);
+  assert.deepEqual(activeIn(cold), [first!.name]);
 });

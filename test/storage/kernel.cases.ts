@@ -54,6 +54,37 @@ test("X6: a loop device on the disk, and a container's copy of the mount, hold b
   await stopped;
 });
 
+test("X3: a disk that is mounted by hand stays active when its name vanishes or means another", async () => {
+  const { device, member: byPath } = await newDisk("named");
+  const clone = await newDisk("clone");
+  const member = { ...byPath, subject: "/dev/named" };
+  for (const change of ["rm /dev/named", `ln -sf ${clone.device} /dev/named`]) {
+    await sh(`ln -sf ${device} /dev/named; mkdir -p byhand`);
+    assert.equal(await runner.probe(member), null);
+    await sh(`mount /dev/named byhand; ${change}`);
+    assert.match(
+      (await runner.probe(member))?.why ?? "",
+      /was \/dev\/named is in use by the mount at .*byhand/,
+    );
+    await sh("umount byhand");
+    assert.equal(await runner.probe(member, true), null);
+  }
+});
+
+test("X6: the stop waits for every mount of the disk that was mounted, whatever its name means now", async () => {
+  const { device, at, member: byPath } = await newDisk("moved");
+  const clone = await newDisk("twin");
+  const member = { ...byPath, subject: "/dev/moved" };
+  await sh(`ln -s ${device} /dev/moved`);
+  await start(member);
+  await sh(`mkdir copy; mount --bind moved copy; ln -sf ${clone.device} /dev/moved`);
+  const stopped = stop(member);
+  await warning(/outside the group by the mount at .*copy/);
+  assert.ok(!isMounted(at));
+  await sh("umount copy");
+  await stopped;
+});
+
 test("an error of ext4, and a path that is gone, are failures after which the disk is unmounted", async () => {
   const { device, at, member } = await newDisk("frail", 1000);
   await sh(`ln -s ${device} /dev/frail`);

@@ -26,6 +26,8 @@ export interface Operation {
   readonly name: string;
   /** The member's guarded cgroup. */
   readonly cgroup: string;
+  /** For notes that outlast the daemon. */
+  readonly runtimeDirectory: string;
   /** In milliseconds, for the whole operation. */
   readonly timeout: number;
   /** True for the recurring monitor of a resource that should run, and false for a probe. */

@@ -56,6 +56,7 @@ export async function operate<T>(
     return await work({
       name,
       cgroup: guarded,
+      runtimeDirectory: deps.runtimeDirectory,
       timeout,
       recurs: action === "monitor",
       warn: (text) => deps.onTrouble(name, text),

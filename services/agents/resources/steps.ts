@@ -118,8 +118,9 @@ export function probeResource(
     cancel,
   } as const;
   return operate(deps, request, async (operation): Promise<ProbeFinding | null> => {
-    // The search for missing programs reports this.
-    if (missingAgent(spec) !== null) return null;
+    const missing = missingAgent(spec);
+    // The search for missing programs makes the node unfit, but a resource outlives its agent.
+    if (missing !== null) return wasActive ? inDoubt(missing) : null;
     const agent = agentOf(spec);
     const health = await agent.monitor(operation);
     const setting = (await agent.objection?.(operation)) ?? null;

@@ -2,6 +2,7 @@
 import { statSync } from "node:fs";
 import { type RunProgram, succeed } from "../resources/agent.ts";
 import { realPathOf } from "./kernelfiles.ts";
+import type { Mount } from "./mounts.ts";
 
 export interface Disk {
   readonly path: string;
@@ -22,6 +23,13 @@ export function knownDisk(source: string): Disk | null {
   const { rdev } = found;
   return { path, number: `${(rdev >>> 8) & 0xfff}:${(rdev & 0xff) | ((rdev >>> 12) & 0xfff00)}` };
 }
+
+/** Btrfs gives its mounts numbers of their own. */
+export const isOf = (disk: Disk, { number, source }: Mount): boolean => {
+  if (number === disk.number) return true;
+  const named = knownDisk(source);
+  return named === null ? source === disk.path : named.number === disk.number;
+};
 
 /** Reads the disks if necessary: udev does not know a label that another machine has written. */
 export async function findDisk(source: string, run: RunProgram): Promise<Disk | null> {

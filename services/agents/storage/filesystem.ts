@@ -11,7 +11,8 @@ import {
   succeed,
 } from "../resources/agent.ts";
 import { mountAtBoot } from "./bootmounts.ts";
-import { type Disk, findDisk, isClaimed, knownDisk, namesDisk } from "./disks.ts";
+import { type Disk, findDisk, isClaimed, isOf, knownDisk, namesDisk } from "./disks.ts";
+import { formerDisks } from "./formerdisks.ts";
 import { isWithin, listMounts, type Mount } from "./mounts.ts";
 import { nameUsers, type User, usersOf } from "./users.ts";
 
@@ -54,6 +55,8 @@ interface Place {
   readonly at: string;
   /** Null if the source is no block device, or is gone. */
   readonly disk: Disk | null;
+  /** What the source has meant before, and is still in use. */
+  readonly former: readonly Disk[];
 }
 
 export function filesystemAgent(resource: Resource): ResourceAgent {
@@ -69,23 +72,23 @@ export function filesystemAgent(resource: Resource): ResourceAgent {
 }
 
 /** Resolves links without looking at the last folder itself, which may be a mount that hangs. */
-async function placeOf({ subject, parameters: { at = "" } }: Resource, { run }: Operation): Promise<Place> {
+async function placeOf({ subject, parameters: { at = "" } }: Resource, operation: Operation): Promise<Place> {
+  const { run } = operation;
   const disk = await findDisk(subject, run);
-  if (listMounts().some((mount) => mount.at === at)) return { at, disk };
-  return { at: (await succeed("realpath", run(["realpath", "-m", at]))).replace(/\n$/, ""), disk };
+  const real = listMounts().some((mount) => mount.at === at)
+    ? at
+    : (await succeed("realpath", run(["realpath", "-m", at]))).replace(/\n$/, "");
+  return { at: real, disk, former: await formerDisks(subject, disk, real, operation) };
 }
 
-/** Btrfs gives its mounts numbers of their own. */
-const isOf = (disk: Disk, { number, source }: Mount): boolean =>
-  number === disk.number || knownDisk(source)?.number === disk.number;
-
 /** A mount whose disk has vanished counts as the member's, so that the stop removes it. */
-function ownMount({ subject }: Resource, { at, disk }: Place): Mount | undefined {
+function ownMount({ subject }: Resource, { at, disk, former }: Place): Mount | undefined {
   const here = listMounts().filter((mount) => mount.at === at);
   if (!namesDisk(subject)) return here.at(-1);
   const hasVanished = ({ source }: Mount) =>
     namesDisk(source) && (disk === null || knownDisk(source) === null);
-  return here.find((mount) => (disk !== null && isOf(disk, mount)) || hasVanished(mount));
+  const disks = disk === null ? former : [disk, ...former];
+  return here.find((mount) => disks.some((each) => isOf(each, mount)) || hasVanished(mount));
 }
 
 async function start(resource: Resource, operation: StartOperation): Promise<void> {
@@ -123,12 +126,17 @@ async function examine(resource: Resource, place: Place, operation: Operation): 
   const failed = (why: string): Health => ({ state: "failed", why });
   const mount = ownMount(resource, place);
   if (mount === undefined) {
-    if (disk === null || !(await isClaimed(disk, operation.run)))
-      return { state: "stopped", why: `${subject} is not mounted at ${at}` };
-    return failed(`${subject} is in use by ${nameUsers(await claimantsOf(at, disk, operation))}; free it`);
+    const users = await usersOfDisks(place, operation);
+    if (users.length === 0) return { state: "stopped", why: `${subject} is not mounted at ${at}` };
+    const what = place.former.length === 0 ? subject : `the disk that was ${subject}`;
+    return failed(`${what} is in use by ${nameUsers(users)}; free it`);
   }
   if (namesDisk(subject) && (disk === null || !isOf(disk, mount)))
-    return failed(`the path to ${subject} is gone`);
+    return failed(
+      disk === null || knownDisk(mount.source) === null
+        ? `the path to ${subject} is gone`
+        : `${subject} now names ${disk.path}, but ${mount.source} is mounted at ${at}`,
+    );
   if (isWronglyReadOnly(resource, mount)) return failed(`${at} has become read-only; see dmesg`);
   const file = monitor.depth >= WRITING_DEPTH && !isForReading(resource) ? ".leasehold-monitor" : "";
   const { status, summary } = await operation.run([
@@ -144,6 +152,13 @@ async function examine(resource: Resource, place: Place, operation: Operation): 
   return status === 0
     ? { state: "running", why: `${subject} is mounted at ${at}` }
     : failed(`the test of ${at} ${summary}`);
+}
+
+async function usersOfDisks({ at, disk, former }: Place, operation: Operation): Promise<User[]> {
+  const claimed = disk !== null && (await isClaimed(disk, operation.run)) ? [disk] : [];
+  const users: User[] = [];
+  for (const each of [...claimed, ...former]) users.push(...(await claimantsOf(at, each, operation)));
+  return users;
 }
 
 async function claimantsOf(at: string, disk: Disk, operation: Operation): Promise<User[]> {
@@ -198,5 +213,8 @@ async function unmount(resource: Resource, place: Place, operation: Operation): 
       return users.length > 0 ? users : [{ text: `the kernel (umount ${summary})` }];
     }
   }
-  return disk !== null && (await isClaimed(disk, operation.run)) ? claimantsOf(at, disk, operation) : [];
+  return usersOfDisks(
+    { at, disk, former: await formerDisks(resource.subject, disk, at, operation) },
+    operation,
+  );
 }

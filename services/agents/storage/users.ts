@@ -11,6 +11,7 @@ export interface User {
   readonly text: string;
   /** Only for a process of the group that has a file open below the mount. No other is ever ended (X6). */
   readonly ownPid?: number;
+  readonly isNamespace?: boolean;
 }
 
 /**
@@ -44,7 +45,7 @@ export async function usersOf(at: string, number: string, { run, name, cgroup }:
   const own = new Set(members.flatMap((member) => processesIn(join(home, member))));
   const processes = [...output.matchAll(/^(\d+) (\w+) (.*)/gm)].map(([, pid, how, program = ""]): User => {
     const text = `${plain(program)} (pid ${pid})`;
-    if (how === "namespace") return { text: `the mount namespace of ${text}` };
+    if (how === "namespace") return { text: `the mount namespace of ${text}`, isNamespace: true };
     return how === "marked" || own.has(Number(pid)) ? { text, ownPid: Number(pid) } : { text };
   });
   return [...processes, ...kernelUsersOf(at).map((text) => ({ text }))];

@@ -172,6 +172,15 @@ test("X3: a probe that hangs or fails does not end the finding of an active reso
   assert.equal(await runner.probe(spec, true), null);
 });
 
+test("X3: the removal of an agent does not end the finding of its active resource", async () => {
+  const spec = specOf(`lsb: ${WORK}/removed`);
+  assert.equal(await runner.probe(spec, false), null);
+  assert.match(
+    (await runner.probe(spec, true))?.why ?? "",
+    /no probe has found it stopped.*removed is not there/,
+  );
+});
+
 test("a script whose stop only sends a signal is given the time to end", async () => {
   const spec = specOf(`lsb: ${script}, args: [${WORK}/it]`);
   await start(spec);

@@ -1,0 +1,45 @@
+/** The resources that a probe has found active and none has found stopped, for any daemon of this boot (X3). */
+import { createHash } from "node:crypto";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { ResourceSpec } from "../../services/port.ts";
+
+type Resource = Pick<ResourceSpec, "name" | "shape">;
+
+export class Sightings {
+  readonly #folder: string;
+  /** Stands in for the files while the folder is full. */
+  readonly #own = new Set<string>();
+
+  constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  has(resource: Resource): boolean {
+    const file = this.#fileOf(resource);
+    return this.#own.has(file) || existsSync(file);
+  }
+
+  add(resource: Resource): void {
+    const file = this.#fileOf(resource);
+    this.#own.add(file);
+    try {
+      writeFileSync(file, "", { mode: 0o600 });
+    } catch {
+      // The next probe tries again.
+    }
+  }
+
+  /** Returns whether it had been seen. */
+  delete(resource: Resource): boolean {
+    if (!this.has(resource)) return false;
+    const file = this.#fileOf(resource);
+    this.#own.delete(file);
+    rmSync(file, { force: true });
+    return true;
+  }
+
+  #fileOf({ name, shape }: Resource): string {
+    return join(this.#folder, `@active-${createHash("sha256").update(`${name} ${shape}`).digest("hex")}`);
+  }
+}

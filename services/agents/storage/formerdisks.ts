@@ -1,0 +1,60 @@
+/** Remembers which disks a name has meant. A disk can stay mounted when its name vanishes or means another (X6). */
+import { createHash } from "node:crypto";
+import { renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { messageOf } from "../../../errors.ts";
+import type { Operation } from "../resources/agent.ts";
+import { type Disk, isClaimed, isOf, knownDisk } from "./disks.ts";
+import { textOf } from "./kernelfiles.ts";
+import { listMounts } from "./mounts.ts";
+import { usersOf } from "./users.ts";
+
+interface Seen extends Disk {
+  /** The kernel gives a free number to another disk, so a number counts only with these two. */
+  readonly boot: string;
+  readonly sequence: string;
+}
+
+const bootId = (): string => textOf("/proc/sys/kernel/random/boot_id");
+
+/** A partition has that of its disk. Empty before Linux 5.15, and for a disk that is gone. */
+const sequenceOf = ({ number }: Disk): string =>
+  textOf(`/sys/dev/block/${number}/diskseq`) || textOf(`/sys/dev/block/${number}/../diskseq`);
+
+async function isInUse(seen: Seen, at: string, operation: Operation): Promise<boolean> {
+  const { path, number, boot, sequence } = seen;
+  if (boot !== bootId() || ![sequence, ""].includes(sequenceOf(seen))) return false;
+  if (listMounts().some((mount) => isOf(seen, mount))) return true;
+  const kernelName = /^DEVNAME=(.*)/m.exec(textOf(`/sys/dev/block/${number}/uevent`))?.[1];
+  const node = [path, `/dev/${kernelName}`].map(knownDisk).find((each) => each?.number === number);
+  if (node) return isClaimed(node, operation.run);
+  return (await usersOf(at, number, operation)).some(({ isNamespace }) => isNamespace);
+}
+
+/** Notes that `source` means `disk` now. Returns the others that it has meant and that are still in use here. */
+export async function formerDisks(
+  source: string,
+  disk: Disk | null,
+  at: string,
+  operation: Operation,
+): Promise<Disk[]> {
+  const file = join(
+    operation.runtimeDirectory,
+    `@disks-${createHash("sha256").update(source).digest("hex")}`,
+  );
+  const before = textOf(file) || "[]";
+  const former: Seen[] = [];
+  for (const seen of JSON.parse(before) as Seen[])
+    if (seen.number !== disk?.number && (await isInUse(seen, at, operation))) former.push(seen);
+  const current = disk === null ? [] : [{ ...disk, boot: bootId(), sequence: sequenceOf(disk) }];
+  const after = JSON.stringify([...current, ...former]);
+  if (after === before) return former;
+  try {
+    writeFileSync(`${file}.new`, after, { mode: 0o600 });
+    renameSync(`${file}.new`, file);
+  } catch (error) {
+    // A full runtime folder must not keep a disk from being unmounted.
+    operation.warn(`cannot note which disk ${source} is: ${messageOf(error)}`);
+  }
+  return former;
+}
