@@ -1,5 +1,6 @@
 /** Probes the document's resources at startup, after a change, and periodically (X3). */
 import { hasCause, PHRASES } from "../../consensus/ledger/causes.ts";
+import { footprintOf } from "../../consensus/ledger/footprints.ts";
 import type { ClusterDocument, GroupName, Ledger } from "../../consensus/ledger/types.ts";
 import type { ProbeFinding } from "../../services/agents/resources/steps.ts";
 import type { ResourceSpec } from "../../services/port.ts";
@@ -114,22 +115,26 @@ export class ResourceProbes {
     const { sightings, isReported } = this.#deps;
     // A report without a sighting is from 0.5.0 or an earlier boot, and does not say which member it was.
     const isUnnamed = before === null && isReported(group) && !specs.some((spec) => sightings.has(spec));
-    let hasLostEarlier = false;
     for (const spec of specs) {
-      const standsAlone = spec.position === 0 || spec.kind === "filesystem";
-      const wasActive = sightings.has(spec) ? standsAlone || !hasLostEarlier : isUnnamed && standsAlone;
-      const found = await this.#deps.probe(spec, wasActive);
+      // Other members may fail only for the lack of the earlier ones.
+      const mayBeMeant = spec.position === 0 || footprintOf(spec) === "storage";
+      const found = await this.#deps.probe(spec, sightings.has(spec) || (isUnnamed && mayBeMeant));
       if (found?.type === "active") sightings.add(spec);
-      // A member may fail from now on only because this one has stopped.
-      else if (sightings.delete(spec)) hasLostEarlier = true;
+      else sightings.delete(spec);
       if (found?.type === "unfit") findings.push({ group, text: `${spec.name}: ${found.why}` });
       if (found?.type !== "active") continue;
       // Only the first finding of a group reaches the ledger.
-      const text = `${spec.name} ${PHRASES["found-active"]} (${found.why}); stop it, and keep it from starting at boot`;
+      const text = `${spec.name} ${PHRASES["found-active"]} (${found.why}); ${remedyFor(spec, found)}`;
       findings.unshift({ group, text, cause: "found-active" });
     }
     return findings;
   }
+}
+
+function remedyFor({ position }: ResourceSpec, { isDoubt }: ProbeFinding): string {
+  if (!isDoubt) return "stop it, and keep it from starting at boot";
+  const earlier = position === 0 ? "" : "; if it needs an earlier member, start that by hand for 20 s";
+  return `stop it, and make its agent answer${earlier}`;
 }
 
 interface Watched extends GroupResources {

@@ -30,13 +30,10 @@ export class Sightings {
     }
   }
 
-  /** Returns whether it had been seen. */
-  delete(resource: Resource): boolean {
-    if (!this.has(resource)) return false;
+  delete(resource: Resource): void {
     const file = this.#fileOf(resource);
     this.#own.delete(file);
     rmSync(file, { force: true });
-    return true;
   }
 
   #fileOf({ name, shape }: Resource): string {

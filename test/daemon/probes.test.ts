@@ -74,7 +74,9 @@ test("X3: only a member that was found active keeps its report through a probe t
   assert.equal(await reportsAfter("stopped", "fails"), true);
   assert.equal(await reportsAfter("fails", "stopped"), false);
   assert.equal(await reportsAfter("active", "active"), true);
-  assert.equal(await reportsAfter("stopped", "fails"), false, "it fails for the lack of the first");
+  assert.equal(await reportsAfter("stopped", "fails"), true, "the first one's stop proves nothing of it");
+  assert.equal(await reportsAfter("stopped", "stopped"), false);
+  assert.equal(await reportsAfter("stopped", "fails"), false);
 });
 
 test("X3: a failing probe keeps an earlier daemon's report, by its sighting or by the log", async (t) => {

@@ -71,6 +71,19 @@ test("X3: a disk that is mounted by hand stays active when its name vanishes or 
   }
 });
 
+test("X6: a name that passes from one path to the device above it keeps no report", async () => {
+  const { device, member: byPath } = await newDisk("paths");
+  const member = { ...byPath, subject: "/dev/paths" };
+  await sh(`ln -s ${device} /dev/paths`);
+  assert.equal(await runner.probe(member), null);
+  await sh(`dmsetup create --noudevsync paths --table '0 32768 linear ${device} 0'; dmsetup mknodes paths`);
+  await sh("ln -sf /dev/mapper/paths /dev/paths");
+  assert.equal(await runner.probe(member), null);
+  await start(member);
+  await stop(member);
+  await sh("dmsetup remove --noudevsync paths");
+});
+
 test("X6: the stop waits for every mount of the disk that was mounted, whatever its name means now", async () => {
   const { device, at, member: byPath } = await newDisk("moved");
   const clone = await newDisk("twin");

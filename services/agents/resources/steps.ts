@@ -97,6 +97,8 @@ export async function stopResource(deps: StepDeps, name: string, timeout: Millis
 export interface ProbeFinding {
   readonly type: "active" | "unfit";
   readonly why: string;
+  /** It counts as active only because its agent has not found it stopped. */
+  readonly isDoubt?: true;
 }
 
 /** Looks for a resource that this node has not started (X3). `wasActive`: a probe that fails does not end that. */
@@ -108,7 +110,7 @@ export function probeResource(
 ): Promise<ProbeFinding | null> {
   const inDoubt = (why: string): ProbeFinding =>
     wasActive
-      ? { type: "active", why: `no probe has found it stopped since: ${why}` }
+      ? { type: "active", why: `no probe has found it stopped since: ${why}`, isDoubt: true }
       : { type: "unfit", why };
   const request = {
     name: spec.name,

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { messageOf } from "../../../errors.ts";
 import type { Operation } from "../resources/agent.ts";
 import { type Disk, isClaimed, isOf, knownDisk } from "./disks.ts";
-import { textOf } from "./kernelfiles.ts";
+import { namesIn, textOf } from "./kernelfiles.ts";
 import { listMounts } from "./mounts.ts";
 import { usersOf } from "./users.ts";
 
@@ -21,12 +21,26 @@ const bootId = (): string => textOf("/proc/sys/kernel/random/boot_id");
 const sequenceOf = ({ number }: Disk): string =>
   textOf(`/sys/dev/block/${number}/diskseq`) || textOf(`/sys/dev/block/${number}/../diskseq`);
 
-async function isInUse(seen: Seen, at: string, operation: Operation): Promise<boolean> {
-  const { path, number, boot, sequence } = seen;
-  if (boot !== bootId() || ![sequence, ""].includes(sequenceOf(seen))) return false;
-  if (listMounts().some((mount) => isOf(seen, mount))) return true;
-  const kernelName = /^DEVNAME=(.*)/m.exec(textOf(`/sys/dev/block/${number}/uevent`))?.[1];
-  const node = [path, `/dev/${kernelName}`].map(knownDisk).find((each) => each?.number === number);
+const isStillThere = (seen: Seen): boolean =>
+  seen.boot === bootId() && [seen.sequence, ""].includes(sequenceOf(seen));
+
+function diskNumbered(number: string): Disk {
+  const name = /^DEVNAME=(.*)/m.exec(textOf(`/sys/dev/block/${number}/uevent`))?.[1];
+  return { path: `/dev/${name}`, number };
+}
+
+/** Leaves out a use by way of `current`, which the caller tests itself. */
+async function isInUse(disk: Disk, current: Disk | null, at: string, operation: Operation): Promise<boolean> {
+  const { path, number } = disk;
+  if (number === current?.number) return false;
+  if (listMounts().some((mount) => isOf(disk, mount))) return true;
+  // At boot, a name means one path until multipath has claimed that for good.
+  const above = namesIn(`/sys/dev/block/${number}/holders`).map((name) =>
+    textOf(`/sys/class/block/${name}/dev`),
+  );
+  for (const each of above) if (await isInUse(diskNumbered(each), current, at, operation)) return true;
+  if (above.length > 0) return false;
+  const node = [path, diskNumbered(number).path].map(knownDisk).find((each) => each?.number === number);
   if (node) return isClaimed(node, operation.run);
   return (await usersOf(at, number, operation)).some(({ isNamespace }) => isNamespace);
 }
@@ -45,7 +59,7 @@ export async function formerDisks(
   const before = textOf(file) || "[]";
   const former: Seen[] = [];
   for (const seen of JSON.parse(before) as Seen[])
-    if (seen.number !== disk?.number && (await isInUse(seen, at, operation))) former.push(seen);
+    if (isStillThere(seen) && (await isInUse(seen, disk, at, operation))) former.push(seen);
   const current = disk === null ? [] : [{ ...disk, boot: bootId(), sequence: sequenceOf(disk) }];
   const after = JSON.stringify([...current, ...former]);
   if (after === before) return former;
