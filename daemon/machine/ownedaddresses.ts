@@ -4,6 +4,7 @@
  */
 import { closeSync, openSync, readFileSync, renameSync, writeFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
+import { textOf } from "../../services/agents/storage/kernelfiles.ts";
 
 export interface OwnAddresses {
   /** Call before adding the address. A crash in between leaves only a harmless extra record. May throw. */
@@ -72,6 +73,10 @@ const GONE = "-";
 
 /** Where the record lies in the runtime folder. */
 export const recordIn = (runtime: string): string => join(runtime, "addresses");
+
+/** Every release begins the record at its start. Ask before this daemon has opened it. */
+export const hasDaemonRun = (runtime: string, bootId: string): boolean =>
+  textOf(recordIn(runtime)).split("\n")[0] === bootId;
 
 /** The addresses that were put on an interface in this boot, and not taken away since. Never throws. */
 export function readRecord(file: string, bootId: string): string[] {

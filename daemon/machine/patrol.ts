@@ -47,6 +47,12 @@ export function leftoverAddresses(
   return [...there, ...withdrawn];
 }
 
+interface Origin {
+  readonly inherited: Pick<Inheritance, "findings" | "holding"> | null;
+  readonly bootId: string;
+  readonly isFirstOfBoot: boolean;
+}
+
 /** Starts the scans, and gives their findings to the holder. */
 export async function patrol(
   file: NodeFile,
@@ -56,7 +62,7 @@ export async function patrol(
   watched: () => Iterable<string>,
   loop: EventLoop,
   log: Logger,
-  inherited: Pick<Inheritance, "findings" | "holding"> | null = null,
+  { inherited, bootId, isFirstOfBoot }: Origin,
 ): Promise<{ close(): void }> {
   const interfaces = allInterfaceNames(file.cards);
   const block = createAddressBlock(file.node, interfaces, file.guard);
@@ -74,8 +80,10 @@ export async function patrol(
   const probes = new ResourceProbes({
     self: file.node,
     probe: (spec, wasActive) => thread.call("probe", spec, wasActive),
-    isReported: (group) => ledger.active.some((each) => each.node === file.node && each.group === group),
-    sightings: new Sightings(file.runtime),
+    // What was active in an earlier boot has ended with it.
+    isReported: (group) =>
+      !isFirstOfBoot && ledger.active.some((each) => each.node === file.node && each.group === group),
+    sightings: new Sightings(file.runtime, bootId),
     // A new thread gets the settings with the adoptions.
     retune: (specs) => void thread.call("retune", specs).catch(() => {}),
     changed: report,

@@ -11,7 +11,7 @@ import type { Sightings } from "./sightings.ts";
 export interface ProbeDeps {
   readonly self: string;
   readonly probe: (spec: ResourceSpec, wasActive: boolean) => Promise<ProbeFinding | null>;
-  /** Whether the ledger has this node's report on the group, also one of an earlier daemon. */
+  /** Whether the ledger has a report on the group that an earlier daemon of this boot may have made. */
   readonly isReported: (group: GroupName) => boolean;
   readonly sightings: Sightings;
   readonly retune: (specs: readonly ResourceSpec[]) => void;
@@ -76,10 +76,10 @@ export class ResourceProbes {
   }
 
   /** Takes a new object, so that the answer to an earlier probe is dropped. */
-  #probeAnew(watched: Watched): void {
+  #probeAnew(watched: Watched, { isAfterStart = false } = {}): void {
     clearTimeout(watched.timer);
     this.#groups.set(watched.key, watched);
-    void this.#probe(watched);
+    void this.#probe(watched, isAfterStart);
   }
 
   /** Probes at once after a start has found a member active here, so that the report does not rest on that start. */
@@ -88,7 +88,10 @@ export class ResourceProbes {
       const stopped = leases.get(watched.group)?.stopped;
       if (stopped?.kind !== "released" || stopped.session.node !== this.#deps.self) continue;
       if (stopped.index === watched.probedAfter || !hasCause(stopped, "found-active")) continue;
-      this.#probeAnew({ ...watched, probedAfter: stopped.index, mayMissReport: false });
+      this.#probeAnew(
+        { ...watched, probedAfter: stopped.index, mayMissReport: false },
+        { isAfterStart: true },
+      );
     }
   }
 
@@ -97,9 +100,9 @@ export class ResourceProbes {
     this.#groups.clear();
   }
 
-  async #probe(watched: Watched): Promise<void> {
+  async #probe(watched: Watched, isAfterStart = false): Promise<void> {
     // The call fails only while the machine thread restarts.
-    const findings = await this.#findingsOf(watched).catch(() => watched.findings);
+    const findings = await this.#findingsOf(watched, isAfterStart).catch(() => watched.findings);
     if (this.#groups.get(watched.key) !== watched) return;
     watched.timer = setTimeout(
       () => this.#probe(watched),
@@ -110,11 +113,12 @@ export class ResourceProbes {
     this.#deps.changed();
   }
 
-  async #findingsOf({ group, specs, findings: before }: Watched): Promise<Finding[]> {
+  async #findingsOf({ group, specs, findings: before }: Watched, isAfterStart: boolean): Promise<Finding[]> {
     const findings: Finding[] = [];
     const { sightings, isReported } = this.#deps;
-    // A report without a sighting is from 0.5.0 or an earlier boot, and does not say which member it was.
-    const isUnnamed = before === null && isReported(group) && !specs.some((spec) => sightings.has(spec));
+    // A report without a sighting is from 0.5.0 or from a start, and does not say which member it was.
+    const isUnnamed =
+      (isAfterStart || (before === null && isReported(group))) && !specs.some((spec) => sightings.has(spec));
     for (const spec of specs) {
       // Other members may fail only for the lack of the earlier ones.
       const mayBeMeant = spec.position === 0 || footprintOf(spec) === "storage";

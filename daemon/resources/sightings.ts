@@ -8,11 +8,13 @@ type Resource = Pick<ResourceSpec, "name" | "shape">;
 
 export class Sightings {
   readonly #folder: string;
+  readonly #bootId: string;
   /** Stands in for the files while the folder is full. */
   readonly #own = new Set<string>();
 
-  constructor(folder: string) {
+  constructor(folder: string, bootId: string) {
     this.#folder = folder;
+    this.#bootId = bootId;
   }
 
   has(resource: Resource): boolean {
@@ -37,6 +39,7 @@ export class Sightings {
   }
 
   #fileOf({ name, shape }: Resource): string {
-    return join(this.#folder, `@active-${createHash("sha256").update(`${name} ${shape}`).digest("hex")}`);
+    const key = createHash("sha256").update(`${this.#bootId} ${name} ${shape}`).digest("hex");
+    return join(this.#folder, `@active-${key}`);
   }
 }

@@ -37,6 +37,7 @@ import { EventLoop } from "../loop.ts";
 import type { OpenCondition } from "../machine/condition.ts";
 import { openClockWatch, openCondition } from "../machine/condition.ts";
 import { serviceOf } from "../machine/names.ts";
+import { hasDaemonRun } from "../machine/ownedaddresses.ts";
 import { leftoverAddresses, patrol } from "../machine/patrol.ts";
 import { whyStationary } from "../machine/stationary.ts";
 import { watchForSuspend } from "../machine/suspend.ts";
@@ -106,7 +107,18 @@ export async function assemble(prepared: Prepared, takeover: Takeover | null): P
   const note = (level: "info" | "warn", text: string): void => log[level](text);
   const loop = new EventLoop();
   const ending = new AbortController();
-  const first: StartDeps = { file, identity, log, note, bootId, inherited, loop, ending: ending.signal };
+  const isFirstOfBoot = !hasDaemonRun(file.runtime, bootId);
+  const first: StartDeps = {
+    file,
+    identity,
+    log,
+    note,
+    bootId,
+    isFirstOfBoot,
+    inherited,
+    loop,
+    ending: ending.signal,
+  };
 
   const { macTakeover = [] } = file;
   for (const problem of setAside(macTakeover)) log.warn(problem);
@@ -463,7 +475,7 @@ async function startWatchers(deps: StartDeps, opened: Opened, parts: NodeParts) 
     watch.addresses,
     loop,
     log,
-    deps.inherited,
+    deps,
   );
   const stopCounters = shareCounters(parts);
   const onChange = (listener: () => void) => loop.onChange(listener);

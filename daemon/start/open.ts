@@ -62,6 +62,8 @@ export interface StartDeps {
   readonly log: Logger;
   readonly note: (level: "info" | "warn", text: string) => void;
   readonly bootId: string;
+  /** No other daemon has run since the machine booted. */
+  readonly isFirstOfBoot: boolean;
   /** The handover of the previous process. Null unless this is a restart in place. */
   readonly inherited: Inheritance | null;
   readonly loop: EventLoop;

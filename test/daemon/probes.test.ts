@@ -22,9 +22,10 @@ test("X3: a node probes at once, and once, after its start has found a member ac
   let asked = 0;
   const probes = new ResourceProbes({
     self,
-    probe: async () => (++asked === 1 ? null : { type: "active", why: "it is mounted" }),
+    probe: async (_, wasActive) =>
+      ++asked === 1 ? null : { type: wasActive ? "active" : "unfit", why: "it hangs" },
     isReported: () => false,
-    sightings: new Sightings(runtimeFolder(t)),
+    sightings: new Sightings(runtimeFolder(t), "boot"),
     retune: () => {},
     changed: () => {},
   });
@@ -58,7 +59,7 @@ test("X3: only a member that was found active keeps its report through a probe t
       return { type: state === "active" || wasActive ? "active" : "unfit", why: "" };
     },
     isReported: () => true,
-    sightings: new Sightings(runtimeFolder(t)),
+    sightings: new Sightings(runtimeFolder(t), "boot"),
     retune: () => {},
     changed: () => {},
   });
@@ -87,7 +88,7 @@ test("X3: a failing probe keeps an earlier daemon's report, by its sighting or b
       self: document.nodes[0]!.name,
       probe: async (_, wasActive) => ({ type: wasActive ? "active" : "unfit", why: "it hangs" }),
       isReported: () => isReported,
-      sightings: new Sightings(folder),
+      sightings: new Sightings(folder, "boot"),
       retune: () => {},
       changed: () => {},
     });
@@ -100,8 +101,9 @@ test("X3: a failing probe keeps an earlier daemon's report, by its sighting or b
     findings.filter(({ cause }) => cause === "found-active").map(({ text }) => text.split(" ")[0]);
   const [first, second] = resourcesIn(document)[0]!.specs;
   const folder = runtimeFolder(t);
-  new Sightings(folder).add(second!);
+  new Sightings(folder, "boot").add(second!);
   assert.deepEqual(activeIn(await started(folder)), [second!.name]);
+  assert.ok(!new Sightings(folder, "next boot").has(second!));
   const cold = await started(runtimeFolder(t));
   isReported = true;
   cold.followReports();
