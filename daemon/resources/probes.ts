@@ -138,7 +138,7 @@ export class ResourceProbes {
 function remedyFor({ position }: ResourceSpec, { isDoubt }: ProbeFinding): string {
   if (!isDoubt) return "stop it, and keep it from starting at boot";
   const earlier = position === 0 ? "" : "; if it needs an earlier member, start that by hand for 20 s";
-  return `stop it, and make its agent answer${earlier}`;
+  return `stop it and make its probe work, or reboot that machine${earlier}`;
 }
 
 interface Watched extends GroupResources {

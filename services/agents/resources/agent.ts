@@ -48,6 +48,8 @@ export interface Health {
   readonly state: "running" | "degraded" | "failed" | "stopped";
   readonly why: string;
   readonly cause?: Cause | undefined;
+  /** With `stopped`: the agent did not know where to look, so this refutes no earlier finding (X3). */
+  readonly isBlind?: true;
 }
 
 export const works = ({ state }: Health): boolean => state === "running" || state === "degraded";

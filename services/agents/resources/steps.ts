@@ -126,11 +126,11 @@ export function probeResource(
     const agent = agentOf(spec);
     const health = await agent.monitor(operation);
     const setting = (await agent.objection?.(operation)) ?? null;
-    const { state, why } = health;
+    const { state, why, isBlind } = health;
     if (works(health) || (state === "failed" && spec.kind === "filesystem"))
       return { type: "active", why: setting === null ? why : `${why}; ${setting}` };
     // A later member may fail only because the earlier ones are not here.
-    const hasFailed = state === "failed" && (spec.position === 0 || wasActive);
+    const hasFailed = wasActive ? state === "failed" || isBlind : state === "failed" && spec.position === 0;
     if (setting !== null && !(hasFailed && wasActive)) return { type: "unfit", why: setting };
     return hasFailed ? inDoubt(why) : null;
   }).catch((error) => inDoubt(messageOf(error)));

@@ -12,7 +12,7 @@ import {
 } from "../resources/agent.ts";
 import { mountAtBoot } from "./bootmounts.ts";
 import { type Disk, findDisk, isClaimed, isOf, knownDisk, namesDisk } from "./disks.ts";
-import { formerDisks } from "./formerdisks.ts";
+import { formerDisks, hasMeantDisk } from "./formerdisks.ts";
 import { isWithin, listMounts, type Mount } from "./mounts.ts";
 import { nameUsers, type User, usersOf } from "./users.ts";
 
@@ -126,6 +126,12 @@ async function examine(resource: Resource, place: Place, operation: Operation): 
   const failed = (why: string): Health => ({ state: "failed", why });
   const mount = ownMount(resource, place);
   if (mount === undefined) {
+    if (disk === null && namesDisk(subject) && !hasMeantDisk(subject, operation))
+      return {
+        state: "stopped",
+        why: `this machine has no block device ${subject}; restore it`,
+        isBlind: true,
+      };
     const users = await usersOfDisks(place, operation);
     if (users.length === 0) return { state: "stopped", why: `${subject} is not mounted at ${at}` };
     const what = place.former.length === 0 ? subject : `the disk that was ${subject}`;

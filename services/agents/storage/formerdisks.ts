@@ -45,6 +45,13 @@ async function isInUse(disk: Disk, current: Disk | null, at: string, operation: 
   return (await usersOf(at, number, operation)).some(({ isNamespace }) => isNamespace);
 }
 
+const noteOn = (source: string, { runtimeDirectory }: Operation): string =>
+  join(runtimeDirectory, `@disks-${createHash("sha256").update(source).digest("hex")}`);
+
+/** False if the name has vanished before this release first looked at it. */
+export const hasMeantDisk = (source: string, operation: Operation): boolean =>
+  textOf(noteOn(source, operation)) !== "";
+
 /** Notes that `source` means `disk` now. Returns the others that it has meant and that are still in use here. */
 export async function formerDisks(
   source: string,
@@ -52,10 +59,7 @@ export async function formerDisks(
   at: string,
   operation: Operation,
 ): Promise<Disk[]> {
-  const file = join(
-    operation.runtimeDirectory,
-    `@disks-${createHash("sha256").update(source).digest("hex")}`,
-  );
+  const file = noteOn(source, operation);
   const before = textOf(file) || "[]";
   const former: Seen[] = [];
   for (const seen of JSON.parse(before) as Seen[])

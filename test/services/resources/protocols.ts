@@ -172,6 +172,12 @@ test("X3: a probe that hangs or fails does not end the finding of an active reso
   assert.equal(await runner.probe(spec, true), null);
 });
 
+test("X3: a disk that was never seen under its name is not found stopped", async () => {
+  const spec = specOf(`filesystem: /dev/vanished, at: ${WORK}/data`);
+  assert.equal(await runner.probe(spec, false), null);
+  assert.match((await runner.probe(spec, true))?.why ?? "", /has no block device/);
+});
+
 test("X3: the removal of an agent does not end the finding of its active resource", async () => {
   const spec = specOf(`lsb: ${WORK}/removed`);
   assert.equal(await runner.probe(spec, false), null);
