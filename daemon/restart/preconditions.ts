@@ -66,7 +66,7 @@ const numberIn = (path: string, pattern = /^(\d+)$/m): Promise<number> =>
  * may kill neither, so it would stall both. A missing number, as where there is no limit, refuses nothing.
  */
 export async function checkMemory(own?: Memory): Promise<void> {
-  const { cgroup, bytes, available } = own ?? (await ownMemory());
+  const { cgroup, bytes, available } = own ?? (await memoryOf("self"));
   if (available < bytes + MEMORY_SPARE)
     throw new LeaseholdError(
       "refused",
@@ -87,9 +87,9 @@ export async function checkMemory(own?: Memory): Promise<void> {
   }
 }
 
-async function ownMemory(): Promise<Memory> {
-  const path = /^0::(.*)$/m.exec(await readFile("/proc/self/cgroup", "utf8"))?.[1] ?? "/";
-  const bytes = 1024 * (await numberIn("/proc/self/status", /^RssAnon:\s*(\d+)/m));
+export async function memoryOf(pid: number | "self"): Promise<Memory> {
+  const path = /^0::(.*)$/m.exec(await readFile(`/proc/${pid}/cgroup`, "utf8"))?.[1] ?? "/";
+  const bytes = 1024 * (await numberIn(`/proc/${pid}/status`, /^RssAnon:\s*(\d+)/m));
   const free = (field: string) => numberIn("/proc/meminfo", new RegExp(`^${field}:\\s*(\\d+)`, "m"));
   const available = 1024 * ((await free("MemAvailable")) + (await free("SwapFree")));
   // The memory controller is on version 2 only where that is mounted here.

@@ -93,6 +93,18 @@ test("an upgrade restarts the holder's daemon in place, and its lease stays", as
   await eventually(held.holder, "leasehold doctor");
 });
 
+test("the package does not reload a daemon of 0.5.0 without the memory for two", async () => {
+  const { holder } = await group("alpha");
+  const daemon = "systemctl show --property MainPID,ExecReload leaseholdd";
+  const before = await sh(holder, daemon);
+  const tight = `printf "MemAvailable: 1000 kB\\nSwapFree: 0 kB\\n" > /root/memory; echo 1 0.5.0 > /root/version
+    mount --bind /root/memory /proc/meminfo; mount --bind /root/version /run/leasehold/version
+    /var/lib/dpkg/info/leasehold.postinst configure`;
+  const said = await sh(holder, `unshare -m sh -ec '${tight}' 2>&1`);
+  assert.match(said, /which this machine lacks.*has not taken over/s);
+  assert.equal(await sh(holder, daemon), before);
+});
+
 test("what needrestart runs keeps the lease too", async () => {
   const held = await group("alpha");
   assert.match(await sh(held.holder, "/etc/needrestart/restart.d/leaseholdd.service 2>&1"), /keeps shop$/);
