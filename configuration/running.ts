@@ -31,3 +31,12 @@ export function runningVersion(runtime: string): string | null {
     return null;
   }
 }
+
+/** Whether the last daemon, running or not, was 0.5.0 or before. True also if there was none. */
+export function wasOlderRelease(runtime: string): boolean {
+  try {
+    return / 0\.[0-5]\./.test(readFileSync(join(runtime, FILE), "utf8"));
+  } catch {
+    return true;
+  }
+}

@@ -11,13 +11,13 @@ import { createAddressBlock } from "../../network/addressblock.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
 import { addressesOn, readLinks } from "../../network/links.ts";
 import { allInterfaceNames } from "../../network/port.ts";
+import { Sightings } from "../../services/agents/resources/sightings.ts";
 import { describeOrderingCycle } from "../../services/agents/unitorder.ts";
 import { WITHDRAWN } from "../../services/externalchanges.ts";
 import { resourcesIn } from "../../services/resources.ts";
 import type { Finding, FoundAddress } from "../../services/types.ts";
 import type { EventLoop } from "../loop.ts";
 import { ResourceProbes } from "../resources/probes.ts";
-import { Sightings } from "../resources/sightings.ts";
 import type { Inheritance } from "../restart/nextprocess.ts";
 import { reservationsOf, startPatrol } from "./foreign.ts";
 import type { OwnAddresses } from "./ownedaddresses.ts";
@@ -49,8 +49,7 @@ export function leftoverAddresses(
 
 interface Origin {
   readonly inherited: Pick<Inheritance, "findings" | "holding"> | null;
-  readonly bootId: string;
-  readonly isFirstOfBoot: boolean;
+  readonly followsOlder: boolean;
 }
 
 /** Starts the scans, and gives their findings to the holder. */
@@ -62,7 +61,7 @@ export async function patrol(
   watched: () => Iterable<string>,
   loop: EventLoop,
   log: Logger,
-  { inherited, bootId, isFirstOfBoot }: Origin,
+  { inherited, followsOlder }: Origin,
 ): Promise<{ close(): void }> {
   const interfaces = allInterfaceNames(file.cards);
   const block = createAddressBlock(file.node, interfaces, file.guard);
@@ -80,10 +79,9 @@ export async function patrol(
   const probes = new ResourceProbes({
     self: file.node,
     probe: (spec, wasActive) => thread.call("probe", spec, wasActive),
-    // What was active in an earlier boot has ended with it.
     isReported: (group) =>
-      !isFirstOfBoot && ledger.active.some((each) => each.node === file.node && each.group === group),
-    sightings: new Sightings(file.runtime, bootId),
+      followsOlder && ledger.active.some((each) => each.node === file.node && each.group === group),
+    sightings: new Sightings(file.runtime),
     // A new thread gets the settings with the adoptions.
     retune: (specs) => void thread.call("retune", specs).catch(() => {}),
     changed: report,

@@ -13,6 +13,7 @@ import { createGate } from "../../network/gate.ts";
 import { addressesOn, readLinks } from "../../network/links.ts";
 import { ProvisionalAddresses } from "../../network/provisional.ts";
 import { deleteRetiredLinks, withdrawUpkeep } from "../../network/upkeep/withdraw.ts";
+import { bootId } from "../../services/agents/storage/kernelfiles.ts";
 import { readRecord, recordIn } from "./ownedaddresses.ts";
 
 /** The runtime folder and the node's name. Each is null if unknown. */
@@ -116,5 +117,4 @@ export function withdraw({ runtime, node }: RuntimeFiles): readonly string[] {
   return problems;
 }
 
-export const bootId = (): string =>
-  process.env.LEASEHOLD_BOOT_ID ?? readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
+export { bootId };

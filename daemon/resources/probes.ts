@@ -2,16 +2,16 @@
 import { hasCause, PHRASES } from "../../consensus/ledger/causes.ts";
 import { footprintOf } from "../../consensus/ledger/footprints.ts";
 import type { ClusterDocument, GroupName, Ledger } from "../../consensus/ledger/types.ts";
+import type { Sightings } from "../../services/agents/resources/sightings.ts";
 import type { ProbeFinding } from "../../services/agents/resources/steps.ts";
 import type { ResourceSpec } from "../../services/port.ts";
 import { type GroupResources, resourcesIn } from "../../services/resources.ts";
 import type { Finding } from "../../services/types.ts";
-import type { Sightings } from "./sightings.ts";
 
 export interface ProbeDeps {
   readonly self: string;
   readonly probe: (spec: ResourceSpec, wasActive: boolean) => Promise<ProbeFinding | null>;
-  /** Whether the ledger has a report on the group that an earlier daemon of this boot may have made. */
+  /** Whether the ledger has a report on the group that a daemon of 0.5.0 may have made since the boot. */
   readonly isReported: (group: GroupName) => boolean;
   readonly sightings: Sightings;
   readonly retune: (specs: readonly ResourceSpec[]) => void;
@@ -76,10 +76,10 @@ export class ResourceProbes {
   }
 
   /** Takes a new object, so that the answer to an earlier probe is dropped. */
-  #probeAnew(watched: Watched, { isAfterStart = false } = {}): void {
+  #probeAnew(watched: Watched): void {
     clearTimeout(watched.timer);
     this.#groups.set(watched.key, watched);
-    void this.#probe(watched, isAfterStart);
+    void this.#probe(watched);
   }
 
   /** Probes at once after a start has found a member active here, so that the report does not rest on that start. */
@@ -88,10 +88,7 @@ export class ResourceProbes {
       const stopped = leases.get(watched.group)?.stopped;
       if (stopped?.kind !== "released" || stopped.session.node !== this.#deps.self) continue;
       if (stopped.index === watched.probedAfter || !hasCause(stopped, "found-active")) continue;
-      this.#probeAnew(
-        { ...watched, probedAfter: stopped.index, mayMissReport: false },
-        { isAfterStart: true },
-      );
+      this.#probeAnew({ ...watched, probedAfter: stopped.index, mayMissReport: false });
     }
   }
 
@@ -100,9 +97,9 @@ export class ResourceProbes {
     this.#groups.clear();
   }
 
-  async #probe(watched: Watched, isAfterStart = false): Promise<void> {
+  async #probe(watched: Watched): Promise<void> {
     // The call fails only while the machine thread restarts.
-    const findings = await this.#findingsOf(watched, isAfterStart).catch(() => watched.findings);
+    const findings = await this.#findingsOf(watched).catch(() => watched.findings);
     if (this.#groups.get(watched.key) !== watched) return;
     watched.timer = setTimeout(
       () => this.#probe(watched),
@@ -113,18 +110,27 @@ export class ResourceProbes {
     this.#deps.changed();
   }
 
-  async #findingsOf({ group, specs, findings: before }: Watched, isAfterStart: boolean): Promise<Finding[]> {
-    const findings: Finding[] = [];
+  async #findingsOf({ group, specs, findings: before }: Watched): Promise<Finding[]> {
     const { sightings, isReported } = this.#deps;
-    // A report without a sighting is from 0.5.0 or from a start, and does not say which member it was.
-    const isUnnamed =
-      (isAfterStart || (before === null && isReported(group))) && !specs.some((spec) => sightings.has(spec));
+    const findings = await this.#probeEach(group, specs, (spec) => sightings.has(spec));
+    if (before !== null || !isReported(group) || specs.some((spec) => sightings.has(spec))) return findings;
+    // 0.5.0 does not say which member it has found. Other later members may fail for the lack of the earlier ones.
+    return this.#probeEach(group, specs, (spec) => spec.position === 0 || footprintOf(spec) === "storage");
+  }
+
+  async #probeEach(
+    group: GroupName,
+    specs: readonly ResourceSpec[],
+    wasActive: (spec: ResourceSpec) => boolean,
+  ): Promise<Finding[]> {
+    const { sightings, probe } = this.#deps;
+    const findings: Finding[] = [];
     for (const spec of specs) {
-      // Other members may fail only for the lack of the earlier ones.
-      const mayBeMeant = spec.position === 0 || footprintOf(spec) === "storage";
-      const found = await this.#deps.probe(spec, sightings.has(spec) || (isUnnamed && mayBeMeant));
+      const isInDoubt = wasActive(spec);
+      const found = await probe(spec, isInDoubt);
       if (found?.type === "active") sightings.add(spec);
-      else sightings.delete(spec);
+      // A start may have found it meanwhile.
+      else if (isInDoubt) sightings.delete(spec);
       if (found?.type === "unfit") findings.push({ group, text: `${spec.name}: ${found.why}` });
       if (found?.type !== "active") continue;
       // Only the first finding of a group reaches the ledger.

@@ -6,7 +6,7 @@ import { type TestContext, test } from "node:test";
 import { setImmediate as settle } from "node:timers/promises";
 import { groupName, type Lease } from "../../consensus/ledger/types.ts";
 import { ResourceProbes } from "../../daemon/resources/probes.ts";
-import { Sightings } from "../../daemon/resources/sightings.ts";
+import { Sightings } from "../../services/agents/resources/sightings.ts";
 import { resourcesIn } from "../../services/resources.ts";
 import { documentOf, yamlWith } from "../services/resources/documents.ts";
 
@@ -22,8 +22,7 @@ test("X3: a node probes at once, and once, after its start has found a member ac
   let asked = 0;
   const probes = new ResourceProbes({
     self,
-    probe: async (_, wasActive) =>
-      ++asked === 1 ? null : { type: wasActive ? "active" : "unfit", why: "it hangs" },
+    probe: async () => (++asked === 1 ? null : { type: "active", why: "it is mounted" }),
     isReported: () => false,
     sightings: new Sightings(runtimeFolder(t), "boot"),
     retune: () => {},
@@ -110,4 +109,23 @@ test("X3: a failing probe keeps an earlier daemon's report, by its sighting or b
   assert.equal(cold.probed.size, 0, "the first answer no longer counts");
   await settle();
   assert.deepEqual(activeIn(cold), [first!.name]);
+});
+
+test("X3: a report of 0.5.0 that one member explains is not put on another", async (t) => {
+  const document = documentOf(
+    yamlWith("{filesystem: /dev/a, at: /srv/a}, {filesystem: /dev/vg/b, at: /srv/b}"),
+  );
+  const probes = new ResourceProbes({
+    self: document.nodes[0]!.name,
+    probe: async ({ position }, wasActive) =>
+      position === 0 || wasActive ? { type: "active", why: "" } : null,
+    isReported: () => true,
+    sightings: new Sightings(runtimeFolder(t), "boot"),
+    retune: () => {},
+    changed: () => {},
+  });
+  t.after(() => probes.close());
+  probes.follow(document);
+  await settle();
+  assert.equal(probes.findings.length, 1);
 });

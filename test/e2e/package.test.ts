@@ -120,6 +120,13 @@ test("what needrestart runs leaves the daemon alone after a downgrade, and says 
   assert.equal(await sh(holder, daemon), before);
 });
 
+test("what needrestart runs leaves a daemon of 0.5.0 alone, whose upgrade was refused", async () => {
+  const { holder } = await group("alpha");
+  const older = `echo 1 0.5.0 > /root/version; mount --bind /root/version /run/leasehold/version
+    /etc/needrestart/restart.d/leaseholdd.service`;
+  assert.match(await sh(holder, `unshare -m sh -ec '${older}' 2>&1`), /Run: dpkg-reconfigure leasehold$/);
+});
+
 test("after a restart in place, `systemctl restart` still lets the daemon release its groups", async () => {
   const { holder } = await group("alpha");
   await sh(holder, "leasehold restart; systemctl restart leaseholdd");

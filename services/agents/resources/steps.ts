@@ -9,6 +9,7 @@ import { type Health, works } from "./agent.ts";
 import { agentOf, missingAgent } from "./kinds.ts";
 import { type OperationDeps, operate } from "./operations.ts";
 import type { ResourceRecord, ResourceRecords } from "./records.ts";
+import { Sightings } from "./sightings.ts";
 
 export interface StepDeps extends OperationDeps {
   readonly node: string;
@@ -40,6 +41,8 @@ export async function startResource(
     );
   } catch (error) {
     if (deps.records.get(name) !== undefined && isLasting(causeOf(error))) record("refused");
+    // The probe that follows may fail.
+    if (causeOf(error) === "found-active") new Sightings(deps.runtimeDirectory).add(spec);
     throw error;
   }
   record("up");

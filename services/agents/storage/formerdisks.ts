@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { messageOf } from "../../../errors.ts";
 import type { Operation } from "../resources/agent.ts";
 import { type Disk, isClaimed, isOf, knownDisk } from "./disks.ts";
-import { namesIn, textOf } from "./kernelfiles.ts";
+import { bootId, namesIn, textOf } from "./kernelfiles.ts";
 import { listMounts } from "./mounts.ts";
 import { usersOf } from "./users.ts";
 
@@ -14,8 +14,6 @@ interface Seen extends Disk {
   readonly boot: string;
   readonly sequence: string;
 }
-
-const bootId = (): string => textOf("/proc/sys/kernel/random/boot_id");
 
 /** A partition has that of its disk. Empty before Linux 5.15, and for a disk that is gone. */
 const sequenceOf = ({ number }: Disk): string =>

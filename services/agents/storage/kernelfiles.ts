@@ -14,6 +14,9 @@ export const textOf = (file: string): string => orElse(() => readFileSync(file, 
 export const namesIn = (folder: string): string[] => orElse(() => readdirSync(folder), []);
 export const realPathOf = (path: string): string | null => orElse(() => realpathSync(path), null);
 
+export const bootId = (): string =>
+  process.env.LEASEHOLD_BOOT_ID ?? readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
+
 /** The paths of the systemd units that another unit pulls in. */
 export function enabledUnits(etc = "/etc"): string[] {
   const top = `${etc}/systemd/system`;

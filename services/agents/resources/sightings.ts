@@ -1,8 +1,9 @@
-/** The resources that a probe has found active and none has found stopped, for any daemon of this boot (X3). */
+/** The resources that were found active and not stopped since, for any daemon of this boot (X3). */
 import { createHash } from "node:crypto";
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { ResourceSpec } from "../../services/port.ts";
+import type { ResourceSpec } from "../../port.ts";
+import { bootId } from "../storage/kernelfiles.ts";
 
 type Resource = Pick<ResourceSpec, "name" | "shape">;
 
@@ -12,9 +13,9 @@ export class Sightings {
   /** Stands in for the files while the folder is full. */
   readonly #own = new Set<string>();
 
-  constructor(folder: string, bootId: string) {
+  constructor(folder: string, boot = bootId()) {
     this.#folder = folder;
-    this.#bootId = bootId;
+    this.#bootId = boot;
   }
 
   has(resource: Resource): boolean {
