@@ -16,6 +16,7 @@ import { list } from "../operations/names.ts";
 import type { Proposer } from "../operations/proposal.ts";
 import { going, heldOn, undone } from "../operations/requests.ts";
 import type { RestartRequest, RestartStep } from "../operations/restart.ts";
+import type { SelfFence } from "../selffence/selffence.ts";
 import type { Connections } from "./connections.ts";
 import { type Away, moveAll, moveBy } from "./detour.ts";
 import {
@@ -51,6 +52,7 @@ export interface DepartureDeps {
   readonly holder: Holder;
   readonly loop: Pick<EventLoop, "toReplica" | "onChange" | "renewedHere">;
   readonly proposer: Proposer;
+  readonly selfFence?: Pick<SelfFence, "suspend" | "resume">;
   readonly tryConnections: () => Promise<Connections>;
   /** The nodes that an operator's request is switching off and on from here. */
   readonly switching: ReadonlyMap<NodeId, string>;
@@ -101,6 +103,7 @@ export async function depart(deps: DepartureDeps, departure: Departure): Promise
     return unfit === null ? await giveWay(deps, departure, next) : failed(replica.self, unfit);
   } finally {
     next.dismiss();
+    deps.selfFence?.resume();
   }
 }
 
@@ -120,6 +123,10 @@ function whySwitching({ switching }: DepartureDeps): string | null {
   const [[node, by] = []] = switching;
   return node === undefined ? null : `${by} is switching ${node} by its fence device; restart afterwards`;
 }
+
+const WATCHDOG_STAYS =
+  "the older version cannot borrow the watchdog, and the cluster has not recorded its end; " +
+  "restart again when this node has a majority";
 
 function whyForgotten(holder: Holder, { rehearsal }: ReadyProcess): string | null {
   const group = rehearsal === null ? groupWithFailure(holder) : undefined;
@@ -184,6 +191,8 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
     }
     const early = next.whyUnfit(replica.levelInLog);
     if (early !== null) return failed(self, early);
+    if (next.rehearsal === null && (await deps.selfFence?.suspend()) === false)
+      return failed(self, WATCHDOG_STAYS);
     // The other nodes hold their fire for a restart that is in the log (H5).
     const { requestId, by } = requests[0]!;
     const announcement = { type: "restart", node: self, requestId, by } as const;

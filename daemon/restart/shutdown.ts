@@ -224,7 +224,7 @@ async function handOver(
   const stopping = (ms: number): void => (stoppedBy() === null ? undefined : parts.manager.stopping(ms));
   if (stopsFirst) await drain({ ...parts, manager: { stopping } });
   // All of this happens while heartbeats still go out (H1).
-  await parts.selfFence?.settle(next.rehearsal === null);
+  await parts.selfFence?.settle();
   await shortenLog(loop, replica);
   await awaitOperations(parts.holder);
   if (opensAhead) await passOnAhead(parts, next);

@@ -29,6 +29,8 @@ export class OwnWatchdog {
   trouble: string | null = null;
   /** The daemon shuts down, and wants the watchdog off the record. */
   leaving = false;
+  /** The same for a restart, which may yet be abandoned. */
+  isSuspended = false;
   readonly #deps: OwnWatchdogDeps;
   #open: { readonly armed: Armed; readonly device: Watchdog } | null = null;
   #left: Armed | "unknown" | null;
@@ -107,7 +109,8 @@ export class OwnWatchdog {
   #consider(): WatchdogAct[] {
     const { ledger, session, confirmedUntil } = this.#deps.replica;
     const armed = this.#open?.armed ?? null;
-    const facts = { ledger, session, confirmedUntil, armed, unusable: this.#unusable, leaving: this.leaving };
+    const leaving = this.leaving || this.isSuspended;
+    const facts = { ledger, session, confirmedUntil, armed, unusable: this.#unusable, leaving };
     return considerWatchdog({ ...facts, inherited: this.#inherited }, this.#deps.now());
   }
 

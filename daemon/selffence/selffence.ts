@@ -97,12 +97,25 @@ export class SelfFence {
   }
 
   /**
-   * Call before a handover. A next process of 0.5.0 cannot borrow the device, and another program may feed it once it
-   * is closed. So it goes off the record first (F6).
+   * A next process of 0.5.0 cannot borrow the device, and another program may feed it once it is closed. So it goes
+   * off the record first, and stays off until `resume`. Resolves with whether it is disarmed (F6).
    */
-  async settle(isNextOlder: boolean): Promise<void> {
-    this.#watchdog.leaving ||= isNextOlder;
-    const isUnsettled = (): boolean => (isNextOlder ? this.#watchdog.mayRun : this.#watchdog.isOutdated);
+  async suspend(): Promise<boolean> {
+    this.#watchdog.isSuspended = true;
+    await this.#tickWhile(() => this.#watchdog.mayRun);
+    return !this.#watchdog.mayRun;
+  }
+
+  resume(): void {
+    this.#watchdog.isSuspended = false;
+  }
+
+  /** Call before a handover, so that the next process inherits no device that the document has dropped. */
+  settle(): Promise<void> {
+    return this.#tickWhile(() => this.#watchdog.isOutdated);
+  }
+
+  async #tickWhile(isUnsettled: () => boolean): Promise<void> {
     for (let i = 0; i < SETTLING_TIMES && isUnsettled(); i++) {
       this.tick();
       await sleep(LEAVING.everyMs);

@@ -59,7 +59,7 @@ import { keepInherited } from "../restart/inherited.ts";
 import { greetOlderPeer } from "../restart/older-peer.ts";
 import { noteOutcome } from "../restart/older-releases.ts";
 import { watchArrival } from "../restart/outcome.ts";
-import { Restarts } from "../restart/restarts.ts";
+import { type RestartDeps, Restarts } from "../restart/restarts.ts";
 import { createEnding } from "../restart/shutdown.ts";
 import type { Takeover } from "../restart/takeover.ts";
 import { adviseOnUnit } from "../restart/unit.ts";
@@ -227,7 +227,7 @@ export async function assemble(prepared: Prepared, takeover: Takeover | null): P
 /** Requests come from this node's API and from other nodes as calls, and from older releases through the log. */
 function openRestarts(
   { file, loop, log, inherited }: StartDeps,
-  { replica, holder, fencing }: NodeParts,
+  { replica, holder, fencing, selfFence }: NodeParts & Required<Pick<RestartDeps, "selfFence">>,
   { streams, calls }: Transports,
   proposer: Deferred,
   manager: ServiceManager,
@@ -245,6 +245,7 @@ function openRestarts(
       proposer,
       log,
       onOutcome,
+      selfFence,
       tryConnections,
       advise,
       switching: fencing.requested,

@@ -247,12 +247,21 @@ test("F7: a unit's stop that systemd begins late is not hopeless while it has ti
 test("F6: the watchdog goes off the record before a handover to a daemon that cannot borrow it", async () => {
   const node = new Node(withWatchdog());
   await node.live(3);
-  await node.fence.settle(false);
+  await node.fence.settle();
   assert.deepEqual(node.proposed, []);
-  const settled = node.fence.settle(true);
+  const suspended = node.fence.suspend();
   node.world.entry(...node.proposed.splice(0));
-  await settled;
+  assert.equal(await suspended, true);
   assert.equal(node.world.ledger.watchdogs.get(node.replica.session.node)?.armed, null);
   assert.deepEqual(await node.live(1), ["feed", "disarm"]);
   assert.equal(node.fence.close(), null);
+});
+
+test("F6: a watchdog whose end does not commit forbids that handover, and is armed again afterwards", async () => {
+  const node = new Node(withWatchdog());
+  await node.live(3);
+  assert.equal(await node.fence.suspend(), false);
+  node.fence.resume();
+  node.world.entry(node.proposed.splice(0)[0]!);
+  assert.deepEqual(await node.live(3), ["feed", "disarm", "arm 5000", "feed"]);
 });
