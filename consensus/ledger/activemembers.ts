@@ -5,6 +5,7 @@
 import type { NodeId } from "../core/types.ts";
 import { CAUSES_FROM, hasCause } from "./causes.ts";
 import { currentSession, groupSpecOf, isProvenStopped, isWitness, nodeSpecOf } from "./query.ts";
+import { shapeOf } from "./resources.ts";
 import {
   type ClusterDocument,
   type GroupName,
@@ -118,11 +119,10 @@ export const describeLeftActive = (node: NodeId): string =>
   `a member was active on ${node} when it was last heard ` +
   `(start its daemon; if it is off: leasehold fence confirm ${node})`;
 
+/** As a node notes what it has found. The name counts, because an agent may know its resource by that. */
 const resourcesOf = (spec: GroupSpec | undefined): string[] =>
   (spec?.proofs === "hard" ? spec.members : []).flatMap((member) =>
-    member.type === "resource"
-      ? JSON.stringify([member.kind, member.subject, Object.entries(member.parameters).sort(), member.args])
-      : [],
+    member.type === "resource" ? `${member.name} ${shapeOf(member)}` : [],
   );
 
 /**
@@ -141,7 +141,7 @@ export function activeFault(ledger: Ledger, next: ClusterDocument, { force = tru
       return `without ${node}, another node would start ${group}, but ${found}`;
     const kept = resourcesOf(next.groups.find(({ name }) => name === group));
     if (resources.every((resource) => kept.includes(resource)) || (force && !isSilent)) continue;
-    const fault = `${group} must keep its name, its resources and its hard proofs, because ${found}`;
+    const fault = `${group} must keep its name, its resources with their names and its hard proofs, because ${found}`;
     if (isSilent) return fault;
     return `${fault}. If the document names the wrong thing, add --force: Leasehold then forgets that member`;
   }

@@ -142,7 +142,8 @@ export class ResourceProbes {
 }
 
 function remedyFor({ position }: ResourceSpec, { isDoubt }: ProbeFinding): string {
-  if (!isDoubt) return "stop it, and keep it from starting at boot";
+  const order = position === 0 ? "" : ". Stop earlier members only when this message has gone";
+  if (!isDoubt) return `stop it, and keep it from starting at boot${order}`;
   const earlier = position === 0 ? "" : "; if it needs an earlier member, start that by hand for 20 s";
   return `stop it and make its probe work, or reboot that machine${earlier}`;
 }

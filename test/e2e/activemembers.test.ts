@@ -50,6 +50,7 @@ test("X3: it keeps its group from the others after a crash, until an operator sw
   await assert.rejects(revise(cluster, asWitness), /without gamma, another node would start app/);
   for (const [from, to] of [
     ["name: app", "name: other"],
+    ["name: disk", "name: data"],
     ["NODE/disk", "NODE//disk"],
   ] as const)
     await assert.rejects(
