@@ -114,8 +114,8 @@ export class ResourceProbes {
     const { sightings, isReported } = this.#deps;
     const findings = await this.#probeEach(group, specs, (spec) => sightings.has(spec));
     if (before !== null || !isReported(group) || specs.some((spec) => sightings.has(spec))) return findings;
-    // 0.5.0 does not say which member it has found. Other later members may fail for the lack of the earlier ones.
-    return this.#probeEach(group, specs, (spec) => spec.position === 0 || footprintOf(spec) === "storage");
+    // The ledger does not keep which member 0.5.0 has found.
+    return this.#probeEach(group, specs, (spec) => answersAlone(spec, specs));
   }
 
   async #probeEach(
@@ -139,6 +139,14 @@ export class ResourceProbes {
     }
     return findings;
   }
+}
+
+/** Whether a probe should work while the earlier members are stopped. An agent may make a later disk, as LVM does. */
+function answersAlone(spec: ResourceSpec, specs: readonly ResourceSpec[]): boolean {
+  const mayMakeDisk = (each: ResourceSpec): boolean =>
+    each.position < spec.position && each.kind !== "filesystem" && footprintOf(each) !== "processes";
+  if (spec.kind === "filesystem") return !specs.some(mayMakeDisk);
+  return spec.position === 0 || footprintOf(spec) === "storage";
 }
 
 function remedyFor({ position }: ResourceSpec, { isDoubt }: ProbeFinding): string {

@@ -129,3 +129,21 @@ test("X3: a report of 0.5.0 that one member explains is not put on another", asy
   await settle();
   assert.equal(probes.findings.length, 1);
 });
+
+test("X3: a report of 0.5.0 is not put on a disk that an earlier agent makes", async (t) => {
+  const volumes = "{ocf: 'heartbeat:LVM-activate', params: {vgname: vg, vg_access_mode: system_id}}";
+  const document = documentOf(yamlWith(`${volumes}, {filesystem: /dev/vg/b, at: /srv/b}`));
+  const probes = new ResourceProbes({
+    self: document.nodes[0]!.name,
+    probe: async ({ position }, wasActive) =>
+      position === 1 && wasActive ? { type: "active", why: "" } : null,
+    isReported: () => true,
+    sightings: new Sightings(runtimeFolder(t), "boot"),
+    retune: () => {},
+    changed: () => {},
+  });
+  t.after(() => probes.close());
+  probes.follow(document);
+  await settle();
+  assert.deepEqual([probes.probed.size, probes.findings], [1, []]);
+});
