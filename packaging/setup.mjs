@@ -125,7 +125,15 @@ function installNpm() {
   say(
     `${missing.length} npm packages are missing; installing what package-lock.json names: ${direct.join(", ")}`,
   );
-  const ran = run("npm", ["ci", "--ignore-scripts", "--no-audit", "--no-fund"]);
+  // NODE_ENV=production, or `omit` in an .npmrc, would leave out the compiler and the programs for this machine.
+  const ran = run("npm", [
+    "ci",
+    "--include=dev",
+    "--include=optional",
+    "--ignore-scripts",
+    "--no-audit",
+    "--no-fund",
+  ]);
   if (!ran.ok) stop(`npm ci failed:\n${ran.output}`);
 }
 

@@ -115,3 +115,21 @@ export const wrong = (lease: Lease): number => lease.token;
 test("a build removes the output of sources that are gone", () => {
   for (const path of STALE) assert.ok(!existsSync(join(installed, path)), path);
 });
+
+test("the set-up installs the packages for the build also with NODE_ENV=production", () => {
+  const [clone, tool] = [join(folder, "clone"), join(folder, "tool")];
+  for (const [at, name] of [
+    [clone, "clone"],
+    [tool, "tool"],
+  ] as const) {
+    mkdirSync(at);
+    writeFileSync(join(at, "package.json"), JSON.stringify({ name, version: "1.0.0" }));
+  }
+  run(tool, "npm", "pack", "--offline", "--pack-destination", clone);
+  run(clone, "npm", "install", "--offline", "--package-lock-only", "--save-dev", "./tool-1.0.0.tgz");
+  cpSync(join(root, "packaging/setup.mjs"), join(clone, "packaging/setup.mjs"));
+  // Its build fails afterwards, because this clone has no source.
+  const env = { ...process.env, NODE_ENV: "production" };
+  const ran = spawnSync(process.execPath, ["packaging/setup.mjs", "--npm-only"], { cwd: clone, env });
+  assert.ok(existsSync(join(clone, "node_modules/tool")), `${ran.stderr}`);
+});

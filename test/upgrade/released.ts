@@ -59,7 +59,9 @@ export async function releasedBuild(release = chosenRelease()): Promise<string> 
     if (sharesPackages(making))
       await run(["cp", "-al", join(CHECKOUT, "node_modules"), join(making, "node_modules")]);
     else
-      await run(["npm", "--prefix", making, "ci", "--ignore-scripts", "--no-audit"], { timeoutMs: BUILD_MS });
+      await run(["npm", "--prefix", making, "ci", "--include=dev", "--ignore-scripts", "--no-audit"], {
+        timeoutMs: BUILD_MS,
+      });
     await run([process.execPath, join(making, "packaging/build.mjs")], { timeoutMs: BUILD_MS });
     if (!existsSync(own)) renameSync(making, own);
   } finally {
