@@ -10,6 +10,7 @@ import { PAIR_HANDOVER_FROM } from "../../fencing/pair-handover.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
 import { groupWithFailure, isCompleting } from "../../services/handover.ts";
 import type { Holder } from "../../services/holder.ts";
+import { isService } from "../../services/member.ts";
 import { DETOUR, FAILBACK, isPinned } from "../../services/placement/place.ts";
 import type { EventLoop } from "../loop.ts";
 import { list } from "../operations/names.ts";
@@ -41,7 +42,7 @@ import {
   planRestart,
   type RestartFacts,
 } from "./plan.ts";
-import { checkMemory, checkRoom, timeSync } from "./preconditions.ts";
+import { checkLimits, checkRoom, sizeOfProcess, timeSync } from "./preconditions.ts";
 import { listingOfOlder } from "./rehearsal.ts";
 import type { Ending } from "./shutdown.ts";
 import { commitSoon, LEADER_MS, type Turn } from "./turn.ts";
@@ -90,7 +91,8 @@ export async function depart(deps: DepartureDeps, departure: Departure): Promise
   const { replica, holder } = deps;
   const { ending } = departure;
   await checkRoom(deps.file);
-  await checkMemory();
+  const services = [...holder.localGroups.values()].flatMap(({ members }) => members.filter(isService));
+  await checkLimits(await sizeOfProcess("self"), services.length);
   await awaitSwitching(deps, departure);
   await takeTurn(departure);
   await awaitCompletion(() => isCompleting(holder));

@@ -71,6 +71,9 @@ export function watchArrival(deps: ArrivalDeps, inherited: Inheritance): Arrival
       if (sameSession(currentSession(replica.ledger, replica.self)?.id ?? null, replica.session))
         await changed(loop, LEADER_MS, () => replica.validUntil > bootNow());
       const step = describeOutcome(deps, interrupted, unfinished);
+      const anew = startedAnew(holder, letGoAt);
+      if (step.ok && anew.length > 0)
+        return undone(`${step.text}, but a service of ${list(anew)} was started anew; the log says why`);
       const { dependent = [] } = unfinished;
       if (isInTime || dependent.length === 0) return step;
       const risk = `${list(dependent)} needed the echoes of ${replica.self}, and may have been interrupted`;
@@ -81,6 +84,12 @@ export function watchArrival(deps: ArrivalDeps, inherited: Inheritance): Arrival
 
 const hasAddressUp = ({ spec, members }: Inheritance["holding"]["groups"][number]): boolean =>
   members.some(({ up }, i) => up && spec.members[i]?.type === "address");
+
+/** The groups with a service that has ended since the handover, as it does if its new guard cannot be started. */
+const startedAnew = ({ localGroups }: Holder, since: Millis): string[] =>
+  [...localGroups.values()].flatMap(({ name, members }) =>
+    members.some(({ handed, exits }) => handed && exits.some((at) => at >= since)) ? [name] : [],
+  );
 
 const LOOK_MS = 10;
 

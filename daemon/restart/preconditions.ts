@@ -47,10 +47,14 @@ const MEMORY_SPARE = 16 * 2 ** 20;
 /** Caches fill any limit in time, and the kernel takes them back. */
 const RECLAIMABLE = /^(?:active_file|inactive_file|slab_reclaimable) (\d+)$/gm;
 
-interface Memory {
+/** LevelDB starts a thread only at some openings, and probes run programs. */
+const TASKS_SPARE = 16;
+
+interface Size {
   /** The folder of this process's cgroup, and the process's size without its files. */
   readonly cgroup: string;
   readonly bytes: number;
+  readonly threads: number;
   /** What the machine has left, with swap. */
   readonly available: number;
 }
@@ -63,10 +67,10 @@ const numberIn = (path: string, pattern = /^(\d+)$/m): Promise<number> =>
 
 /**
  * Throws LeaseholdError "refused" if the machine or a cgroup's limit has no room for a second process. The kernel
- * may kill neither, so it would stall both. A missing number, as where there is no limit, refuses nothing.
+ * may kill neither, so it would stall both. Each of the `services` gets a second guard. A missing number, as where
+ * there is no limit, refuses nothing.
  */
-export async function checkMemory(own?: Memory): Promise<void> {
-  const { cgroup, bytes, available } = own ?? (await memoryOf("self"));
+export async function checkLimits({ cgroup, bytes, threads, available }: Size, services = 0): Promise<void> {
   if (available < bytes + MEMORY_SPARE)
     throw new LeaseholdError(
       "refused",
@@ -74,6 +78,13 @@ export async function checkMemory(own?: Memory): Promise<void> {
         "machine lacks; free some memory, or run `systemctl restart leaseholdd`",
     );
   for (let folder = cgroup; existsSync(join(folder, "cgroup.procs")); folder = dirname(folder)) {
+    const tasks = (await numberIn(join(folder, "pids.current"))) + threads + services + TASKS_SPARE;
+    if ((await numberIn(join(folder, "pids.max"))) < tasks)
+      throw new LeaseholdError(
+        "refused",
+        `two daemons run for a moment, and need ${tasks} tasks; ` +
+          `raise TasksMax= of ${basename(folder)}, or run \`systemctl restart leaseholdd\``,
+      );
     const stat = await readFile(join(folder, "memory.stat"), "utf8").catch(() => "");
     const cached = [...stat.matchAll(RECLAIMABLE)].reduce((sum, [, size]) => sum + Number(size), 0);
     const needed = (await numberIn(join(folder, "memory.current"))) - cached + bytes + MEMORY_SPARE;
@@ -87,13 +98,14 @@ export async function checkMemory(own?: Memory): Promise<void> {
   }
 }
 
-export async function memoryOf(pid: number | "self"): Promise<Memory> {
+export async function sizeOfProcess(pid: number | "self"): Promise<Size> {
   const path = /^0::(.*)$/m.exec(await readFile(`/proc/${pid}/cgroup`, "utf8"))?.[1] ?? "/";
   const bytes = 1024 * (await numberIn(`/proc/${pid}/status`, /^RssAnon:\s*(\d+)/m));
+  const threads = await numberIn(`/proc/${pid}/status`, /^Threads:\s*(\d+)/m);
   const free = (field: string) => numberIn("/proc/meminfo", new RegExp(`^${field}:\\s*(\\d+)`, "m"));
   const available = 1024 * ((await free("MemAvailable")) + (await free("SwapFree")));
   // The memory controller is on version 2 only where that is mounted here.
-  return { cgroup: join("/sys/fs/cgroup", path), bytes, available };
+  return { cgroup: join("/sys/fs/cgroup", path), bytes, threads, available };
 }
 
 /** The quickest of up to three syncs in the folder, so that one hiccup moves no group. 0 if it cannot be written. */

@@ -13,7 +13,7 @@ function arrive(guardedUntil: number, leaseLeft = FAR, dependent: readonly strin
   const world = readyWorld();
   world.give(session("alpha"), web);
   world.ledger.stopped.set(web, "root" as never); // so that the outcome does not wait for a start
-  const member = { spec: { type: "command" }, handed: true, resource: { presence: "left" } };
+  const member = { spec: { type: "command" }, handed: true, exits: [0], resource: { presence: "left" } };
   const validUntil = bootNow() + FAR;
   const replica = {
     self: alpha,
@@ -30,7 +30,7 @@ function arrive(guardedUntil: number, leaseLeft = FAR, dependent: readonly strin
     deps as never,
     { holding, guardedUntil, restart: { ...UNPLANNED, dependent } } as never,
   );
-  return { world, outcome, takeOver: () => Object.assign(member.resource, { presence: "present" }) };
+  return { world, member, outcome, takeOver: () => Object.assign(member.resource, { presence: "present" }) };
 }
 
 test("H2: a service that is taken over before its old guard fires is kept", async () => {
@@ -38,6 +38,15 @@ test("H2: a service that is taken over before its old guard fires is kept", asyn
   takeOver();
   const { ok, text } = await outcome();
   assert.deepEqual([ok, text], [true, "alpha has restarted and keeps web"]);
+});
+
+test("H2: one that had to be started anew is not called kept", async () => {
+  const { member, outcome, takeOver } = arrive(bootNow() + FAR);
+  member.exits.push(bootNow());
+  takeOver();
+  const { ok, text } = await outcome();
+  assert.equal(ok, false);
+  assert.match(text, /a service of web was started anew/);
 });
 
 test("H2: one that is seen to be taken over only after that counts as interrupted", async () => {
