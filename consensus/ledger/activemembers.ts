@@ -3,7 +3,7 @@
  * Below level 4 each node keeps these records by itself, so the nodes may differ. No command may depend on them.
  */
 import type { NodeId } from "../core/types.ts";
-import { CAUSES_FROM, hasCause } from "./causes.ts";
+import { CAUSES_FROM, hasCause, memberFoundActive } from "./causes.ts";
 import { currentSession, groupSpecOf, isProvenStopped, isWitness, nodeSpecOf } from "./query.ts";
 import { shapeOf } from "./resources.ts";
 import {
@@ -23,6 +23,8 @@ export interface ActiveRecord {
   readonly node: NodeId;
   /** The newest that has reported it. A proof that this one has stopped ends the record. */
   readonly incarnation: Incarnation;
+  /** Only below level 4, for the daemon that follows one of 0.5.0 on that node. */
+  readonly member?: string;
 }
 
 /** Follows a Ready. A group that the node has not probed yet keeps its record. */
@@ -35,8 +37,11 @@ export function recordActive(
     unfit.some((each) => each.group === group && hasCause(each, "not-probed"));
   forgetActive(ledger, (record) => record.node === node && !isUnprobed(record.group));
   const found = unfit.filter((each) => hasCause(each, "found-active"));
-  if (found.length > 0)
-    ledger.active = [...ledger.active, ...found.map(({ group }) => ({ group, node, incarnation }))];
+  const recordOf = ({ group, reason }: Unfit): ActiveRecord => {
+    const member = ledger.level < CAUSES_FROM ? memberFoundActive(reason) : undefined;
+    return member === undefined ? { group, node, incarnation } : { group, node, incarnation, member };
+  };
+  if (found.length > 0) ledger.active = [...ledger.active, ...found.map(recordOf)];
 }
 
 /** Follows the Release of a start that has found a member active. The node's next Ready replaces the record. */

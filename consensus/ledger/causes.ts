@@ -77,3 +77,9 @@ export function isWrongIn(
     ? release.evidence.endsWith(inRevision(revision))
     : release.revision === revision;
 }
+
+/** "GROUP.MEMBER" of a `found-active` as 0.5.0 writes it. That release keeps no other note of the member. */
+export function memberFoundActive(reason: string): string | undefined {
+  const [name = ""] = reason.split(" ", 1);
+  return reason.startsWith(`${name} ${PHRASES["found-active"]}`) ? name : undefined;
+}

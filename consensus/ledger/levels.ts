@@ -75,8 +75,9 @@ export function raiseLevel(ledger: Ledger, command: CommandOf<"raise-level">): L
   if (to <= ledger.level) {
     return refuse(command, "duplicate", `Level ${ledger.level} is in force already.`);
   }
-  if (ledger.level < CAUSES_FROM && to >= CAUSES_FROM) recallActive(ledger);
+  const recalls = ledger.level < CAUSES_FROM && to >= CAUSES_FROM;
   ledger.level = to;
+  if (recalls) recallActive(ledger);
   return [{ type: "level-raised", level: to, by }];
 }
 

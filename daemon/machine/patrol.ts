@@ -79,8 +79,10 @@ export async function patrol(
   const probes = new ResourceProbes({
     self: file.node,
     probe: (spec, wasActive) => thread.call("probe", spec, wasActive),
-    isReported: (group) =>
-      followsOlder && ledger.active.some((each) => each.node === file.node && each.group === group),
+    reportedByOlder: (group) =>
+      followsOlder
+        ? ledger.active.find((each) => each.node === file.node && each.group === group)?.member
+        : undefined,
     sightings: new Sightings(file.runtime),
     // A new thread gets the settings with the adoptions.
     retune: (specs) => void thread.call("retune", specs).catch(() => {}),

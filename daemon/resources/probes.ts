@@ -1,6 +1,5 @@
 /** Probes the document's resources at startup, after a change, and periodically (X3). */
 import { hasCause, PHRASES } from "../../consensus/ledger/causes.ts";
-import { footprintOf } from "../../consensus/ledger/footprints.ts";
 import type { ClusterDocument, GroupName, Ledger } from "../../consensus/ledger/types.ts";
 import type { Sightings } from "../../services/agents/resources/sightings.ts";
 import type { ProbeFinding } from "../../services/agents/resources/steps.ts";
@@ -11,8 +10,8 @@ import type { Finding } from "../../services/types.ts";
 export interface ProbeDeps {
   readonly self: string;
   readonly probe: (spec: ResourceSpec, wasActive: boolean) => Promise<ProbeFinding | null>;
-  /** Whether the ledger has a report on the group that a daemon of 0.5.0 may have made since the boot. */
-  readonly isReported: (group: GroupName) => boolean;
+  /** The member of the ledger's report, if a daemon of 0.5.0 may have made that since the boot. */
+  readonly reportedByOlder: (group: GroupName) => string | undefined;
   readonly sightings: Sightings;
   readonly retune: (specs: readonly ResourceSpec[]) => void;
   readonly changed: () => void;
@@ -55,7 +54,7 @@ export class ResourceProbes {
       const watched: Watched = {
         ...group,
         findings: known?.findings ?? null,
-        mayMissReport: known?.mayMissReport ?? !this.#deps.isReported(group.group),
+        mayMissReport: known?.mayMissReport ?? this.#deps.reportedByOlder(group.group) === undefined,
       };
       this.#groups.set(group.key, watched);
       void this.#probe(watched);
@@ -67,7 +66,7 @@ export class ResourceProbes {
   /** A daemon may probe before it has replayed its log. It starts over if a report of an earlier daemon turns up. */
   followReports(): void {
     for (const watched of this.#groups.values()) {
-      if (!watched.mayMissReport || !this.#deps.isReported(watched.group)) continue;
+      if (!watched.mayMissReport || this.#deps.reportedByOlder(watched.group) === undefined) continue;
       watched.mayMissReport = false;
       if (watched.specs.some((spec) => this.#deps.sightings.has(spec))) continue;
       this.#probeAnew({ ...watched, findings: null });
@@ -111,22 +110,11 @@ export class ResourceProbes {
   }
 
   async #findingsOf({ group, specs, findings: before }: Watched): Promise<Finding[]> {
-    const { sightings, isReported } = this.#deps;
-    const findings = await this.#probeEach(group, specs, (spec) => sightings.has(spec));
-    if (before !== null || !isReported(group) || specs.some((spec) => sightings.has(spec))) return findings;
-    // The ledger does not keep which member 0.5.0 has found.
-    return this.#probeEach(group, specs, (spec) => answersAlone(spec, specs));
-  }
-
-  async #probeEach(
-    group: GroupName,
-    specs: readonly ResourceSpec[],
-    wasActive: (spec: ResourceSpec) => boolean,
-  ): Promise<Finding[]> {
-    const { sightings, probe } = this.#deps;
+    const { sightings, probe, reportedByOlder } = this.#deps;
+    const reported = before === null ? reportedByOlder(group) : undefined;
     const findings: Finding[] = [];
     for (const spec of specs) {
-      const isInDoubt = wasActive(spec);
+      const isInDoubt = sightings.has(spec) || spec.name === reported;
       const found = await probe(spec, isInDoubt);
       if (found?.type === "active") sightings.add(spec);
       // A start may have found it meanwhile.
@@ -139,14 +127,6 @@ export class ResourceProbes {
     }
     return findings;
   }
-}
-
-/** Whether a probe should work while the earlier members are stopped. An agent may make a later disk, as LVM does. */
-function answersAlone(spec: ResourceSpec, specs: readonly ResourceSpec[]): boolean {
-  const mayMakeDisk = (each: ResourceSpec): boolean =>
-    each.position < spec.position && each.kind !== "filesystem" && footprintOf(each) !== "processes";
-  if (spec.kind === "filesystem") return !specs.some(mayMakeDisk);
-  return spec.position === 0 || footprintOf(spec) === "storage";
 }
 
 function remedyFor({ position }: ResourceSpec, { isDoubt }: ProbeFinding): string {

@@ -23,7 +23,7 @@ test("X3: a node probes at once, and once, after its start has found a member ac
   const probes = new ResourceProbes({
     self,
     probe: async () => (++asked === 1 ? null : { type: "active", why: "it is mounted" }),
-    isReported: () => false,
+    reportedByOlder: () => undefined,
     sightings: new Sightings(runtimeFolder(t), "boot"),
     retune: () => {},
     changed: () => {},
@@ -57,7 +57,7 @@ test("X3: only a member that was found active keeps its report through a probe t
       if (state === "stopped") return null;
       return { type: state === "active" || wasActive ? "active" : "unfit", why: "" };
     },
-    isReported: () => true,
+    reportedByOlder: () => undefined,
     sightings: new Sightings(runtimeFolder(t), "boot"),
     retune: () => {},
     changed: () => {},
@@ -81,12 +81,12 @@ test("X3: only a member that was found active keeps its report through a probe t
 
 test("X3: a failing probe keeps an earlier daemon's report, by its sighting or by the log", async (t) => {
   const document = documentOf(yamlWith("{filesystem: /dev/a, at: /srv/a}, {lsb: database}"));
-  let isReported = false;
+  let reported: string | undefined;
   const started = async (folder: string): Promise<ResourceProbes> => {
     const probes = new ResourceProbes({
       self: document.nodes[0]!.name,
       probe: async (_, wasActive) => ({ type: wasActive ? "active" : "unfit", why: "it hangs" }),
-      isReported: () => isReported,
+      reportedByOlder: () => reported,
       sightings: new Sightings(folder, "boot"),
       retune: () => {},
       changed: () => {},
@@ -98,52 +98,15 @@ test("X3: a failing probe keeps an earlier daemon's report, by its sighting or b
   };
   const activeIn = ({ findings }: ResourceProbes) =>
     findings.filter(({ cause }) => cause === "found-active").map(({ text }) => text.split(" ")[0]);
-  const [first, second] = resourcesIn(document)[0]!.specs;
+  const [, second] = resourcesIn(document)[0]!.specs;
   const folder = runtimeFolder(t);
   new Sightings(folder, "boot").add(second!);
   assert.deepEqual(activeIn(await started(folder)), [second!.name]);
   assert.ok(!new Sightings(folder, "next boot").has(second!));
   const cold = await started(runtimeFolder(t));
-  isReported = true;
+  reported = second!.name;
   cold.followReports();
   assert.equal(cold.probed.size, 0, "the first answer no longer counts");
   await settle();
-  assert.deepEqual(activeIn(cold), [first!.name]);
-});
-
-test("X3: a report of 0.5.0 that one member explains is not put on another", async (t) => {
-  const document = documentOf(
-    yamlWith("{filesystem: /dev/a, at: /srv/a}, {filesystem: /dev/vg/b, at: /srv/b}"),
-  );
-  const probes = new ResourceProbes({
-    self: document.nodes[0]!.name,
-    probe: async ({ position }, wasActive) =>
-      position === 0 || wasActive ? { type: "active", why: "" } : null,
-    isReported: () => true,
-    sightings: new Sightings(runtimeFolder(t), "boot"),
-    retune: () => {},
-    changed: () => {},
-  });
-  t.after(() => probes.close());
-  probes.follow(document);
-  await settle();
-  assert.equal(probes.findings.length, 1);
-});
-
-test("X3: a report of 0.5.0 is not put on a disk that an earlier agent makes", async (t) => {
-  const volumes = "{ocf: 'heartbeat:LVM-activate', params: {vgname: vg, vg_access_mode: system_id}}";
-  const document = documentOf(yamlWith(`${volumes}, {filesystem: /dev/vg/b, at: /srv/b}`));
-  const probes = new ResourceProbes({
-    self: document.nodes[0]!.name,
-    probe: async ({ position }, wasActive) =>
-      position === 1 && wasActive ? { type: "active", why: "" } : null,
-    isReported: () => true,
-    sightings: new Sightings(runtimeFolder(t), "boot"),
-    retune: () => {},
-    changed: () => {},
-  });
-  t.after(() => probes.close());
-  probes.follow(document);
-  await settle();
-  assert.deepEqual([probes.probed.size, probes.findings], [1, []]);
+  assert.deepEqual(activeIn(cold), [second!.name]);
 });
