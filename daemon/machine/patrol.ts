@@ -49,7 +49,7 @@ export function leftoverAddresses(
 
 interface Origin {
   readonly inherited: Pick<Inheritance, "findings" | "holding"> | null;
-  readonly followsOlder: boolean;
+  readonly hasPredecessor: boolean;
 }
 
 /** Starts the scans, and gives their findings to the holder. */
@@ -61,7 +61,7 @@ export async function patrol(
   watched: () => Iterable<string>,
   loop: EventLoop,
   log: Logger,
-  { inherited, followsOlder }: Origin,
+  { inherited, hasPredecessor }: Origin,
 ): Promise<{ close(): void }> {
   const interfaces = allInterfaceNames(file.cards);
   const block = createAddressBlock(file.node, interfaces, file.guard);
@@ -79,8 +79,8 @@ export async function patrol(
   const probes = new ResourceProbes({
     self: file.node,
     probe: (spec, wasActive) => thread.call("probe", spec, wasActive),
-    reportedByOlder: (group) =>
-      followsOlder
+    reportedMember: (group) =>
+      hasPredecessor
         ? ledger.active.find((each) => each.node === file.node && each.group === group)?.member
         : undefined,
     sightings: new Sightings(file.runtime),

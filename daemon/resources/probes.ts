@@ -10,8 +10,8 @@ import type { Finding } from "../../services/types.ts";
 export interface ProbeDeps {
   readonly self: string;
   readonly probe: (spec: ResourceSpec, wasActive: boolean) => Promise<ProbeFinding | null>;
-  /** The member of the ledger's report, if a daemon of 0.5.0 may have made that since the boot. */
-  readonly reportedByOlder: (group: GroupName) => string | undefined;
+  /** The member of the ledger's report, if an earlier daemon of this boot may have made it. 0.5.0 notes none. */
+  readonly reportedMember: (group: GroupName) => string | undefined;
   readonly sightings: Sightings;
   readonly retune: (specs: readonly ResourceSpec[]) => void;
   readonly changed: () => void;
@@ -54,7 +54,7 @@ export class ResourceProbes {
       const watched: Watched = {
         ...group,
         findings: known?.findings ?? null,
-        mayMissReport: known?.mayMissReport ?? this.#deps.reportedByOlder(group.group) === undefined,
+        mayMissReport: known?.mayMissReport ?? this.#deps.reportedMember(group.group) === undefined,
       };
       this.#groups.set(group.key, watched);
       void this.#probe(watched);
@@ -66,7 +66,7 @@ export class ResourceProbes {
   /** A daemon may probe before it has replayed its log. It starts over if a report of an earlier daemon turns up. */
   followReports(): void {
     for (const watched of this.#groups.values()) {
-      if (!watched.mayMissReport || this.#deps.reportedByOlder(watched.group) === undefined) continue;
+      if (!watched.mayMissReport || this.#deps.reportedMember(watched.group) === undefined) continue;
       watched.mayMissReport = false;
       if (watched.specs.some((spec) => this.#deps.sightings.has(spec))) continue;
       this.#probeAnew({ ...watched, findings: null });
@@ -110,11 +110,13 @@ export class ResourceProbes {
   }
 
   async #findingsOf({ group, specs, findings: before }: Watched): Promise<Finding[]> {
-    const { sightings, probe, reportedByOlder } = this.#deps;
-    const reported = before === null ? reportedByOlder(group) : undefined;
+    const { sightings, probe, reportedMember } = this.#deps;
+    const reported = before === null ? reportedMember(group) : undefined;
+    // Before any probe, because one may hang until this daemon has ended.
+    for (const spec of specs) if (spec.name === reported) sightings.add(spec);
     const findings: Finding[] = [];
     for (const spec of specs) {
-      const isInDoubt = sightings.has(spec) || spec.name === reported;
+      const isInDoubt = sightings.has(spec);
       const found = await probe(spec, isInDoubt);
       if (found?.type === "active") sightings.add(spec);
       // A start may have found it meanwhile.

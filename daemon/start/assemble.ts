@@ -6,7 +6,6 @@ import type { Logger } from "pino";
 import { kindOf } from "../../configuration/addresses.ts";
 import { writeExitReason } from "../../configuration/exitreason.ts";
 import type { NodeFile } from "../../configuration/node.ts";
-import { wasOlderRelease } from "../../configuration/running.ts";
 import { version } from "../../configuration/version.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
@@ -108,14 +107,14 @@ export async function assemble(prepared: Prepared, takeover: Takeover | null): P
   const note = (level: "info" | "warn", text: string): void => log[level](text);
   const loop = new EventLoop();
   const ending = new AbortController();
-  const followsOlder = hasDaemonRun(file.runtime, bootId) && wasOlderRelease(file.runtime);
+  const hasPredecessor = hasDaemonRun(file.runtime, bootId);
   const first: StartDeps = {
     file,
     identity,
     log,
     note,
     bootId,
-    followsOlder,
+    hasPredecessor,
     inherited,
     loop,
     ending: ending.signal,

@@ -62,8 +62,8 @@ export interface StartDeps {
   readonly log: Logger;
   readonly note: (level: "info" | "warn", text: string) => void;
   readonly bootId: string;
-  /** The last daemon of this boot was 0.5.0 or before. */
-  readonly followsOlder: boolean;
+  /** Another daemon has run since the machine booted. */
+  readonly hasPredecessor: boolean;
   /** The handover of the previous process. Null unless this is a restart in place. */
   readonly inherited: Inheritance | null;
   readonly loop: EventLoop;

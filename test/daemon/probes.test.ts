@@ -23,7 +23,7 @@ test("X3: a node probes at once, and once, after its start has found a member ac
   const probes = new ResourceProbes({
     self,
     probe: async () => (++asked === 1 ? null : { type: "active", why: "it is mounted" }),
-    reportedByOlder: () => undefined,
+    reportedMember: () => undefined,
     sightings: new Sightings(runtimeFolder(t), "boot"),
     retune: () => {},
     changed: () => {},
@@ -57,7 +57,7 @@ test("X3: only a member that was found active keeps its report through a probe t
       if (state === "stopped") return null;
       return { type: state === "active" || wasActive ? "active" : "unfit", why: "" };
     },
-    reportedByOlder: () => undefined,
+    reportedMember: () => undefined,
     sightings: new Sightings(runtimeFolder(t), "boot"),
     retune: () => {},
     changed: () => {},
@@ -86,7 +86,7 @@ test("X3: a failing probe keeps an earlier daemon's report, by its sighting or b
     const probes = new ResourceProbes({
       self: document.nodes[0]!.name,
       probe: async (_, wasActive) => ({ type: wasActive ? "active" : "unfit", why: "it hangs" }),
-      reportedByOlder: () => reported,
+      reportedMember: () => reported,
       sightings: new Sightings(folder, "boot"),
       retune: () => {},
       changed: () => {},
@@ -109,4 +109,21 @@ test("X3: a failing probe keeps an earlier daemon's report, by its sighting or b
   assert.equal(cold.probed.size, 0, "the first answer no longer counts");
   await settle();
   assert.deepEqual(activeIn(cold), [second!.name]);
+});
+
+test("X3: a report of 0.5.0 is noted for the next daemon before a probe has ended", (t) => {
+  const document = documentOf(yamlWith("{filesystem: /dev/a, at: /srv/a}"));
+  const [spec] = resourcesIn(document)[0]!.specs;
+  const folder = runtimeFolder(t);
+  const probes = new ResourceProbes({
+    self: document.nodes[0]!.name,
+    probe: () => new Promise(() => {}),
+    reportedMember: () => spec!.name,
+    sightings: new Sightings(folder, "boot"),
+    retune: () => {},
+    changed: () => {},
+  });
+  t.after(() => probes.close());
+  probes.follow(document);
+  assert.ok(new Sightings(folder, "boot").has(spec!));
 });
