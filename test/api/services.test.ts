@@ -1,6 +1,7 @@
 /** Health and reflection, as tools of others use them. */
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
+import { fileURLToPath } from "node:url";
 import { Client, credentials } from "@grpc/grpc-js";
 import { loadSync } from "@grpc/proto-loader";
 import { service } from "grpc-health-check";
@@ -67,7 +68,7 @@ test("reflection lists the services and describes them", async () => {
     "../proto/grpc/reflection/v1/reflection.proto",
     import.meta.resolve("@grpc/reflection"),
   );
-  const loaded = loadSync(proto.pathname, { keepCase: true, oneofs: true, defaults: true });
+  const loaded = loadSync(fileURLToPath(proto), { keepCase: true, oneofs: true, defaults: true });
   const reflection = loaded["grpc.reflection.v1.ServerReflection"] as unknown as {
     ServerReflectionInfo: {
       path: string;

@@ -36,6 +36,8 @@ async function startService(t: TestContext, file: string): Promise<string> {
 
 test("a frozen holder's late write is refused by the table and by the HTTP service", async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "leasehold-tokens-"));
+  // psql and the server would speak the user's language, or warn that it is not installed.
+  process.env.LC_ALL = "C";
   const database = await startPostgres(t, folder);
   const psql = (...argv: string[]) => run(["psql", "-XAtq", "-v", "ON_ERROR_STOP=1", database, ...argv]);
   await psql("-f", program("../examples/fenced-table.sql"));
