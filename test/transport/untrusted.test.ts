@@ -194,7 +194,10 @@ async function exchange(
     Buffer.from(identity.key),
     Buffer.from(identity.certificate),
   );
-  const client = new Client(`${host}:${port}`, secure, { "grpc.ssl_target_name_override": "n2.leasehold" });
+  const client = new Client(`${host}:${port}`, secure, {
+    "grpc.ssl_target_name_override": "n2.leasehold",
+    "grpc.enable_http_proxy": 0,
+  });
   const call = client.makeBidiStreamRequest(EXCHANGE_PATH, asIs, asIs);
   const got: Buffer[] = [];
   call.on("data", (frame: Buffer) => got.push(frame));
