@@ -30,6 +30,7 @@ setsockopt($kernel, 270, 12, 1) or exit 4;
 # Notifies of every address change. It is read only after the deadline.
 socket(my $news, 16, 3, 0) or exit 4;
 bind($news, pack('S S L L', 16, 0, 0, 0x110)) or exit 4;
+syswrite(STDOUT, "\\n");
 my (%ours, $sequence);
 my ($input, $ended) = ('', 0);
 sub ask {
@@ -132,6 +133,10 @@ while (1) {
 `;
 
 export interface Sweeper {
+  /** Resolves once it reads its orders, or has failed. */
+  readonly started: Promise<void>;
+  /** Resolves once its process has ended. */
+  readonly ended: Promise<void>;
   /** Postpones the sweep to `deadline` on the boot-time clock. Ignores an earlier one. Never blocks. */
   extend(deadline: Millis): void;
   /**
@@ -149,6 +154,8 @@ export interface Sweeper {
 
 /** For control measurements, and for nodes that hold nothing. */
 export const noSweeper: Sweeper = {
+  started: Promise.resolve(),
+  ended: Promise.resolve(),
   extend: () => {},
   succeed: () => {},
   following: (ours) => ours,
@@ -162,12 +169,12 @@ export function startSweeper(trouble: (text: string) => void): Sweeper {
   const args = ["-e", SCRIPT, "leasehold-sweeper", CLOCK_CALL, String(sentDeadline)];
   const child: ChildProcess = spawn("perl", args, {
     detached: true, // its own session, so that signals to the daemon's process group miss it
-    stdio: ["pipe", "ignore", "ignore"],
+    stdio: ["pipe", "pipe", "ignore"],
     env: { PATH: process.env.PATH ?? "/usr/bin:/bin", LC_ALL: "C" },
     cwd: "/",
   });
   let closed = false;
-  const ended = (why: string): void => {
+  const failed = (why: string): void => {
     if (closed) return;
     closed = true;
     trouble(
@@ -176,10 +183,17 @@ export function startSweeper(trouble: (text: string) => void): Sweeper {
     );
   };
   child.on("error", (error: NodeJS.ErrnoException) =>
-    ended(error.code === "ENOENT" ? NO_PERL : error.message),
+    failed(error.code === "ENOENT" ? NO_PERL : error.message),
   );
-  child.on("exit", (code, signal) => ended(`the sweeper exited with ${signal ?? code}`));
+  child.on("exit", (code, signal) => failed(`the sweeper exited with ${signal ?? code}`));
   child.stdin?.on("error", () => {}); // the exit event reports it
+  const ended = new Promise<void>((resolve) =>
+    child.once("error", () => resolve()).once("exit", () => resolve()),
+  );
+  const spoke = new Promise<void>((resolve) =>
+    child.stdout?.on("error", () => {}).once("data", () => resolve()),
+  );
+  const started = Promise.race([spoke, ended]).then(() => void child.stdout?.destroy());
   child.unref();
   const send = (line: string): void => {
     if (!closed && child.stdin?.writable) child.stdin.write(`${line}\n`);
@@ -195,6 +209,8 @@ export function startSweeper(trouble: (text: string) => void): Sweeper {
     send(String(next));
   };
   return {
+    started,
+    ended,
     extend,
     succeed(present, deadline, before) {
       extend(deadline);

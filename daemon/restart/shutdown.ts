@@ -86,7 +86,7 @@ export interface Shutdown {
   readonly audit: { flush(): Promise<void> };
   readonly store: Store;
   readonly gate: Pick<KernelGate, "close" | "remove" | "keepNetdevTablesOnly">;
-  readonly sweeper: Pick<Sweeper, "handOn" | "close">;
+  readonly sweeper: Pick<Sweeper, "handOn" | "ended" | "close">;
   /** The machine thread. */
   readonly thread: Pick<MachineThread, "call" | "close">;
   /** The sockets on the interfaces. */
@@ -269,6 +269,9 @@ async function handOver(
   if (await next.take({ ...machine, holding, restart, letGoAt, pair })) {
     parts.selfFence?.release();
     if (!next.listens) parts.manager.mainProcess(next.pid);
+    // The sweeper takes this process's exit for a crash, so the next sweeper must have ended it first (G11).
+    if (sweeper !== null)
+      await Promise.race([parts.sweeper.ended, sleep(Math.max(0, holding.validUntil - bootNow()))]);
     // Let pending signal handlers run.
     await new Promise(setImmediate);
     const why = stoppedBy();

@@ -1,4 +1,5 @@
 /** The next process's way to the handover. It does all that it can while the previous one still serves (H1). */
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger } from "pino";
 import type { NodeFile } from "../../configuration/node.ts";
 import { loadSerialPackage } from "../../fencing/edges/serial.ts";
@@ -22,6 +23,7 @@ export interface Takeover extends Inherited {
 
 /** A peer that is off never answers, and the API is closed meanwhile. */
 const GREETING_MS = 300;
+const SWEEPER_START_MS = 5000;
 
 /**
  * Resolves with the handover of the previous process. Throws LeaseholdError "guard-unsupported" or "refused" if
@@ -32,6 +34,8 @@ export async function takeOver(file: NodeFile, identity: Identity, log: Logger):
   const sweeper = openSweeper(file, log);
   putFirst(file, log, "second");
   if (file.serial !== null) await loadSerialPackage();
+  // It must end the previous sweeper before V (G11).
+  await Promise.race([sweeper.started, sleep(SWEEPER_START_MS, null, { ref: false })]);
   const rehearsal = await rehearseHandover(file, identity);
   const measures = { rehearsal, listing: timeListing() };
   const restart = previousPlans() ? null : await planForPrevious(file, identity, measures, log);

@@ -1,8 +1,8 @@
 /**
  * A stub daemon that adds addresses, opens the gate and keeps renewing it. `node addressdaemon.js INTERFACE
  * TTL NEXT ADDRESS/PREFIX...`. It prints its pid once the addresses answer. On SIGUSR2 it hands over to a
- * next process, which prints its own. NEXT is `awake`, or `frozen` to freeze that process before it has a
- * sweeper.
+ * next process, which prints its own. NEXT is `awake`, `frozen` to freeze that process before it has a
+ * sweeper, or `slow` to let its sweeper learn of the previous one late.
  */
 import { mkdtempSync } from "node:fs";
 import { setPriority, tmpdir } from "node:os";
@@ -53,7 +53,9 @@ async function takeOver(): Promise<Sweeper> {
   sayNumber();
   if (next === "frozen") process.kill(process.pid, "SIGSTOP");
   const sweeper = startSweeper(trouble);
-  sweeper.succeed(ips, state.holding.validUntil, state.sweeper ?? null);
+  const succeed = () => sweeper.succeed(ips, state.holding.validUntil, state.sweeper ?? null);
+  if (next === "slow") setTimeout(succeed, 500);
+  else succeed();
   await gate.arm(ips, true);
   taken();
   return sweeper;

@@ -39,8 +39,9 @@ after(() => rmSync(scratch, { recursive: true, force: true }));
 async function serving(...cidrs: string[]): Promise<void> {
   await begin("awake", ...cidrs);
 }
-async function begin(next: "awake" | "frozen", ...cidrs: string[]): Promise<void> {
-  daemon = spawn(process.execPath, [program, INTERFACE, String(TTL), next, ...cidrs], {
+async function begin(next: "awake" | "frozen" | "slow", ...cidrs: string[]): Promise<void> {
+  const ttl = next === "slow" ? SWEPT_MS : TTL;
+  daemon = spawn(process.execPath, [program, INTERFACE, String(ttl), next, ...cidrs], {
     stdio: ["ignore", "pipe", "inherit"],
     env: { ...process.env, TMPDIR: scratch },
   });
@@ -163,5 +164,14 @@ test("a restart in place takes nothing away, and leaves one sweeper", async (t) 
   await handedOver(t);
   assert.deepEqual(await ended, [0, null]);
   await new Promise((resolve) => setTimeout(resolve, 3 * TTL));
+  assert.ok(shown().includes(`${FLOATING}/`));
+});
+
+test("a restart in place takes nothing away if the next sweeper is slow", async (t) => {
+  await begin("slow", `${FLOATING}/${PREFIX}`);
+  const ended = once(daemon, "exit");
+  await handedOver(t);
+  await ended;
+  await new Promise((resolve) => setTimeout(resolve, TTL));
   assert.ok(shown().includes(`${FLOATING}/`));
 });
