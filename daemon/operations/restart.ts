@@ -23,6 +23,14 @@ export interface RestartRequest {
 
 export type RestartStep = Step<Stage>;
 
+/** The stage tells a terminal to ask. */
+export function waitsForOperator(node: NodeId, cost: string): RestartStep {
+  const text = `the restart of ${node} waits for an operator: ${cost}. To go on, run \`leasehold restart ${node}\``;
+  return { stage: "wanted", text, done: true, ok: false };
+}
+
+const COST_UNKNOWN =
+  "it may interrupt groups, because that node cannot be asked beforehand until the upgrade is finished";
 const ASK_EVERY_MS: Millis = 50;
 /** A question that arrives between the two processes is lost. */
 const ANSWER_MS: Millis = 500;
@@ -47,6 +55,7 @@ export function restart(
       const answer = await stepsOf(calls, node, { requestId, by, unattended });
       if (!listens) return;
       if (answer === "older") {
+        if (unattended) return say(waitsForOperator(node, COST_UNKNOWN));
         stopFollowing = follow(proposer, restartByLog(node, requestId, by), say);
         return;
       }

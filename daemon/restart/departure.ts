@@ -16,7 +16,7 @@ import type { EventLoop } from "../loop.ts";
 import { list } from "../operations/names.ts";
 import type { Proposer } from "../operations/proposal.ts";
 import { going, heldOn, undone } from "../operations/requests.ts";
-import type { RestartRequest, RestartStep } from "../operations/restart.ts";
+import { type RestartRequest, type RestartStep, waitsForOperator } from "../operations/restart.ts";
 import type { SelfFence } from "../selffence/selffence.ts";
 import type { Connections } from "./connections.ts";
 import { type Away, moveAll, moveBy } from "./detour.ts";
@@ -80,11 +80,6 @@ export const failed = (self: NodeId, reason: string): RestartStep =>
 
 const toldToStop = (self: NodeId): RestartStep =>
   undone(`the daemon of ${self} was told to stop, and does not restart`);
-
-function waits(self: NodeId, cost: string): RestartStep {
-  const text = `the restart of ${self} waits for an operator: ${cost}. To go on, run \`leasehold restart ${self}\``;
-  return { stage: "wanted", text, done: true, ok: false };
-}
 
 /** Hands over and never resolves. Resolves with the last step if this daemon keeps running. */
 export async function depart(deps: DepartureDeps, departure: Departure): Promise<RestartStep> {
@@ -186,7 +181,7 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
       hazardOf(plan.moves.length === 0 ? facts : { ...facts, gap: gapAfterMoves }, plan.moves);
     if (hazard !== null) return failed(self, hazard);
     if (hasCost(plan) && requests.every(({ unattended }) => unattended))
-      return waits(self, describeCost(plan, facts));
+      return waitsForOperator(self, describeCost(plan, facts));
     if (plan.moves.length > 0) {
       await moveAway(deps, departure, plan.moves, facts, stayed);
       continue;

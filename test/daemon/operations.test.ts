@@ -13,7 +13,8 @@ import {
 } from "../../consensus/ledger/types.ts";
 import { follow, type Proposer, type Step } from "../../daemon/operations/proposal.ts";
 import { move, operate } from "../../daemon/operations/requests.ts";
-import { restartByLog } from "../../daemon/operations/restart.ts";
+import { restart as requestRestart, restartByLog } from "../../daemon/operations/restart.ts";
+import { LeaseholdError } from "../../errors.ts";
 
 const session = (node: string, start: number): SessionId => ({
   node: nodeId(node),
@@ -153,4 +154,15 @@ test("a move says that it waits for a slow or failed stop", () => {
     lastLine(moveToN2, on("n1", MOVING), on("n1", { ...MOVING, report: { state, reason: "busy" } }));
   assert.match(during("stopping"), /^waiting: n1 is still stopping web/);
   assert.equal(during("stop-failed"), "waiting: n1 cannot stop web: busy");
+});
+
+test("H3: an unattended restart of a node that cannot be asked for its cost is not put into the log", async () => {
+  const proposer = { ledger: createLedger, propose: assert.fail } as unknown as Proposer;
+  const older = { ask: () => Promise.reject(new LeaseholdError("refused", "n1 cannot answer that now")) };
+  const request = { type: "restart", node: "n1", requestId: "r", by: "root", unattended: true } as const;
+  const step = await new Promise<Step<string>>((resolve) =>
+    requestRestart(proposer, older, request, resolve),
+  );
+  assert.deepEqual([step.stage, step.done, step.ok], ["wanted", true, false]);
+  assert.match(step.text, /waits for an operator.*`leasehold restart n1`/);
 });
