@@ -25,6 +25,7 @@ export const PARTS: readonly Part[] = [
     load: async () => (await import("./operations.ts")).addOperations,
   },
   { commands: ["restart"], load: async () => (await import("./restart.ts")).addRestart },
+  { commands: ["forget"], load: async () => (await import("./forget.ts")).addForget },
   { commands: ["node"], load: async () => (await import("./node.ts")).addNode },
   { commands: ["upgrade"], load: async () => (await import("./upgrade.ts")).addUpgrade },
   { commands: ["recover"], load: async () => (await import("./recover.ts")).addRecover },

@@ -68,11 +68,18 @@ const ROOMS: readonly {
     may: ["core", "ledger", "sessions", "fencing", "configuration"],
   },
   { name: "fencing", files: /^fencing\/[^/]+\.ts$/, pure: true, may: ["core", "ledger", "sessions"] },
+  // The command removes these files from the runtime folder.
+  {
+    name: "sightings",
+    files: /^services\/agents\/resources\/sightings\.ts$/,
+    pure: false,
+    may: ["services"],
+  },
   {
     name: "runner",
     files: /^services\/(runner\.ts|agents\/)/,
     pure: false,
-    may: ["core", "services", "kernel"],
+    may: ["core", "services", "kernel", "sightings"],
   },
   {
     name: "services",
@@ -103,7 +110,12 @@ const ROOMS: readonly {
       "standby",
     ],
   },
-  { name: "cli", files: /^cli\//, pure: false, may: ["api", "client", "configuration", "identity"] },
+  {
+    name: "cli",
+    files: /^cli\//,
+    pure: false,
+    may: ["api", "client", "configuration", "identity", "sightings"],
+  },
   { name: "examples", files: /^examples\//, pure: false, may: ["client"] },
   { name: "daemon", files: /^daemon\//, pure: false, may: ["*"] },
   { name: "packaging", files: /^packaging\//, pure: false, may: ["*"] },

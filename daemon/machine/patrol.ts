@@ -12,6 +12,7 @@ import { bootNow } from "../../network/kernel/clock.ts";
 import { addressesOn, readLinks } from "../../network/links.ts";
 import { allInterfaceNames } from "../../network/port.ts";
 import { Sightings } from "../../services/agents/resources/sightings.ts";
+import { bootId } from "../../services/agents/storage/kernelfiles.ts";
 import { describeOrderingCycle } from "../../services/agents/unitorder.ts";
 import { WITHDRAWN } from "../../services/externalchanges.ts";
 import { resourcesIn } from "../../services/resources.ts";
@@ -50,6 +51,7 @@ export function leftoverAddresses(
 interface Origin {
   readonly inherited: Pick<Inheritance, "findings" | "holding"> | null;
   readonly hasPredecessor: boolean;
+  readonly incarnation: number;
 }
 
 /** Starts the scans, and gives their findings to the holder. */
@@ -61,7 +63,7 @@ export async function patrol(
   watched: () => Iterable<string>,
   loop: EventLoop,
   log: Logger,
-  { inherited, hasPredecessor }: Origin,
+  { inherited, hasPredecessor, incarnation }: Origin,
 ): Promise<{ close(): void }> {
   const interfaces = allInterfaceNames(file.cards);
   const block = createAddressBlock(file.node, interfaces, file.guard);
@@ -79,11 +81,10 @@ export async function patrol(
   const probes = new ResourceProbes({
     self: file.node,
     probe: (spec, wasActive) => thread.call("probe", spec, wasActive),
-    reportedMember: (group) =>
-      hasPredecessor
-        ? ledger.active.find((each) => each.node === file.node && each.group === group)?.member
-        : undefined,
-    sightings: new Sightings(file.runtime),
+    incarnation,
+    hasPredecessor,
+    reportOf: (group) => ledger.active.find((each) => each.node === file.node && each.group === group),
+    sightings: new Sightings(file.runtime, bootId()),
     // A new thread gets the settings with the adoptions.
     retune: (specs) => void thread.call("retune", specs).catch(() => {}),
     changed: report,

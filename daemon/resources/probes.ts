@@ -1,4 +1,5 @@
 /** Probes the document's resources at startup, after a change, and periodically (X3). */
+import type { ActiveRecord } from "../../consensus/ledger/activemembers.ts";
 import { hasCause, PHRASES } from "../../consensus/ledger/causes.ts";
 import type { ClusterDocument, GroupName, Ledger } from "../../consensus/ledger/types.ts";
 import type { Sightings } from "../../services/agents/resources/sightings.ts";
@@ -10,8 +11,11 @@ import type { Finding } from "../../services/types.ts";
 export interface ProbeDeps {
   readonly self: string;
   readonly probe: (spec: ResourceSpec, wasActive: boolean) => Promise<ProbeFinding | null>;
-  /** The member of the ledger's report, if an earlier daemon of this boot may have made it. 0.5.0 notes none. */
-  readonly reportedMember: (group: GroupName) => string | undefined;
+  readonly incarnation: number;
+  /** Whether an earlier daemon has run since the boot. */
+  readonly hasPredecessor: boolean;
+  /** This node's report in the ledger, which may still be replaying. 0.5.0 leaves no other trace of a finding. */
+  readonly reportOf: (group: GroupName) => Pick<ActiveRecord, "member" | "incarnation"> | undefined;
   readonly sightings: Sightings;
   readonly retune: (specs: readonly ResourceSpec[]) => void;
   readonly changed: () => void;
@@ -25,6 +29,8 @@ export class ResourceProbes {
   readonly #deps: ProbeDeps;
   /** By the key of a group. `findings` is null before the first result. */
   readonly #groups = new Map<string, Watched>();
+  /** The members that count as active by their last probe. */
+  readonly #seen = new Set<string>();
 
   constructor(deps: ProbeDeps) {
     this.#deps = deps;
@@ -54,24 +60,46 @@ export class ResourceProbes {
       const watched: Watched = {
         ...group,
         findings: known?.findings ?? null,
-        mayMissReport: known?.mayMissReport ?? this.#deps.reportedMember(group.group) === undefined,
+        report: known?.report,
       };
       this.#groups.set(group.key, watched);
+      // Before any probe, because one may hang until this daemon has ended.
+      if (known === undefined) this.#recall(watched);
       void this.#probe(watched);
     }
     // The caller may be inside the loop's notification.
     queueMicrotask(this.#deps.changed);
   }
 
+  #recall(watched: Watched): void {
+    const { sightings, incarnation, hasPredecessor } = this.#deps;
+    this.#takeOverReport(watched);
+    // The boot has ended every earlier report, and a later daemon must know that too.
+    if (!hasPredecessor)
+      for (const spec of watched.specs) if (!sightings.has(spec)) sightings.end(spec, incarnation - 1);
+  }
+
   /** A daemon may probe before it has replayed its log. It starts over if a report of an earlier daemon turns up. */
   followReports(): void {
     for (const watched of this.#groups.values()) {
-      if (!watched.mayMissReport || this.#deps.reportedMember(watched.group) === undefined) continue;
-      watched.mayMissReport = false;
-      if (watched.specs.some((spec) => this.#deps.sightings.has(spec))) continue;
+      if (!this.#takeOverReport(watched)) continue;
       this.#probeAnew({ ...watched, findings: null });
       queueMicrotask(this.#deps.changed);
     }
+  }
+
+  /** Notes an earlier daemon's report, once. Returns whether that is news. */
+  #takeOverReport(watched: Watched): boolean {
+    const { sightings, incarnation, hasPredecessor, reportOf } = this.#deps;
+    const report = hasPredecessor ? reportOf(watched.group) : undefined;
+    if (report === undefined || report.incarnation >= incarnation) return false;
+    const spec = watched.specs.find(({ name }) => name === report.member);
+    const key = `${report.incarnation} ${report.member}`;
+    if (spec === undefined || key === watched.report) return false;
+    watched.report = key;
+    if (sightings.has(spec)) return false;
+    sightings.inherit(spec, report.incarnation);
+    return sightings.has(spec);
   }
 
   /** Takes a new object, so that the answer to an earlier probe is dropped. */
@@ -87,7 +115,7 @@ export class ResourceProbes {
       const stopped = leases.get(watched.group)?.stopped;
       if (stopped?.kind !== "released" || stopped.session.node !== this.#deps.self) continue;
       if (stopped.index === watched.probedAfter || !hasCause(stopped, "found-active")) continue;
-      this.#probeAnew({ ...watched, probedAfter: stopped.index, mayMissReport: false });
+      this.#probeAnew({ ...watched, probedAfter: stopped.index });
     }
   }
 
@@ -109,18 +137,23 @@ export class ResourceProbes {
     this.#deps.changed();
   }
 
-  async #findingsOf({ group, specs, findings: before }: Watched): Promise<Finding[]> {
-    const { sightings, probe, reportedMember } = this.#deps;
-    const reported = before === null ? reportedMember(group) : undefined;
-    // Before any probe, because one may hang until this daemon has ended.
-    for (const spec of specs) if (spec.name === reported) sightings.add(spec);
+  async #findingsOf({ group, specs }: Watched): Promise<Finding[]> {
+    const { sightings, probe, incarnation } = this.#deps;
     const findings: Finding[] = [];
     for (const spec of specs) {
       const isInDoubt = sightings.has(spec);
+      // An operator has removed the note.
+      if (!isInDoubt && this.#seen.delete(spec.name)) sightings.end(spec, incarnation);
       const found = await probe(spec, isInDoubt);
-      if (found?.type === "active") sightings.add(spec);
-      // A start may have found it meanwhile.
-      else if (isInDoubt) sightings.delete(spec);
+      if (found?.type === "active") {
+        this.#seen.add(spec.name);
+        // A doubt does not bring back a note that was removed during the probe.
+        if (!found.isDoubt || sightings.has(spec)) sightings.add(spec);
+      } else if (isInDoubt) {
+        // Only then: a start may have found it meanwhile.
+        sightings.end(spec, incarnation);
+        this.#seen.delete(spec.name);
+      }
       if (found?.type === "unfit") findings.push({ group, text: `${spec.name}: ${found.why}` });
       if (found?.type !== "active") continue;
       // Only the first finding of a group reaches the ledger.
@@ -131,17 +164,16 @@ export class ResourceProbes {
   }
 }
 
-function remedyFor({ position }: ResourceSpec, { isDoubt }: ProbeFinding): string {
+function remedyFor({ name, position }: ResourceSpec, { isDoubt }: ProbeFinding): string {
   const order = position === 0 ? "" : ". Stop earlier members only when this message has gone";
   if (!isDoubt) return `stop it, and keep it from starting at boot${order}`;
-  const earlier = position === 0 ? "" : "; if it needs an earlier member, start that by hand for 20 s";
-  return `stop it and make its probe work, or reboot that machine${earlier}`;
+  return `when you know that it has stopped, run on that machine: leasehold forget ${name}`;
 }
 
 interface Watched extends GroupResources {
   findings: readonly Finding[] | null;
-  /** The ledger had no report of this node when the first probe began. */
-  mayMissReport: boolean;
+  /** The last report of an earlier daemon that the ledger has shown. */
+  report: string | undefined;
   timer?: NodeJS.Timeout;
   /** The index of the newest Release that has caused a probe. */
   probedAfter?: number;

@@ -476,7 +476,7 @@ async function startWatchers(deps: StartDeps, opened: Opened, parts: NodeParts) 
     watch.addresses,
     loop,
     log,
-    deps,
+    { ...deps, incarnation: opened.storage.incarnation },
   );
   const stopCounters = shareCounters(parts);
   const onChange = (listener: () => void) => loop.onChange(listener);

@@ -4,11 +4,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setImmediate as settle } from "node:timers/promises";
-import { groupName, type Lease } from "../../consensus/ledger/types.ts";
-import { ResourceProbes } from "../../daemon/resources/probes.ts";
-import { Sightings } from "../../services/agents/resources/sightings.ts";
+import { groupName, incarnation, type Lease } from "../../consensus/ledger/types.ts";
+import { type ProbeDeps, ResourceProbes } from "../../daemon/resources/probes.ts";
+import { Sightings, sightingsIn } from "../../services/agents/resources/sightings.ts";
 import { resourcesIn } from "../../services/resources.ts";
 import { documentOf, yamlWith } from "../services/resources/documents.ts";
+
+const FIRST_OF_BOOT = { incarnation: 1, hasPredecessor: false, reportOf: () => undefined };
 
 function runtimeFolder(t: TestContext): string {
   const folder = mkdtempSync(join(tmpdir(), "probes-"));
@@ -23,7 +25,7 @@ test("X3: a node probes at once, and once, after its start has found a member ac
   const probes = new ResourceProbes({
     self,
     probe: async () => (++asked === 1 ? null : { type: "active", why: "it is mounted" }),
-    reportedMember: () => undefined,
+    ...FIRST_OF_BOOT,
     sightings: new Sightings(runtimeFolder(t), "boot"),
     retune: () => {},
     changed: () => {},
@@ -57,7 +59,7 @@ test("X3: only a member that was found active keeps its report through a probe t
       if (state === "stopped") return null;
       return { type: state === "active" || wasActive ? "active" : "unfit", why: "" };
     },
-    reportedMember: () => undefined,
+    ...FIRST_OF_BOOT,
     sightings: new Sightings(runtimeFolder(t), "boot"),
     retune: () => {},
     changed: () => {},
@@ -79,51 +81,98 @@ test("X3: only a member that was found active keeps its report through a probe t
   assert.equal(await reportsAfter("stopped", "fails"), false);
 });
 
-test("X3: a failing probe keeps an earlier daemon's report, by its sighting or by the log", async (t) => {
-  const document = documentOf(yamlWith("{filesystem: /dev/a, at: /srv/a}, {lsb: database}"));
-  let reported: string | undefined;
-  const started = async (folder: string): Promise<ResourceProbes> => {
-    const probes = new ResourceProbes({
-      self: document.nodes[0]!.name,
-      probe: async (_, wasActive) => ({ type: wasActive ? "active" : "unfit", why: "it hangs" }),
-      reportedMember: () => reported,
-      sightings: new Sightings(folder, "boot"),
-      retune: () => {},
-      changed: () => {},
-    });
-    t.after(() => probes.close());
-    probes.follow(document);
-    await settle();
-    return probes;
-  };
-  const activeIn = ({ findings }: ResourceProbes) =>
-    findings.filter(({ cause }) => cause === "found-active").map(({ text }) => text.split(" ")[0]);
-  const [, second] = resourcesIn(document)[0]!.specs;
-  const folder = runtimeFolder(t);
-  new Sightings(folder, "boot").add(second!);
-  assert.deepEqual(activeIn(await started(folder)), [second!.name]);
-  assert.ok(!new Sightings(folder, "next boot").has(second!));
-  const cold = await started(runtimeFolder(t));
-  reported = second!.name;
-  cold.followReports();
-  assert.equal(cold.probed.size, 0, "the first answer no longer counts");
-  await settle();
-  assert.deepEqual(activeIn(cold), [second!.name]);
-});
+const TWO_MEMBERS = documentOf(yamlWith("{filesystem: /dev/a, at: /srv/a}, {lsb: database}"));
+const SECOND = resourcesIn(TWO_MEMBERS)[0]!.specs[1]!;
+const FAILS: ProbeDeps["probe"] = async (_, wasActive) =>
+  wasActive ? { type: "active", why: "it hangs", isDoubt: true } : { type: "unfit", why: "it hangs" };
+const reportBy = (reporter: number) => () => ({ member: SECOND.name, incarnation: incarnation(reporter) });
+const activeIn = ({ findings }: ResourceProbes) =>
+  findings.filter(({ cause }) => cause === "found-active").map(({ text }) => text.split(" ")[0]);
 
-test("X3: a report of 0.5.0 is noted for the next daemon before a probe has ended", (t) => {
-  const document = documentOf(yamlWith("{filesystem: /dev/a, at: /srv/a}"));
-  const [spec] = resourcesIn(document)[0]!.specs;
-  const folder = runtimeFolder(t);
+/** A daemon that follows another of the same boot, and whose agents cannot answer. */
+async function started(
+  t: TestContext,
+  folder: string,
+  more: Partial<ProbeDeps> = {},
+): Promise<ResourceProbes> {
   const probes = new ResourceProbes({
-    self: document.nodes[0]!.name,
-    probe: () => new Promise(() => {}),
-    reportedMember: () => spec!.name,
+    self: TWO_MEMBERS.nodes[0]!.name,
+    probe: FAILS,
+    incarnation: 10,
+    hasPredecessor: true,
+    reportOf: () => undefined,
     sightings: new Sightings(folder, "boot"),
     retune: () => {},
     changed: () => {},
+    ...more,
   });
   t.after(() => probes.close());
-  probes.follow(document);
-  assert.ok(new Sightings(folder, "boot").has(spec!));
+  probes.follow(TWO_MEMBERS);
+  await settle();
+  return probes;
+}
+
+test("X3: a failing probe keeps an earlier daemon's report, by its sighting or by the log", async (t) => {
+  const folder = runtimeFolder(t);
+  new Sightings(folder, "boot").add(SECOND);
+  assert.deepEqual(activeIn(await started(t, folder)), [SECOND.name]);
+  assert.ok(!new Sightings(folder, "next boot").has(SECOND));
+  let reportOf: ProbeDeps["reportOf"] = () => undefined;
+  const cold = await started(t, runtimeFolder(t), { reportOf: (group) => reportOf(group) });
+  reportOf = reportBy(5);
+  cold.followReports();
+  assert.equal(cold.probed.size, 0, "the first answer no longer counts");
+  await settle();
+  assert.deepEqual(activeIn(cold), [SECOND.name]);
+});
+
+test("X3: a report of 0.5.0 is noted for the next daemon before a probe has ended", async (t) => {
+  const folder = runtimeFolder(t);
+  await started(t, folder, { probe: () => new Promise(() => {}), reportOf: reportBy(5) });
+  assert.ok(new Sightings(folder, "boot").has(SECOND));
+});
+
+test("X3: the replay of the log brings back no report that has ended, and a later one counts", async (t) => {
+  const folder = runtimeFolder(t);
+  await started(t, folder, { probe: async () => null, reportOf: reportBy(5) });
+  for (const reporter of [5, 10])
+    assert.deepEqual(
+      activeIn(await started(t, folder, { incarnation: 20, reportOf: reportBy(reporter) })),
+      [],
+    );
+  const afterDowngrade = await started(t, folder, { incarnation: 40, reportOf: reportBy(30) });
+  assert.deepEqual(activeIn(afterDowngrade), [SECOND.name]);
+});
+
+test("X3: a report from before the boot counts for no daemon of this boot", async (t) => {
+  const folder = runtimeFolder(t);
+  assert.deepEqual(activeIn(await started(t, folder, { hasPredecessor: false, reportOf: reportBy(5) })), []);
+  assert.deepEqual(activeIn(await started(t, folder, { incarnation: 20, reportOf: reportBy(5) })), []);
+});
+
+test("X3: an operator ends a doubt, also during a probe, and no finding of the agent", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const folder = runtimeFolder(t);
+  const forget = () => sightingsIn(folder).map(({ file }) => rmSync(file));
+  let probe = FAILS;
+  const probes = await started(t, folder, { probe: (...asked) => probe(...asked), reportOf: reportBy(5) });
+  const probeAgain = async (next: ProbeDeps["probe"]) => {
+    probe = next;
+    t.mock.timers.tick(60_000);
+    await settle();
+    return activeIn(probes);
+  };
+  assert.match(probes.findings[0]!.text, new RegExp(`leasehold forget ${SECOND.name}$`));
+  await probeAgain((spec, wasActive) => {
+    if (wasActive) forget();
+    return FAILS(spec, wasActive);
+  });
+  assert.deepEqual(await probeAgain(FAILS), []);
+  assert.deepEqual(activeIn(await started(t, folder, { incarnation: 20, reportOf: reportBy(10) })), []);
+  const runs: ProbeDeps["probe"] = async ({ name }) =>
+    name === SECOND.name ? { type: "active", why: "" } : null;
+  await probeAgain(runs);
+  assert.equal(forget().length, 1);
+  assert.deepEqual(await probeAgain(runs), [SECOND.name]);
+  assert.deepEqual(await probeAgain(FAILS), [SECOND.name]);
 });

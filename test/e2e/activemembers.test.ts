@@ -66,3 +66,25 @@ test("X3: it keeps its group from the others after a crash, until an operator sw
   await order("fence", "gamma", "--off", "--reason", "test");
   await shows(/^\s*app +(alpha|beta) +running/m);
 });
+
+test("X3: an operator ends the report of a member whose agent cannot tell that it has stopped", async (t) => {
+  const root = mkdtempSync(join(tmpdir(), "lhre-"));
+  installAgents(root);
+  const cluster = await Cluster.raise({ profile: "default", patient: true, device: "lab" });
+  t.after(() => cluster.close().then(() => rmSync(root, { recursive: true })));
+  const shows = (text: RegExp) =>
+    until(`${text}`, 45_000, 200, async () => text.test(await cluster.order("alpha", ["status"])) || null);
+  for (const node of cluster.names) mkdirSync(join(root, node, "disk"), { recursive: true });
+  writeFileSync(join(root, "gamma/disk/there"), "");
+  const member = `{ocf: test:thing, name: disk, params: {at: ${root}/NODE/disk}}`;
+  await revise(cluster, (text) => text.replace(/^groups:\n/m, `$&  - {name: app, members: [${member}]}\n`));
+  await shows(/app.disk is active without Leasehold/);
+  writeFileSync(join(root, "gamma/disk/on-monitor"), "exit 1");
+  rmSync(join(root, "gamma/disk/there"));
+  await shows(/run on that machine: leasehold forget app.disk/);
+
+  await assert.rejects(cluster.order("alpha", ["forget", "app.disk"]), /run this on the node that/);
+  await assert.rejects(cluster.order("gamma", ["forget", "app"]), /it has a note of app.disk/);
+  await cluster.order("gamma", ["forget", "app.disk"]);
+  await shows(/^\s*app +(alpha|beta) +running/m);
+});

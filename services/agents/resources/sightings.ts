@@ -1,46 +1,75 @@
 /** The resources that were found active and not stopped since, for any daemon of this boot (X3). */
 import { createHash } from "node:crypto";
-import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ResourceSpec } from "../../port.ts";
-import { bootId } from "../storage/kernelfiles.ts";
 
 type Resource = Pick<ResourceSpec, "name" | "shape">;
+
+const ACTIVE = /^@active-[0-9a-f]+-(.+)$/;
 
 export class Sightings {
   readonly #folder: string;
   readonly #bootId: string;
   /** Stands in for the files while the folder is full. */
-  readonly #own = new Set<string>();
+  readonly #unwritten = new Set<string>();
 
-  constructor(folder: string, boot = bootId()) {
+  constructor(folder: string, bootId: string) {
     this.#folder = folder;
-    this.#bootId = boot;
+    this.#bootId = bootId;
   }
 
   has(resource: Resource): boolean {
-    const file = this.#fileOf(resource);
-    return this.#own.has(file) || existsSync(file);
+    const file = this.#fileOf("active", resource);
+    return this.#unwritten.has(file) || existsSync(file);
   }
 
   add(resource: Resource): void {
-    const file = this.#fileOf(resource);
-    this.#own.add(file);
-    try {
-      writeFileSync(file, "", { mode: 0o600 });
-    } catch {
-      // The next probe tries again.
-    }
+    const file = this.#fileOf("active", resource);
+    if (tryToWrite(file, "")) this.#unwritten.delete(file);
+    else this.#unwritten.add(file);
+    rmSync(this.#fileOf("ended", resource), { force: true });
   }
 
-  delete(resource: Resource): void {
-    const file = this.#fileOf(resource);
-    this.#own.delete(file);
+  /** Takes over what the incarnation `reporter` has reported, unless that or a later one has seen it end. */
+  inherit(resource: Resource, reporter: number): void {
+    if (reporter > numberIn(this.#fileOf("ended", resource))) this.add(resource);
+  }
+
+  /** No report of `incarnation`, or of an earlier one, counts from now on. */
+  end(resource: Resource, incarnation: number): void {
+    const file = this.#fileOf("active", resource);
+    tryToWrite(this.#fileOf("ended", resource), String(incarnation));
+    this.#unwritten.delete(file);
     rmSync(file, { force: true });
   }
 
-  #fileOf({ name, shape }: Resource): string {
-    const key = createHash("sha256").update(`${this.#bootId} ${name} ${shape}`).digest("hex");
-    return join(this.#folder, `@active-${key}`);
+  #fileOf(state: "active" | "ended", { name, shape }: Resource): string {
+    const key = createHash("sha256").update(`${this.#bootId} ${shape}`).digest("hex").slice(0, 32);
+    return join(this.#folder, `@${state}-${key}-${name}`);
+  }
+}
+
+/** The notes in a runtime folder. An operator who removes one says that its resource has stopped. */
+export const sightingsIn = (folder: string): { readonly name: string; readonly file: string }[] =>
+  readdirSync(folder).flatMap((file) => {
+    const name = ACTIVE.exec(file)?.[1];
+    return name === undefined ? [] : { name, file: join(folder, file) };
+  });
+
+function tryToWrite(file: string, text: string): boolean {
+  try {
+    writeFileSync(file, text, { mode: 0o600 });
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function numberIn(file: string): number {
+  try {
+    return Number(readFileSync(file, "utf8")) || 0;
+  } catch {
+    return 0;
   }
 }

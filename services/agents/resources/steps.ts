@@ -5,6 +5,7 @@ import { messageOf } from "../../../errors.ts";
 import type { ResourceSpec } from "../../port.ts";
 import { causeOf, isLasting, ResourceError, wrongHere } from "../../resources.ts";
 import { emptyCgroup } from "../cgroup.ts";
+import { bootId } from "../storage/kernelfiles.ts";
 import { type Health, works } from "./agent.ts";
 import { agentOf, missingAgent } from "./kinds.ts";
 import { type OperationDeps, operate } from "./operations.ts";
@@ -42,7 +43,7 @@ export async function startResource(
   } catch (error) {
     if (deps.records.get(name) !== undefined && isLasting(causeOf(error))) record("refused");
     // The probe that follows may fail.
-    if (causeOf(error) === "found-active") new Sightings(deps.runtimeDirectory).add(spec);
+    if (causeOf(error) === "found-active") new Sightings(deps.runtimeDirectory, bootId()).add(spec);
     throw error;
   }
   record("up");

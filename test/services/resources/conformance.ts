@@ -4,6 +4,8 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { isPopulated, killAll, processesIn } from "../../../services/agents/cgroup.ts";
+import { Sightings } from "../../../services/agents/resources/sightings.ts";
+import { bootId } from "../../../services/agents/storage/kernelfiles.ts";
 import type { ServiceSpec } from "../../../services/port.ts";
 import { installAgents } from "./agents.ts";
 import { cgroupOf, eventually, exits, nextDaemon, runner, specOf, start, WORK } from "./stage.ts";
@@ -104,3 +106,16 @@ for (const [kind, { spec, isThere, breakIt, makeByHand }] of Object.entries(KIND
     assert.equal(await runner.probe(spec), null);
   });
 }
+
+test("X3: a start that finds its mount made by hand, and broken, notes that for the next probe", async () => {
+  const { spec, makeByHand } = KINDS.filesystem!;
+  assert.ok(spec.type === "resource");
+  mkdirSync(at);
+  makeByHand?.();
+  execFileSync("mount", ["-o", "remount,bind,ro", at]);
+  await assert.rejects(start(spec), /is active without Leasehold/);
+  const sightings = new Sightings("/run/leasehold", bootId());
+  assert.ok(sightings.has(spec));
+  sightings.end(spec, 0);
+  execFileSync("umount", [at]);
+});
