@@ -35,6 +35,9 @@ const reporters = (verdictFile: string): string[] => [
   `--test-reporter-destination=${verdictFile}`,
 ];
 
+/** With these, a test file would report to a parent's test runner, or programs would print in other ways. */
+const OF_THE_CALLER = /^(NODE_TEST_CONTEXT|NODE_DEBUG|FORCE_COLOR|CLICOLOR_FORCE|GRPC_(TRACE|VERBOSITY))$/;
+
 const running = new Set<ChildProcess>();
 
 /** Passes a signal on to every job that runs, so that its labs close. */
@@ -69,8 +72,9 @@ export async function runJob(job: Job, limitMs = HANGS_MS): Promise<Outcome> {
  */
 function execute(command: readonly string[], outputFile: string, limitMs: number): Promise<string | null> {
   const output = openSync(outputFile, "a");
-  // With this variable, a test file would report to a parent's test runner.
-  const { NODE_TEST_CONTEXT: _, ...env } = process.env;
+  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !OF_THE_CALLER.test(name)));
+  // Tests check the modes of files.
+  process.umask(0o022);
   const child = spawn(command[0]!, command.slice(1), {
     cwd: ROOT,
     env,
