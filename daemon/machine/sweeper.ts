@@ -4,6 +4,8 @@
  * silences them (G11).
  */
 import { type ChildProcess, spawn } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { addressHex } from "../../network/kernel/ipv6.ts";
 import { PROVISIONAL_FILTER } from "../../network/provisional.ts";
@@ -135,8 +137,6 @@ while (1) {
 export interface Sweeper {
   /** Resolves once it reads its orders, or has failed. */
   readonly started: Promise<void>;
-  /** Resolves once its process has ended. */
-  readonly ended: Promise<void>;
   /** Postpones the sweep to `deadline` on the boot-time clock. Ignores an earlier one. Never blocks. */
   extend(deadline: Millis): void;
   /**
@@ -148,18 +148,31 @@ export interface Sweeper {
   following(ours: OwnAddresses): OwnAddresses;
   /** Leaves the sweeper running with `deadline` until the next one kills it. Returns its pid, or null. */
   handOn(deadline: Millis): number | null;
+  /** After `handOn`: waits up to `ms` until the next sweeper has killed it. Otherwise it sweeps once, and exits. */
+  awaitSuccession(ms: Millis): Promise<void>;
   /** Kills the sweeper. The addresses stay. */
   close(): void;
+}
+
+/** A daemon without a sweeper ends the previous one itself. That would otherwise remove its addresses. */
+function killSweeper(pid: number | null): void {
+  try {
+    // Another process may have reused the pid.
+    if (pid !== null && readFileSync(`/proc/${pid}/cmdline`, "utf8").startsWith("leasehold-sweeper"))
+      process.kill(pid, "SIGKILL");
+  } catch {
+    // It has ended.
+  }
 }
 
 /** For control measurements, and for nodes that hold nothing. */
 export const noSweeper: Sweeper = {
   started: Promise.resolve(),
-  ended: Promise.resolve(),
   extend: () => {},
-  succeed: () => {},
+  succeed: (_present, _deadline, before) => killSweeper(before),
   following: (ours) => ours,
   handOn: () => null,
+  awaitSuccession: async () => {},
   close: () => {},
 };
 
@@ -210,13 +223,13 @@ export function startSweeper(trouble: (text: string) => void): Sweeper {
   };
   return {
     started,
-    ended,
     extend,
     succeed(present, deadline, before) {
       extend(deadline);
       sendAll("+", [...present]);
       // The new sweeper kills the previous one once it knows every address, since this daemon may freeze.
-      if (before !== null) send(`!${before}`);
+      if (closed) killSweeper(before);
+      else if (before !== null) send(`!${before}`);
     },
     following: (ours) => ({
       ...ours,
@@ -234,6 +247,10 @@ export function startSweeper(trouble: (text: string) => void): Sweeper {
       extend(deadline);
       closed = true; // its exit is expected from here on
       return child.pid ?? null;
+    },
+    async awaitSuccession(ms) {
+      await Promise.race([ended, sleep(ms)]);
+      child.stdin?.end();
     },
     close() {
       closed = true;

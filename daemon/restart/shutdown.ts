@@ -86,7 +86,7 @@ export interface Shutdown {
   readonly audit: { flush(): Promise<void> };
   readonly store: Store;
   readonly gate: Pick<KernelGate, "close" | "remove" | "keepNetdevTablesOnly">;
-  readonly sweeper: Pick<Sweeper, "handOn" | "ended" | "close">;
+  readonly sweeper: Pick<Sweeper, "handOn" | "awaitSuccession" | "close">;
   /** The machine thread. */
   readonly thread: Pick<MachineThread, "call" | "close">;
   /** The sockets on the interfaces. */
@@ -271,7 +271,7 @@ async function handOver(
     if (!next.listens) parts.manager.mainProcess(next.pid);
     // The sweeper takes this process's exit for a crash, so the next sweeper must have ended it first (G11).
     if (sweeper !== null)
-      await Promise.race([parts.sweeper.ended, sleep(Math.max(0, holding.validUntil - bootNow()))]);
+      await parts.sweeper.awaitSuccession(Math.max(0, holding.validUntil - SWEEP_MARGIN_MS - bootNow()));
     // Let pending signal handlers run.
     await new Promise(setImmediate);
     const why = stoppedBy();
@@ -294,5 +294,7 @@ async function handOver(
   process.exit(1);
 }
 
+/** From V on, a sweeper removes an address again and again, and the next daemon would give its group up. */
+const SWEEP_MARGIN_MS = 20;
 const FAREWELL_DELAY_MS = 50;
 const FAREWELL_TRIES = 3;

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger } from "pino";
 import type { NodeFile } from "../../configuration/node.ts";
+import { LeaseholdError } from "../../errors.ts";
 import { loadSerialPackage } from "../../fencing/edges/serial.ts";
 import type { Identity } from "../../identity/identity.ts";
 import { addressesOn, readLinks } from "../../network/links.ts";
@@ -35,7 +36,11 @@ export async function takeOver(file: NodeFile, identity: Identity, log: Logger):
   putFirst(file, log, "second");
   if (file.serial !== null) await loadSerialPackage();
   // It must end the previous sweeper before V (G11).
-  await Promise.race([sweeper.started, sleep(SWEEPER_START_MS, null, { ref: false })]);
+  if (await Promise.race([sweeper.started, sleep(SWEEPER_START_MS, "late", { ref: false })]))
+    throw new LeaseholdError(
+      "refused",
+      `perl has not started the sweeper within ${SWEEPER_START_MS / 1000} s; try again when the machine is less busy`,
+    );
   const rehearsal = await rehearseHandover(file, identity);
   const measures = { rehearsal, listing: timeListing() };
   const restart = previousPlans() ? null : await planForPrevious(file, identity, measures, log);

@@ -2,13 +2,13 @@
  * A stub daemon that adds addresses, opens the gate and keeps renewing it. `node addressdaemon.js INTERFACE
  * TTL NEXT ADDRESS/PREFIX...`. It prints its pid once the addresses answer. On SIGUSR2 it hands over to a
  * next process, which prints its own. NEXT is `awake`, `frozen` to freeze that process before it has a
- * sweeper, or `slow` to let its sweeper learn of the previous one late.
+ * sweeper, `slow` to let its sweeper learn of the previous one late, or `none` to give it no sweeper.
  */
 import { mkdtempSync } from "node:fs";
 import { setPriority, tmpdir } from "node:os";
 import { join } from "node:path";
 import { openOwnAddresses } from "../../daemon/machine/ownedaddresses.ts";
-import { type Sweeper, startSweeper } from "../../daemon/machine/sweeper.ts";
+import { noSweeper, type Sweeper, startSweeper } from "../../daemon/machine/sweeper.ts";
 import { bootId } from "../../daemon/machine/withdraw.ts";
 import { awaitInheritance, isNextProcess } from "../../daemon/restart/nextprocess.ts";
 import { createAddresses } from "../../network/addresses.ts";
@@ -52,7 +52,7 @@ async function takeOver(): Promise<Sweeper> {
   const { state, taken } = await awaitInheritance(STUB_READINESS);
   sayNumber();
   if (next === "frozen") process.kill(process.pid, "SIGSTOP");
-  const sweeper = startSweeper(trouble);
+  const sweeper = next === "none" ? noSweeper : startSweeper(trouble);
   const succeed = () => sweeper.succeed(ips, state.holding.validUntil, state.sweeper ?? null);
   if (next === "slow") setTimeout(succeed, 500);
   else succeed();

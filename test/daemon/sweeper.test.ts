@@ -39,7 +39,7 @@ after(() => rmSync(scratch, { recursive: true, force: true }));
 async function serving(...cidrs: string[]): Promise<void> {
   await begin("awake", ...cidrs);
 }
-async function begin(next: "awake" | "frozen" | "slow", ...cidrs: string[]): Promise<void> {
+async function begin(next: "awake" | "frozen" | "slow" | "none", ...cidrs: string[]): Promise<void> {
   const ttl = next === "slow" ? SWEPT_MS : TTL;
   daemon = spawn(process.execPath, [program, INTERFACE, String(ttl), next, ...cidrs], {
     stdio: ["ignore", "pipe", "inherit"],
@@ -167,11 +167,12 @@ test("a restart in place takes nothing away, and leaves one sweeper", async (t) 
   assert.ok(shown().includes(`${FLOATING}/`));
 });
 
-test("a restart in place takes nothing away if the next sweeper is slow", async (t) => {
-  await begin("slow", `${FLOATING}/${PREFIX}`);
-  const ended = once(daemon, "exit");
-  await handedOver(t);
-  await ended;
-  await new Promise((resolve) => setTimeout(resolve, TTL));
-  assert.ok(shown().includes(`${FLOATING}/`));
-});
+for (const next of ["slow", "none"] as const)
+  test(`a restart in place takes nothing away, with this next sweeper: ${next}`, async (t) => {
+    await begin(next, `${FLOATING}/${PREFIX}`);
+    const ended = once(daemon, "exit");
+    await handedOver(t);
+    await ended;
+    await new Promise((resolve) => setTimeout(resolve, TTL));
+    assert.ok(shown().includes(`${FLOATING}/`));
+  });
