@@ -55,7 +55,9 @@ export function restart(
       const answer = await stepsOf(calls, node, { requestId, by, unattended });
       if (!listens) return;
       if (answer === "older") {
-        if (unattended) return say(waitsForOperator(node, COST_UNKNOWN));
+        // In a downgrade, the next process gives that answer.
+        const isUnderWay = said.size > 0 || proposer.ledger().restarts.get(node)?.requestId === requestId;
+        if (unattended && !isUnderWay) return say(waitsForOperator(node, COST_UNKNOWN));
         stopFollowing = follow(proposer, restartByLog(node, requestId, by), say);
         return;
       }

@@ -524,3 +524,10 @@ test("status names a resource that is active on a node on standby", () => {
   const text = render({ ...STATUS, members: [{ ...STATUS.members[0]!, standby: "anna", reason }] });
   assert.match(text, /^! alpha: not for web: web.data is active/m);
 });
+
+test("restart --unattended sends nothing to a daemon that would ignore that flag", async () => {
+  const asked = view.operatorRequests.length;
+  const { out, err, code } = await ask("restart", "beta", "--unattended");
+  assert.match(out + err, /the restart of beta waits for an operator/);
+  assert.deepEqual([code, view.operatorRequests.length], [1, asked]);
+});

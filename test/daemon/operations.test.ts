@@ -9,6 +9,7 @@ import {
   type Lease,
   type Proof,
   type SessionId,
+  type SessionRecord,
   token,
 } from "../../consensus/ledger/types.ts";
 import { follow, type Proposer, type Step } from "../../daemon/operations/proposal.ts";
@@ -165,4 +166,21 @@ test("H3: an unattended restart of a node that cannot be asked for its cost is n
   );
   assert.deepEqual([step.stage, step.done, step.ok], ["wanted", true, false]);
   assert.match(step.text, /waits for an operator.*`leasehold restart n1`/);
+});
+
+test("an unattended restart into an older release is followed to its end", async () => {
+  const ledger = createLedger();
+  ledger.restarts.set(before.node, { requestId: "r", session: before });
+  ledger.sessions.set(before.node, { id: session("n1", 2) } as SessionRecord);
+  const proposer: Proposer = {
+    ledger: () => ledger,
+    onChange: () => () => {},
+    propose: (_, done) => done({ ok: true, events: [] } as never),
+  };
+  const older = { ask: () => Promise.reject(new LeaseholdError("refused", "n1 cannot answer that now")) };
+  const request = { type: "restart", node: "n1", requestId: "r", by: "root", unattended: true } as const;
+  const last = await new Promise<Step<string>>((resolve) =>
+    requestRestart(proposer, older, request, (step) => step.done && resolve(step)),
+  );
+  assert.equal(last.text, "n1 has restarted and holds nothing");
 });
