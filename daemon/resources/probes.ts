@@ -29,8 +29,6 @@ export class ResourceProbes {
   readonly #deps: ProbeDeps;
   /** By the key of a group. `findings` is null before the first result. */
   readonly #groups = new Map<string, Watched>();
-  /** The members that count as active by their last probe. */
-  readonly #seen = new Set<string>();
 
   constructor(deps: ProbeDeps) {
     this.#deps = deps;
@@ -142,17 +140,13 @@ export class ResourceProbes {
     const findings: Finding[] = [];
     for (const spec of specs) {
       const isInDoubt = sightings.has(spec);
-      // An operator has removed the note.
-      if (!isInDoubt && this.#seen.delete(spec.name)) sightings.end(spec, incarnation);
       const found = await probe(spec, isInDoubt);
-      if (found?.type === "active") {
-        this.#seen.add(spec.name);
-        // A doubt does not bring back a note that was removed during the probe.
-        if (!found.isDoubt || sightings.has(spec)) sightings.add(spec);
-      } else if (isInDoubt) {
+      if (found?.type !== "active") {
         // Only then: a start may have found it meanwhile.
-        sightings.end(spec, incarnation);
-        this.#seen.delete(spec.name);
+        if (isInDoubt) sightings.end(spec, incarnation);
+      } else if (!found.isDoubt || sightings.has(spec)) {
+        // A doubt does not bring back a note that an operator has ended during the probe.
+        sightings.add(spec);
       }
       if (found?.type === "unfit") findings.push({ group, text: `${spec.name}: ${found.why}` });
       if (found?.type !== "active") continue;

@@ -153,7 +153,7 @@ test("X3: a report from before the boot counts for no daemon of this boot", asyn
 test("X3: an operator ends a doubt, also during a probe, and no finding of the agent", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const folder = runtimeFolder(t);
-  const forget = () => sightingsIn(folder).map(({ file }) => rmSync(file));
+  const forget = () => sightingsIn(folder).map((note) => note.end(10));
   let probe = FAILS;
   const probes = await started(t, folder, { probe: (...asked) => probe(...asked), reportOf: reportBy(5) });
   const probeAgain = async (next: ProbeDeps["probe"]) => {

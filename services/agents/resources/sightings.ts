@@ -6,7 +6,7 @@ import type { ResourceSpec } from "../../port.ts";
 
 type Resource = Pick<ResourceSpec, "name" | "shape">;
 
-const ACTIVE = /^@active-[0-9a-f]+-(.+)$/;
+const ACTIVE = /^@active-([0-9a-f]+)-(.+)$/;
 
 export class Sightings {
   readonly #folder: string;
@@ -50,11 +50,21 @@ export class Sightings {
   }
 }
 
-/** The notes in a runtime folder. An operator who removes one says that its resource has stopped. */
-export const sightingsIn = (folder: string): { readonly name: string; readonly file: string }[] =>
+export interface Note {
+  readonly name: string;
+  /** Like `Sightings.end`, on an operator's word. */
+  end(incarnation: number): void;
+}
+
+export const sightingsIn = (folder: string): Note[] =>
   readdirSync(folder).flatMap((file) => {
-    const name = ACTIVE.exec(file)?.[1];
-    return name === undefined ? [] : { name, file: join(folder, file) };
+    const [, key, name] = ACTIVE.exec(file) ?? [];
+    if (name === undefined) return [];
+    const end = (incarnation: number): void => {
+      tryToWrite(join(folder, `@ended-${key}-${name}`), String(incarnation));
+      rmSync(join(folder, file), { force: true });
+    };
+    return { name, end };
   });
 
 function tryToWrite(file: string, text: string): boolean {
