@@ -4,7 +4,7 @@
  */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { chmodSync, mkdtempSync, readdirSync, rmdirSync, rmSync } from "node:fs";
+import { chmodSync, mkdtempSync, readdirSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
 import { cgroupRoot } from "../lab/machine.ts";
@@ -32,7 +32,16 @@ export function whyNoLabs(command: string): string | null {
 /** Runs a command apart, and resolves with its exit status. A failed run keeps its folder, which has its logs. */
 export async function runApart(command: readonly string[], hasLabs: boolean): Promise<number> {
   // The name is short, because the path of a Unix socket has at most 107 bytes.
-  const folder = mkdtempSync(join(tmpdir().length <= 20 ? tmpdir() : "/tmp", "lh"));
+  const parent = [tmpdir(), "/tmp", "/var/tmp", "/dev/shm"].find(
+    (each) => each.length <= 20 && runsPrograms(each),
+  );
+  if (parent === undefined) {
+    console.error(
+      "The tests run programs from a temporary folder. Set TMPDIR to a short path without noexec.",
+    );
+    return 2;
+  }
+  const folder = mkdtempSync(join(parent, "lh"));
   // Some tests start programs as another user.
   chmodSync(folder, 0o1777);
   const [program, ...args] = hasLabs ? [...APART, ...command] : command;
@@ -41,6 +50,19 @@ export async function runApart(command: readonly string[], hasLabs: boolean): Pr
   const [status, signal] = (await once(child, "exit")) as [number | null, NodeJS.Signals];
   if (status !== 1 || readdirSync(folder).length === 0) rmSync(folder, { recursive: true, force: true });
   return status ?? 128 + constants.signals[signal];
+}
+
+/** False if the folder cannot be written, or is mounted with `noexec`. */
+function runsPrograms(folder: string): boolean {
+  const trial = join(folder, `lh-trial-${process.pid}`);
+  try {
+    writeFileSync(trial, "#!/bin/sh\n", { mode: 0o700, flag: "wx" });
+  } catch {
+    return false;
+  }
+  const { status } = spawnSync(trial);
+  rmSync(trial);
+  return status === 0;
 }
 
 export const STOPS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;

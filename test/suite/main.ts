@@ -1,5 +1,6 @@
 /** `npm test` and `npm run test:long`: reads the arguments, installs what is missing, and starts the run. */
 import { spawnSync } from "node:child_process";
+import { accessSync, constants } from "node:fs";
 import { parseArgs } from "node:util";
 import { compiled, ROOT, testFiles, testsAt } from "./files.ts";
 import { runApart, whyNoLabs } from "./isolation.ts";
@@ -39,6 +40,14 @@ const files = named.filter((file) => isLong(placeOf(file)) === long);
 if (files.length === 0) refuse(`These tests belong to \`${commandOf(!long)}\`.`);
 if (!isWhole && files.length < named.length)
   console.log(`Left out: ${named.length - files.length} of these files belong to \`${commandOf(!long)}\`.`);
+
+try {
+  accessSync(ROOT, constants.W_OK);
+} catch {
+  refuse(
+    `The tests write into ${ROOT}, which is not yours. Run them as its owner, or in a clone of your own.`,
+  );
+}
 
 const noLabs = whyNoLabs(commandOf(long));
 if (process.getuid?.() === 0) {
