@@ -24,7 +24,13 @@ import {
   reportFailedStart,
 } from "./restart/nextprocess.ts";
 import { noteOutcome } from "./restart/older-releases.ts";
-import { checkFolders, checkInterfaces, checkRoom, closeInheritedFiles } from "./restart/preconditions.ts";
+import {
+  checkFolders,
+  checkInterfaces,
+  checkPerl,
+  checkRoom,
+  closeInheritedFiles,
+} from "./restart/preconditions.ts";
 import { checkSettings } from "./restart/settings.ts";
 import { takeOver } from "./restart/takeover.ts";
 import { assemble } from "./start/assemble.ts";
@@ -124,6 +130,7 @@ async function run(file: NodeFile): Promise<void> {
     checkFolders(file, process.ppid);
     await checkRoom(file);
     checkInterfaces(file, previousSettings());
+    checkPerl(previousSettings());
     await checkSettings(file, identity, previousSettings());
   }
   mkdirSync(file.data, { recursive: true, mode: 0o700 });

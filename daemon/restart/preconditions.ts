@@ -1,4 +1,5 @@
 /** Finds what would fail after the handover, while the previous process can still keep running. */
+import { spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { closeSync, existsSync, readdirSync, statfsSync, statSync } from "node:fs";
 import { readFile, rm, writeFile } from "node:fs/promises";
@@ -57,6 +58,8 @@ interface Size {
   readonly threads: number;
   /** What the machine has left, with swap. */
   readonly available: number;
+  /** Only under strict overcommit: what the kernel would still promise, and what it has promised this process. */
+  readonly commit?: { readonly left: number; readonly own: number };
 }
 
 const numberIn = (path: string, pattern = /^(\d+)$/m): Promise<number> =>
@@ -70,7 +73,15 @@ const numberIn = (path: string, pattern = /^(\d+)$/m): Promise<number> =>
  * may kill neither, so it would stall both. Each of the `services` gets a second guard. A missing number, as where
  * there is no limit, refuses nothing.
  */
-export async function checkLimits({ cgroup, bytes, threads, available }: Size, services = 0): Promise<void> {
+export async function checkLimits(size: Size, services = 0): Promise<void> {
+  const { cgroup, bytes, threads, available, commit } = size;
+  // Each fork of the next process, as for a guard, is charged its whole size once more.
+  if (commit !== undefined && commit.left < 2 * (commit.own + MEMORY_SPARE))
+    throw new LeaseholdError(
+      "refused",
+      `with vm.overcommit_memory=2, a second daemon needs ${Math.ceil((commit.own + MEMORY_SPARE) / 2 ** 19)} MiB ` +
+        "below CommitLimit; free some memory, or run `systemctl restart leaseholdd`",
+    );
   if (available < bytes + MEMORY_SPARE)
     throw new LeaseholdError(
       "refused",
@@ -86,7 +97,7 @@ export async function checkLimits({ cgroup, bytes, threads, available }: Size, s
           `raise TasksMax= of ${basename(folder)}, or run \`systemctl restart leaseholdd\``,
       );
     const stat = await readFile(join(folder, "memory.stat"), "utf8").catch(() => "");
-    const cached = [...stat.matchAll(RECLAIMABLE)].reduce((sum, [, size]) => sum + Number(size), 0);
+    const cached = [...stat.matchAll(RECLAIMABLE)].reduce((sum, [, part]) => sum + Number(part), 0);
     const needed = (await numberIn(join(folder, "memory.current"))) - cached + bytes + MEMORY_SPARE;
     for (const [file, setting] of Object.entries({ "memory.max": "MemoryMax", "memory.high": "MemoryHigh" }))
       if ((await numberIn(join(folder, file))) < needed)
@@ -105,7 +116,11 @@ export async function sizeOfProcess(pid: number | "self"): Promise<Size> {
   const free = (field: string) => numberIn("/proc/meminfo", new RegExp(`^${field}:\\s*(\\d+)`, "m"));
   const available = 1024 * ((await free("MemAvailable")) + (await free("SwapFree")));
   // The memory controller is on version 2 only where that is mounted here.
-  return { cgroup: join("/sys/fs/cgroup", path), bytes, threads, available };
+  const size = { cgroup: join("/sys/fs/cgroup", path), bytes, threads, available };
+  if ((await numberIn("/proc/sys/vm/overcommit_memory")) !== 2) return size;
+  const left = 1024 * ((await free("CommitLimit")) - (await free("Committed_AS")));
+  const own = 1024 * (await numberIn(`/proc/${pid}/status`, /^VmData:\s*(\d+)/m));
+  return { ...size, commit: { left, own } };
 }
 
 /** The quickest of up to three syncs in the folder, so that one hiccup moves no group. 0 if it cannot be written. */
@@ -163,6 +178,18 @@ export function checkInterfaces({ cards }: Pick<NodeFile, "cards">, running: Set
       `this node holds ${lost}, and no interface of the node file carries that address. ` +
         "Correct the prefix or `carries`, or move the group away first",
     );
+}
+
+/** Throws LeaseholdError "refused" if the services would get no new guards, and so be killed at V (G8). */
+export function checkPerl(running: Pick<Settings, "guardsServices"> | undefined, program = "perl"): void {
+  if (running?.guardsServices !== true) return;
+  const { status, error } = spawnSync(program, ["-e", "use strict"], { stdio: "ignore", timeout: 10_000 });
+  if (status === 0) return;
+  throw new LeaseholdError(
+    "refused",
+    `the guards of services need perl, which does not run (${error?.message ?? `status ${status}`}); ` +
+      "reinstall the package perl-base, and restart again",
+  );
 }
 
 /** LevelDB lets children inherit its descriptors. They would pile up, and keep deleted logs on the disk. */

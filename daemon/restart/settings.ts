@@ -20,6 +20,8 @@ export interface Settings {
   readonly interfaces?: readonly string[];
   /** The floating addresses that the node holds, or the first of very many. */
   readonly held?: readonly string[];
+  /** It runs a service, whose guard the next process must replace. */
+  readonly guardsServices?: boolean;
 }
 
 type Keys = Pick<Identity, "tls" | "heartbeatKeys">;

@@ -126,16 +126,19 @@ const HELD_MAX = 2000;
 
 function settingsInUse({ file, replica, document, keys }: Shutdown): Settings {
   const worksWithOthers = document().nodes.length > 1 && replica.validUntil > bootNow();
-  const held = document()
+  const members = document()
     .groups.filter(({ name }) => {
       const lease = replica.ledger.leases.get(name);
       return lease?.state === "held" && lease.holder?.node === file.node;
     })
-    .flatMap(({ members }) => members.flatMap((member) => (member.type === "address" ? member.ip : [])))
+    .flatMap((group) => group.members);
+  const guardsServices = members.some(({ type }) => type !== "address");
+  const held = members
+    .flatMap((member) => (member.type === "address" ? member.ip : []))
     .slice(0, HELD_MAX)
     .filter((ip) => interfaceFor(file.cards, ip) !== null);
   const interfaces = file.cards.map(({ name }) => name);
-  return { ...settingsOf(file, worksWithOthers ? keys() : null), interfaces, held };
+  return { ...settingsOf(file, worksWithOthers ? keys() : null), interfaces, held, guardsServices };
 }
 
 async function shutDown(parts: Shutdown, why: string): Promise<void> {

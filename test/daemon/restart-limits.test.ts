@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { checkLimits } from "../../daemon/restart/preconditions.ts";
+import { checkLimits, checkPerl } from "../../daemon/restart/preconditions.ts";
 
 const MIB = 2 ** 20;
 
@@ -36,4 +36,17 @@ test("a restart in place is refused if a limit of memory or tasks has no room fo
   await check();
   set(slice, { "memory.high": 140 * MIB });
   await assert.rejects(check(), /raise MemoryHigh= of system.slice/);
+});
+
+test("under strict overcommit, a restart needs room for the second daemon and a fork of it", async () => {
+  const size = { cgroup: "/nonexistent", bytes: 75 * MIB, threads: 12, available: 1000 * MIB };
+  const check = (left: number) => checkLimits({ ...size, commit: { left: left * MIB, own: 140 * MIB } });
+  await assert.rejects(check(268), /needs 312 MiB below CommitLimit/);
+  await check(312);
+});
+
+test("without perl, a restart is refused only on a node that runs services", () => {
+  assert.throws(() => checkPerl({ guardsServices: true }, "/nonexistent"), /perl, which does not run/);
+  checkPerl({ guardsServices: false }, "/nonexistent");
+  checkPerl({ guardsServices: true });
 });
