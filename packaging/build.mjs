@@ -46,7 +46,11 @@ for (const name of ["leasehold.js", "apicodec.js"]) {
   writeFileSync(path, readFileSync(path, "utf8").replace(/^ *(\/\*\*$|\* .*|\*\/$)?/gm, ""));
 }
 cpSync(join(root, "proto/leasehold"), join(root, out, "proto/leasehold"), { recursive: true });
-for (const script of ["fencing/devices/agent/ipmitool.sh", "services/agents/resources/su.sh"])
+for (const script of [
+  "fencing/devices/agent/ipmitool.sh",
+  "fencing/devices/agent/strict.py",
+  "services/agents/resources/su.sh",
+])
   cpSync(join(root, script), join(root, out, script));
 // A folder given by --out may hold files that are not ours.
 if (tsc.status === 0 && out === "dist") removeStale(join(root, out), root);

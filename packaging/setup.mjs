@@ -62,6 +62,8 @@ const TEST_PROGRAMS = {
   modprobe: "kmod",
   stonith: "cluster-glue",
   telnet: "telnet",
+  ssh: "openssh-client",
+  virsh: "libvirt-clients",
   pg_virtualenv: "postgresql",
   "systemd-nspawn": "systemd-container",
   pkill: "procps",

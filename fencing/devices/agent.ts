@@ -4,6 +4,7 @@ import { ONLY_OUTLET, type RemoteDeviceSpec } from "../../consensus/ledger/devic
 import { type Metadata, metadataOf } from "./agent/metadata.ts";
 import { isYes, objectionsTo, plugOf, presetOf, settingsOf } from "./agent/parameters.ts";
 import { findAgent, type Ran, runAgent } from "./agent/run.ts";
+import { launchOf } from "./agent/strict.ts";
 import type { Deadline, Driver } from "./driver.ts";
 import { readSecret, withoutSecrets } from "./secret.ts";
 
@@ -48,7 +49,8 @@ async function ask(
   const { options, variables, secrets } = await inputOf(spec, metadata);
   const plug = plugOf(spec, metadata);
   if (plug !== undefined && outlet !== ONLY_OUTLET) options[plug.name] = outlet;
-  const ran = await runAgent(program, { ...options, action }, deadline, variables);
+  const launch = await launchOf(program, metadata.name);
+  const ran = await runAgent(program, { ...options, action }, deadline, variables, launch);
   const said = withoutSecrets(ran.stderr.trim() || ran.stdout, secrets)
     .replace(/^[\d :,-]+ERROR: |Please use '-h' for usage/gm, "")
     .replace(/[\s\p{Cc}]+/gu, " ")

@@ -6,9 +6,11 @@ import { fieldName, type Problem, type Source } from "../../configuration/yaml.t
 import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
+import { KNOWN_AGENTS } from "./agent/known.ts";
 import { metadataOf } from "./agent/metadata.ts";
 import { type Objection, objectionsTo, presetOf } from "./agent/parameters.ts";
 import { findAgent } from "./agent/run.ts";
+import { launchOf } from "./agent/strict.ts";
 import { readSecret } from "./secret.ts";
 
 const METADATA_MS = 15_000;
@@ -28,7 +30,13 @@ export async function withDeviceChecks(
     const unchanged =
       current?.devices?.some((each) => isDeepStrictEqual(each, spec)) &&
       isDeepStrictEqual(outletsOn(current, spec.name), outlets);
-    for (const { field, text } of await agentObjections(spec, outlets)) {
+    const { objections, isKnown } = await examineAgent(spec, outlets);
+    if (!isKnown && objections.length === 0)
+      warnings.push(
+        `fence device ${spec.name}: Leasehold does not know when ${spec.agent} reads a machine as off. ` +
+          "Prove each of its outlets: leasehold fence test NODE --really",
+      );
+    for (const { field, text } of objections) {
       const path = ["fencing", "devices", i, ...field];
       if (unchanged) warnings.push(`${fieldName(path)}: ${text}`);
       else problems.push({ line: source.lineOf(path), field: fieldName(path), text });
@@ -46,13 +54,20 @@ const outletsOn = ({ nodes }: ClusterDocument, name: string): string[] =>
     .flatMap(({ power = [] }) => power.flat())
     .flatMap(({ device, outlet }) => (device === name ? [outlet] : []));
 
-async function agentObjections(spec: RemoteDeviceSpec, outlets: readonly string[]): Promise<Objection[]> {
-  if (spec.type === "wti") return [];
+async function examineAgent(
+  spec: RemoteDeviceSpec,
+  outlets: readonly string[],
+): Promise<{ readonly objections: Objection[]; readonly isKnown: boolean }> {
+  if (spec.type === "wti") return { objections: [], isKnown: true };
   try {
     const deadline = { signal: AbortSignal.timeout(METADATA_MS), left: () => METADATA_MS };
-    return objectionsTo(spec, await metadataOf(await findAgent(presetOf(spec).agent), deadline), outlets);
+    const path = await findAgent(presetOf(spec).agent);
+    const metadata = await metadataOf(path, deadline);
+    await launchOf(path, metadata.name);
+    return { objections: objectionsTo(spec, metadata, outlets), isKnown: KNOWN_AGENTS.has(metadata.name) };
   } catch (error) {
-    return [{ field: [spec.type === "agent" ? "agent" : "type"], text: messageOf(error) }];
+    const objections = [{ field: [spec.type === "agent" ? "agent" : "type"], text: messageOf(error) }];
+    return { objections, isKnown: false };
   }
 }
 

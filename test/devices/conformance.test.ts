@@ -17,7 +17,7 @@ const SUBJECTS: readonly [fields: string, start?: (front: Front) => Promise<Chil
   ["type: lab"],
   ["type: wti", wti],
   ["type: agent, agent: fence_wti", wti],
-  [`type: ipmi, user: ${BMC_USER}, options: {cipher: 3}`, (front) => startBmc(front, 1)],
+  [`type: ipmi, user: ${BMC_USER}`, (front) => startBmc(front, 1)],
 ];
 
 for (const [i, [fields, start]] of SUBJECTS.entries()) {
@@ -86,7 +86,7 @@ for (const [i, [fields, start]] of SUBJECTS.entries()) {
       test("R8: a wrong password reads nothing, and the message does not repeat it", async () => {
         off.add("alpha");
         const answer = await answerOf(deviceFor(fileWith("guessed")));
-        assert.match(answer, /refuses the password|exited with 1/);
+        assert.match(answer, fields.includes("fence_wti") ? /exited with 1/ : /refuses the (password|login)/);
         assert.doesNotMatch(answer, /guessed/);
       });
 

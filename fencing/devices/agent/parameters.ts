@@ -1,16 +1,19 @@
 /** Turns the fields of a device into its agent's parameters, and checks them against the metadata. Pure. */
 import { ONLY_OUTLET, type RemoteDeviceSpec, type ShortForm } from "../../../consensus/ledger/devices.ts";
+import { KNOWN_AGENTS } from "./known.ts";
 import type { Metadata, Parameter } from "./metadata.ts";
 
 interface Preset {
   readonly agent: string;
+  /** A version of the agent that lacks one of these does not need it. */
   readonly options?: Readonly<Record<string, string>>;
 }
 const PRESETS: Readonly<Record<ShortForm, Preset>> = {
   // The status is read back anyway, so the agent need not sleep for two seconds after a command.
   ipmi: { agent: "fence_ipmilan", options: { lanplus: "1", power_wait: "0" } },
   redfish: { agent: "fence_redfish" },
-  apc: { agent: "fence_apc" },
+  // The agent's own ssh_options ask for SSH 1, which no ssh speaks any more.
+  apc: { agent: "fence_apc", options: { ssh_options: "-e none" } },
   virsh: { agent: "fence_virsh" },
   // The agent needs this or pve_node, though its metadata does not say so. It also follows a migration.
   proxmox: { agent: "fence_pve", options: { pve_node_auto: "1" } },
@@ -26,6 +29,9 @@ const FIELDS = {
   user: ["username", "login"],
   "password-file": ["password", "passwd"],
 } as const;
+
+/** These paste the address into a URL, where one of IPv6 needs brackets. */
+const BUILD_URLS = ["fence_redfish", "fence_pve", "fence_vmware_rest", "fence_vmware_vcloud"];
 
 const SET_BY_OUTLET = "is set from the outlet in a node's power";
 const RESERVED = new Map([
@@ -55,7 +61,9 @@ export interface Objection {
   readonly text: string;
 }
 
-export function settingsOf(spec: RemoteDeviceSpec, { parameters }: Metadata): Setting[] {
+export function settingsOf(spec: RemoteDeviceSpec, { name: agent, parameters }: Metadata): Setting[] {
+  const preset = Object.entries(presetOf(spec).options ?? {}).filter(([name]) => parameters.has(name));
+  const isInUrl = BUILD_URLS.includes(agent) && spec.address?.includes(":") === true;
   const short = (field: keyof typeof FIELDS, value: string | number | undefined): Setting[] => {
     const name = FIELDS[field].find((each) => parameters.has(each)) ?? FIELDS[field][0];
     return value === undefined
@@ -70,11 +78,11 @@ export function settingsOf(spec: RemoteDeviceSpec, { parameters }: Metadata): Se
       secret: field === "secret-files",
     }));
   return [
-    ...short("address", spec.address),
+    ...short("address", isInUrl ? `[${spec.address}]` : spec.address),
     ...short("port", spec.port),
     ...short("user", spec.user),
     ...short("password-file", spec.passwordFile),
-    ...listed("options", { ...presetOf(spec).options, ...spec.options }),
+    ...listed("options", { ...Object.fromEntries(preset), ...spec.options }),
     ...listed("secret-files", spec.secretFiles),
   ];
 }
@@ -124,14 +132,15 @@ export function objectionsTo(
 }
 
 function whyNoProof({ settle }: RemoteDeviceSpec, { name, actions, isolates }: Metadata): string | null {
+  const finding = KNOWN_AGENTS.get(name);
+  if (finding?.type === "false")
+    return `${finding.why}, which proves no stop (R8); use ${finding.instead ?? "a watchdog or another agent"}`;
   const lacking = ["off", "status"].find((action) => !actions.includes(action));
   if (lacking !== undefined)
     return `has no action "${lacking}", so it proves no stop (R8); use another agent`;
   if (isolates)
     return "cuts a machine off and leaves it running, which proves no stop (R8); use a power agent";
-  if (name === "fence_lpar")
-    return 'reads states such as "Error" as off, which proves no stop (R8); use a watchdog or another agent';
-  if (name === "fence_sbd" && settle === undefined)
+  if (finding?.type === "conditional" && finding.settles && settle === undefined)
     return "reads as off before the machine has stopped (R8); set settle to the msgwait of `sbd dump`";
   return null;
 }
@@ -140,6 +149,9 @@ function whyWrong({ name, value, secret }: Setting, metadata: Metadata): string 
   const parameter = metadata.parameters.get(name);
   const reserved = RESERVED.get(parameter?.current ?? name);
   if (reserved !== undefined) return `${reserved}; leave it out`;
+  const finding = KNOWN_AGENTS.get(metadata.name);
+  if (finding?.type === "conditional" && finding.without?.option === name)
+    return `${finding.without.why} (R8); leave it out`;
   if (parameter?.current === "use_sudo" && isYes(value) && metadata.parameters.has("ipmitool_path"))
     return "would keep the password from ipmitool, and the daemon is root anyway; leave it out";
   if (parameter === undefined) {

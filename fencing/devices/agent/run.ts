@@ -18,6 +18,11 @@ export interface ToThread {
   readonly id: number;
   readonly job: Job | null;
 }
+/** Another program to run in the agent's place, and its standard input, given the agent's. */
+export interface Launch {
+  readonly program: string;
+  input(options: string): string;
+}
 export interface Ran {
   /** Null: it was killed, or did not start. */
   readonly code: number | null;
@@ -55,12 +60,14 @@ export function runAgent(
   options: Readonly<Record<string, string>>,
   deadline: Deadline,
   variables: Job["environment"] = {},
+  launch: Launch | null = null,
 ): Promise<Ran> {
+  const lines = Object.entries(options)
+    .map(([name, value]) => `${name}=${value}\n`)
+    .join("");
   const job: Job = {
-    program,
-    input: Object.entries(options)
-      .map(([name, value]) => `${name}=${value}\n`)
-      .join(""),
+    program: launch?.program ?? program,
+    input: launch?.input(lines) ?? lines,
     environment: { PATH: FOLDERS.join(":"), LC_ALL: "C.UTF-8", PYTHONWARNINGS: "ignore", ...variables },
     until: process.hrtime.bigint() + BigInt(Math.ceil(deadline.left() * 1e6)),
   };

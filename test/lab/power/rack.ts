@@ -58,7 +58,7 @@ export async function raiseRack(kind: DeviceKind, lab: Lab, mains: Mains): Promi
     ipmi: names.map(
       (node, i) =>
         `name: bmc-${node}, type: ipmi, ${login}, port: ${FIRST_BMC_PORT + i}, user: ${BMC_USER}, ` +
-        "options: {cipher: 3}, timeout: 6s",
+        "timeout: 6s",
     ),
   }[kind];
   return {

@@ -1,0 +1,82 @@
+/** What the source of each fence agent shows about its "off" (R8). docs/fence-agents.md has the same table. Pure. */
+
+/** The functions of `strict.py`. */
+export type Amendment = "apc" | "ipmi" | "pve" | "redfish" | "snmp" | "virsh" | "vmware" | "wti";
+
+export type Finding =
+  /** It cuts the power, and reads only that as off. An amendment makes it work with more devices. */
+  | { readonly type: "true"; readonly amendment?: Amendment }
+  /** It does so with the amendment, with `settle`, or without that option. */
+  | {
+      readonly type: "conditional";
+      readonly amendment?: Amendment;
+      readonly settles?: true;
+      readonly without?: { readonly option: string; readonly why: string };
+    }
+  | { readonly type: "false"; readonly why: string; readonly instead?: string };
+
+const ISOLATES = "cuts a machine off and leaves it running";
+const NO_STATUS = "cannot read whether a machine is off";
+const SUSPENDED = "reads a suspended machine as off";
+const BMC = "type: redfish or ipmi";
+
+const refused = (why: string, instead?: string): Finding => ({
+  type: "false",
+  why,
+  ...(instead && { instead }),
+});
+const amended = (amendment: Amendment): Finding => ({ type: "conditional", amendment });
+
+const ROWS: readonly (readonly [agents: string, finding: Finding])[] = [
+  [
+    "aliyun alom aws azure_arm bladecenter cdu docker drac drac5 eaton_snmp eps hds_cb hpblade",
+    { type: "true" },
+  ],
+  [
+    "ibm_powervs ibm_vpc ilo ilo2 ilo_moonshot ironic ldom lindypdu netio openstack powerman",
+    { type: "true" },
+  ],
+  ["raritan raritan_px3 rsa rsb xenapi zvmip", { type: "true" }],
+  ["apc", { type: "true", amendment: "apc" }],
+  ["idrac ilo3 ilo4 ilo5 imm ipmilan ipmilanplus", { type: "true", amendment: "ipmi" }],
+
+  ["apc_snmp emerson ibmblade intelmodular ipdu tripplite_snmp", amended("snmp")],
+  ["pve", amended("pve")],
+  ["redfish", amended("redfish")],
+  ["virsh", amended("virsh")],
+  ["vmware_rest vmware_vcloud", amended("vmware")],
+  ["wti", amended("wti")],
+  ["sbd", { type: "conditional", settles: true }],
+  [
+    "gce",
+    {
+      type: "conditional",
+      without: { option: "baremetalsolution", why: "makes the agent invent the status" },
+    },
+  ],
+
+  [
+    "aws_vpc_net brocade cisco_mds compute evacuate ifmib mpath sanbox2 scsi",
+    refused(ISOLATES, "a power agent"),
+  ],
+  ["ack_manual heuristics_ping kdump ovh rcd_serial", refused(NO_STATUS)],
+  ["amt", refused("reads a sleeping machine as off")],
+  ["cisco_ucs", refused("reads a mismatched blade, and every state but on, as off", BMC)],
+  ["crosslink", refused("reads a machine that answers no ping as off")],
+  ["cyberpower_ssh", refused("reads outlet 10 and the later ones as outlet 1 or 2")],
+  ["dummy", refused("switches nothing")],
+  ["ecloud", refused("exits with the code for on, whatever it has read")],
+  ["ibmz", refused("reads every state but the active one as off, also a degraded partition")],
+  ["ilo3_ssh ilo4_ssh ilo5_ssh ilo_mp ilo_ssh", refused("reads an unknown or incomplete answer as off", BMC)],
+  ["kubevirt", refused("reads a machine as off once its record is deleted, also while it runs")],
+  ["lpar", refused('reads states such as "Error" as off')],
+  ["rhevm", refused("reads an answer without a state as off")],
+  ["skalar", refused("reads a suspended machine, and one on an unreachable host, as off")],
+  ["vbox", refused("reads a saved machine as off")],
+  ["virt xvm", refused("reads a domain that its host does not know as off", "type: virsh")],
+  ["vmware vmware_soap", refused(SUSPENDED, "fence_vmware_rest")],
+];
+
+export const KNOWN_AGENTS: ReadonlyMap<string, Finding> = new Map(
+  ROWS.flatMap(([agents, finding]) => agents.split(" ").map((agent) => [`fence_${agent}`, finding] as const)),
+);

@@ -1,0 +1,38 @@
+/** Runs an agent with the amendment that its row in `known.ts` names. `strict.py` has the amendments. */
+import { readFileSync } from "node:fs";
+import { open } from "node:fs/promises";
+import { KNOWN_AGENTS } from "./known.ts";
+import type { Launch } from "./run.ts";
+
+/** Read at once: a downgrade removes the file while this daemon may still have to fire. */
+const SCRIPT = readFileSync(new URL("./strict.py", import.meta.url), "utf8");
+
+/**
+ * How to start the agent at `path`, whose metadata has this name. Null if it runs as it is. Throws if its proof
+ * needs an amendment that cannot be made.
+ */
+export async function launchOf(path: string, name: string): Promise<Launch | null> {
+  const finding = KNOWN_AGENTS.get(name);
+  if (finding === undefined || finding.type === "false" || finding.amendment === undefined) return null;
+  const program = await pythonOf(path);
+  if (program === null && finding.type === "true") return null;
+  if (program === null)
+    throw new Error(
+      `${path} calls itself ${name} and is not that Python program, so its status cannot be checked (R8); ` +
+        `name ${name} itself`,
+    );
+  const order = (options: string): string =>
+    Buffer.from(JSON.stringify([path, finding.amendment, options])).toString("hex");
+  return { program, input: (options) => `${SCRIPT}\nrun("${order(options)}")\n` };
+}
+
+/** The interpreter that the first line names, because that one has the agent's libraries. */
+async function pythonOf(path: string): Promise<string | null> {
+  const file = await open(path);
+  try {
+    const { buffer } = await file.read(Buffer.alloc(256));
+    return /^#! *(?:\S+\/env +)?(\S*python[\d.]*)\s/.exec(buffer.toString("latin1"))?.[1] ?? null;
+  } finally {
+    await file.close();
+  }
+}

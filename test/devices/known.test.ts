@@ -1,0 +1,72 @@
+/** The table of fence agents, against the installed agents and the manual. */
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { checkApply } from "../../configuration/apply.ts";
+import { parseYaml } from "../../configuration/yaml.ts";
+import { KNOWN_AGENTS } from "../../fencing/devices/agent/known.ts";
+import { withDeviceChecks } from "../../fencing/devices/check.ts";
+import { ROOT } from "../suite/files.ts";
+import { answerOf, deviceWith, documentWith, fileWith } from "./fixture.ts";
+
+/** A shell script that always reads as off. */
+function agentNamed(name: string): string {
+  const metadata = `<resource-agent name="${name}"><parameters><parameter name="plug"/></parameters>
+    <actions><action name="off"/><action name="status"/></actions></resource-agent>`;
+  return fileWith(`#!/bin/sh\n[ "$(cat)" = action=metadata ] && exec echo '${metadata}'\nexit 2\n`);
+}
+
+async function applied(agent: string): Promise<string> {
+  const source = parseYaml("c.yaml", documentWith(`type: agent, agent: ${agent}`));
+  const verdict = await withDeviceChecks(
+    checkApply(source, { current: null, cards: new Map() }),
+    source,
+    null,
+  );
+  return verdict.ok
+    ? `accepted: ${verdict.warnings}`
+    : `refused: ${verdict.problems.map(({ text }) => text)}`;
+}
+
+test("the table has every agent of Debian 12", () => {
+  const installed = readdirSync("/usr/sbin").filter((name) => name.startsWith("fence_"));
+  assert.ok(installed.includes("fence_ipmilan"));
+  // A later release has more agents, and the manual says which one was read.
+  const isThatRelease = readFileSync("/usr/share/fence/fencing.py", "utf8").includes('"4.12.1"');
+  assert.deepEqual(isThatRelease ? installed.filter((name) => !KNOWN_AGENTS.has(name)) : [], []);
+});
+
+test("the manual puts each agent where the table does", () => {
+  const [, ...sections] = readFileSync(join(ROOT, "docs/fence-agents.md"), "utf8").split(/^## /m);
+  const listed = sections.map((section, i) => {
+    const cells = section
+      .split("\n")
+      .flatMap((line) => (line.startsWith("|") ? line.split("|")[i === 0 ? 2 : 1]! : []));
+    return [...cells.join().matchAll(/`(\w+)`/g)].map(([, name]) => `fence_${name}`).sort();
+  });
+  const known = ["true", "conditional", "false"].map((type) =>
+    [...KNOWN_AGENTS].flatMap(([name, finding]) => (finding.type === type ? name : [])).sort(),
+  );
+  assert.deepEqual(listed, known);
+});
+
+test("R8: an agent whose off can be false is refused, and gives no proof where it is in force", async () => {
+  for (const name of ["fence_vmware_soap", "fence_xvm", "fence_aws_vpc_net", "fence_lpar"]) {
+    const agent = agentNamed(name);
+    assert.match(await applied(agent), /^refused: .*proves no stop/);
+    assert.match(await answerOf(deviceWith(`type: agent, agent: ${agent}`)), /proves no stop/);
+  }
+});
+
+test("R8: a script around an agent that needs a stricter reading is refused", async () => {
+  const agent = agentNamed("fence_virsh");
+  assert.match(await applied(agent), /^refused: .*name fence_virsh itself/);
+  assert.match(await answerOf(deviceWith(`type: agent, agent: ${agent}`)), /name fence_virsh itself/);
+  assert.equal(await answerOf(deviceWith(`type: agent, agent: ${agentNamed("fence_ipmilan")}`)), "off");
+});
+
+test("apply warns of an agent that is not in the table", async () => {
+  assert.match(await applied(agentNamed("fence_homemade")), /^accepted: .*does not know when .* --really/);
+  assert.doesNotMatch(await applied(agentNamed("fence_netio")), /does not know when/);
+});

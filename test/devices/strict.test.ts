@@ -1,0 +1,177 @@
+/** Debian's agents with their amendments, against stand-ins on the loopback network. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { createServer as createHttps } from "node:https";
+import { type AddressInfo, createServer, type Server } from "node:net";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { makeInviterCertificate, newAuthority } from "../../identity/authority.ts";
+import { answerOf, deviceWith, fileWith, folder, LONG_MS, passwordFile } from "./fixture.ts";
+
+const LOGIN = `user: admin, password-file: ${passwordFile}`;
+
+async function portOf(t: TestContext, server: Server, host = "127.0.0.1"): Promise<number> {
+  t.after(() => server.close());
+  await once(server.listen(0, host), "listening");
+  return (server.address() as AddressInfo).port;
+}
+
+/** A device whose API answers with JSON. */
+async function served(
+  t: TestContext,
+  type: string,
+  answer: (path: string) => object,
+  options = "",
+  host = "127.0.0.1",
+) {
+  const { certificate: cert, key } = await makeInviterCertificate(await newAuthority());
+  const server = createHttps({ cert, key }, ({ url = "" }, response) =>
+    response.end(JSON.stringify(answer(url))),
+  );
+  const port = await portOf(t, server, host);
+  return deviceWith(
+    `type: ${type}, address: "${host}", port: ${port}, ${LOGIN}, options: {ssl_insecure: true${options}}`,
+  );
+}
+
+/** `ssh` is a shell on this machine, with these variables. */
+function libvirtHost(variables: string) {
+  const ssh = fileWith(`#!/bin/sh\nexec env ${variables} 'PS1=[EXPECT]# ' /bin/bash --noprofile --norc -i\n`);
+  return deviceWith(
+    `type: virsh, address: 127.0.0.1, user: root, options: {identity_file: ${ssh}, ssh_path: ${ssh}}`,
+  );
+}
+
+test("R8: virsh: only a domain that is shut off and not saved reads as off", async () => {
+  const states = { running: 1, paused: 3, ending: 4, off: 5, saved: 5, crashed: 6, asleep: 7 };
+  const domains = Object.entries(states).map(
+    ([name, state]) =>
+      `<domain type="test" xmlns:test="http://libvirt.org/schemas/domain/test/1.0"><name>${name}</name>
+      <memory>8192</memory><os><type>hvm</type></os><test:runstate>${state}</test:runstate>
+      ${name === "saved" ? "<test:hasmanagedsave>yes</test:hasmanagedsave>" : ""}</domain>`,
+  );
+  const device = libvirtHost(`LIBVIRT_DEFAULT_URI=test://${fileWith(`<node>${domains.join("")}</node>`)}`);
+  for (const name of ["running", "paused", "ending", "crashed", "asleep"])
+    assert.equal(await answerOf(device, name), "on", name);
+  assert.equal(await answerOf(device, "off"), "off");
+  assert.match(await answerOf(device, "saved"), /virsh managedsave-remove/);
+  assert.match(await answerOf(device, "misspelt"), /failed to get domain/);
+  assert.match(await answerOf(libvirtHost("PATH=/nonexistent"), "running"), /virsh: command not found/);
+});
+
+test("R8: virsh: a sleeping domain is destroyed, and a migrated one gives no proof", async () => {
+  const bin = mkdtempSync(join(folder, "bin-"));
+  const state = fileWith("pmsuspended (unknown)\n");
+  const virsh = `#!/bin/sh\ncase $1 in domstate) cat ${state};; dominfo) echo 'Managed save: no';;
+    destroy) echo 'shut off (destroyed)' >${state};; esac\n`;
+  writeFileSync(join(bin, "virsh"), virsh, { mode: 0o700 });
+  const device = libvirtHost(`PATH=${bin}:/bin`);
+  assert.ok(await device.command("vm", "off", LONG_MS), device.trouble() ?? "");
+  assert.equal(await answerOf(device, "vm"), "off");
+  writeFileSync(state, "shut off (migrated)\n");
+  assert.match(await answerOf(device, "vm"), /runs on another host/);
+});
+
+const systems = (names: readonly string[]) => (path: string) =>
+  /Systems\/./.test(path)
+    ? { PowerState: path.endsWith("Host") ? "On" : "Off" }
+    : path.endsWith("Systems")
+      ? { Members: names.map((name) => ({ "@odata.id": `/Systems/${name}` })) }
+      : { Systems: { "@odata.id": "/Systems" } };
+
+test("R8: redfish: of several systems, the document must name one", async (t) => {
+  const two = systems(["Host", "Accelerators"]);
+  assert.match(await answerOf(await served(t, "redfish", two)), /2 systems \(\/Systems\/Host, .*systems_uri/);
+  assert.equal(await answerOf(await served(t, "redfish", two, ", systems_uri: /Systems/Host")), "on");
+});
+
+test("redfish: a refused login is named", async (t) => {
+  const refusal = () => ({ error: { code: "Base.1.0.NoValidSession" } });
+  assert.match(await answerOf(await served(t, "redfish", refusal)), /check the user and the password/);
+});
+
+const proxmox = (more: object) => (path: string) => ({
+  data: path.endsWith("/nodes")
+    ? [{ node: "host" }]
+    : { ticket: "t", CSRFPreventionToken: "c", status: "stopped", ...more },
+});
+
+test("R8: proxmox: a hibernated machine does not read as off", async (t) => {
+  assert.match(
+    await answerOf(await served(t, "proxmox", proxmox({ lock: "suspended" }))),
+    /locked as suspended/,
+  );
+  assert.equal(await answerOf(await served(t, "proxmox", proxmox({ lock: "backup" }))), "off");
+});
+
+test("redfish and proxmox take an IPv6 address", async (t) => {
+  assert.equal(await answerOf(await served(t, "redfish", systems(["Host"]), "", "::1")), "on");
+  assert.equal(await answerOf(await served(t, "proxmox", proxmox({}), "", "::1")), "off");
+});
+
+test("R8: fence_vmware_rest: a suspended machine is on until it has been switched off", async (t) => {
+  let state = "SUSPENDED";
+  const device = await served(t, "agent, agent: fence_vmware_rest", (path) => {
+    if (path.endsWith("/vm-1/power/stop")) state = "POWERED_OFF";
+    return { value: path.includes("filter.names") ? [{ vm: "vm-1", power_state: state }] : "session" };
+  });
+  assert.equal(await answerOf(device), "on");
+  assert.ok(await device.command("1", "off", LONG_MS), device.trouble() ?? "");
+  assert.equal(await answerOf(device), "off");
+});
+
+test("R8: an SNMP agent reads only the value for off as off", async () => {
+  for (const [agent, on, off] of [
+    ["apc_snmp", 1, 2],
+    ["ipdu", 1, 0],
+    ["emerson", 2, 1],
+    ["ibmblade", 1, 0],
+    ["intelmodular", 2, 0],
+  ] as const) {
+    const value = fileWith("");
+    const snmp = fileWith(`#!/bin/sh\necho ".1.3 $(cat ${value})"\n`);
+    const paths = `snmpget_path: ${snmp}, snmpwalk_path: ${snmp}, snmpset_path: ${snmp}`;
+    const device = deviceWith(`type: agent, agent: fence_${agent}, address: 127.0.0.1, options: {${paths}}`);
+    const read = (text: number | string) => {
+      writeFileSync(value, `${text}`);
+      return answerOf(device);
+    };
+    assert.deepEqual([agent, await read(on), await read(off)], [agent, "on", "off"]);
+    assert.match(await read("No Such Instance currently exists at this OID"), /neither on nor off/);
+  }
+});
+
+for (const firmware of ["v6.9.6", "v2.5.0.8"])
+  test(`apc: the command line of firmware ${firmware} switches an outlet off`, async (t) => {
+    let state = "On";
+    const server = createServer((socket) => {
+      let [step, text] = [0, ""];
+      const answerTo = (line: string): string => {
+        if (++step === 1) return "Password  : ";
+        if (step === 2) return `Network Management Card AOS      ${firmware}\r\n\r\napc>`;
+        if (line === "olOff 1") state = "Off";
+        return `E000: Success\r\n${line === "olStatus all" ? ` 1: left: ${state} \r\n` : ""}\r\napc>`;
+      };
+      socket.on("error", () => {}).write("\r\nUser Name : ");
+      socket.on("data", (bytes) => {
+        const lines = (text + bytes.toString("latin1").replace(/\xff[\s\S]{2}|\0/g, "")).split(/[\r\n]/);
+        text = lines.pop()!;
+        for (const line of lines.filter(Boolean)) socket.write(`\r\n${answerTo(line)}`);
+      });
+    });
+    const device = deviceWith(`type: apc, address: 127.0.0.1, port: ${await portOf(t, server)}, ${LOGIN}`);
+    assert.ok(await device.command("1", "off", LONG_MS), device.trouble() ?? "");
+    assert.deepEqual([state, await answerOf(device)], ["Off", "off"]);
+  });
+
+test("apc: over SSH, the request reaches the switch", async (t) => {
+  let reached = false;
+  const server = createServer((socket) => {
+    reached = true;
+    socket.destroy();
+  });
+  const port = await portOf(t, server);
+  await answerOf(deviceWith(`type: apc, address: 127.0.0.1, port: ${port}, ${LOGIN}, options: {ssh: true}`));
+  assert.ok(reached);
+});
