@@ -13,11 +13,12 @@ export function addInit(program: Command): void {
     .requiredOption("--out <dir>", "where to write: authority/, and one directory for each node")
     .option("--client <name>", "also a certificate for a tool or application", "admin")
     .action(async (options: { cluster: string; out: string; client: string }) => {
-      const { readCluster } = await import("../configuration/cluster.ts");
+      const { readFirstDocument } = await import("../configuration/apply.ts");
       const { authorityIn, issueClient, issueNode, makeIssuer } = await import("../identity/issuing.ts");
       const { clientLine } = await import("./keys/issue.ts");
       const { writePermit } = await import("../identity/permit.ts");
-      const { document } = readCluster(options.cluster);
+      const { document, warnings } = readFirstDocument(options.cluster);
+      for (const warning of warnings) process.stderr.write(`leasehold: warning: ${warning}\n`);
       const out = resolve(options.out);
       if (existsSync(authorityIn(out))) {
         throw new LeaseholdError(

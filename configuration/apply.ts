@@ -17,10 +17,11 @@ import { fencingWarnings } from "./arbitration.ts";
 import { DEFAULT_PORTS, type Ports, readDocument, type Written } from "./cluster.ts";
 import { diff } from "./diff.ts";
 import { fencePolicyWarnings } from "./fencepolicy.ts";
+import { checkFenceValues } from "./fencevalues.ts";
 import { isGiven } from "./fieldreader.ts";
 import { slipIn } from "./lookalikes.ts";
 import type { Reach } from "./reach.ts";
-import { type Problem, quoted, type Source } from "./yaml.ts";
+import { describeProblem, invalid, type Problem, quoted, readYaml, type Source } from "./yaml.ts";
 
 export interface ApplyContext {
   /** The document in force; null: none yet. */
@@ -48,14 +49,24 @@ export function checkApply(source: Source, context: ApplyContext): ApplyVerdict 
   const { reading, file, reach } = written;
   checkPorts(written, context.ports ?? DEFAULT_PORTS);
   if (context.current !== null) checkIdentity(written, context.current);
-  if (file === null || !reading.ok) return { ok: false, problems: reading.problems };
-  const { document } = file;
+  const document = file && checkFenceValues(written, file.document, context.current);
+  if (document === null || !reading.ok) return { ok: false, problems: reading.problems };
+  const doubts = reading.doubts.map((doubt) => describeProblem(source.file, doubt));
   return {
     ok: true,
     document,
     changes: diff(context.current, document),
-    warnings: warningsOf(document, context, reach),
+    warnings: [...doubts, ...warningsOf(document, context, reach)],
   };
+}
+
+/** Reads the document of a new cluster, which passes no `apply`. Throws `config-invalid`. */
+export function readFirstDocument(path: string): { document: ClusterDocument; warnings: string[] } {
+  const written = readDocument(readYaml(path), null);
+  const { reading, file } = written;
+  const document = file && checkFenceValues(written, file.document, null);
+  if (document === null || !reading.ok) throw invalid(path, reading.problems);
+  return { document, warnings: reading.doubts.map((doubt) => describeProblem(path, doubt)) };
 }
 
 /** Ports come from each node's bootstrap document. Nodes would lose each other during a live change. */

@@ -87,6 +87,8 @@ const AN_OUTLET_NAME =
   "an outlet as the device names it: 1 to 64 letters, digits and . _ : / - without spaces";
 const AN_OUTLET = "an outlet such as {device: pdu, outlet: 1}, or a list of those that must all be off";
 
+const isOutlet = (text: string): boolean => /^[A-Za-z0-9][\w.:/-]{0,63}$/.test(text);
+
 /** The valid outlets of a node's `power`, with their locations. */
 export interface WrittenPower {
   readonly levels: readonly (readonly { readonly outlet: Outlet; readonly at: FieldLocation }[])[];
@@ -124,13 +126,15 @@ function readOutlet(
   const device = readName(reading, fields("device"));
   // `checkFencing` knows whether the device needs an outlet.
   const named = { ...fields("outlet"), value: fields("outlet").value ?? ONLY_OUTLET };
-  const number = typeof named.value === "number" && Number.isSafeInteger(named.value) && named.value >= 0;
-  const outlet = number
-    ? String(named.value)
-    : reading.text(named, AN_OUTLET_NAME, (text) => /^[A-Za-z0-9][\w.:/-]{0,63}$/.test(text));
+  const number = Number.isSafeInteger(named.value) ? String(named.value) : null;
+  const typed = reading.asText(named);
+  // Released versions accept +1, so a bootstrap document may have it.
+  const text = number !== null && !isOutlet(String(typed.value)) ? { ...named, value: number } : typed;
+  const outlet = reading.text(text, AN_OUTLET_NAME, isOutlet);
   if (device === null || outlet === null) return null;
   // If two nodes shared an outlet, one would switch itself off by fencing the other.
-  claims.take("outlet", `${device} ${outlet}`, owner, named, `outlet ${outlet} of ${device}`);
+  for (const name of new Set([outlet, number ?? outlet]))
+    if (!claims.take("outlet", `${device} ${name}`, owner, named, `outlet ${outlet} of ${device}`)) break;
   return { device, outlet };
 }
 

@@ -2,7 +2,7 @@
 import type { Check, CheckMethod, CodeRange, Expected } from "../consensus/ledger/types.ts";
 import { parseAddress } from "./addresses.ts";
 import { readCommandLine } from "./commandline.ts";
-import { formatDuration } from "./duration.ts";
+import { formatDuration, withoutUnit } from "./duration.ts";
 import { type FieldLocation, type FieldReader, type Fields, isGiven } from "./fieldreader.ts";
 
 const CHECK_DEFAULTS = { every: 5_000, timeout: 5_000, failures: 3 } as const;
@@ -52,10 +52,7 @@ export function readCheck(reading: FieldReader, at: FieldLocation): Check | null
 function readTimeout(reading: FieldReader, at: FieldLocation): number | null {
   const ms = reading.duration(at, 1, CHECK_DEFAULTS.timeout);
   if (ms === null || ms >= INTERVAL_MIN_MS || Number(at.value) !== ms) return ms;
-  reading.complain(
-    at,
-    `${ms} without a unit is ${ms} milliseconds; write ${ms}s, or ${ms}ms if you mean that`,
-  );
+  reading.complain(at, withoutUnit(ms));
   return null;
 }
 
@@ -214,7 +211,7 @@ const isPlain = (text: string): boolean => text !== "" && text.length <= 1000 &&
 /** Reads the expected banner, such as SSH-2.0 or 220. */
 function readGreeting(reading: FieldReader, at: FieldLocation): string | null {
   if (!isGiven(at)) return "";
-  if (typeof at.value === "number") return String(at.value);
+  if (typeof at.value === "number") return reading.typed(at);
   return reading.text(at, "a text that the server sends first, such as SSH-2.0", isPlain);
 }
 

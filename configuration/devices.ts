@@ -102,7 +102,9 @@ function readRemote(
   const agent = text("agent", type === "agent", "a fence agent such as fence_ilo5, or its path", isAgent);
   const address = text("address", type !== "agent", "an IP address or host name, without a port", isHost);
   const port = reading.whole(fields("port"), 1, 65_535, 0);
-  const user = text("user", false, "a user name", isLine);
+  const user = isGiven(fields("user"))
+    ? reading.text(reading.asText(fields("user")), "a user name", isLine)
+    : null;
   const passwordFile = isGiven(fields("password-file"))
     ? readSecretFile(reading, fields("password-file"))
     : null;
@@ -135,8 +137,7 @@ function readOption(reading: FieldReader, at: FieldLocation): string | null {
     );
     return null;
   }
-  if (typeof at.value === "boolean") return at.value ? "1" : "0";
-  return typeof at.value === "number" ? String(at.value) : reading.text(at, "one line of text", isLine);
+  return reading.text(reading.asText(at), "one line of text", isLine);
 }
 
 /** Sorted by name, so that equal documents have equal bytes. Null if there are none. */

@@ -23,3 +23,12 @@ export function formatDuration(ms: Millis): string {
   const unit = (["h", "m", "s"] as const).find((u) => ms > 0 && ms % UNITS[u] === 0) ?? "ms";
   return `${ms / UNITS[unit]}${unit}`;
 }
+
+/**
+ * Whether a number is likely to be meant as seconds, as systemd, Pacemaker and heartbeat read it. A writer who
+ * means milliseconds writes 30000, and one who means seconds writes 30 or 3600.
+ */
+export const lacksUnit = (value: unknown): value is number => typeof value === "number" && value % 1000 > 0;
+
+export const withoutUnit = (ms: Millis): string =>
+  `${ms} without a unit is ${ms} milliseconds; write ${ms}s, or ${ms}ms if you mean that`;

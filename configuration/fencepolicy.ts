@@ -7,7 +7,7 @@ import type {
   Timing,
   WatchdogSpec,
 } from "../consensus/ledger/types.ts";
-import { formatDuration } from "./duration.ts";
+import { formatDuration, lacksUnit } from "./duration.ts";
 import { type FieldLocation, type FieldReader, isGiven } from "./fieldreader.ts";
 
 /** The fields of `fencing` beside its devices. */
@@ -60,7 +60,12 @@ export function readWatchdog(
       )
     : DEFAULT_WATCHDOG.device;
   const timeout = reading.duration(fields("timeout"), 1, usual);
-  if (timeout !== null && (timeout < least || timeout % 1000 !== 0))
+  if (timeout !== null && lacksUnit(fields("timeout").value))
+    reading.complain(
+      fields("timeout"),
+      `${timeout} without a unit is ${timeout} milliseconds; write ${timeout}s`,
+    );
+  else if (timeout !== null && (timeout < least || timeout % 1000 !== 0))
     reading.wrong(
       fields("timeout"),
       `whole seconds, and at least twice the lease's TTL: ${formatDuration(least)} or more`,
@@ -83,7 +88,7 @@ export function fencePolicyLines({ fencePolicy, devices = [] }: ClusterDocument)
 }
 
 /** Warnings about valid settings that leave a failure uncovered. */
-export function fencePolicyWarnings({ nodes, groups, devices = [] }: ClusterDocument): string[] {
+export function fencePolicyWarnings({ nodes, groups }: ClusterDocument): string[] {
   const found: string[] = [];
   const voters = nodes.filter(({ voter }) => voter);
   if (voters.length === 2 && voters.every(({ watchdog }) => watchdog !== undefined))
@@ -91,12 +96,6 @@ export function fencePolicyWarnings({ nodes, groups, devices = [] }: ClusterDocu
       "both voters have a watchdog: when one is lost, the other resets too, unless a fence device " +
         "answers first; keep the watchdog of one, or add a third voter",
     );
-  for (const { name, type, bound, timeout } of voters.length === 2 ? devices : [])
-    if (type !== "lab" && bound < timeout)
-      found.push(
-        `the bound of ${name} is below its timeout of ${formatDuration(timeout)}: a slow shot can cross ` +
-          "the peer's and leave both nodes off; raise bound, or lower timeout",
-      );
   const hard = groups.find(({ proofs }) => proofs === "hard");
   const bare = nodes.filter((node) => node.role !== "witness" && !node.power && !node.watchdog);
   if (voters.length > 2 && hard !== undefined && bare.length > 0)

@@ -3,7 +3,7 @@
  * so one pass finds all problems, including conflicts between fields.
  */
 import type { Millis } from "../consensus/core/types.ts";
-import { DURATION_MAX_MS, parseDuration } from "./duration.ts";
+import { DURATION_MAX_MS, lacksUnit, parseDuration, withoutUnit } from "./duration.ts";
 import { oddityOf } from "./lookalikes.ts";
 import { fieldName, inOrder, type PathSegment, type Problem, quoted, type Source } from "./yaml.ts";
 
@@ -37,6 +37,7 @@ function pathOf(at: FieldLocation): PathSegment[] {
 export class FieldReader {
   readonly #source: Source;
   readonly #problems: Problem[] = [];
+  readonly #doubts: Problem[] = [];
 
   constructor(source: Source) {
     this.#source = source;
@@ -53,6 +54,11 @@ export class FieldReader {
     return inOrder([...causes, ...this.#problems]);
   }
 
+  /** Valid fields that are unlikely to mean what their writer meant, sorted by line. */
+  get doubts(): Problem[] {
+    return inOrder(this.#doubts);
+  }
+
   get ok(): boolean {
     return this.#problems.length === 0;
   }
@@ -66,14 +72,30 @@ export class FieldReader {
     return this.#source.typed(pathOf(at)) ?? String(at.value);
   }
 
+  /** For a field that is text whatever it looks like: 010, 1.10 and true stay as they were typed. */
+  asText(at: FieldLocation): FieldLocation {
+    return typeof at.value === "number" || typeof at.value === "boolean"
+      ? { ...at, value: this.typed(at) }
+      : at;
+  }
+
   complain(at: FieldLocation, text: string): void {
+    this.#problems.push(this.#problemAt(at, text));
+  }
+
+  doubt(at: FieldLocation, text: string): void {
+    this.#doubts.push(this.#problemAt(at, text));
+  }
+
+  #problemAt(at: FieldLocation, text: string): Problem {
     const path = pathOf(at);
-    this.#problems.push({ line: this.#source.lineOf(path), field: fieldName(path), text });
+    return { line: this.#source.lineOf(path), field: fieldName(path), text };
   }
 
   /** Complains that `at` is not what was `expected`. */
   wrong(at: FieldLocation, expected: string): null {
-    if (isGiven(at)) this.complain(at, `expected ${expected}, not ${shown(at.value)}`);
+    const given = typeof at.value === "number" ? quoted(this.typed(at)).slice(1, -1) : shown(at.value);
+    if (isGiven(at)) this.complain(at, `expected ${expected}, not ${given}`);
     else this.complain(at, `is ${at.key === null ? "empty" : "missing"}; expected ${expected}`);
     return null;
   }
@@ -133,6 +155,9 @@ export class FieldReader {
   duration(at: FieldLocation, min: Millis, otherwise: Millis): Millis | null {
     if (!isGiven(at)) return otherwise;
     const ms = parseDuration(at.value);
+    // `config` prints `timing` in milliseconds, and no profile has a time below 10.
+    if (lacksUnit(at.value) && (at.up?.key !== "timing" || at.value < 10))
+      this.doubt(at, withoutUnit(at.value));
     if (ms !== null && ms >= min && ms <= DURATION_MAX_MS) return ms;
     return this.wrong(
       at,

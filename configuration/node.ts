@@ -7,10 +7,11 @@ import { LeaseholdError } from "../errors.ts";
 import { fixedAddresses, type MacTakeover, type NetworkInterface } from "../network/port.ts";
 import { formatCidr, isLinkLocal } from "./addresses.ts";
 import { type ClusterFile, readDocument } from "./cluster.ts";
+import { checkFenceValues } from "./fencevalues.ts";
 import { type FieldLocation, FieldReader, type Fields, isGiven, readName } from "./fieldreader.ts";
 import { interfaceFor, readInterfaces } from "./interfaces.ts";
 import { readMacTakeover } from "./macs.ts";
-import { invalid, readYaml } from "./yaml.ts";
+import { describeProblem, invalid, readYaml } from "./yaml.ts";
 
 export { interfaceFor } from "./interfaces.ts";
 
@@ -41,6 +42,8 @@ export interface NodeSettings {
 
 export interface NodeFile extends NodeSettings {
   readonly cluster: ClusterFile;
+  /** Warnings about values in both files. Absent: none. */
+  readonly doubts?: readonly string[];
 }
 
 const KNOWN = [
@@ -76,12 +79,16 @@ export function readSettings(file: string): NodeSettings {
 export function readNode(file: string): NodeFile {
   const { reading, fields, settings, bootstrap } = settingsIn(file);
   const complaints: string[] = [];
+  const doubts = reading.doubts.map((doubt) => describeProblem(file, doubt));
   let cluster: ClusterFile | null = null;
   if (bootstrap !== null && fields !== null) {
     try {
       const source = readYaml(bootstrap);
       const read = readDocument(source, new Map());
       cluster = read.file;
+      // The document may be in force already, so it is held against itself.
+      if (cluster !== null) checkFenceValues(read, cluster.document, cluster.document);
+      doubts.push(...read.reading.doubts.map((doubt) => describeProblem(bootstrap, doubt)));
       if (cluster === null) complaints.push(invalid(bootstrap, read.reading.problems).message);
       else checkPlace(reading, fields, settings, cluster.document, bootstrap);
     } catch (error) {
@@ -92,7 +99,7 @@ export function readNode(file: string): NodeFile {
   if (!reading.ok) complaints.unshift(invalid(file, reading.problems).message);
   if (complaints.length > 0 || settings === null || cluster === null)
     throw new LeaseholdError("config-invalid", complaints.join("\n"));
-  return { ...settings, cluster };
+  return { ...settings, cluster, ...(doubts.length > 0 && { doubts }) };
 }
 
 function settingsIn(file: string) {

@@ -89,7 +89,7 @@ export function parseYaml(file: string, text: string): Source {
       faults,
       lineOf: lineFinder(document, lineAt),
       typed(path) {
-        const node = document.getIn(path, true);
+        const node = path.reduce(childOf, document.contents);
         return isScalar(node) ? (node.source ?? null) : null;
       },
       causesNear: (places) => causesNear(text, places),
@@ -99,6 +99,16 @@ export function parseYaml(file: string, text: string): Source {
     const why = deep ? "is nested too deeply" : error instanceof Error ? error.message : String(error);
     return unreadable(file, [{ line: null, field: "", text: why }]);
   }
+}
+
+/** Also looks into the maps of a merge key, which `%YAML 1.1` allows. */
+function childOf(node: unknown, step: PathSegment): unknown {
+  if (isSeq(node)) return node.items[Number(step)];
+  if (!isMap(node)) return undefined;
+  const merged = node.items
+    .filter(({ key }) => isScalar(key) && key.source === "<<")
+    .flatMap(({ value }) => (isSeq(value) ? value.items : [value]));
+  return node.get(step, true) ?? merged.map((map) => childOf(map, step)).find((child) => child !== undefined);
 }
 
 const tooLarge = (bytes: number): Problem => ({
@@ -123,7 +133,10 @@ function withoutSequels<E extends { readonly message: string }>(errors: readonly
   return errors.filter(({ message }, i) => i === first || !lost.test(message));
 }
 
-/** Finds duplicate keys, lone surrogates and aliases. A few nested aliases could exhaust the memory. */
+/**
+ * Finds duplicate keys, lone surrogates and aliases. A few nested aliases could exhaust the memory. It also
+ * turns keys such as 010 and TRUE back into the text that was typed.
+ */
 function oddities(document: Document.Parsed, lineAt: (offset: number) => number): Problem[] {
   const problems: Problem[] = [];
   const report = (node: unknown, text: string): void => {
@@ -142,6 +155,7 @@ function oddities(document: Document.Parsed, lineAt: (offset: number) => number)
     } else if (isMap(node)) {
       const seen = new Set<string>();
       for (const { key, value } of node.items) {
+        if (isScalar(key) && typeof key.value !== "symbol") key.value = key.source ?? key.value;
         const name = isScalar(key) ? String(key.value) : null;
         if (name === null) report(key, "has a key that is not plain text");
         else if (seen.has(name)) report(key, `${quoted(name)} is given twice here`);

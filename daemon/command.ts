@@ -95,8 +95,9 @@ async function check(config: string): Promise<number> {
     return 1;
   }
   const fitness = await preflight(file);
-  printFindings(fitness);
-  const { problems, warnings } = fitness;
+  const { problems } = fitness;
+  const warnings = [...(file.doubts ?? []), ...fitness.warnings];
+  printFindings({ problems, warnings });
   if (problems.length > 0) return 1;
   const caveat = warnings.length === 0 ? "" : ", apart from the warnings";
   process.stdout.write(`${file.node}: the configuration and this machine are fit${caveat}\n`);
@@ -121,6 +122,7 @@ function printFindings({ problems, warnings }: Preflight): void {
 async function run(file: NodeFile): Promise<void> {
   const problem = rootProblem();
   if (problem !== null) throw new LeaseholdError("not-root", problem);
+  printFindings({ problems: [], warnings: file.doubts ?? [] });
   // A machine that was off for years needs a new certificate before any peer accepts it.
   const note = (_: string, text: string): void => void process.stderr.write(`leaseholdd: ${text}\n`);
   await renewIfDue({ secrets: file.secrets, wallClock: Date.now, note });

@@ -33,7 +33,7 @@ export function renderDocument(draft: Draft, cluster: string, groups: readonly G
     ports: unlessEmpty({ heartbeat: draft.port }),
     timing: keepTiming ? timing : undefined,
     heartbeats: unlessEmpty({
-      warnAfter: keepTiming ? warnAfter : undefined,
+      warnAfter: keepTiming ? `${warnAfter}ms` : undefined,
       multicast: unlessEmpty(draft.multicast),
     }),
     arbitration: unlessEmpty({ targets: unlessEmpty([...draft.targets]) }),

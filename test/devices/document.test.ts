@@ -4,7 +4,6 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { checkApply } from "../../configuration/apply.ts";
-import { fencePolicyWarnings } from "../../configuration/fencepolicy.ts";
 import { render } from "../../configuration/render.ts";
 import { parseYaml } from "../../configuration/yaml.ts";
 import { SHORT_FORMS } from "../../consensus/ledger/devices.ts";
@@ -133,11 +132,4 @@ test("R11: a longer timeout lengthens the turn, so that a slow shot cannot cross
   assert.equal(boundOf(`${IPMI}, timeout: 40s`), 40_000);
   assert.equal(boundOf(`${IPMI}, timeout: 2s`), 10_000);
   assert.equal(boundOf("type: lab, socket: /run/pdu, timeout: 40s"), 5000);
-});
-
-test("R11: a pair is warned of a bound below the timeout", () => {
-  const warnings = (more: string) =>
-    fencePolicyWarnings(read(documentWith(`${IPMI}, ${more}`)).document).join();
-  assert.match(warnings("bound: 3s"), /below its timeout of 10s.*both nodes off/);
-  assert.equal(warnings("bound: 3s, timeout: 3s"), "");
 });

@@ -37,6 +37,12 @@ test("an outlet is found by its whole name, also on a switch that asks for confi
   assert.deepEqual(thrown, ["1 off"]);
 });
 
+test("outlet 01 is plug 1", async (t) => {
+  const { device, thrown } = await emulated(t);
+  assert.equal(await device().command("01", "off", LONG_MS), true);
+  assert.deepEqual(thrown, ["1 off"]);
+});
+
 test("R8: a name that two plugs carry is off only when both are, read in a new session", async (t) => {
   const { device, wti } = await emulated(t);
   await device().command("3", "off", LONG_MS);

@@ -83,7 +83,7 @@ test("failback, multicast, kept times and DRBD's need for proofs reach the docum
     pair(directives, "left drbddisk::r0", { keepTiming: true }),
   );
   assert.deepEqual(timing, { ttl: 10_000, heartbeat: 500, suspectAfter: 8000 });
-  assert.deepEqual(heartbeats, { warnAfter: 2500, multicast: { "10.0.0.0/24": "225.0.0.1" } });
+  assert.deepEqual(heartbeats, { warnAfter: "2500ms", multicast: { "10.0.0.0/24": "225.0.0.1" } });
   assert.equal(groups[0].proofs, "hard");
   documentOf(pair("", "", { keepTiming: true }));
 });

@@ -155,6 +155,10 @@ export class Cluster {
     return this.#pair;
   }
 
+  get deviceKind(): DeviceKind {
+    return this.#rack?.kind ?? "lab";
+  }
+
   /** Throws where there are no fence devices. */
   get rack(): Rack {
     if (this.#rack === null) throw new Error("this cluster has no fence devices");

@@ -3,15 +3,20 @@ import { type NodeId, nodeId } from "../../consensus/core/types.ts";
 import { shotDelay } from "../../fencing/arbitration.ts";
 import { detectionSkew } from "../../fencing/shotorder.ts";
 import type { Cluster } from "./cluster.ts";
-import { BOUND_MS, DEVICE_MS } from "./power/rack.ts";
+import { boundOf, DEVICE_MS } from "./power/rack.ts";
 import type { Bound } from "./scenarios.ts";
 import { PING_TIMEOUT_MS } from "./twolab.ts";
 
 /** The second shooter's configured delay after detection, in ms, while no device time is measured. */
-export function delayOf({ timing, names }: Cluster): number {
+export function delayOf({ timing, names, deviceKind }: Cluster): number {
   const [a, b] = names.map(nodeId) as [NodeId, NodeId];
   const skew = detectionSkew(timing);
-  const delay = shotDelay(b, a, { holds: new Map(), measured: [], bound: BOUND_MS, detectionSkew: skew });
+  const delay = shotDelay(b, a, {
+    holds: new Map(),
+    measured: [],
+    bound: boundOf(deviceKind),
+    detectionSkew: skew,
+  });
   return delay + Math.max(PING_TIMEOUT_MS, timing.heartbeat);
 }
 

@@ -22,10 +22,12 @@ export function plugsOf(listing: string): Plug[] {
   });
 }
 
+const withoutZeros = (id: string): string => id.replace(/^0+(?=\d+$)/, "");
+
 /** The plug with that number, or all plugs with that name: a machine may have two supplies. */
 export function plugsFor(plugs: readonly Plug[], outlet: string): Plug[] {
   const wanted = outlet.toLowerCase();
-  const numbered = plugs.filter(({ id }) => id === wanted);
+  const numbered = plugs.filter(({ id }) => withoutZeros(id) === withoutZeros(wanted));
   const found = numbered.length > 0 ? numbered : plugs.filter(({ name }) => name === wanted);
   if (found.length > 0) return found;
   const there = plugs.map(({ id, name }) => `${id} ${name}`).join(", ");

@@ -21,6 +21,9 @@ export function deviceKindOf(text = "lab"): DeviceKind {
 
 /** What the document says that a shot takes at most, and what the relays take, milliseconds. */
 export const BOUND_MS = 1000;
+const TIMEOUT_MS = { lab: 2000, wti: 2000, ipmi: 6000 } as const;
+/** A real device's bound is at least its timeout (R11). */
+export const boundOf = (kind: DeviceKind): number => (kind === "lab" ? BOUND_MS : TIMEOUT_MS[kind]);
 export const DEVICE_MS = 100;
 
 export interface Rack extends PowerSwitch {
@@ -53,12 +56,10 @@ export async function raiseRack(kind: DeviceKind, lab: Lab, mains: Mains): Promi
   for (const each of processes) lab.adopt(each);
   const login = `address: ${HOST}, password-file: ${passwordFile}`;
   const devices = {
-    lab: [`name: pdu, type: lab, socket: ${socket}, timeout: 2s`],
-    wti: [`name: pdu, type: wti, ${login}, timeout: 2s`],
+    lab: [`name: pdu, type: lab, socket: ${socket}`],
+    wti: [`name: pdu, type: wti, ${login}`],
     ipmi: names.map(
-      (node, i) =>
-        `name: bmc-${node}, type: ipmi, ${login}, port: ${FIRST_BMC_PORT + i}, user: ${BMC_USER}, ` +
-        "timeout: 6s",
+      (node, i) => `name: bmc-${node}, type: ipmi, ${login}, port: ${FIRST_BMC_PORT + i}, user: ${BMC_USER}`,
     ),
   }[kind];
   return {
@@ -78,7 +79,7 @@ export async function raiseRack(kind: DeviceKind, lab: Lab, mains: Mains): Promi
     documentLines: () => [
       "fencing:",
       "  devices:",
-      ...devices.map((each) => `    - {${each}, bound: ${BOUND_MS}ms}`),
+      ...devices.map((each) => `    - {${each}, timeout: ${TIMEOUT_MS[kind]}ms, bound: ${boundOf(kind)}ms}`),
     ],
   };
 }
