@@ -1,9 +1,7 @@
 /** `leasehold lease NAME -- CMD`: a command that lives no longer than its lease. */
-import { type ChildProcess, spawn } from "node:child_process";
-import { existsSync } from "node:fs";
-import { constants } from "node:os";
 import { connectLeases, type Lease } from "../client/leases.ts";
 import type { Credentials } from "../client/wire.ts";
+import { startJob } from "./job/job.ts";
 import { ABSENCE_MS, lookAtLease } from "./leasewatch.ts";
 import { EXIT } from "./output.ts";
 
@@ -18,13 +16,9 @@ export interface LeaseRun {
   readonly json: boolean;
 }
 
-/** Sets a parent-death signal, because the command must not outlive the process that renews its lease. */
-const SETPRIV = "/usr/bin/setpriv";
-const FORWARDED = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
-/** Added to the signal's number in the exit code, as in a shell. */
-const SIGNAL_EXIT_BASE = 128;
-/** SIGKILL is sent this long before the lease ends, so that it takes effect in time. */
-const KILL_BEFORE_MS = 20;
+const FORWARDED = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const;
+/** The job is killed this long before the lease ends, so that it is gone in time. */
+const KILL_BEFORE_MS = 50;
 
 /**
  * Resolves with the command's exit code, or 1 if the lease was lost. Rejects if the lease cannot be acquired,
@@ -60,8 +54,12 @@ export async function runWithLease(run: LeaseRun): Promise<number> {
   for (const signal of FORWARDED) process.removeListener(signal, giveUp);
   if (run.json) say("held", `${run.name} is held`, lease.token.toString());
   try {
-    const code = await supervise(lease, run, say);
-    return lease.signal.aborted ? EXIT.refused : code;
+    let wasLost = false;
+    const code = await supervise(lease, run, (event, text) => {
+      wasLost ||= event === "lost";
+      say(event, text);
+    });
+    return wasLost || lease.signal.aborted ? EXIT.refused : code;
   } finally {
     await lease.release();
   }
@@ -84,60 +82,50 @@ function reportOutage(say: (why: string) => void): (why: string, failures: numbe
   };
 }
 
-/** Runs the command and resolves with its exit code. On loss of the lease, sends SIGTERM, then SIGKILL. */
-export function supervise(
+/**
+ * Runs the command, and resolves with its exit code once nothing of the job is left (G13). On loss of the lease,
+ * sends SIGTERM, then SIGKILL.
+ */
+export async function supervise(
   lease: Lease,
   { command, name }: Pick<LeaseRun, "command" | "name">,
   say: (event: string, text: string) => void,
 ): Promise<number> {
-  const child = start(command, {
-    ...process.env,
-    LEASEHOLD_LEASE: name,
-    LEASEHOLD_TOKEN: lease.token.toString(),
-  });
-  const forward = (signal: NodeJS.Signals): void => kill(child, signal);
+  const timeLeft = (): number => Math.max(0, lease.timeToStop() - KILL_BEFORE_MS);
+  const forward = (signal: NodeJS.Signals): void => job.signal(signal);
+  const stopForwarding = (): void => {
+    for (const signal of FORWARDED) process.removeListener(signal, forward);
+  };
   for (const signal of FORWARDED) process.on(signal, forward);
-  let last: NodeJS.Timeout | null = null;
+  const job = startJob({
+    command,
+    environment: { ...process.env, LEASEHOLD_LEASE: name, LEASEHOLD_TOKEN: lease.token.toString() },
+    timeLeft,
+    onWeakGuard: (why) => say("warning", `${why}, so only the command's process group ends with the lease`),
+    onSurvivors: (pids) => {
+      // A signal ends this wait, and the lease then lapses.
+      stopForwarding();
+      say("waiting", `the job's processes ${pids} cannot be killed; ${name} is not released until they end`);
+    },
+  });
+  let last: NodeJS.Timeout | undefined;
+  const sayLost = (why: string): void => say("lost", `the lease was lost (${why}); the command is stopped`);
   const { signal: lost } = lease;
   const stop = (): void => {
-    say("lost", `the lease was lost (${lost.reason?.message}); the command is stopped`);
-    kill(child, "SIGTERM");
-    last = setTimeout(() => kill(child, "SIGKILL"), Math.max(0, lease.timeToStop() - KILL_BEFORE_MS));
+    job.signal("SIGTERM");
+    last = setTimeout(() => job.kill(), timeLeft());
+    sayLost(lost.reason?.message);
   };
   // This process may have been paused since it acquired the lease.
   if (lost.aborted) stop();
   else lost.addEventListener("abort", stop);
-  return new Promise((resolve, reject) => {
-    const finish = (): void => {
-      if (last !== null) clearTimeout(last);
-      for (const signal of FORWARDED) process.removeListener(signal, forward);
-    };
-    child.once("error", (error) => {
-      finish();
-      reject(new Error(`${command[0]} could not be started: ${error.message}`));
-    });
-    child.once("exit", (code, signal) => {
-      finish();
-      // Kill the processes that the command left in its process group.
-      kill(child, "SIGKILL");
-      resolve(code ?? SIGNAL_EXIT_BASE + (constants.signals[signal ?? "SIGKILL"] ?? 9));
-    });
-  });
-}
-
-/** In a process group of its own, so that all of it can be stopped. */
-function start(command: readonly string[], env: NodeJS.ProcessEnv): ChildProcess {
-  const [program = "", ...args] = existsSync(SETPRIV)
-    ? [SETPRIV, "--pdeathsig", "KILL", "--", ...command]
-    : command;
-  return spawn(program, args, { stdio: "inherit", env, detached: true });
-}
-
-function kill(child: ChildProcess, signal: NodeJS.Signals): void {
-  if (child.pid === undefined) return;
   try {
-    process.kill(-child.pid, signal);
-  } catch {
-    // The group has gone.
+    const { code, atDeadline } = await job.ended;
+    if (atDeadline && !lease.signal.aborted) sayLost(`${name}: it was not renewed in time`);
+    return code;
+  } finally {
+    clearTimeout(last);
+    lost.removeEventListener("abort", stop);
+    stopForwarding();
   }
 }

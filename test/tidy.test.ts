@@ -75,11 +75,13 @@ const ROOMS: readonly {
     pure: false,
     may: ["services"],
   },
+  // The guard of a job under a lease uses them too.
+  { name: "guarding", files: /^services\/agents\/(cgroup|perl)\.ts$/, pure: false, may: [] },
   {
     name: "runner",
     files: /^services\/(runner\.ts|agents\/)/,
     pure: false,
-    may: ["core", "services", "kernel", "sightings"],
+    may: ["core", "services", "kernel", "sightings", "guarding"],
   },
   {
     name: "services",
@@ -114,7 +116,7 @@ const ROOMS: readonly {
     name: "cli",
     files: /^cli\//,
     pure: false,
-    may: ["api", "client", "configuration", "identity", "sightings"],
+    may: ["api", "client", "configuration", "identity", "sightings", "guarding"],
   },
   { name: "examples", files: /^examples\//, pure: false, may: ["client"] },
   { name: "daemon", files: /^daemon\//, pure: false, may: ["*"] },

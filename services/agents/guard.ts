@@ -9,19 +9,14 @@ import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { processesIn } from "./cgroup.ts";
 import { HAD_PROCESS, LAPSED } from "./files.ts";
+import { CLOCK_CALL, PERL_CGROUPS, PERL_CLOCK } from "./perl.ts";
+
+export { CLOCK_CALL, PERL_CLOCK };
 
 /** Minimal installations of Red Hat's family come without it. */
 export const NO_PERL = "the program perl is missing; install it (Debian: perl-base)";
-const CLOCK_BOOTTIME = 7;
 const FIRED = "its guard killed it at the deadline";
 const LET_STOP = "let-stop";
-/** Centiseconds of the boot-time clock, in Perl; `$clock_gettime` is CLOCK_CALL. */
-export const PERL_CLOCK = `sub clock {
-  my $time = "\\0" x 16;
-  return 9e15 if syscall($clock_gettime + 0, ${CLOCK_BOOTTIME}, $time) != 0;
-  my ($seconds, $nanoseconds) = unpack('l!l!', $time);
-  return $seconds * 100 + $nanoseconds / 1e7;
-}`;
 
 /**
  * Perl is part of every Debian, needs 2 MB, and its select uses the monotonic timer. Bash's `read -t` uses
@@ -39,23 +34,13 @@ use strict;
 my (undef, $cgroup, $home, $deadline, $unit, $permit, $clock_gettime, $positions, @parts) = @ARGV;
 $0 = "leasehold-guard $cgroup";
 $SIG{$_} = 'IGNORE' for qw(TERM HUP INT QUIT PIPE ALRM USR1 USR2);
-sub put { open(my $f, '>', $_[0]) or return 0; my $n = syswrite($f, $_[1]); close($f); return $n }
-sub get { open(my $f, '<', $_[0]) or return ''; my $n = sysread($f, my $text, 65536); return $n ? $text : '' }
 ${PERL_CLOCK}
-# For kernels without cgroup.kill (before 5.14). Includes cgroups that the service has made.
-sub processes {
-  my ($place) = @_;
-  opendir(my $folder, $place) or return;
-  my @inner = grep { !/^\\./ && -d "$place/$_" } readdir($folder);
-  return (get("$place/cgroup.procs") =~ /([1-9]\\d*)\\n/g, map { processes("$place/$_") } @inner);
-}
-sub is_populated { return get("$_[0]/cgroup.events") =~ /^populated 1$/m ? 1 : 0 }
+${PERL_CGROUPS}
 sub populated { return grep { is_populated($_) } ($cgroup, @parts) }
 # A cgroup has its unit's name.
 sub units { return map { m{/_?([^/]+)$} } @_ }
 put("$home/cgroup.procs", "0\\n") or exit 4;
-put('/proc/self/oom_score_adj', "-1000\\n");
-eval { setpriority(0, 0, -20) };
+take_precedence();
 syswrite(STDOUT, clock() . "\\n");
 sub spare { return map { ($cgroup, @parts)[$_] => 1 } $_[0] =~ /\\d+/g }
 my ($input, $open, $late, %spared) = ('', 1, 0, spare($positions));
@@ -119,7 +104,7 @@ while (1) {
     # A unit without a process ends only by its stop command, and systemd's timeout bounds that.
     $spared{$_} = 1 for split(/\\n/, get("$permit${LAPSED}"));
     for (grep { !$spared{$_} } @left) {
-      put("$_/cgroup.kill", "1\\n") or kill('KILL', processes($_));
+      kill_cgroup($_);
     }
   } else {
     # 5: there is no such unit any more.
@@ -133,10 +118,6 @@ while (1) {
 }
 exit 3;
 `;
-/** The system call's number, by the architecture of Node.js. Newer architectures share one. */
-const CLOCK_GETTIME: Readonly<Record<string, number>> = { x64: 228, ia32: 265, arm: 263, ppc64: 246 };
-const CLOCK_GETTIME_ELSEWHERE = 113;
-export const CLOCK_CALL = String(CLOCK_GETTIME[process.arch] ?? CLOCK_GETTIME_ELSEWHERE);
 const MARK = "leasehold-guard";
 const KILLED_AT_DEADLINE = 3;
 const READY_MS = 5000;

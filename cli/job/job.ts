@@ -1,0 +1,166 @@
+/**
+ * A job: a command and all that it starts, under a guard process that works without this one (G13).
+ *
+ * Descriptor 3 of the guard carries lines in both directions. When this side closes it, the guard kills the job.
+ *
+ *   to the guard      run WORDS         in hex: the number of variables, the variables, and the command
+ *                     until TIME        the answer to `now`
+ *   from the guard    now TIME          its clock, in milliseconds
+ *                     started PID
+ *                     survivors PID...  processes that SIGKILL has not ended
+ *                     ended CODE LATE   nothing is left; LATE is 1 after a kill at the deadline
+ *
+ * A deadline is the guard's own reading plus the time that is left afterwards. A pause of either process thus only
+ * shortens it, and the two need no common clock. Descriptor 4 carries the signals for the job.
+ */
+import { type ChildProcess, type StdioOptions, spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import type { Duplex } from "node:stream";
+import { fileURLToPath } from "node:url";
+import { cgroupMount, emptyCgroup, removeCgroup } from "../../services/agents/cgroup.ts";
+import { LINUX_GUARD } from "./linuxguard.ts";
+
+export interface JobRequest {
+  readonly command: readonly string[];
+  readonly environment: NodeJS.ProcessEnv;
+  /** Milliseconds for which the job may still run. */
+  timeLeft(): number;
+  /** This Linux machine cannot run the guard that follows every process. */
+  onWeakGuard(why: string): void;
+  onSurvivors(pids: string): void;
+}
+
+export interface JobEnd {
+  /** As a shell gives it. */
+  readonly code: number;
+  readonly atDeadline: boolean;
+}
+
+export interface Job {
+  /** Sends it to the command's process group, unless the group has got it together with this process. */
+  signal(signal: NodeJS.Signals): void;
+  kill(): void;
+  /** Settles when nothing of the job is left. Rejects if its guard has failed. */
+  readonly ended: Promise<JobEnd>;
+}
+
+const PORTABLE_GUARD = fileURLToPath(new URL("./portableguard.js", import.meta.url));
+const STDIO: StdioOptions = ["inherit", "inherit", "inherit", "pipe", "pipe"];
+const KILLED: JobEnd = { code: 137, atDeadline: false };
+const KILL_MS = 5000;
+
+export function startJob(request: JobRequest): Job {
+  const killed = new AbortController();
+  const early: NodeJS.Signals[] = [];
+  let send: ((signal: NodeJS.Signals, isEarly: boolean) => void) | null = null;
+  const under = (guard: ChildProcess): Promise<Outcome> =>
+    attend(guard, request, killed.signal, (sender) => {
+      send = sender;
+      for (const signal of early.splice(0)) sender(signal, true);
+    });
+  async function run(): Promise<JobEnd> {
+    if (process.platform === "linux") {
+      const [cgroup, home] = cgroupsOfJob();
+      // The job's own variables, such as PERL5OPT or a missing locale, must not disturb the guard.
+      const env = { PATH: `/usr/bin:/bin:${process.env.PATH ?? ""}` };
+      const outcome = await under(spawn("perl", ["-e", LINUX_GUARD, cgroup, home], { stdio: STDIO, env }));
+      if (outcome.end === null && cgroup !== "") {
+        await emptyCgroup(cgroup, KILL_MS);
+        removeCgroup(cgroup);
+      }
+      if (outcome.hasAnswered) return endOf(outcome, killed.signal);
+      request.onWeakGuard("the job's guard needs /proc and the program perl (Debian: perl-base)");
+    }
+    const options = { stdio: STDIO, env: {}, detached: true };
+    return endOf(await under(spawn(process.execPath, [PORTABLE_GUARD], options)), killed.signal);
+  }
+  return {
+    signal: (signal) => void (send === null ? early.push(signal) : send(signal, false)),
+    kill: () => killed.abort(),
+    ended: run(),
+  };
+}
+
+/** The job's cgroup lies below this process's, so the limits and the stop of a unit apply to it. Empty: none. */
+function cgroupsOfJob(): [cgroup: string, guards: string] {
+  try {
+    const own = /^0::(\/(?!\.\.).*)$/m.exec(readFileSync("/proc/self/cgroup", "utf8"))?.[1];
+    const mount = cgroupMount();
+    if (own !== undefined) return [join(mount, own, `job-${randomUUID()}`), join(mount, "job-guards")];
+  } catch {
+    // No cgroup v2 is mounted.
+  }
+  return ["", ""];
+}
+
+interface Outcome {
+  hasAnswered: boolean;
+  end: JobEnd | null;
+}
+
+function endOf({ end }: Outcome, killed: AbortSignal): JobEnd {
+  if (end === null && !killed.aborted) throw new Error("the job's guard has ended; the command is stopped");
+  return end ?? KILLED;
+}
+
+/** Answers a guard until it is gone. */
+async function attend(
+  guard: ChildProcess,
+  { command, environment, timeLeft, onSurvivors }: JobRequest,
+  killed: AbortSignal,
+  onStarted: (send: (signal: NodeJS.Signals, isEarly: boolean) => void) => void,
+): Promise<Outcome> {
+  const outcome: Outcome = { hasAnswered: false, end: null };
+  guard.on("error", () => {}); // it has not answered then
+  if (guard.pid === undefined) return outcome;
+  const [orders, signals] = [guard.stdio[3], guard.stdio[4]] as [Duplex, Duplex];
+  for (const stream of [orders, signals]) stream.on("error", () => {}); // the guard's end follows
+  const order = (line: string): unknown => orders.writable && orders.write(`${line}\n`);
+  const kill = (): void => {
+    orders.end();
+    signals.end();
+    guard.kill("SIGCONT");
+  };
+  const variables = Object.entries(environment).map(([name, value]) => `${name}=${value}`);
+  const words = [String(variables.length), ...variables, ...command];
+  order(`run ${words.map((word) => Buffer.from(word).toString("hex")).join(",")}`);
+  if (killed.aborted) kill();
+  killed.addEventListener("abort", kill);
+  guard.once("exit", kill);
+  let pid = 0;
+  const hear = (line: string): void => {
+    const [type, ...rest] = line.split(" ");
+    outcome.hasAnswered = true;
+    if (type === "now") order(`until ${Math.floor(Number(rest[0]) + timeLeft())}`);
+    if (type === "survivors") onSurvivors(rest.join(", "));
+    if (type === "started") {
+      pid = Number(rest[0]);
+      onStarted(
+        (signal, isEarly) => signals.writable && signals.write(`${signal} ${pid} ${Number(isEarly)}\n`),
+      );
+    }
+    if (type === "ended") {
+      outcome.end = { code: Number(rest[0]), atDeadline: rest[1] === "1" };
+      kill();
+    }
+  };
+  createInterface(orders)
+    .on("line", hear)
+    .on("error", () => {});
+  signals.resume();
+  await new Promise((resolve) => guard.once("close", resolve));
+  if (outcome.end === null && pid > 0 && guard.exitCode !== 0) killGroup(pid);
+  return outcome;
+}
+
+/** The last resort after every process of the guard was killed. */
+function killGroup(pid: number): void {
+  try {
+    process.kill(-pid, "SIGKILL");
+  } catch {
+    // The group has gone.
+  }
+}

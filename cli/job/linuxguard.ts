@@ -1,0 +1,156 @@
+/**
+ * The job guard on Linux (G13). `job.ts` describes its messages.
+ *
+ *   leasehold ── relay ── guard ── command
+ *
+ * The relay and the guard are subreapers, so every process of the job remains their descendant, and the job is over
+ * when they have no child. The guard has a session of its own and holds the deadline. The relay stays in the process
+ * group of `leasehold`, passes signals on, and kills the job if the guard is killed.
+ */
+import { PERL_CGROUPS, PERL_CLOCK, SYSTEM_CALLS } from "../../services/agents/perl.ts";
+
+/** Its arguments are the job's cgroup and the cgroup for guards. It does without those that it may not use. */
+export const LINUX_GUARD = String.raw`
+my ($cgroup, $home) = @ARGV;
+my ($clock_gettime, $prctl, $setsid) = (${SYSTEM_CALLS.clock}, ${SYSTEM_CALLS.prctl}, ${SYSTEM_CALLS.setsid});
+my ($PR_SET_PDEATHSIG, $PR_SET_CHILD_SUBREAPER, $WNOHANG, $ENOENT) = (1, 36, 1, 2);
+# Without the product's name, so that "pkill -f leasehold" leaves it to do its work.
+$0 = 'job-guard';
+${PERL_CLOCK}
+${PERL_CGROUPS}
+sub now { return clock() * 10 }
+sub adopt_orphans { return syscall($prctl, $PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) == 0 }
+sub is_readable { vec(my $set = '', fileno($_[0]), 1) = 1; return select($set, undef, undef, $_[1]) > 0 }
+sub status_of { return get("/proc/$_[0]/stat") =~ /.*\) (\S) (\d+) (\d+) (\d+) (-?\d+)/s }
+# The /proc of another PID namespace would name the wrong processes.
+exit 1 if readlink('/proc/self') ne $$ || clock() >= 9e15 || !adopt_orphans();
+my (undef, undef, $our_group, $our_session, $terminal) = status_of($$);
+open(my $orders, '+<&=', 3) && open(my $signals, '<&=', 4) or exit 1;
+sub report { syswrite($orders, "@_\n") }
+
+sub descendants {
+  opendir(my $folder, '/proc') or return;
+  my %children;
+  for my $pid (grep { /^\d+$/ } readdir($folder)) {
+    my ($state, $parent, $group, $session) = status_of($pid) or next;
+    push(@{$children{$parent}}, { pid => $pid, state => $state, group => $group, session => $session });
+  }
+  my @found = @{delete $children{$$} || []};
+  for (my $i = 0; $i < @found; $i++) { push(@found, @{delete $children{$found[$i]{pid}} || []}) }
+  return @found;
+}
+sub remove_cgroup {
+  my ($place) = @_;
+  opendir(my $folder, $place) or return;
+  remove_cgroup("$place/$_") for grep { !/^\.\.?$/ && -d "$place/$_" } readdir($folder);
+  rmdir($place);
+}
+my ($job, $code);
+# Returns whether a child is left.
+sub reap {
+  while ((my $pid = waitpid(-1, $WNOHANG)) >= 0) {
+    return 1 if $pid == 0;
+    $code //= $? & 127 ? 128 + ($? & 127) : $? >> 8 if $pid == $job;
+  }
+  return 0;
+}
+sub end_job {
+  my ($began, $has_reported) = (now(), 0);
+  kill_cgroup($cgroup) if $cgroup;
+  kill('KILL', -$job, $job) if $job && !defined $code;
+  my $is_left = reap();
+  while ($is_left) {
+    select(undef, undef, undef, $has_reported ? 0.2 : 0.001);
+    kill_cgroup($cgroup) if $cgroup;
+    my @left = descendants();
+    # A process that forks cannot outrun a signal to its group. A session that the job has made holds nothing else.
+    kill('KILL', $_->{pid}, $_->{session} == $our_session ? () : -$_->{group}) for @left;
+    @left = map { $_->{pid} } grep { $_->{state} ne 'Z' } @left;
+    $is_left = reap();
+    report('survivors', @left) if $is_left && @left && now() > $began + 2000 && !$has_reported++;
+  }
+  remove_cgroup($cgroup) if $cgroup;
+}
+
+my @CAUGHT = qw(INT TERM HUP QUIT USR1 USR2 ALRM PIPE);
+my %got;
+$SIG{$_} = sub { $got{$_[0]} = 1 } for @CAUGHT;
+$SIG{CHLD} = sub {};
+my $guard = fork() // exit 1;
+if ($guard) {
+  close($_) for STDIN, STDOUT, STDERR;
+  my $is_open = 1;
+  until (waitpid($guard, $WNOHANG)) {
+    if (!$is_open) { waitpid($guard, 0); last }
+    next if !is_readable($signals, 0.1);
+    my $length = sysread($signals, my $lines, 4096) // next;
+    if (!$length) { $is_open = 0; kill('CONT', $guard) }
+    while ($lines =~ /^SIG(\w+) (\d+) (\d)$/mg) {
+      my ($signal, $command, $is_early) = ($1, $2, $3);
+      kill($signal, -$command);
+      # What the terminal or a shell has sent to the whole group, the job has got already.
+      next if delete $got{$signal} && !$is_early || !$terminal;
+      kill($signal, $_->{pid}) for grep { $_->{group} == $our_group } descendants();
+    }
+  }
+  end_job();
+  exit 0;
+}
+
+close($signals);
+adopt_orphans();
+my ($input, $deadline, $is_asking, $ask_at, $is_ordered, @words) = ('', 0, 0, 0, 0);
+sub listen_until {
+  if (!$is_asking && now() >= $ask_at) { $is_asking = 1; report('now', int(now())) }
+  my $wait = (!$is_asking && $ask_at < $_[0] ? $ask_at : $_[0]) - now();
+  # Ten times a second at least: this timer stands still while the machine is suspended, the deadline does not.
+  return if !is_readable($orders, $wait <= 0 ? 0 : $wait > 100 ? 0.1 : $wait / 1000);
+  my $length = sysread($orders, $input, 65536, length $input);
+  $is_ordered = 1 if !$length;
+  while ($input =~ s/^(\w+) ?(.*)\n//) {
+    my ($order, $rest) = ($1, $2);
+    @words = map { pack('H*', $_) } split(/,/, $rest, -1) if $order eq 'run';
+    next if $order ne 'until';
+    $deadline = $rest if $rest > $deadline;
+    my $pause = ($deadline - now()) / 8;
+    ($is_asking, $ask_at) = (0, now() + ($pause < 5 ? 5 : $pause));
+  }
+}
+listen_until(9e15) until $is_ordered || now() < $deadline;
+exit 0 if $is_ordered;
+
+pipe(my $gate, my $opener) or exit 1;
+$cgroup = '' if !mkdir($cgroup);
+$SIG{$_} = 'DEFAULT' for @CAUGHT;
+$job = fork() // exit 1;
+if (!$job) {
+  close($opener);
+  syscall($prctl, $PR_SET_PDEATHSIG, 9, 0, 0, 0);
+  put("$cgroup/cgroup.procs", "0\n") if $cgroup;
+  # With a terminal, the job stays in the shell's process group, as every other command of a pipeline does.
+  syscall($setsid) if !$terminal;
+  report('started', $$);
+  close($orders);
+  sysread($gate, my $go, 1) && now() < $deadline or kill('KILL', $$);
+  %ENV = map { split(/=/, $_, 2) } splice(@words, 0, shift(@words));
+  exec { $words[0] } @words;
+  my $error = $!;
+  print STDERR "leasehold: $words[0] could not be started: $error\n";
+  exit($error == $ENOENT ? 127 : 126);
+}
+$SIG{$_} = 'IGNORE' for @CAUGHT;
+syscall($setsid);
+close($_) for STDIN, STDOUT, STDERR;
+chdir('/');
+# Outside the cgroup of a unit, the guard is neither frozen nor killed with it.
+mkdir($home), put("$home/cgroup.procs", "0\n") if $home;
+take_precedence();
+syswrite($opener, '.');
+while (reap(), !defined $code && !$is_ordered) {
+  listen_until($deadline);
+  last if now() >= $deadline;
+}
+my $is_late = now() >= $deadline && (!defined $code || $code == 137);
+end_job();
+report('ended', $code, $is_late ? 1 : 0);
+`;

@@ -1,0 +1,172 @@
+/** `leasehold lease NAME -- COMMAND` with real processes: nothing of a job outlives its lease (G13). */
+import assert from "node:assert/strict";
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, before, test } from "node:test";
+import { setTimeout as wait } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
+import { identify } from "../../services/agents/exec.ts";
+import { closeAll, FixedView, serve } from "../api/fixture.ts";
+
+const CLI = fileURLToPath(new URL("../../cli/main.js", import.meta.url));
+const isRoot = process.getuid?.() === 0;
+const top = mkdtempSync(join(tmpdir(), "job-"));
+const started: ChildProcess[] = [];
+/** By lease: the processes of its job that were alive at its release. */
+const aliveAtRelease = new Map<string, number[]>();
+let socket = "";
+
+before(async () => {
+  chmodSync(top, 0o777);
+  const view = new FixedView();
+  const acquire = view.acquire.bind(view);
+  const ttlOf = (name: string): number => (name.startsWith("short") ? 3000 : 600_000);
+  view.acquire = async (...call) => ({ ...(await acquire(...call)), ttlMs: ttlOf(call[0].name) });
+  view.keepAlive = async ({ name, beat }) => ({ name, beat, held: true, ttlMs: ttlOf(name), reason: "" });
+  const release = async ({ name }: { name: string }) => {
+    aliveAtRelease.set(name, alive(name));
+    return { released: true, reason: "" };
+  };
+  Object.assign(view, { release });
+  ({ socket } = await serve(view));
+});
+after(async () => {
+  for (const child of started) child.kill("SIGKILL");
+  await closeAll();
+  rmSync(top, { recursive: true });
+});
+
+const pidsOf = (name: string): number[] =>
+  readdirSync(top).flatMap((file) => (file.startsWith(`${name}.`) ? Number(file.split(".")[1]) : []));
+const alive = (name: string): number[] => pidsOf(name).filter((pid) => identify(pid) !== null);
+const fieldOf = (pid: number, index: number): string =>
+  readFileSync(`/proc/${pid}/stat`, "utf8").replace(/.*\) /s, "").split(" ")[index] ?? "";
+const parentOf = (pid: number): number => Number(fieldOf(pid, 1));
+
+async function until(what: string, isTrue: () => boolean): Promise<void> {
+  for (const end = performance.now() + 30_000; !isTrue(); await wait(20))
+    assert.ok(performance.now() < end, `never: ${what}`);
+}
+
+/** A child, a daemon in a session of its own, and one that has also changed its user. Each notes its pid. */
+const WORKER = `sh -c ': > ${top}/$LEASEHOLD_LEASE.$$; exec sleep 60'`;
+const AS_OTHER = isRoot ? "setpriv --reuid=65534 --regid=65534 --clear-groups" : "";
+const SPREAD = `${WORKER} & (setsid ${WORKER} &); (setsid ${AS_OTHER} ${WORKER} &)`;
+const hiding = (mounts: string): string[] => ["unshare", "-m", "sh", "-c", `${mounts}; exec "$@"`, "-"];
+
+function lease(name: string, script: string, before: readonly string[] = []) {
+  const words = [
+    ...before,
+    process.execPath,
+    CLI,
+    "--socket",
+    socket,
+    "lease",
+    name,
+    "--",
+    "sh",
+    "-c",
+    script,
+  ];
+  const child = spawn(words[0]!, words.slice(1), { detached: true, stdio: ["pipe", "ignore", "pipe"] });
+  started.push(child);
+  let said = "";
+  child.stderr.on("data", (text) => (said += text));
+  return { child, pid: child.pid!, said: () => said, exit: once(child, "exit").then(([code]) => code) };
+}
+
+async function spread(name: string, before: readonly string[] = []) {
+  const run = lease(name, `${SPREAD}; echo $PPID > ${top}/guard-${name}; read line; exit 7`, before);
+  const guard = (): number => Number(readFileSync(`${top}/guard-${name}`, { encoding: "utf8", flag: "a+" }));
+  await until("the job has spread", () => alive(name).length === 3 && guard() > 0);
+  return { ...run, guard: guard() };
+}
+const gone = (name: string): Promise<void> => until("the job is gone", () => alive(name).length === 0);
+
+const MACHINES = { plain: [], bare: hiding("umount -Rl /sys/fs/cgroup") };
+for (const [machine, before] of Object.entries(MACHINES)) {
+  const where = machine === "bare" ? ", without cgroups" : "";
+  const options = { skip: machine === "bare" && !isRoot && "needs root" };
+
+  test(`G13: what a command leaves behind is gone before the release${where}`, options, async () => {
+    const name = `left-${machine}`;
+    const { child, exit } = await spread(name, before);
+    child.stdin.end("\n");
+    assert.equal(await exit, 7);
+    assert.deepEqual(aliveAtRelease.get(name), []);
+  });
+
+  test(`G13: the whole job dies when leasehold's process group is killed${where}`, options, async () => {
+    process.kill(-(await spread(`killed-${machine}`, before)).pid, "SIGKILL");
+    await gone(`killed-${machine}`);
+  });
+
+  test(`G13: a job whose guard is killed is gone before the release${where}`, options, async () => {
+    const name = `unguarded-${machine}`;
+    const { guard, exit } = await spread(name, before);
+    process.kill(guard, "SIGKILL");
+    assert.equal(await exit, 1);
+    assert.deepEqual(aliveAtRelease.get(name), []);
+  });
+}
+
+test("G13: the whole job dies while leasehold's process group is stopped", async () => {
+  const { pid, exit, said } = await spread("short");
+  process.kill(-pid, "SIGSTOP");
+  await gone("short");
+  process.kill(-pid, "SIGCONT");
+  assert.equal(await exit, 1);
+  await until("it says why", () => /the lease was lost/.test(said()));
+});
+
+test("signals reach the command's process group, and the exit codes are a shell's", async () => {
+  const signals = { SIGTERM: 143, SIGINT: 130, SIGHUP: 129, SIGQUIT: 131 };
+  const signalled = Object.entries(signals).map(async ([signal, code]) => {
+    const { pid, exit } = lease(signal, `ulimit -c 0; trap : TERM INT HUP QUIT; ${WORKER}`);
+    await until("it runs", () => alive(signal).length === 1);
+    process.kill(pid, signal);
+    assert.equal(await exit, code);
+  });
+  const absent = spawn(process.execPath, [CLI, "--socket", socket, "lease", "absent", "--", "/absent"]);
+  assert.deepEqual(await once(absent, "exit"), [127, null]);
+  await Promise.all(signalled);
+});
+
+test("G13: without Perl, the command's process group dies with leasehold", { skip: !isRoot }, async () => {
+  const withoutPerl = hiding("for each in $(which -a perl); do mount --bind /dev/null $each; done");
+  const { pid, said } = lease("portable", `${WORKER} & wait`, withoutPerl);
+  await until("it runs", () => alive("portable").length === 1 && /only the command's process/.test(said()));
+  process.kill(pid, "SIGKILL");
+  await gone("portable");
+  assert.equal(
+    await lease("portable-code", "[ $LEASEHOLD_LEASE = portable-code ] && exit 13", withoutPerl).exit,
+    13,
+  );
+});
+
+test("a job uses its terminal", { skip: !existsSync("/usr/bin/script") && "needs script" }, async () => {
+  const shell = spawn("script", ["-qc", "bash --norc --noediting -i", "/dev/null"]);
+  started.push(shell);
+  let screen = "";
+  shell.stdout.on("data", (text) => (screen += text));
+  const type = (keys: string, shown: RegExp): Promise<void> => {
+    shell.stdin.write(keys);
+    return until(`${shown}`, () => shown.test(screen));
+  };
+  const program = `$| = 1; $SIG{INT} = sub { print "interrupt-", ++$n, "\\n" }; $SIG{TERM} = sub { exit 20 + $n };
+    open(T, "</dev/tty") or die; print "pid-$$-\\n"; print "read-$_" while <T>`;
+  const command = `${process.execPath} ${CLI} --socket ${socket} lease terminal -- perl -e '${program}'`;
+  await type(`set -o pipefail; ${command} | (trap '' INT; cat)\n`, /pid-\d+-/);
+  const job = Number(/pid-(\d+)-/.exec(screen)?.[1]);
+  await type("one\n", /read-one/);
+  await type("\x03", /interrupt-1/);
+  await type("\x1a", /Stopped/);
+  await until("the job has stopped too", () => fieldOf(job, 0) === "T");
+  await type("fg; echo code-$?\ntwo\n", /read-two/);
+  process.kill(parentOf(parentOf(parentOf(job))), "SIGTERM");
+  await type("", /code-\d+/);
+  assert.match(screen, /code-21/, "Ctrl-C arrives once, and a signal to leasehold alone is passed on");
+});
