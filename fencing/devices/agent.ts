@@ -49,7 +49,7 @@ async function ask(
   const { options, variables, secrets } = await inputOf(spec, metadata);
   const plug = plugOf(spec, metadata);
   if (plug !== undefined && outlet !== ONLY_OUTLET) options[plug.name] = outlet;
-  const launch = await launchOf(program, metadata.name);
+  const launch = await launchOf(program, metadata.name, spec.settle);
   const ran = await runAgent(program, { ...options, action }, deadline, variables, launch);
   const said = withoutSecrets(ran.stderr.trim() || ran.stdout, secrets)
     .replace(/^[\d :,-]+ERROR: |Please use '-h' for usage/gm, "")

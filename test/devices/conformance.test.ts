@@ -86,7 +86,7 @@ for (const [i, [fields, start]] of SUBJECTS.entries()) {
       test("R8: a wrong password reads nothing, and the message does not repeat it", async () => {
         off.add("alpha");
         const answer = await answerOf(deviceFor(fileWith("guessed")));
-        assert.match(answer, fields.includes("fence_wti") ? /exited with 1/ : /refuses the (password|login)/);
+        assert.match(answer, /refuses the (password|login)/);
         assert.doesNotMatch(answer, /guessed/);
       });
 

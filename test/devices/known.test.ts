@@ -5,8 +5,12 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { checkApply } from "../../configuration/apply.ts";
 import { parseYaml } from "../../configuration/yaml.ts";
+import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import { KNOWN_AGENTS } from "../../fencing/devices/agent/known.ts";
+import { parseMetadata } from "../../fencing/devices/agent/metadata.ts";
+import { objectionsTo, settingsOf } from "../../fencing/devices/agent/parameters.ts";
 import { withDeviceChecks } from "../../fencing/devices/check.ts";
+import { read } from "../configuration/complaints.ts";
 import { ROOT } from "../suite/files.ts";
 import { answerOf, deviceWith, documentWith, fileWith } from "./fixture.ts";
 
@@ -69,4 +73,28 @@ test("R8: a script around an agent that needs a stricter reading is refused", as
 test("apply warns of an agent that is not in the table", async () => {
   assert.match(await applied(agentNamed("fence_homemade")), /^accepted: .*does not know when .* --really/);
   assert.doesNotMatch(await applied(agentNamed("fence_netio")), /does not know when/);
+});
+
+const metadataWith = (name: string, parameters: readonly string[]) =>
+  parseMetadata(`<resource-agent name="${name}">
+    <parameters>${parameters.map((each) => `<parameter name="${each}"/>`).join("")}</parameters>
+    <actions><action name="off"/><action name="status"/></actions></resource-agent>`);
+const specWith = (fields: string) => read(documentWith(fields)).document.devices![0] as RemoteDeviceSpec;
+
+test("R8: fence_gce is refused with the option that invents the status", async () => {
+  const gce = await metadataWith("fence_gce", ["plug", "baremetalsolution"]);
+  const objections = (more: string) =>
+    objectionsTo(specWith(`type: agent, agent: fence_gce${more}`), gce, ["1"]);
+  assert.deepEqual(objections(""), []);
+  assert.match(objections(", options: {baremetalsolution: true}")[0]?.text ?? "", /invent the status/);
+});
+
+test("proxmox also fits an agent from before pve_node_auto", async () => {
+  const spec = specWith("type: proxmox, address: pve.example");
+  const old = await metadataWith("fence_pve", ["ip", "plug", "nodename"]);
+  assert.deepEqual(objectionsTo(spec, old, ["100"]), []);
+  assert.deepEqual(
+    settingsOf(spec, old).map(({ name }) => name),
+    ["ip"],
+  );
 });

@@ -1,5 +1,6 @@
 /** Debian's agents with their amendments, against stand-ins on the loopback network. */
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { createServer as createHttps } from "node:https";
@@ -54,7 +55,8 @@ test("R8: virsh: only a domain that is shut off and not saved reads as off", asy
   const device = libvirtHost(`LIBVIRT_DEFAULT_URI=test://${fileWith(`<node>${domains.join("")}</node>`)}`);
   for (const name of ["running", "paused", "ending", "crashed", "asleep"])
     assert.equal(await answerOf(device, name), "on", name);
-  assert.equal(await answerOf(device, "off"), "off");
+  // As after a restart of libvirt, the test driver knows no reason.
+  assert.match(await answerOf(device, "off"), /does not know how the domain has stopped/);
   assert.match(await answerOf(device, "saved"), /virsh managedsave-remove/);
   assert.match(await answerOf(device, "misspelt"), /failed to get domain/);
   assert.match(await answerOf(libvirtHost("PATH=/nonexistent"), "running"), /virsh: command not found/);
@@ -64,13 +66,16 @@ test("R8: virsh: a sleeping domain is destroyed, and a migrated one gives no pro
   const bin = mkdtempSync(join(folder, "bin-"));
   const state = fileWith("pmsuspended (unknown)\n");
   const virsh = `#!/bin/sh\ncase $1 in domstate) cat ${state};; dominfo) echo 'Managed save: no';;
-    destroy) echo 'shut off (destroyed)' >${state};; esac\n`;
+    start) echo 'running (booted)' >${state};; destroy) echo 'shut off (destroyed)' >${state};; esac\n`;
   writeFileSync(join(bin, "virsh"), virsh, { mode: 0o700 });
   const device = libvirtHost(`PATH=${bin}:/bin`);
   assert.ok(await device.command("vm", "off", LONG_MS), device.trouble() ?? "");
   assert.equal(await answerOf(device, "vm"), "off");
   writeFileSync(state, "shut off (migrated)\n");
   assert.match(await answerOf(device, "vm"), /runs on another host/);
+  writeFileSync(state, "shut off (unknown)\n");
+  assert.equal(await device.status("vm", LONG_MS), null);
+  assert.ok(await device.command("vm", "on", LONG_MS), device.trouble() ?? "");
 });
 
 const systems = (names: readonly string[]) => (path: string) =>
@@ -103,6 +108,9 @@ test("R8: proxmox: a hibernated machine does not read as off", async (t) => {
     /locked as suspended/,
   );
   assert.equal(await answerOf(await served(t, "proxmox", proxmox({ lock: "backup" }))), "off");
+  const unlocked = (path: string) =>
+    proxmox(path.endsWith("/config") ? { vmstate: "local:state" } : {})(path);
+  assert.match(await answerOf(await served(t, "proxmox", unlocked)), /saved state/);
 });
 
 test("redfish and proxmox take an IPv6 address", async (t) => {
@@ -174,4 +182,70 @@ test("apc: over SSH, the request reaches the switch", async (t) => {
   const port = await portOf(t, server);
   await answerOf(deviceWith(`type: apc, address: 127.0.0.1, port: ${port}, ${LOGIN}, options: {ssh: true}`));
   assert.ok(reached);
+});
+
+test("an untrusted certificate, a refused login and a closed port are named", async (t) => {
+  const { certificate: cert, key } = await makeInviterCertificate(await newAuthority());
+  const port = await portOf(
+    t,
+    createHttps({ cert, key }, (_, response) => response.writeHead(401).end()),
+  );
+  const ask = (type: string, more = "", address = "127.0.0.1") =>
+    answerOf(deviceWith(`type: ${type}, address: ${address}, port: ${port}, ${LOGIN}${more}`));
+  for (const type of ["redfish", "proxmox"]) {
+    assert.match(await ask(type), /certificate is not trusted.*ssl_insecure: true}$/);
+    assert.match(await ask(type, ", options: {ssl_insecure: true}"), /refuses the .*password/);
+  }
+  for (const type of ["redfish", "proxmox", "virsh", "apc"])
+    assert.match(await ask(type, "", "127.0.0.2"), /refuses the connection/, type);
+});
+
+test("R8: fence_vmware_vcloud: a suspended machine is on", async (t) => {
+  let status = 3;
+  const { certificate: cert, key } = await makeInviterCertificate(await newAuthority());
+  const server = createHttps({ cert, key }, (_, response) =>
+    response.setHeader("x-vcloud-authorization", "a").end(`<Vm href="/vApp/vm-1" status="${status}"/>`),
+  );
+  const where = `address: 127.0.0.1, port: ${await portOf(t, server)}, options: {ssl_insecure: true}`;
+  const device = deviceWith(`type: agent, agent: fence_vmware_vcloud, ${where}, ${LOGIN}`);
+  assert.equal(await answerOf(device), "on");
+  status = 8;
+  assert.equal(await answerOf(device), "off");
+});
+
+test("R8: fence_wti: a group is off only if all its plugs are", async (t) => {
+  let second = "BUSY";
+  const server = createServer((socket) => {
+    socket.on("error", () => {}).write("IPS> ");
+    socket.on("data", (line) => {
+      const group = `GROUP NAME | PLUG | STATUS\r\n-----\r\nleft | 1 | OFF\r\n     | 2 | ${second}\r\n`;
+      if (line.includes("/X")) socket.end();
+      else if (line.includes("/S")) socket.write(`\r\n${line.includes("/SG") ? group : ""}IPS> `);
+    });
+  });
+  const device = deviceWith(
+    `type: agent, agent: fence_wti, address: 127.0.0.1, port: ${await portOf(t, server)}`,
+  );
+  assert.equal(await answerOf(device, "left"), "on");
+  second = "OFF";
+  assert.equal(await answerOf(device, "left"), "off");
+});
+
+test("R8: fence_sbd: settle must cover the disks' msgwait, and most disks must have the message", async (t) => {
+  // The agent only looks at the type of these files. The stand-in for sbd reads the file beside each.
+  const disks = ["a", "b", "c"].map((name) => join(folder, `disk-${name}`));
+  if (disks.some((disk) => spawnSync("mknod", [disk, "b", "0", "0"]).status !== 0))
+    return t.diagnostic("only root can make a block device");
+  const sbd = fileWith(`#!/bin/sh\n[ $3 = dump ] && exec echo 'Timeout (msgwait) : 1'\ncat $2.slots\n`);
+  const read = (settle: string, ...messages: string[]) => {
+    for (const [i, disk] of disks.entries()) writeFileSync(`${disk}.slots`, `0 left ${messages[i]}\n`);
+    const options = `{devices: "${disks}", sbd_path: ${sbd}}`;
+    return answerOf(
+      deviceWith(`type: agent, agent: fence_sbd, settle: ${settle}, options: ${options}`),
+      "left",
+    );
+  };
+  assert.match(await read("10", "off", "off", "off"), /settle is 10 ms.*msgwait.* is 1s/);
+  assert.equal(await read("1s", "clear", "clear", "off"), "on");
+  assert.equal(await read("1s", "off", "off", "clear"), "off");
 });

@@ -1,7 +1,7 @@
 /** What the source of each fence agent shows about its "off" (R8). docs/fence-agents.md has the same table. Pure. */
 
 /** The functions of `strict.py`. */
-export type Amendment = "apc" | "ipmi" | "pve" | "redfish" | "snmp" | "virsh" | "vmware" | "wti";
+export type Amendment = "apc" | "ipmi" | "pve" | "redfish" | "sbd" | "snmp" | "virsh" | "vmware" | "wti";
 
 export type Finding =
   /** It cuts the power, and reads only that as off. An amendment makes it work with more devices. */
@@ -37,6 +37,7 @@ const ROWS: readonly (readonly [agents: string, finding: Finding])[] = [
     { type: "true" },
   ],
   ["raritan raritan_px3 rsa rsb xenapi zvmip", { type: "true" }],
+  ["amt_ws eaton_ssh epsr2 hetzner_cloud shelly_gen2", { type: "true" }],
   ["apc", { type: "true", amendment: "apc" }],
   ["idrac ilo3 ilo4 ilo5 imm ipmilan ipmilanplus", { type: "true", amendment: "ipmi" }],
 
@@ -46,7 +47,7 @@ const ROWS: readonly (readonly [agents: string, finding: Finding])[] = [
   ["virsh", amended("virsh")],
   ["vmware_rest vmware_vcloud", amended("vmware")],
   ["wti", amended("wti")],
-  ["sbd", { type: "conditional", settles: true }],
+  ["sbd", { type: "conditional", amendment: "sbd", settles: true }],
   [
     "gce",
     {
@@ -70,6 +71,8 @@ const ROWS: readonly (readonly [agents: string, finding: Finding])[] = [
   ["ilo3_ssh ilo4_ssh ilo5_ssh ilo_mp ilo_ssh", refused("reads an unknown or incomplete answer as off", BMC)],
   ["kubevirt", refused("reads a machine as off once its record is deleted, also while it runs")],
   ["lpar", refused('reads states such as "Error" as off')],
+  ["nutanix_ahv", refused("reads a paused machine as off")],
+  ["ovm", refused(SUSPENDED)],
   ["rhevm", refused("reads an answer without a state as off")],
   ["skalar", refused("reads a suspended machine, and one on an unreachable host, as off")],
   ["vbox", refused("reads a saved machine as off")],

@@ -141,7 +141,7 @@ function whyNoProof({ settle }: RemoteDeviceSpec, { name, actions, isolates }: M
   if (isolates)
     return "cuts a machine off and leaves it running, which proves no stop (R8); use a power agent";
   if (finding?.type === "conditional" && finding.settles && settle === undefined)
-    return "reads as off before the machine has stopped (R8); set settle to the msgwait of `sbd dump`";
+    return "reads as off before the machine has stopped (R8); set settle to the msgwait of `sbd dump`, such as 10s";
   return null;
 }
 

@@ -5,6 +5,7 @@ one of these functions ends with an error, and so gives no proof.
 """
 import io
 import json
+import os
 import re
 import sys
 import types
@@ -12,7 +13,46 @@ import types
 
 def refuse(text):
     sys.stderr.write(text + "\n")
-    sys.exit(1)
+    sys.stderr.flush()
+    # Some agents catch every exception, also that of sys.exit, and go on.
+    os._exit(1)
+
+
+def unreached(said):
+    """Ends with the cause of a failed connection, from the words of ssh, telnet, curl or Python."""
+    for pattern, cause in [
+        ("host key|identification has changed", "the device's SSH key has changed; check it, and correct root's known_hosts"),
+        ("certificate", "the device's certificate is not trusted, or is for another name; install its authority on "
+                        "every node, or set options: {ssl_insecure: true}"),
+        ("connection refused|couldn't connect|could not connect",
+         "the device refuses the connection; check address and port, and that this protocol is switched on"),
+        ("resol|not known|lookup", "the device's name does not resolve; check address"),
+        (r"denied|incorrect|invalid password|(password|name|login) *: *$", "the device refuses the login; check the user, and the password or key"),
+        (r"timed out|timeout|no route|unreachable|(\A|\.\.\.)\s*\Z",
+         "the device does not answer; check address, its power, and the network to it"),
+    ]:
+        if re.search(pattern, said, re.IGNORECASE):
+            refuse(cause)
+    refuse("the connection has failed: " + said[-200:])
+
+
+def explain_login(agent):
+    """The agents' library has one sentence for every failure of ssh and telnet."""
+    library = sys.modules["fencing"]
+    expect, fail = library.fspawn.log_expect, library.fail
+    sessions = []
+
+    def noted(conn, *asked):
+        sessions.append(conn)
+        return expect(conn, *asked)
+
+    def explained(code, *more, **named):
+        if code == library.EC_LOGIN_DENIED and sessions:
+            unreached(sessions[-1].before or "")
+        fail(code, *more, **named)
+
+    library.fspawn.log_expect = noted
+    library.fail = agent.fail = explained
 
 
 def virsh(agent):
@@ -37,15 +77,30 @@ def virsh(agent):
             refuse("the domain has migrated, and runs on another host; name that host in the device")
         saved = [line.split()[-1] for line in ask(conn, options, "dominfo %s") if line.startswith("Managed save:")]
         if saved != ["no"] or found.group(2) in ("saved", "from snapshot"):
-            refuse("the domain may be saved, and would go on where it was; discard that: virsh managedsave-remove")
+            refuse("the domain may be saved, and would go on where it was; restore it, or use virsh managedsave-remove")
+        # A restart of libvirt turns "saved" and "migrated" into "unknown". A migration that ends early is "failed".
+        if found.group(2) not in ("destroyed", "shutdown", "crashed", "daemon") and options["--action"] != "on":
+            refuse("libvirt does not know how the domain has stopped (%s), so it may be saved to a file or run on "
+                   "another host; check both" % found.group(2))
         return "off"
 
     agent.get_power_status = status
 
 
 def redfish(agent):
-    """The agent takes the last of several systems."""
+    """The agent takes the last of several systems, and ignores a refused command."""
     get = agent.send_get_request
+    request = agent.requests.Session.request
+
+    def explained(*asked, **more):
+        try:
+            response = request(*asked, **more)
+        except agent.requests.ConnectionError as error:
+            unreached(str(error))
+        if response.status_code in (401, 403):
+            refuse("the BMC refuses the request (%d); check the user and the password, and that the user may "
+                   "switch the power" % response.status_code)
+        return response
 
     def checked(options, uri):
         response = get(options, uri)
@@ -58,23 +113,68 @@ def redfish(agent):
                    % (len(systems), ", ".join(systems[:4])))
         return response
 
+    agent.requests.Session.request = explained
     agent.send_get_request = checked
 
 
 def pve(agent):
-    """Proxmox calls a hibernated machine stopped."""
+    """Proxmox calls a hibernated machine stopped. And the agent hides why a request has failed."""
     send = agent.send_cmd
+
+    class Explained(agent.pycurl.Curl):
+        def perform(self):
+            # A later request may be for another host of the cluster, which may be down.
+            logs_in = not requests
+            try:
+                super().perform()
+            except agent.pycurl.error as error:
+                if logs_in:
+                    unreached(error.args[1])
+                raise
+            code = self.getinfo(agent.pycurl.RESPONSE_CODE)
+            if code == 401:
+                refuse("Proxmox refuses the login; check the password, and that the user has a realm, as root@pam has")
+            if code == 403:
+                refuse("Proxmox refuses the request; give the user VM.Audit and VM.PowerMgmt on this machine")
+
+    def data_of(result):
+        return result["data"] if isinstance(result, dict) and isinstance(result.get("data"), dict) else {}
 
     def checked(options, command, post=None):
         result = send(options, command, post)
-        data = result.get("data") if isinstance(result, dict) else None
-        if command.endswith("/status/current") and isinstance(data, dict) and data.get("status") == "stopped":
-            if data.get("lock") in ("suspended", "suspending", "migrate"):
-                refuse("the machine is locked as %s, and may go on where it was; resume it, or discard its state"
-                       % data["lock"])
+        requests.append(command)
+        if command.endswith("/status/current") and data_of(result).get("status") == "stopped":
+            lock = data_of(result).get("lock")
+            if lock in ("suspended", "suspending", "migrate", "rollback"):
+                refuse("the machine is locked as %s, and may go on where it was; resume it, or discard its state" % lock)
+            # `qm unlock` keeps the saved memory, and the next start resumes from it.
+            settings = data_of(send(options, command.replace("/status/current", "/config")))
+            if not settings or "vmstate" in settings:
+                refuse("the machine may have a saved state (vmstate), and go on where it was; resume it, or discard that")
         return result
 
+    requests = []
+    agent.pycurl.Curl = Explained
     agent.send_cmd = checked
+
+
+def sbd(agent):
+    """The agent reads the message on the last disk, and as soon as it is written."""
+
+    def status(conn, options):
+        wait = agent.get_msg_timeout(options)
+        if not 0 <= wait * 1000 <= agent.settle_ms:
+            refuse("settle is %d ms, and the msgwait of `sbd dump` is %s; set settle to at least that"
+                   % (agent.settle_ms, "%ds" % wait if wait >= 0 else "unknown"))
+        disks = agent.parse_sbd_devices(options)
+        slots = [agent.get_node_list(conn, dict(options, **{"--devices": disk})) for disk in disks]
+        states = [each[options["--plug"]][1] for each in slots if options["--plug"] in each]
+        if not states:
+            refuse("no disk has a slot %s; see `sbd list`" % options["--plug"])
+        # sbd keeps a machine running while it reads a majority of the disks.
+        return "off" if 2 * states.count("off") > len(disks) else "on"
+
+    agent.get_power_status = status
 
 
 def vmware(agent):
@@ -149,6 +249,8 @@ def ipmi(agent):
             refuse("the BMC refuses the cipher suite; set options: {cipher: N} to one that it has")
         if re.search(r"(?i)RAKP|invalid user|activate session", said):
             refuse("the BMC refuses the login; check the user, the password, and that the user is an administrator")
+        if re.search(r"(?i)address lookup", said):
+            unreached(said)
         if re.search(r"(?i)unable to establish", said):
             refuse("the BMC opens no session; check its address, and that IPMI over LAN is switched on")
         refuse("ipmitool: " + " ".join(said.splitlines()[-2:]))
@@ -157,12 +259,14 @@ def ipmi(agent):
 
 
 def run(order):
-    path, amendment, options = json.loads(bytes.fromhex(order).decode())
+    path, amendment, options, settle_ms = json.loads(bytes.fromhex(order).decode())
     sys.argv = [path]
     sys.stdin = io.StringIO(options)
     agent = types.ModuleType("agent")
     agent.__file__ = path
     with open(path, "rb") as source:
         exec(compile(source.read(), path, "exec"), agent.__dict__)
+    agent.settle_ms = settle_ms
+    explain_login(agent)
     globals()[amendment](agent)
     agent.main()

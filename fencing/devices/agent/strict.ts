@@ -11,7 +11,7 @@ const SCRIPT = readFileSync(new URL("./strict.py", import.meta.url), "utf8");
  * How to start the agent at `path`, whose metadata has this name. Null if it runs as it is. Throws if its proof
  * needs an amendment that cannot be made.
  */
-export async function launchOf(path: string, name: string): Promise<Launch | null> {
+export async function launchOf(path: string, name: string, settle = 0): Promise<Launch | null> {
   const finding = KNOWN_AGENTS.get(name);
   if (finding === undefined || finding.type === "false" || finding.amendment === undefined) return null;
   const program = await pythonOf(path);
@@ -22,7 +22,7 @@ export async function launchOf(path: string, name: string): Promise<Launch | nul
         `name ${name} itself`,
     );
   const order = (options: string): string =>
-    Buffer.from(JSON.stringify([path, finding.amendment, options])).toString("hex");
+    Buffer.from(JSON.stringify([path, finding.amendment, options, settle])).toString("hex");
   return { program, input: (options) => `${SCRIPT}\nrun("${order(options)}")\n` };
 }
 

@@ -1,0 +1,151 @@
+/**
+ * What this machine must do so that its devices' "off" is true (R8). No device can see that the machine has
+ * hibernated, or that nothing on it reads sbd's messages.
+ */
+import { execFile } from "node:child_process";
+import { access, constants, readdir, readFile, readlink, realpath } from "node:fs/promises";
+import { basename } from "node:path";
+import { promisify } from "node:util";
+import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
+import type { ClusterDocument } from "../../consensus/ledger/types.ts";
+import { messageOf } from "../../errors.ts";
+import type { Finding } from "../../services/types.ts";
+
+const LOOK_MS = 5000;
+const SLEEP_STATES = "/sys/power/state";
+
+export interface Machine {
+  /** Returns why the machine can still hibernate, or null. */
+  barHibernation(): Promise<string | null>;
+  /** Whether sbd holds a watchdog and one of these disks. */
+  runsSbd(disks: readonly string[]): Promise<boolean>;
+}
+
+/** The groups that this node must not get, because a device could read it as off while it holds them. */
+export async function unfenceable(
+  { nodes, devices = [], groups }: ClusterDocument,
+  self: string,
+  machine: Machine,
+): Promise<Finding[]> {
+  const node = nodes.find(({ name }) => name === self);
+  if (node === undefined || node.role === "witness") return [];
+  const own = devices.filter(
+    (spec): spec is RemoteDeviceSpec =>
+      spec.type !== "lab" && (node.power ?? []).flat().some(({ device }) => device === spec.name),
+  );
+  if (own.length === 0) return [];
+  const faults = [await machine.barHibernation()];
+  for (const { name, agent = "", options } of own) {
+    const disks = (options?.devices ?? "").split(",").map((disk) => disk.trim());
+    if (basename(agent) === "fence_sbd" && !(await machine.runsSbd(disks)))
+      faults.push(
+        `no sbd with a watchdog reads ${disks.join(" or ")} here, so ${name} would read this machine as off ` +
+          "while it runs; start sbd watch",
+      );
+  }
+  const text = faults.find((fault) => fault !== null);
+  if (text === undefined || text === null) return [];
+  const isPair = nodes.filter(({ voter }) => voter).length === 2;
+  return groups
+    .filter(({ proofs }) => isPair || proofs === "hard")
+    .map(({ name }) => ({ group: name, text }));
+}
+
+/**
+ * systemd, pm-utils and the guest agents all hibernate by writing to `states`. A read-only mount on it lasts
+ * until the next boot, as a group's mounts may after a crash of the daemon.
+ */
+export function thisMachine(states = SLEEP_STATES): Machine {
+  const canHibernate = async (): Promise<boolean> => {
+    await access(states, constants.W_OK);
+    return /\bdisk\b/.test(await readFile(states, "utf8"));
+  };
+  let failure: string | null = null;
+  let sbds: readonly string[] = [];
+  return {
+    async barHibernation() {
+      if (!(await canHibernate().catch(() => false))) return null;
+      // Starting a process holds the engine up, so a failure is not repeated.
+      failure ??= await promisify(execFile)("mount", ["--bind", "-o", "ro", states, states]).then(
+        () => null,
+        (error: unknown) =>
+          "this machine can hibernate, and would then read as off with its disks mounted; boot it with " +
+          `nohibernate (${messageOf(error).replace(/\s+/g, " ").trim()})`,
+      );
+      return failure;
+    },
+    async runsSbd(disks) {
+      const wanted = await Promise.all(disks.map((disk) => realpath(disk).catch(() => disk)));
+      const watches = async (): Promise<boolean> => {
+        const files = (await Promise.all(sbds.map(openFilesOf))).flat();
+        return (
+          files.some((file) => file.startsWith("/dev/watchdog")) &&
+          files.some((file) => wanted.includes(file))
+        );
+      };
+      if (await watches()) return true;
+      const found: string[] = [];
+      for (const pid of await readdir("/proc")) if (/^\d+$/.test(pid) && (await isSbd(pid))) found.push(pid);
+      sbds = found;
+      return watches();
+    },
+  };
+}
+
+const isSbd = async (pid: string): Promise<boolean> =>
+  (await readFile(`/proc/${pid}/comm`, "utf8").catch(() => "")) === "sbd\n";
+
+async function openFilesOf(pid: string): Promise<string[]> {
+  const fds = (await isSbd(pid)) ? await readdir(`/proc/${pid}/fd`).catch(() => []) : [];
+  return Promise.all(fds.map((fd) => readlink(`/proc/${pid}/fd/${fd}`).catch(() => "")));
+}
+
+export interface FenceableDeps {
+  readonly self: string;
+  readonly document: () => ClusterDocument;
+  /** Calls back after anything of the node has changed; returns how to stop. */
+  readonly onChange: (listener: () => void) => () => void;
+  readonly found: (findings: readonly Finding[]) => void;
+  /** The machine was fit and no longer is. A finding stops no group that runs, so the daemon must stop. */
+  readonly lost: () => void;
+}
+
+/** Looks at once, for each new document, and every few seconds. Resolves after the first look. */
+export async function watchFenceable(
+  { self, document, onChange, found, lost }: FenceableDeps,
+  machine = thisMachine(),
+  every = LOOK_MS,
+): Promise<{ close(): void }> {
+  /** Unfit looks since the last fit one, for this document. Null: there was no fit one. */
+  let misses: number | null = null;
+  let seen: ClusterDocument | null = null;
+  let last = "";
+  let isBusy = false;
+  let closed = false;
+  const look = async (): Promise<void> => {
+    if (isBusy) return;
+    isBusy = true;
+    if (seen !== document()) misses = null;
+    seen = document();
+    const findings = await unfenceable(seen, self, machine).catch(() => null);
+    isBusy = false;
+    const now = findings?.map(({ group, text }) => `${group} ${text}`).join() ?? last;
+    if (closed) return;
+    if (findings !== null && now !== last) found(findings);
+    last = now;
+    if (now === "") misses = 0;
+    // sbd restarts its reader after an error of the disk, so one miss is forgiven.
+    else if (misses !== null && ++misses === 2) lost();
+    if (document() !== seen) await look();
+  };
+  await look();
+  const stop = onChange(() => void (document() !== seen && look()));
+  const timer = setInterval(() => void look(), every).unref();
+  return {
+    close() {
+      closed = true;
+      stop();
+      clearInterval(timer);
+    },
+  };
+}

@@ -1,0 +1,56 @@
+/** What a machine does so that its devices' "off" is true. */
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { test } from "node:test";
+import { type Machine, thisMachine, unfenceable, watchFenceable } from "../../daemon/machine/fenceable.ts";
+import { read } from "../configuration/complaints.ts";
+import { until } from "../lab/shell.ts";
+import { documentWith, fileWith, LONG_MS } from "./fixture.ts";
+
+const GROUPS = "groups: [{name: web, address: 10.0.0.8/24}, {name: db, address: 10.0.0.9/24, proofs: hard}]";
+const PAIR = documentWith("type: agent, agent: fence_sbd, settle: 10s, options: {devices: /dev/x}").replace(
+  "groups: []",
+  GROUPS,
+);
+const THREE = PAIR.replace("fencing:", "  - {name: gamma, addresses: [10.0.0.3]}\nfencing:");
+const FIT: Machine = { barHibernation: async () => null, runsSbd: async () => true };
+
+async function barred(yaml: string, node: string, machine: Machine): Promise<string> {
+  return (await unfenceable(read(yaml).document, node, machine)).map(({ group }) => group).join();
+}
+
+test("R8: a node without its sbd, or that can hibernate, gets no group that needs a hard proof", async () => {
+  assert.equal(await barred(PAIR, "alpha", FIT), "");
+  for (const fault of [{ runsSbd: thisMachine().runsSbd }, { barHibernation: async () => "it can" }]) {
+    assert.equal(await barred(PAIR, "alpha", { ...FIT, ...fault }), "web,db");
+    assert.equal(await barred(THREE, "alpha", { ...FIT, ...fault }), "db");
+    assert.equal(await barred(THREE, "beta", { ...FIT, ...fault }), "");
+  }
+});
+
+test("R8: the daemon stops when its sbd has ended, and not while it waits for the first", async () => {
+  const { document } = read(PAIR);
+  const runs = [false, false, false, true, false, true, false, false];
+  let [looks, lostAt] = [0, 0];
+  const lost = (): void => {
+    lostAt ||= looks;
+  };
+  const deps = { self: "alpha", document: () => document, onChange: () => () => {}, found: () => {}, lost };
+  const watch = await watchFenceable(deps, { ...FIT, runsSbd: async () => runs[looks++] ?? false }, 1);
+  await until("the daemon to stop", LONG_MS, 5, () => lostAt || null);
+  watch.close();
+  assert.equal(lostAt, runs.length);
+});
+
+test("R8: the order to hibernate cannot be written any more", (t) => {
+  if (spawnSync("unshare", ["--mount", "true"]).status !== 0) return t.diagnostic("only root can mount");
+  const states = fileWith("freeze mem disk\n");
+  const script = `import { thisMachine } from "${new URL("../../daemon/machine/fenceable.js", import.meta.url)}";
+    console.log(await thisMachine("${states}").barHibernation());`;
+  const shell = `"$0" --input-type=module -e "$1"; echo disk >${states}`;
+  const ran = spawnSync("unshare", ["--mount", "sh", "-c", shell, process.execPath, script], {
+    encoding: "utf8",
+    env: { PATH: process.env.PATH },
+  });
+  assert.match(ran.stdout + ran.stderr, /^null\n.*Read-only file system/);
+});
