@@ -11,6 +11,7 @@ const causes = enumeration<Cause>("cause", {
   "left-running": 6,
   "check-untried": 7,
   "address-conflict": 8,
+  "not-clear": 9,
 });
 
 interface Caused {

@@ -16,6 +16,7 @@ import { documentFromWire, documentToWire } from "./document.ts";
 import { proveStopFromWire, proveStopToWire } from "./fencing.ts";
 import type { leasehold } from "./generated/leasehold.js";
 import { isRequest, type RequestCommand, requestFromWire, requestToWire } from "./requests.ts";
+import { copyRounds } from "./rounds.ts";
 import { sessionFromWire, sessionToWire } from "./session.ts";
 import {
   enumeration,
@@ -85,7 +86,14 @@ export function commandToWire(c: Command): leasehold.v1.LedgerCommand.$Propertie
       const revision = toUint64(c.revision, "a revision");
       const { guard, reason, unfit = [] } = c;
       const groups = unfit.map(unfitToWire);
-      const ready = { session: sessionToWire(c.session), revision, guard, reason, unfit: groups };
+      const ready = {
+        session: sessionToWire(c.session),
+        revision,
+        guard,
+        reason,
+        unfit: groups,
+        ...copyRounds(c),
+      };
       return { ready: c.leaving ? { ...ready, leaving: true } : ready };
     }
     case "suspect":
@@ -208,6 +216,7 @@ export function commandFromWire(wire: leasehold.v1.LedgerCommand): Command {
         guard,
         reason,
         ...(leaving && { leaving }),
+        ...copyRounds(body(wire.ready)),
       } as const;
       return unfit.length === 0 ? ready : { ...ready, unfit: unfit.map(unfitFromWire) };
     }

@@ -26,6 +26,7 @@ import type { leasehold } from "./generated/leasehold.js";
 import { copyKeyRecord } from "./keys.ts";
 import { proofFromWire, proofToWire } from "./proofs.ts";
 import { interfaceFromWire, interfaceToWire } from "./requests.ts";
+import { copyRounds } from "./rounds.ts";
 import { sessionFromWire, sessionToWire } from "./session.ts";
 import {
   duration,
@@ -273,7 +274,10 @@ function sessionStateToWire(record: SessionRecord): leasehold.v1.LedgerStateReco
       ready === null
         ? null
         : {
-            ...ready,
+            guard: ready.guard,
+            reason: ready.reason,
+            ...(ready.leaving && { leaving: true }),
+            ...copyRounds(ready),
             revision: toUint64(ready.revision, "a revision"),
             unfit: (ready.unfit ?? []).map(unfitToWire),
           },
@@ -301,6 +305,7 @@ function sessionStateFromWire(wire: leasehold.v1.LedgerStateRecord.SessionState)
           reason: ready.reason,
           ...(ready.unfit.length === 0 ? {} : { unfit: ready.unfit.map(unfitFromWire) }),
           ...(ready.leaving && { leaving: true }),
+          ...copyRounds(ready),
         }
       : null,
     suspect: suspect

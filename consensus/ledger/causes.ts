@@ -10,6 +10,8 @@ export type Cause =
   | "not-probed"
   /** A resource is active on the node without a lease (X3). */
   | "found-active"
+  /** A probe has not found a resource stopped, or another group has its disk (X9). Only from level 4 on. */
+  | "not-clear"
   /** An agent cannot work on this node, so a restart there is in vain. */
   | "wrong-here"
   /** An agent rejects its parameters, so a start is in vain on every node. */
@@ -33,7 +35,7 @@ export const PHRASES = {
   "left-running": "it is left running, because no other node can take it now",
   "check-untried": "its new check has never succeeded",
   "address-conflict": "two machines have one address",
-} as const satisfies Record<Exclude<Cause, "other">, string>;
+} as const satisfies Record<Exclude<Cause, "other" | "not-clear">, string>;
 
 /** An Unfit, a Report, or a Release and its proof. Only what was proposed below level 4 has no `cause`. */
 export type Explained = { readonly cause?: Cause } & (

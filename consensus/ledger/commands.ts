@@ -12,8 +12,21 @@ export interface Unfit {
   readonly reason: string;
   readonly cause?: Cause;
 }
+/** Before a holder starts a resource of the group, every live node probes it once more (X9). */
+export interface ProbeRound {
+  readonly group: GroupName;
+  /** Never used twice. */
+  readonly id: string;
+}
+/** Each list is absent when it would be empty. */
+export interface ProbeRounds {
+  /** The rounds that this node waits for as a holder. */
+  readonly asked?: readonly ProbeRound[];
+  /** For each group, the newest round in which this node has probed. `unfit` has the result. */
+  readonly answered?: readonly ProbeRound[];
+}
 /** `unfit` is absent when it would be empty. */
-export interface Readiness {
+export interface Readiness extends ProbeRounds {
   readonly revision: number;
   readonly guard: boolean;
   readonly reason: string;
@@ -188,6 +201,8 @@ export type Command =
       readonly reason: string;
       readonly unfit?: readonly Unfit[];
       readonly leaving?: true;
+      readonly asked?: readonly ProbeRound[];
+      readonly answered?: readonly ProbeRound[];
     }
   | { readonly type: "suspect"; readonly session: SessionId; readonly reason: string }
   | {

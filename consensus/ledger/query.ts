@@ -9,6 +9,7 @@ import {
   type Lease,
   type Ledger,
   type NodeSpec,
+  type ProbeRounds,
   type Proof,
   type ProofKind,
   type Revision,
@@ -166,6 +167,9 @@ export const sameUnfit = (a: readonly Unfit[], b: readonly Unfit[]): boolean =>
   a.every(
     ({ group, reason, cause }, i) => b[i]?.group === group && b[i].reason === reason && b[i].cause === cause,
   );
+
+export const roundsText = ({ asked = [], answered = [] }: ProbeRounds): string =>
+  [asked, answered].map((rounds) => rounds.map(({ group, id }) => `${group} ${id}`).join()).join(";");
 
 /** Returns why the session is not ready for the group, as a phrase after its node's name, or null. */
 export function unreadiness(ledger: Ledger, record: SessionRecord, spec: GroupSpec): string | null {

@@ -13,6 +13,7 @@ import {
   heldBy,
   nodeSpecOf,
   promisedTo,
+  roundsText,
   sameUnfit,
   sessionOf,
 } from "./query.ts";
@@ -110,10 +111,12 @@ export function ready(ledger: Ledger, command: CommandOf<"ready">): LedgerEvent[
   const leaving = command.leaving && { leaving: command.leaving };
   const same =
     known !== null && known.revision === revision && known.guard === guard && known.reason === reason;
-  if (same && !leaving && sameUnfit(known.unfit ?? [], unfit)) {
+  const isOld = same && !leaving && sameUnfit(known.unfit ?? [], unfit);
+  if (isOld && roundsText(known) === roundsText(command)) {
     return refuse(command, "duplicate", `${record.id.node} has said so already.`);
   }
-  const said = unfit.length === 0 ? {} : { unfit };
+  const { asked, answered } = command;
+  const said = { ...(unfit.length > 0 && { unfit }), ...(asked && { asked }), ...(answered && { answered }) };
   putSession(ledger, { ...record, ready: { revision, guard, reason, ...said, ...leaving } });
   recordActive(ledger, record.id, unfit);
   for (const lease of heldBy(ledger, record.id)) {
@@ -127,7 +130,8 @@ export function ready(ledger: Ledger, command: CommandOf<"ready">): LedgerEvent[
       putLease(ledger, { ...lease, heir: { ...heir, accepts: spec.accepts } });
   }
   forgetTimings(ledger);
-  return [{ type: "readied", session: record.id, revision, guard, ...leaving }];
+  // A round of probes is no news for the history.
+  return isOld ? [] : [{ type: "readied", session: record.id, revision, guard, ...leaving }];
 }
 
 export function suspect(ledger: Ledger, at: EntryPosition, command: CommandOf<"suspect">): LedgerEvent[] {

@@ -914,7 +914,10 @@ export namespace leasehold {
             LEDGER_CAUSE_CHECK_UNTRIED = 7,
 
             /** LEDGER_CAUSE_ADDRESS_CONFLICT value */
-            LEDGER_CAUSE_ADDRESS_CONFLICT = 8
+            LEDGER_CAUSE_ADDRESS_CONFLICT = 8,
+
+            /** LEDGER_CAUSE_NOT_CLEAR value */
+            LEDGER_CAUSE_NOT_CLEAR = 9
         }
 
         /**
@@ -1013,6 +1016,98 @@ export namespace leasehold {
 
             /** Shape of a LedgerUnfit. */
             type $Shape = leasehold.v1.LedgerUnfit.$Properties;
+        }
+
+        /**
+         * Properties of a LedgerProbeRound.
+         * @deprecated Use leasehold.v1.LedgerProbeRound.$Properties instead.
+         */
+        interface ILedgerProbeRound extends leasehold.v1.LedgerProbeRound.$Properties {
+        }
+
+        /** Represents a LedgerProbeRound. */
+        class LedgerProbeRound {
+
+            /**
+             * Constructs a new LedgerProbeRound.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: leasehold.v1.LedgerProbeRound.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** LedgerProbeRound group. */
+            group: string;
+
+            /** LedgerProbeRound id. */
+            id: string;
+
+            /**
+             * Creates a new LedgerProbeRound instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns LedgerProbeRound instance
+             */
+            static create(properties: leasehold.v1.LedgerProbeRound.$Shape): leasehold.v1.LedgerProbeRound & leasehold.v1.LedgerProbeRound.$Shape;
+            static create(properties?: leasehold.v1.LedgerProbeRound.$Properties): leasehold.v1.LedgerProbeRound;
+
+            /**
+             * Encodes the specified LedgerProbeRound message. Does not implicitly {@link leasehold.v1.LedgerProbeRound.verify|verify} messages.
+             * @param message LedgerProbeRound message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: leasehold.v1.LedgerProbeRound.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a LedgerProbeRound message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {leasehold.v1.LedgerProbeRound & leasehold.v1.LedgerProbeRound.$Shape} LedgerProbeRound
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): leasehold.v1.LedgerProbeRound & leasehold.v1.LedgerProbeRound.$Shape;
+
+            /**
+             * Creates a LedgerProbeRound message from a plain object. Also converts values to their respective internal types.
+             * @param object Plain object
+             * @returns LedgerProbeRound
+             */
+            static fromObject(object: { [k: string]: any }): leasehold.v1.LedgerProbeRound;
+
+            /**
+             * Creates a plain object from a LedgerProbeRound message. Also converts values to other types if specified.
+             * @param message LedgerProbeRound
+             * @param [options] Conversion options
+             * @returns Plain object
+             */
+            static toObject(message: leasehold.v1.LedgerProbeRound, options?: $protobuf.IConversionOptions): { [k: string]: any };
+
+            /**
+             * Converts this LedgerProbeRound to JSON.
+             * @returns JSON object
+             */
+            toJSON(): { [k: string]: any };
+        }
+
+        namespace LedgerProbeRound {
+
+            /** Properties of a LedgerProbeRound. */
+            interface $Properties {
+
+                /** LedgerProbeRound group */
+                group?: string;
+
+                /** LedgerProbeRound id */
+                id?: string;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a LedgerProbeRound. */
+            type $Shape = leasehold.v1.LedgerProbeRound.$Properties;
         }
 
         /**
@@ -2729,6 +2824,12 @@ export namespace leasehold {
                 /** Ready leaving. */
                 leaving: boolean;
 
+                /** Ready asked. */
+                asked: leasehold.v1.LedgerProbeRound[];
+
+                /** Ready answered. */
+                answered: leasehold.v1.LedgerProbeRound[];
+
                 /**
                  * Creates a new Ready instance using the specified properties.
                  * @param [properties] Properties to set
@@ -2799,6 +2900,12 @@ export namespace leasehold {
 
                     /** Ready leaving */
                     leaving?: boolean;
+
+                    /** Ready asked */
+                    asked?: leasehold.v1.LedgerProbeRound.$Properties[];
+
+                    /** Ready answered */
+                    answered?: leasehold.v1.LedgerProbeRound.$Properties[];
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];
@@ -9151,6 +9258,12 @@ export namespace leasehold {
                 /** Readiness leaving. */
                 leaving: boolean;
 
+                /** Readiness asked. */
+                asked: leasehold.v1.LedgerProbeRound[];
+
+                /** Readiness answered. */
+                answered: leasehold.v1.LedgerProbeRound[];
+
                 /**
                  * Creates a new Readiness instance using the specified properties.
                  * @param [properties] Properties to set
@@ -9218,6 +9331,12 @@ export namespace leasehold {
 
                     /** Readiness leaving */
                     leaving?: boolean;
+
+                    /** Readiness asked */
+                    asked?: leasehold.v1.LedgerProbeRound.$Properties[];
+
+                    /** Readiness answered */
+                    answered?: leasehold.v1.LedgerProbeRound.$Properties[];
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

@@ -2549,6 +2549,7 @@ export const leasehold = $root.leasehold = (() => {
          * @property {number} LEDGER_CAUSE_LEFT_RUNNING=6 LEDGER_CAUSE_LEFT_RUNNING value
          * @property {number} LEDGER_CAUSE_CHECK_UNTRIED=7 LEDGER_CAUSE_CHECK_UNTRIED value
          * @property {number} LEDGER_CAUSE_ADDRESS_CONFLICT=8 LEDGER_CAUSE_ADDRESS_CONFLICT value
+         * @property {number} LEDGER_CAUSE_NOT_CLEAR=9 LEDGER_CAUSE_NOT_CLEAR value
          */
         v1.LedgerCause = (function() {
             const valuesById = $Object.create(null), values = $Object.create(valuesById);
@@ -2561,6 +2562,7 @@ export const leasehold = $root.leasehold = (() => {
             values[valuesById[6] = "LEDGER_CAUSE_LEFT_RUNNING"] = 6;
             values[valuesById[7] = "LEDGER_CAUSE_CHECK_UNTRIED"] = 7;
             values[valuesById[8] = "LEDGER_CAUSE_ADDRESS_CONFLICT"] = 8;
+            values[valuesById[9] = "LEDGER_CAUSE_NOT_CLEAR"] = 9;
             return values;
         })();
 
@@ -2815,6 +2817,10 @@ export const leasehold = $root.leasehold = (() => {
                     case 8:
                         message.cause = 8;
                         break;
+                    case "LEDGER_CAUSE_NOT_CLEAR":
+                    case 9:
+                        message.cause = 9;
+                        break;
                     default:
                         if (typeof object.cause === "number" && (object.cause | 0) === object.cause)
                             message.cause = object.cause;
@@ -2865,6 +2871,244 @@ export const leasehold = $root.leasehold = (() => {
             };
 
             return LedgerUnfit;
+        })();
+
+        v1.LedgerProbeRound = (function() {
+
+            /**
+             * Properties of a LedgerProbeRound.
+             * @typedef {Object} leasehold.v1.LedgerProbeRound.$Properties
+             * @property {string} [group] LedgerProbeRound group
+             * @property {string} [id] LedgerProbeRound id
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a LedgerProbeRound.
+             * @memberof leasehold.v1
+             * @interface ILedgerProbeRound
+             * @augments leasehold.v1.LedgerProbeRound.$Properties
+             * @deprecated Use leasehold.v1.LedgerProbeRound.$Properties instead.
+             */
+
+            /**
+             * Shape of a LedgerProbeRound.
+             * @typedef {leasehold.v1.LedgerProbeRound.$Properties} leasehold.v1.LedgerProbeRound.$Shape
+             */
+
+            /**
+             * Constructs a new LedgerProbeRound.
+             * @memberof leasehold.v1
+             * @classdesc Represents a LedgerProbeRound.
+             * @constructor
+             * @param {leasehold.v1.LedgerProbeRound.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const LedgerProbeRound = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * LedgerProbeRound group.
+             * @member {string} group
+             * @memberof leasehold.v1.LedgerProbeRound
+             * @instance
+             */
+            LedgerProbeRound.prototype.group = "";
+
+            /**
+             * LedgerProbeRound id.
+             * @member {string} id
+             * @memberof leasehold.v1.LedgerProbeRound
+             * @instance
+             */
+            LedgerProbeRound.prototype.id = "";
+
+            /**
+             * Creates a new LedgerProbeRound instance using the specified properties.
+             * @function create
+             * @memberof leasehold.v1.LedgerProbeRound
+             * @static
+             * @param {leasehold.v1.LedgerProbeRound.$Properties=} [properties] Properties to set
+             * @returns {leasehold.v1.LedgerProbeRound} LedgerProbeRound instance
+             * @type {{
+             *   (properties: leasehold.v1.LedgerProbeRound.$Shape): leasehold.v1.LedgerProbeRound & leasehold.v1.LedgerProbeRound.$Shape;
+             *   (properties?: leasehold.v1.LedgerProbeRound.$Properties): leasehold.v1.LedgerProbeRound;
+             * }}
+             */
+            LedgerProbeRound.create = function(properties) {
+                return new LedgerProbeRound(properties);
+            };
+
+            /**
+             * Encodes the specified LedgerProbeRound message. Does not implicitly {@link leasehold.v1.LedgerProbeRound.verify|verify} messages.
+             * @function encode
+             * @memberof leasehold.v1.LedgerProbeRound
+             * @static
+             * @param {leasehold.v1.LedgerProbeRound.$Properties} message LedgerProbeRound message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            LedgerProbeRound.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.group);
+                if (message.id != null && $Object.hasOwnProperty.call(message, "id") && message.id !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.id);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a LedgerProbeRound message from the specified reader or buffer.
+             * @function decode
+             * @memberof leasehold.v1.LedgerProbeRound
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {leasehold.v1.LedgerProbeRound & leasehold.v1.LedgerProbeRound.$Shape} LedgerProbeRound
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            LedgerProbeRound.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.leasehold.v1.LedgerProbeRound();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.group = value;
+                            else
+                                delete message.group;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.id = value;
+                            else
+                                delete message.id;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Creates a LedgerProbeRound message from a plain object. Also converts values to their respective internal types.
+             * @function fromObject
+             * @memberof leasehold.v1.LedgerProbeRound
+             * @static
+             * @param {Object.<string,*>} object Plain object
+             * @returns {leasehold.v1.LedgerProbeRound} LedgerProbeRound
+             */
+            LedgerProbeRound.fromObject = function (object, _depth) {
+                if (object instanceof $root.leasehold.v1.LedgerProbeRound)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".leasehold.v1.LedgerProbeRound: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.leasehold.v1.LedgerProbeRound();
+                if (object.group != null)
+                    if (typeof object.group !== "string" || object.group.length)
+                        message.group = $String(object.group);
+                if (object.id != null)
+                    if (typeof object.id !== "string" || object.id.length)
+                        message.id = $String(object.id);
+                return message;
+            };
+
+            /**
+             * Creates a plain object from a LedgerProbeRound message. Also converts values to other types if specified.
+             * @function toObject
+             * @memberof leasehold.v1.LedgerProbeRound
+             * @static
+             * @param {leasehold.v1.LedgerProbeRound} message LedgerProbeRound
+             * @param {$protobuf.IConversionOptions} [options] Conversion options
+             * @returns {Object.<string,*>} Plain object
+             */
+            LedgerProbeRound.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    object.group = "";
+                    object.id = "";
+                }
+                if (message.group != null && $Object.hasOwnProperty.call(message, "group"))
+                    object.group = message.group;
+                if (message.id != null && $Object.hasOwnProperty.call(message, "id"))
+                    object.id = message.id;
+                return object;
+            };
+
+            /**
+             * Converts this LedgerProbeRound to JSON.
+             * @function toJSON
+             * @memberof leasehold.v1.LedgerProbeRound
+             * @instance
+             * @returns {Object.<string,*>} JSON object
+             */
+            LedgerProbeRound.prototype.toJSON = function() {
+                return LedgerProbeRound.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return LedgerProbeRound;
         })();
 
         v1.LedgerCommand = (function() {
@@ -7772,6 +8016,8 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {string} [reason] Ready reason
                  * @property {Array.<leasehold.v1.LedgerUnfit.$Properties>} [unfit] Ready unfit
                  * @property {boolean} [leaving] Ready leaving
+                 * @property {Array.<leasehold.v1.LedgerProbeRound.$Properties>} [asked] Ready asked
+                 * @property {Array.<leasehold.v1.LedgerProbeRound.$Properties>} [answered] Ready answered
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
 
@@ -7798,6 +8044,8 @@ export const leasehold = $root.leasehold = (() => {
                  */
                 const Ready = function (properties) {
                     this.unfit = [];
+                    this.asked = [];
+                    this.answered = [];
                     if (properties)
                         for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                             if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -7853,6 +8101,22 @@ export const leasehold = $root.leasehold = (() => {
                 Ready.prototype.leaving = false;
 
                 /**
+                 * Ready asked.
+                 * @member {Array.<leasehold.v1.LedgerProbeRound>} asked
+                 * @memberof leasehold.v1.LedgerCommand.Ready
+                 * @instance
+                 */
+                Ready.prototype.asked = $util.emptyArray;
+
+                /**
+                 * Ready answered.
+                 * @member {Array.<leasehold.v1.LedgerProbeRound>} answered
+                 * @memberof leasehold.v1.LedgerCommand.Ready
+                 * @instance
+                 */
+                Ready.prototype.answered = $util.emptyArray;
+
+                /**
                  * Creates a new Ready instance using the specified properties.
                  * @function create
                  * @memberof leasehold.v1.LedgerCommand.Ready
@@ -7897,6 +8161,12 @@ export const leasehold = $root.leasehold = (() => {
                             $root.leasehold.v1.LedgerUnfit.encode(message.unfit[i], writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
                     if (message.leaving != null && $Object.hasOwnProperty.call(message, "leaving") && message.leaving !== false)
                         writer.uint32(/* id 6, wireType 0 =*/48).bool(message.leaving);
+                    if (message.asked != null && message.asked.length)
+                        for (let i = 0; i < message.asked.length; ++i)
+                            $root.leasehold.v1.LedgerProbeRound.encode(message.asked[i], writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
+                    if (message.answered != null && message.answered.length)
+                        for (let i = 0; i < message.answered.length; ++i)
+                            $root.leasehold.v1.LedgerProbeRound.encode(message.answered[i], writer.uint32(/* id 8, wireType 2 =*/66).fork(), _depth + 1).ldelim();
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -7991,6 +8261,22 @@ export const leasehold = $root.leasehold = (() => {
                                     delete message.leaving;
                                 continue;
                             }
+                        case 7: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.asked && message.asked.length))
+                                    message.asked = [];
+                                message.asked.push($root.leasehold.v1.LedgerProbeRound.decode(reader, reader.size(), $undefined, _depth + 1));
+                                continue;
+                            }
+                        case 8: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.answered && message.answered.length))
+                                    message.answered = [];
+                                message.answered.push($root.leasehold.v1.LedgerProbeRound.decode(reader, reader.size(), $undefined, _depth + 1));
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -8060,6 +8346,26 @@ export const leasehold = $root.leasehold = (() => {
                     if (object.leaving != null)
                         if (object.leaving)
                             message.leaving = $Boolean(object.leaving);
+                    if (object.asked) {
+                        if (!$Array.isArray(object.asked))
+                            throw $TypeError(".leasehold.v1.LedgerCommand.Ready.asked: array expected");
+                        message.asked = $Array(object.asked.length);
+                        for (let i = 0; i < object.asked.length; ++i) {
+                            if (!$util.isObject(object.asked[i]))
+                                throw $TypeError(".leasehold.v1.LedgerCommand.Ready.asked: object expected");
+                            message.asked[i] = $root.leasehold.v1.LedgerProbeRound.fromObject(object.asked[i], _depth + 1);
+                        }
+                    }
+                    if (object.answered) {
+                        if (!$Array.isArray(object.answered))
+                            throw $TypeError(".leasehold.v1.LedgerCommand.Ready.answered: array expected");
+                        message.answered = $Array(object.answered.length);
+                        for (let i = 0; i < object.answered.length; ++i) {
+                            if (!$util.isObject(object.answered[i]))
+                                throw $TypeError(".leasehold.v1.LedgerCommand.Ready.answered: object expected");
+                            message.answered[i] = $root.leasehold.v1.LedgerProbeRound.fromObject(object.answered[i], _depth + 1);
+                        }
+                    }
                     return message;
                 };
 
@@ -8080,8 +8386,11 @@ export const leasehold = $root.leasehold = (() => {
                     if (_depth > $util.recursionLimit)
                         throw $Error("max depth exceeded");
                     let object = {};
-                    if (options.arrays || options.defaults)
+                    if (options.arrays || options.defaults) {
                         object.unfit = [];
+                        object.asked = [];
+                        object.answered = [];
+                    }
                     if (options.defaults) {
                         object.session = null;
                         if ($util.Long) {
@@ -8113,6 +8422,16 @@ export const leasehold = $root.leasehold = (() => {
                     }
                     if (message.leaving != null && $Object.hasOwnProperty.call(message, "leaving"))
                         object.leaving = message.leaving;
+                    if (message.asked && message.asked.length) {
+                        object.asked = $Array(message.asked.length);
+                        for (let j = 0; j < message.asked.length; ++j)
+                            object.asked[j] = $root.leasehold.v1.LedgerProbeRound.toObject(message.asked[j], options, _depth + 1);
+                    }
+                    if (message.answered && message.answered.length) {
+                        object.answered = $Array(message.answered.length);
+                        for (let j = 0; j < message.answered.length; ++j)
+                            object.answered[j] = $root.leasehold.v1.LedgerProbeRound.toObject(message.answered[j], options, _depth + 1);
+                    }
                     return object;
                 };
 
@@ -10228,6 +10547,10 @@ export const leasehold = $root.leasehold = (() => {
                         case 8:
                             message.cause = 8;
                             break;
+                        case "LEDGER_CAUSE_NOT_CLEAR":
+                        case 9:
+                            message.cause = 9;
+                            break;
                         default:
                             if (typeof object.cause === "number" && (object.cause | 0) === object.cause)
                                 message.cause = object.cause;
@@ -10999,6 +11322,10 @@ export const leasehold = $root.leasehold = (() => {
                         case "LEDGER_CAUSE_ADDRESS_CONFLICT":
                         case 8:
                             message.cause = 8;
+                            break;
+                        case "LEDGER_CAUSE_NOT_CLEAR":
+                        case 9:
+                            message.cause = 9;
                             break;
                         default:
                             if (typeof object.cause === "number" && (object.cause | 0) === object.cause)
@@ -26930,6 +27257,8 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {string} [reason] Readiness reason
                  * @property {Array.<leasehold.v1.LedgerUnfit.$Properties>} [unfit] Readiness unfit
                  * @property {boolean} [leaving] Readiness leaving
+                 * @property {Array.<leasehold.v1.LedgerProbeRound.$Properties>} [asked] Readiness asked
+                 * @property {Array.<leasehold.v1.LedgerProbeRound.$Properties>} [answered] Readiness answered
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
 
@@ -26956,6 +27285,8 @@ export const leasehold = $root.leasehold = (() => {
                  */
                 const Readiness = function (properties) {
                     this.unfit = [];
+                    this.asked = [];
+                    this.answered = [];
                     if (properties)
                         for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                             if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -27003,6 +27334,22 @@ export const leasehold = $root.leasehold = (() => {
                 Readiness.prototype.leaving = false;
 
                 /**
+                 * Readiness asked.
+                 * @member {Array.<leasehold.v1.LedgerProbeRound>} asked
+                 * @memberof leasehold.v1.LedgerStateRecord.Readiness
+                 * @instance
+                 */
+                Readiness.prototype.asked = $util.emptyArray;
+
+                /**
+                 * Readiness answered.
+                 * @member {Array.<leasehold.v1.LedgerProbeRound>} answered
+                 * @memberof leasehold.v1.LedgerStateRecord.Readiness
+                 * @instance
+                 */
+                Readiness.prototype.answered = $util.emptyArray;
+
+                /**
                  * Creates a new Readiness instance using the specified properties.
                  * @function create
                  * @memberof leasehold.v1.LedgerStateRecord.Readiness
@@ -27045,6 +27392,12 @@ export const leasehold = $root.leasehold = (() => {
                             $root.leasehold.v1.LedgerUnfit.encode(message.unfit[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
                     if (message.leaving != null && $Object.hasOwnProperty.call(message, "leaving") && message.leaving !== false)
                         writer.uint32(/* id 5, wireType 0 =*/40).bool(message.leaving);
+                    if (message.asked != null && message.asked.length)
+                        for (let i = 0; i < message.asked.length; ++i)
+                            $root.leasehold.v1.LedgerProbeRound.encode(message.asked[i], writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
+                    if (message.answered != null && message.answered.length)
+                        for (let i = 0; i < message.answered.length; ++i)
+                            $root.leasehold.v1.LedgerProbeRound.encode(message.answered[i], writer.uint32(/* id 7, wireType 2 =*/58).fork(), _depth + 1).ldelim();
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -27133,6 +27486,22 @@ export const leasehold = $root.leasehold = (() => {
                                     delete message.leaving;
                                 continue;
                             }
+                        case 6: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.asked && message.asked.length))
+                                    message.asked = [];
+                                message.asked.push($root.leasehold.v1.LedgerProbeRound.decode(reader, reader.size(), $undefined, _depth + 1));
+                                continue;
+                            }
+                        case 7: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.answered && message.answered.length))
+                                    message.answered = [];
+                                message.answered.push($root.leasehold.v1.LedgerProbeRound.decode(reader, reader.size(), $undefined, _depth + 1));
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -27197,6 +27566,26 @@ export const leasehold = $root.leasehold = (() => {
                     if (object.leaving != null)
                         if (object.leaving)
                             message.leaving = $Boolean(object.leaving);
+                    if (object.asked) {
+                        if (!$Array.isArray(object.asked))
+                            throw $TypeError(".leasehold.v1.LedgerStateRecord.Readiness.asked: array expected");
+                        message.asked = $Array(object.asked.length);
+                        for (let i = 0; i < object.asked.length; ++i) {
+                            if (!$util.isObject(object.asked[i]))
+                                throw $TypeError(".leasehold.v1.LedgerStateRecord.Readiness.asked: object expected");
+                            message.asked[i] = $root.leasehold.v1.LedgerProbeRound.fromObject(object.asked[i], _depth + 1);
+                        }
+                    }
+                    if (object.answered) {
+                        if (!$Array.isArray(object.answered))
+                            throw $TypeError(".leasehold.v1.LedgerStateRecord.Readiness.answered: array expected");
+                        message.answered = $Array(object.answered.length);
+                        for (let i = 0; i < object.answered.length; ++i) {
+                            if (!$util.isObject(object.answered[i]))
+                                throw $TypeError(".leasehold.v1.LedgerStateRecord.Readiness.answered: object expected");
+                            message.answered[i] = $root.leasehold.v1.LedgerProbeRound.fromObject(object.answered[i], _depth + 1);
+                        }
+                    }
                     return message;
                 };
 
@@ -27217,8 +27606,11 @@ export const leasehold = $root.leasehold = (() => {
                     if (_depth > $util.recursionLimit)
                         throw $Error("max depth exceeded");
                     let object = {};
-                    if (options.arrays || options.defaults)
+                    if (options.arrays || options.defaults) {
                         object.unfit = [];
+                        object.asked = [];
+                        object.answered = [];
+                    }
                     if (options.defaults) {
                         if ($util.Long) {
                             let long = new $util.Long(0, 0, true);
@@ -27247,6 +27639,16 @@ export const leasehold = $root.leasehold = (() => {
                     }
                     if (message.leaving != null && $Object.hasOwnProperty.call(message, "leaving"))
                         object.leaving = message.leaving;
+                    if (message.asked && message.asked.length) {
+                        object.asked = $Array(message.asked.length);
+                        for (let j = 0; j < message.asked.length; ++j)
+                            object.asked[j] = $root.leasehold.v1.LedgerProbeRound.toObject(message.asked[j], options, _depth + 1);
+                    }
+                    if (message.answered && message.answered.length) {
+                        object.answered = $Array(message.answered.length);
+                        for (let j = 0; j < message.answered.length; ++j)
+                            object.answered[j] = $root.leasehold.v1.LedgerProbeRound.toObject(message.answered[j], options, _depth + 1);
+                    }
                     return object;
                 };
 
@@ -30176,6 +30578,10 @@ export const leasehold = $root.leasehold = (() => {
                         case 8:
                             message.cause = 8;
                             break;
+                        case "LEDGER_CAUSE_NOT_CLEAR":
+                        case 9:
+                            message.cause = 9;
+                            break;
                         default:
                             if (typeof object.cause === "number" && (object.cause | 0) === object.cause)
                                 message.cause = object.cause;
@@ -31636,6 +32042,10 @@ export const leasehold = $root.leasehold = (() => {
                     case "LEDGER_CAUSE_ADDRESS_CONFLICT":
                     case 8:
                         message.cause = 8;
+                        break;
+                    case "LEDGER_CAUSE_NOT_CLEAR":
+                    case 9:
+                        message.cause = 9;
                         break;
                     default:
                         if (typeof object.cause === "number" && (object.cause | 0) === object.cause)

@@ -23,7 +23,7 @@ import {
 } from "./anyvalues.ts";
 
 const state = fc.constantFrom<GroupState>("starting", "running", "stopping", "stop-failed", "restarting");
-const cause = fc.constantFrom("other", ...(Object.keys(PHRASES) as Cause[]));
+const cause = fc.constantFrom("other", "not-clear", ...(Object.keys(PHRASES) as Cause[]));
 const unfit = fc.oneof(
   record({ group: anyGroup, reason: text }),
   record({ group: anyGroup, reason: text, cause }),
@@ -125,6 +125,8 @@ export const commands: {
       reason: text,
       unfit: fc.array(unfit, { minLength: 1, maxLength: 3 }),
       leaving: fc.constant(true as const),
+      asked: fc.array(record({ group: anyGroup, id: text }), { minLength: 1, maxLength: 2 }),
+      answered: fc.array(record({ group: anyGroup, id: text }), { minLength: 1, maxLength: 2 }),
     }),
   ),
   suspect: record({ type: fc.constant("suspect"), session: anySession, reason: text }),
