@@ -34,7 +34,7 @@ export function createRunner(options: RunnerOptions): Runner {
     kill: (name) => services.kill(name),
     running: () => services.running(),
     onExit: (listener) => services.onExit(listener),
-    probe: (spec, wasActive) => services.probe(spec, wasActive),
+    probe: (...asked) => services.probe(...asked),
     retune: (specs) => services.retune(specs),
     reserve: (units, reloadAfter) => processes.reserve(units, reloadAfter),
     units: () => places.units(),

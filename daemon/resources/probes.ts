@@ -2,8 +2,8 @@
 import type { ActiveRecord } from "../../consensus/ledger/activemembers.ts";
 import { hasCause, PHRASES } from "../../consensus/ledger/causes.ts";
 import type { ClusterDocument, GroupName, Ledger } from "../../consensus/ledger/types.ts";
+import type { ProbeFinding } from "../../services/agents/resources/probe.ts";
 import type { Sightings } from "../../services/agents/resources/sightings.ts";
-import type { ProbeFinding } from "../../services/agents/resources/steps.ts";
 import type { ResourceSpec } from "../../services/port.ts";
 import { type GroupResources, resourcesIn } from "../../services/resources.ts";
 import type { Finding } from "../../services/types.ts";

@@ -7,11 +7,12 @@ import { filesystemAgent } from "../storage/filesystem.ts";
 import { nfsAgent } from "../storage/nfs.ts";
 import { withVolumeGroupRules } from "../storage/volumegroup.ts";
 import type { ResourceAgent } from "./agent.ts";
+import { withLesserDepths } from "./depths.ts";
 import { lsbAgent, lsbProgram } from "./lsb.ts";
 import { ocfAgent, ocfProgram } from "./ocf.ts";
 
 const AGENTS: Readonly<Record<Resource["kind"], (resource: Resource) => ResourceAgent>> = {
-  ocf: (resource) => withVolumeGroupRules(resource, ocfAgent),
+  ocf: (resource) => withVolumeGroupRules(resource, (each) => withLesserDepths(each, ocfAgent)),
   lsb: lsbAgent,
   filesystem: filesystemAgent,
   nfs: nfsAgent,

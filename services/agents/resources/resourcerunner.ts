@@ -13,16 +13,9 @@ import { Queues } from "../spawnqueue.ts";
 import { works } from "./agent.ts";
 import { agentOf } from "./kinds.ts";
 import { type OperationDeps, operate } from "./operations.ts";
+import { type ProbeFinding, probeResource, type Surroundings } from "./probe.ts";
 import { ResourceRecords } from "./records.ts";
-import {
-  examine,
-  type Marked,
-  type ProbeFinding,
-  probeResource,
-  type StepDeps,
-  startResource,
-  stopResource,
-} from "./steps.ts";
+import { examine, type Marked, type StepDeps, startResource, stopResource } from "./steps.ts";
 
 /** A resource that should run. */
 interface Wanted extends Marked {
@@ -148,18 +141,23 @@ export class ResourceRunner implements ServiceRunner {
   }
 
   /** Null also for a resource that this node has started. A start does not wait for a probe. */
-  probe(spec: ResourceSpec, wasActive = false): Promise<ProbeFinding | null> {
+  probe(spec: ResourceSpec, wasActive = false, around?: Surroundings): Promise<ProbeFinding | null> {
     const { name, shape } = spec;
-    const isOurs = () =>
-      this.#isResource(name) || this.#records.all().some((each) => each.spec.shape === shape);
+    // A resource that another group has started keeps a group with hard proofs back (X8).
+    const isSame = ({ spec: other }: Marked) =>
+      other.shape === shape && (around === undefined || groupOf(other.name) === groupOf(name));
+    const isOurs = () => this.#isResource(name) || this.#records.all().some(isSame);
     if (isOurs()) return Promise.resolve(null);
     return this.#operations.inTurn(name, async () => {
       if (isOurs()) return null;
       const control = new AbortController();
       this.#probes.set(name, control);
-      const found = await probeResource(this.#deps, spec, control.signal, wasActive);
+      const found = await probeResource(this.#deps, spec, control.signal, wasActive, around);
       this.#probes.delete(name);
-      return control.signal.aborted || isOurs() ? null : found;
+      if (isOurs()) return null;
+      // A probe that was cancelled has not found it stopped.
+      if (around !== undefined) control.signal.throwIfAborted();
+      return control.signal.aborted ? null : found;
     });
   }
 

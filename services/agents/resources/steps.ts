@@ -2,7 +2,6 @@
 import { join } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
-import type { ResourceSpec } from "../../port.ts";
 import { causeOf, isLasting, ResourceError, wrongHere } from "../../resources.ts";
 import { emptyCgroup } from "../cgroup.ts";
 import { bootId } from "../storage/kernelfiles.ts";
@@ -95,47 +94,4 @@ export async function stopResource(deps: StepDeps, name: string, timeout: Millis
     throw new Error(`it is still there after its stop: ${health.why}`);
   if (spec.onlyProcesses) await killProcesses();
   deps.records.delete(name);
-}
-
-/** `active`: it is there without Leasehold. `unfit`: this machine must not get it for another reason. */
-export interface ProbeFinding {
-  readonly type: "active" | "unfit";
-  readonly why: string;
-  /** It counts as active only because its agent has not found it stopped. */
-  readonly isDoubt?: true;
-}
-
-/** Looks for a resource that this node has not started (X3). `wasActive`: a probe that fails does not end that. */
-export function probeResource(
-  deps: StepDeps,
-  spec: ResourceSpec,
-  cancel: AbortSignal,
-  wasActive: boolean,
-): Promise<ProbeFinding | null> {
-  const inDoubt = (why: string): ProbeFinding =>
-    wasActive
-      ? { type: "active", why: `no probe has found it stopped since: ${why}`, isDoubt: true }
-      : { type: "unfit", why };
-  const request = {
-    name: spec.name,
-    action: "probe",
-    timeout: spec.monitor.timeout,
-    marks: { LEASEHOLD_NODE: deps.node },
-    cancel,
-  } as const;
-  return operate(deps, request, async (operation): Promise<ProbeFinding | null> => {
-    const missing = missingAgent(spec);
-    // The search for missing programs makes the node unfit, but a resource outlives its agent.
-    if (missing !== null) return wasActive ? inDoubt(missing) : null;
-    const agent = agentOf(spec);
-    const health = await agent.monitor(operation);
-    const setting = (await agent.objection?.(operation)) ?? null;
-    const { state, why, isBlind } = health;
-    if (works(health) || (state === "failed" && spec.kind === "filesystem"))
-      return { type: "active", why: setting === null ? why : `${why}; ${setting}` };
-    // A later member may fail only because the earlier ones are not here.
-    const hasFailed = wasActive ? state === "failed" || isBlind : state === "failed" && spec.position === 0;
-    if (setting !== null && !(hasFailed && wasActive)) return { type: "unfit", why: setting };
-    return hasFailed ? inDoubt(why) : null;
-  }).catch((error) => inDoubt(messageOf(error)));
 }
