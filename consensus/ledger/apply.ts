@@ -90,7 +90,7 @@ function decided(event: LedgerEvent): DecidedEvent {
 }
 
 function remember(ledger: Ledger, { index, term, at }: EntryPosition, event: LedgerEvent): void {
-  if (event.type === "refused" || (event.type === "acquired" && event.repeated)) return;
+  if (event.type === "refused" || ("repeated" in event && event.repeated)) return;
   const { history } = ledger;
   history.push({ index, term, at, text: describe(event, ledger), event: decided(event) });
 }

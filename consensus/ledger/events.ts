@@ -49,6 +49,8 @@ export type LedgerEvent =
       readonly revision: number;
       readonly guard: boolean;
       readonly leaving?: true;
+      /** Only its rounds of probes have changed, which is no news for the history. */
+      readonly repeated?: true;
     }
   | {
       readonly type: "suspected";

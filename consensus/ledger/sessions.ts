@@ -130,8 +130,8 @@ export function ready(ledger: Ledger, command: CommandOf<"ready">): LedgerEvent[
       putLease(ledger, { ...lease, heir: { ...heir, accepts: spec.accepts } });
   }
   forgetTimings(ledger);
-  // A round of probes is no news for the history.
-  return isOld ? [] : [{ type: "readied", session: record.id, revision, guard, ...leaving }];
+  const repeated = isOld && { repeated: true as const };
+  return [{ type: "readied", session: record.id, revision, guard, ...leaving, ...repeated }];
 }
 
 export function suspect(ledger: Ledger, at: EntryPosition, command: CommandOf<"suspect">): LedgerEvent[] {
