@@ -82,7 +82,16 @@ export function requestToWire(c: RequestCommand): leasehold.v1.LedgerCommand.$Pr
       return { cards: { session: sessionToWire(c.session), cards: c.cards.map(interfaceToWire) } };
     case "acquire": {
       const ttl = duration(c.ttl, "a lease's ttl");
-      return { acquire: { name: c.name, owner: c.owner, ttl, note: c.note, ...(c.by && { by: c.by }) } };
+      return {
+        acquire: {
+          name: c.name,
+          owner: c.owner,
+          ttl,
+          note: c.note,
+          ...(c.by && { by: c.by }),
+          ...(c.key && { key: c.key }),
+        },
+      };
     }
     case "yield":
       return { yield: { name: c.name, owner: c.owner, token: toToken(c.token, "a token") } };
@@ -156,7 +165,7 @@ export function requestFromWire(wire: leasehold.v1.LedgerCommand): RequestComman
 function appFromWire(wire: leasehold.v1.LedgerCommand): RequestCommand | null {
   switch (wire.body) {
     case "acquire": {
-      const { name: lease, owner, ttl, note, by } = body(wire.acquire);
+      const { name: lease, owner, ttl, note, by, key } = body(wire.acquire);
       return {
         type: "acquire",
         name: lease,
@@ -164,6 +173,7 @@ function appFromWire(wire: leasehold.v1.LedgerCommand): RequestCommand | null {
         ttl: duration(ttl, "a lease's ttl"),
         note,
         ...(by && { by }),
+        ...(key && { key }),
       };
     }
     case "yield": {

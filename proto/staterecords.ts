@@ -254,6 +254,7 @@ const appLeaseToWire = (lease: AppLease): leasehold.v1.LedgerStateRecord.AppLeas
   token: toToken(lease.token, "a token"),
   ttl: duration(lease.ttl, "a lease's ttl"),
   note: lease.note,
+  ...(lease.key && { key: lease.key }),
 });
 
 const appLeaseFromWire = (wire: leasehold.v1.LedgerStateRecord.AppLease): AppLease => ({
@@ -262,6 +263,7 @@ const appLeaseFromWire = (wire: leasehold.v1.LedgerStateRecord.AppLease): AppLea
   token: token(fromToken(wire.token, "a token")),
   ttl: duration(wire.ttl, "a lease's ttl"),
   note: wire.note,
+  ...(wire.key && { key: wire.key }),
 });
 
 function sessionStateToWire(record: SessionRecord): leasehold.v1.LedgerStateRecord.SessionState.$Properties {

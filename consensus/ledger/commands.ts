@@ -102,6 +102,8 @@ export interface AppLease {
   readonly ttl: Millis;
   /** The owner's description of itself, such as "backup job on web-2". */
   readonly note: string;
+  /** From level 4 on: the holder's certificate, as NAME/SERIAL. Absent for a client of the Unix socket. */
+  readonly key?: string;
 }
 
 /** An interface as its node reports it. Placement uses it to find the nodes that can carry an address. */
@@ -159,6 +161,8 @@ export type Command =
       readonly note: string;
       /** The key that asked, if the client came over TLS. */
       readonly by?: string;
+      /** From level 4 on: its certificate, as NAME/SERIAL. */
+      readonly key?: string;
     }
   | { readonly type: "yield"; readonly name: string; readonly owner: string; readonly token: Token }
   /**

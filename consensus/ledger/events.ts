@@ -30,6 +30,8 @@ export type RefusalCode =
   | "no-such-move"
   | "held-by-another"
   | "not-owner"
+  | "revoked"
+  | "full"
   | "stopped"
   | "on-standby"
   | "maintained"

@@ -3,6 +3,10 @@
 export const KEYS_FROM_LEVEL = 3;
 /** From this level on, a Move and an Acquire may say who asked. */
 export const REQUESTER_FROM_LEVEL = 3;
+/** From this level on, a lease names its holder's key, and the keys of nodes can be revoked. */
+export const REVOCATION_FROM_LEVEL = 4;
+/** Begins the name of a node's key. No client's name has a colon. */
+export const OF_NODE = "node:";
 const NAMES_MAX = 4096;
 const SERIALS_MAX = 64;
 

@@ -11,7 +11,7 @@ import { CAUSES_FROM } from "./causes.ts";
 import { hasChecks } from "./checks.ts";
 import { hasRemoteDevices } from "./devices.ts";
 import { FENCE_POLICY_FROM, hasFencePolicy } from "./fencepolicy.ts";
-import { KEYS_FROM_LEVEL, REQUESTER_FROM_LEVEL } from "./keys.ts";
+import { KEYS_FROM_LEVEL, OF_NODE, REQUESTER_FROM_LEVEL, REVOCATION_FROM_LEVEL } from "./keys.ts";
 import { type CommandOf, refuse } from "./refuse.ts";
 import type { Command, Ledger, LedgerEvent } from "./types.ts";
 
@@ -53,9 +53,10 @@ export function levelNeeded(command: Command): number {
       if (command.document.timing.ttl >= 75 && command.document.timing.ttl < 100) return 3;
       return hasChecks(command.document) ? 2 : FIRST_LEVEL;
     case "key":
-      return KEYS_FROM_LEVEL;
+      return command.name.startsWith(OF_NODE) ? REVOCATION_FROM_LEVEL : KEYS_FROM_LEVEL;
     case "move":
     case "acquire":
+      if ("key" in command) return REVOCATION_FROM_LEVEL;
       return command.by === undefined ? FIRST_LEVEL : REQUESTER_FROM_LEVEL;
     case "cards":
       return command.cards.some(({ polled }) => polled !== undefined) ? POLLED_FROM : FIRST_LEVEL;

@@ -2417,6 +2417,9 @@ export namespace leasehold {
                 /** Acquire by. */
                 by: string;
 
+                /** Acquire key. */
+                key: string;
+
                 /**
                  * Creates a new Acquire instance using the specified properties.
                  * @param [properties] Properties to set
@@ -2484,6 +2487,9 @@ export namespace leasehold {
 
                     /** Acquire by */
                     by?: string;
+
+                    /** Acquire key */
+                    key?: string;
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];
@@ -8830,6 +8836,9 @@ export namespace leasehold {
                 /** AppLease note. */
                 note: string;
 
+                /** AppLease key. */
+                key: string;
+
                 /**
                  * Creates a new AppLease instance using the specified properties.
                  * @param [properties] Properties to set
@@ -8897,6 +8906,9 @@ export namespace leasehold {
 
                     /** AppLease note */
                     note?: string;
+
+                    /** AppLease key */
+                    key?: string;
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

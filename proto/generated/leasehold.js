@@ -6860,6 +6860,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {number} [ttl] Acquire ttl
                  * @property {string} [note] Acquire note
                  * @property {string} [by] Acquire by
+                 * @property {string} [key] Acquire key
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
 
@@ -6932,6 +6933,14 @@ export const leasehold = $root.leasehold = (() => {
                 Acquire.prototype.by = "";
 
                 /**
+                 * Acquire key.
+                 * @member {string} key
+                 * @memberof leasehold.v1.LedgerCommand.Acquire
+                 * @instance
+                 */
+                Acquire.prototype.key = "";
+
+                /**
                  * Creates a new Acquire instance using the specified properties.
                  * @function create
                  * @memberof leasehold.v1.LedgerCommand.Acquire
@@ -6973,6 +6982,8 @@ export const leasehold = $root.leasehold = (() => {
                         writer.uint32(/* id 4, wireType 2 =*/34).string(message.note);
                     if (message.by != null && $Object.hasOwnProperty.call(message, "by") && message.by !== "")
                         writer.uint32(/* id 5, wireType 2 =*/42).string(message.by);
+                    if (message.key != null && $Object.hasOwnProperty.call(message, "key") && message.key !== "")
+                        writer.uint32(/* id 6, wireType 2 =*/50).string(message.key);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -7062,6 +7073,15 @@ export const leasehold = $root.leasehold = (() => {
                                     delete message.by;
                                 continue;
                             }
+                        case 6: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.key = value;
+                                else
+                                    delete message.key;
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -7112,6 +7132,9 @@ export const leasehold = $root.leasehold = (() => {
                     if (object.by != null)
                         if (typeof object.by !== "string" || object.by.length)
                             message.by = $String(object.by);
+                    if (object.key != null)
+                        if (typeof object.key !== "string" || object.key.length)
+                            message.key = $String(object.key);
                     return message;
                 };
 
@@ -7138,6 +7161,7 @@ export const leasehold = $root.leasehold = (() => {
                         object.ttl = 0;
                         object.note = "";
                         object.by = "";
+                        object.key = "";
                     }
                     if (message.name != null && $Object.hasOwnProperty.call(message, "name"))
                         object.name = message.name;
@@ -7149,6 +7173,8 @@ export const leasehold = $root.leasehold = (() => {
                         object.note = message.note;
                     if (message.by != null && $Object.hasOwnProperty.call(message, "by"))
                         object.by = message.by;
+                    if (message.key != null && $Object.hasOwnProperty.call(message, "key"))
+                        object.key = message.key;
                     return object;
                 };
 
@@ -25954,6 +25980,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {Long} [token] AppLease token
                  * @property {number} [ttl] AppLease ttl
                  * @property {string} [note] AppLease note
+                 * @property {string} [key] AppLease key
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
 
@@ -26026,6 +26053,14 @@ export const leasehold = $root.leasehold = (() => {
                 AppLease.prototype.note = "";
 
                 /**
+                 * AppLease key.
+                 * @member {string} key
+                 * @memberof leasehold.v1.LedgerStateRecord.AppLease
+                 * @instance
+                 */
+                AppLease.prototype.key = "";
+
+                /**
                  * Creates a new AppLease instance using the specified properties.
                  * @function create
                  * @memberof leasehold.v1.LedgerStateRecord.AppLease
@@ -26067,6 +26102,8 @@ export const leasehold = $root.leasehold = (() => {
                         writer.uint32(/* id 4, wireType 1 =*/33).double(message.ttl);
                     if (message.note != null && $Object.hasOwnProperty.call(message, "note") && message.note !== "")
                         writer.uint32(/* id 5, wireType 2 =*/42).string(message.note);
+                    if (message.key != null && $Object.hasOwnProperty.call(message, "key") && message.key !== "")
+                        writer.uint32(/* id 6, wireType 2 =*/50).string(message.key);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -26156,6 +26193,15 @@ export const leasehold = $root.leasehold = (() => {
                                     delete message.note;
                                 continue;
                             }
+                        case 6: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.key = value;
+                                else
+                                    delete message.key;
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -26213,6 +26259,9 @@ export const leasehold = $root.leasehold = (() => {
                     if (object.note != null)
                         if (typeof object.note !== "string" || object.note.length)
                             message.note = $String(object.note);
+                    if (object.key != null)
+                        if (typeof object.key !== "string" || object.key.length)
+                            message.key = $String(object.key);
                     return message;
                 };
 
@@ -26243,6 +26292,7 @@ export const leasehold = $root.leasehold = (() => {
                             object.token = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
                         object.ttl = 0;
                         object.note = "";
+                        object.key = "";
                     }
                     if (message.name != null && $Object.hasOwnProperty.call(message, "name"))
                         object.name = message.name;
@@ -26259,6 +26309,8 @@ export const leasehold = $root.leasehold = (() => {
                         object.ttl = options.json && !$isFinite(message.ttl) ? $String(message.ttl) : message.ttl;
                     if (message.note != null && $Object.hasOwnProperty.call(message, "note"))
                         object.note = message.note;
+                    if (message.key != null && $Object.hasOwnProperty.call(message, "key"))
+                        object.key = message.key;
                     return object;
                 };
 
