@@ -30,6 +30,8 @@ export interface TlsListenerOptions {
   readonly limits: QuotaLimits;
   /** Whether this address bypasses the queue for unknown addresses. */
   readonly isKnown: (address: string) => boolean;
+  /** Admitted connections no longer count against `limits`, because the callee limits them by key. */
+  readonly calleeLimits?: boolean;
   /** Milliseconds of a monotonic clock. */
   readonly now: () => number;
   /** The authority has signed the certificate. The callee must check whose it is. */
@@ -97,7 +99,8 @@ class Handshakes {
     });
     this.#tls.on("secureConnection", (socket) => {
       const name = nameOf(socket);
-      this.#quota.prove(name);
+      if (this.#options.calleeLimits) this.#quota.leave(name);
+      else this.#quota.prove(name);
       this.#unauthenticated.delete(name);
       this.#options.onAdmitted(socket);
       this.#proceed();

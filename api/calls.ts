@@ -16,6 +16,7 @@ import type { Access } from "./access.ts";
 import type { LoopBudget } from "./loopbudget.ts";
 import type { Method } from "./methods.ts";
 import type { Subscription } from "./port.ts";
+import type { makeShares, Party } from "./shares.ts";
 import { invalid } from "./validation.ts";
 
 /** A request is small; only a document may be large. */
@@ -25,12 +26,13 @@ export const DOCUMENT_BYTES_MAX = 4 * 1024 * 1024;
 export const MESSAGE_BYTES_MAX = DOCUMENT_BYTES_MAX + REQUEST_BYTES_MAX;
 /** Replies that a client may leave unread before it is dropped. */
 const UNREAD_MAX = 256;
-/** Streams open at once, of all clients together. */
-const OPEN_MAX = 1024;
+/** What a queued reply takes of the heap, beside its bytes. */
+const QUEUED_REPLY_BYTES = 256;
 
 export interface CallContext {
   readonly turns: LoopBudget;
   readonly access: Access;
+  readonly shares: ReturnType<typeof makeShares>;
   /** Logs an unexpected error. */
   readonly note: (text: string) => void;
   /** One function for each open stream, which ends it with an error. */
@@ -69,7 +71,7 @@ const BUSY: Refusal = {
 export function unary<Request, Reply>(
   context: CallContext,
   method: Method<Request, Reply>,
-  answer: (request: Request, signal: AbortSignal) => Reply | Buffer | Promise<Reply | Buffer>,
+  answer: (request: Request, signal: AbortSignal, party: Party) => Reply | Buffer | Promise<Reply | Buffer>,
   bytesMax = REQUEST_BYTES_MAX,
 ) {
   return (call: ServerUnaryCall<Buffer, Buffer>, reply: sendUnaryData<Buffer>): void => {
@@ -85,7 +87,8 @@ export function unary<Request, Reply>(
       const send = (value: Reply | Buffer): void =>
         reply(null, Buffer.isBuffer(value) ? value : method.responseSerialize(value));
       try {
-        const given = answer(admitted(context, call, method, call.request, bytesMax), gone.signal);
+        const request = admitted(context, call, method, call.request, bytesMax);
+        const given = answer(request, gone.signal, context.access.partyOf(call.getPeer()));
         if (given instanceof Promise) given.then(send).catch(refuse);
         else send(given);
       } catch (error) {
@@ -110,7 +113,7 @@ export interface Outflow<Reply> {
 export function streaming<Request, Reply>(
   context: CallContext,
   method: Method<Request, Reply>,
-  begin: (request: Request, out: Outflow<Reply>) => Subscription,
+  begin: (request: Request, out: Outflow<Reply>, party: Party) => Subscription,
   unreadMax = UNREAD_MAX,
 ) {
   return (call: ServerWritableStream<Buffer, Buffer>): void => {
@@ -119,7 +122,7 @@ export function streaming<Request, Reply>(
     const taken = context.turns.run(() => {
       if (opened.isOver()) return;
       try {
-        opened.whenOver(begin(admitted(context, call, method, call.request), opened.out));
+        opened.whenOver(begin(admitted(context, call, method, call.request), opened.out, opened.party));
       } catch (error) {
         opened.out.fail(error);
       }
@@ -133,7 +136,7 @@ export function bidirectional<Request, Reply>(
   context: CallContext,
   method: Method<Request, Reply>,
   underwayMax: number,
-  answer: (request: Request) => Promise<Reply>,
+  answer: (request: Request, party: Party) => Promise<Reply>,
 ) {
   return (call: ServerDuplexStream<Buffer, Buffer>): void => {
     const opened = openStream(context, call, method, underwayMax);
@@ -159,7 +162,7 @@ export function bidirectional<Request, Reply>(
       const taken = context.turns.run(() => {
         if (opened.isOver()) return;
         try {
-          answer(admitted(context, call, method, bytes))
+          answer(admitted(context, call, method, bytes), opened.party)
             .then((reply) => {
               if (opened.isOver()) return;
               out.send(reply);
@@ -185,10 +188,21 @@ export function openStream<Request, Reply>(
   method: Method<Request, Reply>,
   unreadMax: number,
 ) {
-  if (context.open.size >= OPEN_MAX) {
-    call.emit("error", BUSY);
+  const party = context.access.partyOf(call.getPeer());
+  // A stream that has failed keeps its place and its replies until the client has read them or has gone.
+  const held = new Set<() => void>();
+  try {
+    held.add(context.shares.streams.take(party));
+  } catch (error) {
+    call.emit("error", refusalOf(context, error));
     return null;
   }
+  const write = (bytes: Buffer): void => {
+    if (call.writableLength === 0) return void call.write(bytes);
+    const giveBack = context.shares.queuedBytes.take(party, bytes.length + QUEUED_REPLY_BYTES);
+    held.add(giveBack);
+    call.write(bytes, () => held.delete(giveBack) && giveBack());
+  };
   let over = false;
   let stop = (): void => {};
   const finish = (): boolean => {
@@ -198,7 +212,11 @@ export function openStream<Request, Reply>(
     stop();
     return true;
   };
-  call.on("cancelled", finish);
+  // grpc-js emits this at the end of every call.
+  call.on("cancelled", () => {
+    finish();
+    for (const giveBack of held) giveBack();
+  });
   const out: Outflow<Reply> = {
     send: (reply) => {
       if (over) return;
@@ -207,7 +225,11 @@ export function openStream<Request, Reply>(
         out.fail(new LeaseholdError("busy", text));
         return;
       }
-      call.write(Buffer.isBuffer(reply) ? reply : method.responseSerialize(reply));
+      try {
+        write(Buffer.isBuffer(reply) ? reply : method.responseSerialize(reply));
+      } catch (error) {
+        out.fail(error);
+      }
     },
     end: () => {
       if (finish()) call.end();
@@ -222,6 +244,7 @@ export function openStream<Request, Reply>(
   context.open.add(out.fail);
   return {
     out,
+    party,
     isOver: () => over,
     whenOver: (how: Subscription): void => {
       void how.failed?.then(out.fail);

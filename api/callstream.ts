@@ -5,75 +5,45 @@
 import type { ServerDuplexStream } from "@grpc/grpc-js";
 import { LeaseholdError } from "../errors.ts";
 import { type CallContext, decode, openStream, REQUEST_BYTES_MAX, refusalOf } from "./calls.ts";
-import { Cancellation } from "./cancellation.ts";
-import type { LeaseAnswer, LeaseCall } from "./messages.ts";
+import { Cancellation, type Gone } from "./cancellation.ts";
+import type {
+  AcquireReply,
+  AcquireRequest,
+  KeepAliveReply,
+  KeepAliveRequest,
+  LeaseAnswer,
+  LeaseCall,
+  ReleaseReply,
+  ReleaseRequest,
+} from "./messages.ts";
 import { LEASES } from "./methods.ts";
-import type { LeaseView } from "./port.ts";
+import type { Party } from "./shares.ts";
 import { invalid } from "./validation.ts";
 
 type Stream = ServerDuplexStream<Buffer, Buffer>;
-type Handlers = Pick<LeaseView, "acquire" | "release" | "keepAlive">;
+/** They check a request, and count it against the party's share. */
+export interface LeaseCalls {
+  acquire(request: AcquireRequest, gone: Gone, party: Party): Promise<AcquireReply>;
+  release(request: ReleaseRequest, party: Party): Promise<ReleaseReply>;
+  keepAlive(request: KeepAliveRequest, party: Party): Promise<KeepAliveReply>;
+}
 
-/** Calls of one kind under way, over all streams of a client. Waiting for leases never blocks their renewal. */
-const UNDERWAY_MAX = { acquire: 512, release: 512, keepAlive: 1024 };
 const CALLS_PER_MESSAGE_MAX = 1024;
 /** Answers that a client may leave unread before its stream is dropped. */
 const UNREAD_MAX = 8192;
 
-class Quota {
-  readonly #underway = {
-    acquire: new Map<string, number>(),
-    release: new Map<string, number>(),
-    keepAlive: new Map<string, number>(),
-  };
-
-  async within<Reply>(client: string, kind: keyof Handlers, call: () => Promise<Reply>): Promise<Reply> {
-    const underway = this.#underway[kind];
-    const before = underway.get(client) ?? 0;
-    if (before >= UNDERWAY_MAX[kind])
-      throw new LeaseholdError(
-        "busy",
-        `this client has ${before} calls under way already; wait for some of them`,
-      );
-    underway.set(client, before + 1);
-    try {
-      return await call();
-    } finally {
-      const left = underway.get(client)! - 1;
-      if (left > 0) underway.set(client, left);
-      else underway.delete(client);
-    }
-  }
-}
-
-export function callStreams(context: CallContext, handlers: Handlers): (stream: Stream) => void {
-  const quota = new Quota();
+export function callStreams(context: CallContext, calls: LeaseCalls): (stream: Stream) => void {
   return (stream) => {
     const client = stream.getPeer();
-    const admit = <Request>(kind: keyof Handlers, request: Request): Request =>
+    const party = context.access.partyOf(client);
+    const admit = <Request>(kind: keyof LeaseCalls, request: Request): Request =>
       context.access.admit(client, LEASES[kind], request);
     serve(context, stream, async ({ id, acquire, release, keepAlive }, gone) => {
       if ([acquire, release, keepAlive].filter(Boolean).length > 1)
         throw invalid("a call has one request, not several");
-      if (acquire)
-        return {
-          id,
-          acquire: await quota.within(client, "acquire", () =>
-            handlers.acquire(admit("acquire", acquire), gone),
-          ),
-        };
-      if (release)
-        return {
-          id,
-          release: await quota.within(client, "release", () => handlers.release(admit("release", release))),
-        };
-      if (keepAlive)
-        return {
-          id,
-          keepAlive: await quota.within(client, "keepAlive", () =>
-            handlers.keepAlive(admit("keepAlive", keepAlive)),
-          ),
-        };
+      if (acquire) return { id, acquire: await calls.acquire(admit("acquire", acquire), gone, party) };
+      if (release) return { id, release: await calls.release(admit("release", release), party) };
+      if (keepAlive) return { id, keepAlive: await calls.keepAlive(admit("keepAlive", keepAlive), party) };
       throw invalid("the call has no request that this daemon knows; check the client's version");
     });
   };

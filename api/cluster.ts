@@ -32,6 +32,7 @@ export function clusterService(
   view: Remote<ClusterView>,
   feed: StatusFeed,
   logs: LogFeed,
+  certificate: string,
 ) {
   const operation = <Request>(
     method: Method<Request, Progress>,
@@ -58,9 +59,14 @@ export function clusterService(
   return {
     status: unary(context, CLUSTER.status, () => feed.inquire()),
     log: unary(context, CLUSTER.log, ({ newest }) => logs.newest(newest)),
-    watchStatus: streaming(context, CLUSTER.watchStatus, (_, out) =>
-      feed.join(out as unknown as Outflow<Buffer>),
-    ),
+    watchStatus: streaming(context, CLUSTER.watchStatus, (_, out, party) => {
+      const giveBack = context.shares.statusWatches.take(party);
+      const leave = feed.join(out as unknown as Outflow<Buffer>);
+      return () => {
+        leave();
+        giveBack();
+      };
+    }),
     move: streaming(context, CLUSTER.move, (request, out) => {
       if (request.group === "" || request.to === "") {
         throw invalid("a move needs the group's name and the node it should go to");
@@ -141,7 +147,7 @@ export function clusterService(
     finishUpgrade: streaming(context, CLUSTER.finishUpgrade, (request, out) =>
       view.finishUpgrade(common(request), (progress) => pass(out, progress)),
     ),
-    ...keyMethods(context, view),
+    ...keyMethods(context, view, certificate),
     standby: operation(CLUSTER.standby, nodeRequest("standby")),
     online: operation(CLUSTER.online, nodeRequest("online")),
     restart: operation(CLUSTER.restart, (request) => ({

@@ -1,4 +1,7 @@
-/** The API's messages about clients' keys. proto/leasehold/v1/api.proto documents the fields. */
+/** The API's messages about keys. proto/leasehold/v1/api.proto documents the fields. */
+
+/** Begins the name of a node's key, as in consensus/ledger/keys.ts. */
+export const OF_NODE = "node:";
 
 export interface ListedKey {
   readonly name: string;
@@ -12,6 +15,8 @@ export interface ListedKey {
 export interface KeyList {
   readonly keys: readonly ListedKey[];
   readonly retired: readonly string[];
+  /** Not on the wire: the nodes of the document. Only their certificates count. */
+  readonly nodes?: readonly string[];
 }
 
 export interface ChangeKeyRequest {

@@ -1,7 +1,7 @@
 /** leasehold.v1.Leases: leases for applications. */
 import { LeaseholdError } from "../errors.ts";
 import { asBytes, bidirectional, type CallContext, streaming, unary } from "./calls.ts";
-import { callStreams } from "./callstream.ts";
+import { callStreams, type LeaseCalls } from "./callstream.ts";
 import { LEASES, type Method } from "./methods.ts";
 import type { LeaseView } from "./port.ts";
 import { checkName, checkText, invalid } from "./validation.ts";
@@ -14,7 +14,7 @@ const OWNER_MIN = 8;
 /** The log cannot hold a greater token, and a store that fails to write ends its daemon (D2). */
 const TOKEN_MAX = 2n ** 63n - 1n;
 /** Enough for the initial list of all leases and the changes during its transfer. */
-const STATES_UNREAD_MAX = 16_384;
+const STATES_UNREAD_MAX = 65_536;
 /** Unanswered keep-alives on one stream. */
 const KEEPALIVES_PENDING_MAX = 1024;
 
@@ -38,8 +38,9 @@ function checkToken({ token }: { readonly token: string }): void {
 }
 
 export function leasesService(context: CallContext, view: LeaseView) {
-  const checked: Pick<LeaseView, "acquire" | "release" | "keepAlive"> = {
-    acquire: (request, signal) => {
+  const { shares } = context;
+  const checked: LeaseCalls = {
+    acquire: (request, signal, party) => {
       checkOwned(request);
       const { ttlMs, waitMs } = request;
       if (ttlMs < TTL_MIN_MS || ttlMs > TTL_MAX_MS) {
@@ -47,23 +48,23 @@ export function leasesService(context: CallContext, view: LeaseView) {
       }
       if (waitMs > WAIT_MAX_MS) throw invalid(`the wait is ${waitMs} ms; expected at most ${WAIT_MAX_MS} ms`);
       checkText(request.note, "the note");
-      return view.acquire(request, signal);
+      return shares.acquire.during(party, () => view.acquire(request, signal));
     },
-    keepAlive: (request) => {
+    keepAlive: (request, party) => {
       checkOwned(request);
       checkToken(request);
-      return view.keepAlive(request);
+      return shares.keepAlive.during(party, () => view.keepAlive(request));
     },
-    release: (request) => {
+    release: (request, party) => {
       checkOwned(request);
       checkToken(request);
-      return view.release(request);
+      return shares.release.during(party, () => view.release(request));
     },
   };
   return {
     acquire: unary(context, LEASES.acquire, checked.acquire),
     keepAlive: bidirectional(context, LEASES.keepAlive, KEEPALIVES_PENDING_MAX, checked.keepAlive),
-    release: unary(context, LEASES.release, checked.release),
+    release: unary(context, LEASES.release, (request, _, party) => checked.release(request, party)),
     calls: callStreams(context, checked),
     watch: streaming(
       context,

@@ -26,7 +26,10 @@ export interface ListenersOptions {
 
 /** Limits on Unix-socket connections after and before the HTTP/2 preface. */
 const LOCAL = { openMax: 256, silentMax: 64 } as const;
-/** Limits per TCP address. A handshake blocks the loop for milliseconds, so few begin in one turn. */
+/**
+ * Limits per TCP address, until the certificate is verified. A handshake blocks the loop for milliseconds, so few
+ * begin in one turn.
+ */
 const LIMITS = {
   openMax: 256,
   openPerSource: 128,
@@ -110,6 +113,7 @@ export class Listeners {
       tls: { ca, cert: certificate, key },
       limits: LIMITS,
       isKnown: () => false,
+      calleeLimits: true,
       now: () => performance.now(),
       onAdmitted: (socket) => this.#admit(socket),
       onRefused: this.#options.onRefused,

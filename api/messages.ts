@@ -260,6 +260,8 @@ export interface AcquireRequest {
   readonly needsLeader?: boolean;
   /** Not on the wire: the API adds the name of the client's key. */
   readonly by?: string;
+  /** Nor is this: its certificate, as NAME/SERIAL. */
+  readonly key?: string;
 }
 export interface AcquireReply {
   readonly acquired: boolean;
@@ -285,6 +287,8 @@ export interface ReleaseRequest {
   readonly name: string;
   readonly owner: string;
   readonly token: string;
+  /** Not on the wire: the API adds this for a revoked key, which may release only its own leases. */
+  readonly revoked?: { readonly key: string; readonly why: string };
 }
 export interface ReleaseReply {
   readonly released: boolean;

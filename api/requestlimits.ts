@@ -1,7 +1,7 @@
 /**
  * Limits the number and age of calls whose request has not arrived. A partial message stays in memory, and a
- * client could begin many without finishing them. The oldest call is dropped first, because a normal client
- * sends its request at once.
+ * client could begin many without finishing them. The client with the most such calls loses its oldest,
+ * because a normal client sends its request at once.
  */
 import {
   ResponderBuilder,
@@ -17,12 +17,21 @@ export interface RequestLimitOptions {
   readonly patienceMs?: number;
 }
 
+type End = (code: status, details: string) => void;
+
+function oldestOfGreediest(waiting: ReadonlyMap<End, string>): End | undefined {
+  const counts = new Map<string, number>();
+  for (const client of waiting.values()) counts.set(client, (counts.get(client) ?? 0) + 1);
+  const most = Math.max(...counts.values());
+  return [...waiting].find(([, client]) => counts.get(client) === most)?.[0];
+}
+
 export function boundRequests({
   waitingMax = 192,
   patienceMs = 10_000,
 }: RequestLimitOptions = {}): ServerInterceptor {
-  /** One function for each waiting call, which ends it. The oldest is first. */
-  const waiting = new Set<(code: status, details: string) => void>();
+  /** For each waiting call, the function that ends it and its client. The oldest is first. */
+  const waiting = new Map<End, string>();
   return (_method, call) => {
     let timer: NodeJS.Timeout | null = null;
     const end = (code: status, details: string): void => {
@@ -38,15 +47,14 @@ export function boundRequests({
     const listener = new ServerListenerBuilder()
       .withOnReceiveMetadata((metadata, next) => {
         if (waiting.size >= waitingMax) {
-          const [oldest] = waiting;
-          oldest?.(
+          oldestOfGreediest(waiting)?.(
             status.RESOURCE_EXHAUSTED,
-            `${waitingMax} newer calls also lack their request; send the request at once`,
+            `${waitingMax} calls lack their request; send the request at once`,
           );
         }
         const late = `the request did not come within ${patienceMs} ms`;
         timer = setTimeout(() => end(status.DEADLINE_EXCEEDED, late), patienceMs);
-        waiting.add(end);
+        waiting.set(end, call.getPeer());
         next(metadata);
       })
       .withOnReceiveMessage((message, next) => {

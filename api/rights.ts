@@ -2,7 +2,7 @@
 import { invalid } from "./validation.ts";
 
 /** `lease` depends on the lease's name in the request. `watch` is `look` or `lease`. */
-type Need = "look" | "operate" | "lease" | "watch" | "all";
+type Need = "look" | "steer" | "operate" | "lease" | "watch" | "all";
 
 const need = (right: Need, service: string, methods: readonly string[]) =>
   methods.map((method) => [`/${service}/${method}`, right] as const);
@@ -19,12 +19,9 @@ export const NEEDS: ReadonlyMap<string, Need> = new Map([
     "ListKeys",
     "FenceHistory",
   ]),
+  // These requests carry only names, and the ledger applies every safety rule to them (K7).
+  ...need("steer", "leasehold.v1.Cluster", ["Move", "Standby", "Online", "Stop", "Start"]),
   ...need("operate", "leasehold.v1.Cluster", [
-    "Move",
-    "Standby",
-    "Online",
-    "Stop",
-    "Start",
     "Maintain",
     "Restart",
     "Apply",
@@ -44,7 +41,9 @@ export const ALL = "all";
 /** Stands in a document for a value that `look` does not cover. */
 export const HIDDEN = "hidden-without-the-right-operate";
 const LEASE = "lease=";
-const RIGHT = /^(all|look|operate|lease=([^*\p{Cc}]{1,255}\*?|\*))$/u;
+/** As in consensus/ledger/query.ts. Its holder keeps every daemon from restarting. */
+const RESTART_TURN = "leasehold/restart";
+const RIGHT = /^(all|look|steer|operate|lease=([^*\p{Cc}]{1,255}\*?|\*))$/u;
 const RIGHTS_MAX = 32;
 /** A right is an alternative name of the certificate's subject. */
 const URI = "URI:leasehold:may:";
@@ -55,7 +54,7 @@ export function checkRights(rights: readonly string[]): readonly string[] {
   const wrong = rights.find((right) => !RIGHT.test(right));
   if (wrong === undefined) return [...new Set(rights)];
   throw invalid(
-    `${JSON.stringify(wrong)} is no right; expected look, operate, all, lease=NAME or lease=PREFIX*`,
+    `${JSON.stringify(wrong)} is no right; expected look, steer, operate, all, lease=NAME or lease=PREFIX*`,
   );
 }
 
@@ -78,16 +77,20 @@ export function rightsIn(altNames: string | undefined): string[] {
 /** The right that this call lacks, or null. `lease` is the name in the request, and empty for all leases. */
 export function missingRight(rights: readonly string[], path: string, lease: string): string | null {
   if (rights.includes(ALL)) return null;
-  const looks = rights.includes("look") || rights.includes("operate");
+  const steers = rights.includes("steer") || rights.includes("operate");
+  const looks = steers || rights.includes("look");
   const wanted = LEASE + lease;
   const leases = (): boolean =>
     rights.some((right) => (right.endsWith("*") ? wanted.startsWith(right.slice(0, -1)) : right === wanted));
   switch (NEEDS.get(path) ?? ALL) {
     case "look":
       return looks ? null : "look";
+    case "steer":
+      return steers ? null : "steer";
     case "operate":
       return rights.includes("operate") ? null : "operate";
     case "lease":
+      if (lease === RESTART_TURN) return ALL;
       return leases() ? null : wanted;
     case "watch":
       if (looks || leases()) return null;

@@ -3,7 +3,7 @@
 import type { Socket } from "node:net";
 import { Server, ServerCredentials, type UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { Refusal } from "../admission/tlslistener.ts";
-import { LeaseholdError } from "../errors.ts";
+import { LeaseholdError, messageOf } from "../errors.ts";
 import { Access } from "./access.ts";
 import { type CallContext, MESSAGE_BYTES_MAX } from "./calls.ts";
 import { type ClientLimits, Clients } from "./clients.ts";
@@ -17,6 +17,7 @@ import { LoopBudget } from "./loopbudget.ts";
 import type { ClusterView, LeaseView, Remote } from "./port.ts";
 import { addReflection } from "./reflection.ts";
 import { boundRequests } from "./requestlimits.ts";
+import { makeShares } from "./shares.ts";
 import { StatusFeed } from "./statusfeed.ts";
 import { Throttle } from "./throttle.ts";
 
@@ -51,6 +52,8 @@ const KEEPALIVE_MS = 15_000;
 const KEEPALIVE_TIMEOUT_MS = 10_000;
 /** Input is paused while more calls than this are queued. */
 const BACKLOG_MAX = 32;
+/** More than one client can queue before input is paused, so that it cannot have the calls of others refused. */
+const QUEUED_MAX = 65_536;
 const UNREAD_MS = 10_000;
 /** How long `close` waits for replies in flight. It is short because a handover has a deadline. */
 const GRACE_MS = 100;
@@ -67,7 +70,8 @@ export async function serveApi(options: ApiOptions): Promise<Api> {
   // No client connects before the revoked keys are known.
   access.learn(await options.view.listKeys());
   const stopKeys = options.view.watchKeys((list) => access.learn(list));
-  const context: CallContext = { access, turns: new LoopBudget(), note, open: new Set() };
+  const turns = new LoopBudget({ waitingMax: QUEUED_MAX });
+  const context: CallContext = { access, shares: makeShares(), turns, note, open: new Set() };
   const server = new Server({
     "grpc.max_receive_message_length": MESSAGE_BYTES_MAX,
     "grpc.max_concurrent_streams": CALLS_MAX,
@@ -78,7 +82,7 @@ export async function serveApi(options: ApiOptions): Promise<Api> {
   });
   const feed = new StatusFeed(options.view, undefined, (job) => context.turns.run(job));
   const logs = new LogFeed(options.view);
-  const cluster = clusterService(context, options.view, feed, logs);
+  const cluster = clusterService(context, options.view, feed, logs, options.tls.certificate);
   server.addService(CLUSTER_DEFINITION, cluster as unknown as UntypedServiceImplementation);
   server.addService(
     LEASES_DEFINITION,
@@ -107,10 +111,17 @@ export async function serveApi(options: ApiOptions): Promise<Api> {
         socket.destroy();
         return;
       }
+      socket.once("close", left);
       access.connect(client, socket);
+      try {
+        socket.once("close", context.shares.connections.take(access.partyOf(client)));
+      } catch (error) {
+        onRefused("too-many", client, messageOf(error));
+        socket.destroy();
+        return;
+      }
       connections.add(socket);
       socket.once("close", () => {
-        left();
         connections.delete(socket);
         if (connections.size === 0) onLastClosed();
       });

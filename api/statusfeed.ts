@@ -10,7 +10,6 @@ import type { ClusterView, Remote } from "./port.ts";
 
 /** Changes within one period are sent as one status. */
 const PERIOD_MS = 100;
-const WATCHERS_MAX = 256;
 /** How long a status is reused if nothing changes. */
 const FRESH_MS = 20;
 
@@ -66,9 +65,6 @@ export class StatusFeed {
 
   /** Sends a status at once and after changes. Returns a function that unsubscribes. */
   join(out: Outflow<Buffer>): () => void {
-    if (this.#watchers.size >= WATCHERS_MAX) {
-      throw new LeaseholdError("busy", `${WATCHERS_MAX} clients watch this node already; ask another one`);
-    }
     const watcher: Watcher = { out, behindSince: null };
     if (this.#watchers.size === 0) this.#stop = this.#view.onChange(() => this.#scheduleBroadcast());
     this.#watchers.add(watcher);

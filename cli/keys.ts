@@ -11,7 +11,7 @@ const OUT = [
 /** A lease's name may contain a comma, so only one before another right separates. */
 const rights = (text: string, earlier: readonly string[] = []): string[] => [
   ...earlier,
-  ...text.split(/,\s*(?=(?:look|operate|all)(?:,|$)|lease=)/),
+  ...text.split(/,\s*(?=(?:look|steer|operate|all)(?:,|$)|lease=)/),
 ];
 
 export function addKeys(program: Command): void {
@@ -19,7 +19,11 @@ export function addKeys(program: Command): void {
   const add = (usage: string, what: string): Command =>
     keys.command(usage).description(what).option("--json", "one JSON object");
   add("add <name> [address...]", "make a client's key (--may), or a machine's in the directory of `init`")
-    .option("--may <right>", "look, operate, lease=NAME, lease=PREFIX* or all; may be repeated", rights)
+    .option(
+      "--may <right>",
+      "look, steer, operate, lease=NAME, lease=PREFIX* or all; may be repeated",
+      rights,
+    )
     .option("--client", "a client's key; without --may it has all rights")
     .option(...OUT)
     .action(async (name: string, addresses: string[], _, command: Command) =>
@@ -33,8 +37,9 @@ export function addKeys(program: Command): void {
     .action(async (name: string | undefined, _, command: Command) =>
       (await import("./keys/issue.ts")).renewKey(name, command.optsWithGlobals()),
     );
-  add("revoke <name>", "refuse a client's keys on all nodes, and close their connections")
+  add("revoke <name>", "refuse a name's keys on all nodes, and close their connections")
     .option("--older", "keep the newest key")
+    .option("--node", "a machine's keys: all of one that was never added, or with --older this node's")
     .option("--unlisted", "the key was made without a daemon, so the cluster does not list it")
     .action(async (name: string, _, command: Command) =>
       (await import("./keys/list.ts")).revokeKey(name, command.optsWithGlobals()),

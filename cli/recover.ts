@@ -100,8 +100,9 @@ async function leaderKnownAt(target: string, tls: Tls): Promise<string | null> {
   const timeout = new Promise<null>((resolve) => setTimeout(() => resolve(null), ANSWER_MS).unref());
   try {
     return await Promise.race([client.status().then(({ leader }) => leader), timeout]);
-  } catch {
-    return null;
+  } catch (error) {
+    // A daemon that refuses this node's key is alive.
+    return error instanceof LeaseholdError && error.code === "forbidden" ? "" : null;
   } finally {
     client.close();
   }

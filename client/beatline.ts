@@ -4,6 +4,7 @@
  * `beat`.
  */
 import type { KeepAliveReply } from "../api/messages.ts";
+import { LeaseholdError } from "../errors.ts";
 import { earliestNow, latestNow } from "./clock.ts";
 import type { Endpoints, KeepAlives } from "./endpoints.ts";
 
@@ -31,6 +32,13 @@ export interface Sent {
   doubtAfter(timeoutMs: number): number;
   /** Discards the keep-alive and its answer. */
   forget(): void;
+}
+
+/** A lease on the line. */
+export interface User {
+  /** Sends a keep-alive now. */
+  renew(): void;
+  revoked(reason: string): void;
 }
 
 interface Waiting {
@@ -62,7 +70,7 @@ export class BeatLine {
   /** Streams that have failed since the last renewal. */
   #failures = 0;
   #retry: NodeJS.Timeout | null = null;
-  #users = 0;
+  readonly #users = new Set<User>();
 
   constructor(endpoints: Endpoints) {
     this.#endpoints = endpoints;
@@ -70,15 +78,11 @@ export class BeatLine {
   }
 
   /** Registers a lease and returns a function that unregisters it. */
-  join(): () => void {
-    if (this.#users === 0) this.#index = this.#endpoints.first;
-    this.#users += 1;
-    let gone = false;
+  join(user: User = { renew: () => {}, revoked: () => {} }): () => void {
+    if (this.#users.size === 0) this.#index = this.#endpoints.first;
+    this.#users.add(user);
     return () => {
-      if (gone) return;
-      gone = true;
-      this.#users -= 1;
-      if (this.#users === 0) this.#close();
+      if (this.#users.delete(user) && this.#users.size === 0) this.#close();
     };
   }
 
@@ -127,7 +131,12 @@ export class BeatLine {
     const onReply = (reply: KeepAliveReply): void => {
       if (this.#stream?.number === number) this.#take(reply);
     };
-    return { number, ...this.#endpoints.keepAlives(this.#index, onReply, () => this.#failed(number, false)) };
+    const onFailed = (why: unknown): void => {
+      if (why instanceof LeaseholdError && why.code === "forbidden")
+        for (const user of [...this.#users]) user.revoked(why.message);
+      else this.#failed(number, false);
+    };
+    return { number, ...this.#endpoints.keepAlives(this.#index, onReply, onFailed) };
   }
 
   #take(reply: KeepAliveReply): void {
@@ -162,6 +171,9 @@ export class BeatLine {
     const pause = Math.min(RETRY_MAX_MS, RETRY_MS * 2 ** Math.min(rounds, 10));
     this.#retry ??= setTimeout(() => {
       this.#retry = null;
+      // The next keep-alive may be hours away. One now shows whether the key still counts (K5).
+      const [user] = this.#users;
+      if (this.#queue.size === 0) user?.renew();
       this.#flush();
     }, pause);
   }

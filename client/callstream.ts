@@ -36,6 +36,7 @@ export class CallStream {
   readonly #onRetired: () => void;
   readonly #underway = new Map<number, (outcome: LeaseAnswer | LeaseholdError) => void>();
   readonly #unsent: LeaseCall[] = [];
+  readonly #followers = new Set<(why: LeaseholdError) => void>();
   readonly #idle: NodeJS.Timeout;
   #unsentBytes = 0;
   #nextId = 1;
@@ -54,11 +55,20 @@ export class CallStream {
         this.retire();
         const why = error ?? new LeaseholdError("unavailable", `${wire.target} ended the stream`);
         for (const settle of this.#underway.values()) settle(why);
+        for (const follower of this.#followers) follower(why);
       },
     );
     this.#idle = setTimeout(() => {
-      if (this.#underway.size === 0) this.retire();
+      if (this.#underway.size === 0 && this.#followers.size === 0) this.retire();
     }, IDLE_MS).unref();
+  }
+
+  /** Keeps the stream open and reports its end, until the returned function is called. */
+  follow(onEnd: (why: LeaseholdError) => void): () => void {
+    this.#followers.add(onEnd);
+    return () => {
+      if (this.#followers.delete(onEnd) && !this.#retired) this.#idle.refresh();
+    };
   }
 
   /** Rejects as `Wire.unary` does. */

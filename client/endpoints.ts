@@ -93,14 +93,22 @@ export class Endpoints {
     return this.unary(index, method, request, options);
   }
 
-  /** `onFailed` is called when a keep-alive will get no answer. */
-  keepAlives(index: number, onReply: (reply: KeepAliveReply) => void, onFailed: () => void): KeepAlives {
+  /** `onFailed` is called when a keep-alive will get no answer, and over TLS also when the connection ends. */
+  keepAlives(
+    index: number,
+    onReply: (reply: KeepAliveReply) => void,
+    onFailed: (why: unknown) => void,
+  ): KeepAlives {
     const over = new AbortController();
     const { signal } = over;
     setMaxListeners(0, signal);
     const wire = this.open(index);
     let stream: CallStream | null = null;
     let older: Pick<KeepAlives, "send"> | null = null;
+    let unfollow = (): void => {};
+    const onEnd = (why: unknown): void => {
+      if (!(why instanceof UnknownCall)) onFailed(why);
+    };
     const sendToOlder = (request: KeepAliveRequest): void => {
       older ??= wire.converse(LEASES.keepAlive, onReply, onFailed, { signal });
       older.send(request);
@@ -108,13 +116,17 @@ export class Endpoints {
     return {
       send: (request) => {
         stream = older === null ? this.#stream(index) : null;
+        unfollow();
         if (stream === null) return sendToOlder(request);
+        // A node closes the connections of a key when it is revoked (K5).
+        if (!wire.target.startsWith("unix:")) unfollow = stream.follow(onEnd);
         stream.call("keepAlive", request, { signal }).then(onReply, (error: unknown) => {
           if (!signal.aborted && this.#provesOlder(index, error)) sendToOlder(request);
-          else onFailed();
+          else onFailed(error);
         });
       },
       cancel: (doubted) => {
+        unfollow();
         if (doubted) stream?.retire();
         over.abort();
         wire.close();

@@ -65,6 +65,8 @@ export class HeldLease implements Lease {
   #sent: Sent | null = null;
   #unconfirmed = 0;
   #over = false;
+  /** The key is revoked. The name stays taken until the deadline, unless the owner releases it. */
+  #isRevoked = false;
   #timer: NodeJS.Timeout | null = null;
   #end: NodeJS.Timeout | null = null;
   #answered: (() => void) | null = null;
@@ -74,7 +76,13 @@ export class HeldLease implements Lease {
     this.name = holding.name;
     this.token = BigInt(holding.token);
     this.#validUntil = holding.askedAt + holding.ttl;
-    this.#leave = holding.line.join();
+    this.#leave = holding.line.join({
+      renew: () => this.#after(0, () => this.#send()),
+      revoked: (reason) => {
+        this.#isRevoked = true;
+        this.#lose(reason);
+      },
+    });
   }
 
   get held(): boolean {
@@ -130,7 +138,8 @@ export class HeldLease implements Lease {
   }
 
   async release(): Promise<boolean> {
-    const wasOver = this.#over;
+    const wasOver = this.#over && !this.#isRevoked;
+    this.#isRevoked = false;
     this.#finish();
     if (wasOver) return false;
     const { name, owner, token } = this.#holding;
@@ -144,6 +153,7 @@ export class HeldLease implements Lease {
         return released;
       } catch (error) {
         if (error instanceof LeaseholdError && error.code === "invalid-argument") throw error;
+        if (error instanceof LeaseholdError && error.code === "forbidden") return false;
         index += 1;
         await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
       }

@@ -39,8 +39,8 @@ export interface AcquireOptions {
 export interface Leases {
   /**
    * Acquires the lease and renews it until it is released or lost. Rejects with `lease-held` if another
-   * client held it for the whole wait, with `unreachable` or `unavailable` if no node could answer, or with
-   * `invalid-argument`.
+   * client held it for the whole wait, with `unreachable` or `unavailable` if no node could answer, with `busy`
+   * if the key has its share of leases, or with `forbidden` or `invalid-argument`.
    */
   acquire(name: string, options?: AcquireOptions): Promise<Lease>;
   /** The lease (empty name: all) as it is now, then each change, until the loop is left or the signal aborts. */

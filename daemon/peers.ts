@@ -1,8 +1,10 @@
 /** Chooses the transports' peers: the nodes of the document, and removed nodes until they have left Raft. */
 import { membersOf } from "../consensus/core/config.ts";
 import type { Configuration, NodeId } from "../consensus/core/types.ts";
+import { leastSerialOf } from "../consensus/ledger/keys.ts";
 import type { ClusterDocument, Ledger } from "../consensus/ledger/types.ts";
 import type { Peer } from "../consensus/transport/port.ts";
+import { type KnownKeys, knownKeys } from "./keys/stored.ts";
 
 /**
  * `first` applies until the ledger has a document. `gone` adds the nodes that a forced recovery gave up, as
@@ -79,21 +81,29 @@ export function followPeers(
   },
   callers: Callers = new Callers(),
   current?: { of(node: NodeId): readonly string[] | undefined },
+  known: (ledger: Ledger) => KnownKeys = knownKeys([]),
 ): () => void {
+  let lastKeys: KnownKeys | null = null;
   let lastPeers = "";
   let lastInputs = "";
-  const readdressed = ({ node, addresses }: Peer): Peer => ({
-    node,
-    addresses: current?.of(node) ?? addresses,
+  const readdressed = (peer: Peer): Peer => ({
+    ...peer,
+    addresses: current?.of(peer.node) ?? peer.addresses,
   });
   const update = (): void => {
     const { ledger, configurations } = replica;
-    const calling = callers.peers.filter(({ node }) => replica.mayCall(node));
+    const keys = known(ledger);
+    const calling = callers.peers.filter(
+      ({ node }) => replica.mayCall(node) && !keys.departed.includes(node),
+    );
     const members = configurations.map((each) => membersOf(each).join()).join(" ");
     const inputs = `${ledger.revision} ${members} ${JSON.stringify(calling)}`;
-    if (inputs === lastInputs) return;
+    if (inputs === lastInputs && keys === lastKeys) return;
+    lastKeys = keys;
     lastInputs = inputs;
-    const peers = withCallers(peersOf(first, ledger, configurations), calling).map(readdressed);
+    const peers = trusted(withCallers(peersOf(first, ledger, configurations), calling), keys).map(
+      readdressed,
+    );
     const heard = withCallers(peersOf(first, ledger, configurations, true), calling).map(readdressed);
     const peersKey = JSON.stringify(heard) + JSON.stringify(peers);
     if (peersKey === lastPeers) return;
@@ -108,6 +118,15 @@ export function followPeers(
   });
   return onChange(update);
 }
+
+/** Leaves out the nodes that have departed, and says which certificates of the others count (K4). */
+export const trusted = (peers: readonly Peer[], { keys, departed }: KnownKeys): readonly Peer[] =>
+  peers
+    .filter(({ node }) => !departed.includes(node))
+    .map((peer) => {
+      const leastSerial = leastSerialOf(keys, peer.node);
+      return leastSerial === undefined ? peer : { ...peer, leastSerial };
+    });
 
 const withCallers = (peers: readonly Peer[], callers: readonly Peer[]): readonly Peer[] => [
   ...peers,

@@ -20,6 +20,7 @@ import type {
   StatusReply,
 } from "../api/messages.ts";
 import type { ClusterView, OperatorRequest, Serving } from "../api/port.ts";
+import { membersOf } from "../consensus/core/config.ts";
 import type { Entry, NodeId } from "../consensus/core/types.ts";
 import { forDisplay } from "../consensus/ledger/display.ts";
 import { currentSession } from "../consensus/ledger/query.ts";
@@ -82,7 +83,7 @@ export class NodeView implements ClusterView {
     this.options = options;
     const { loop, proposer, parts } = options;
     this.proposer = proposer;
-    this.keys = new KeyRegister(proposer, stored);
+    this.keys = new KeyRegister(proposer, stored, parts.replica.configurations.flatMap(membersOf));
     this.power = new FenceRequests(parts, proposer);
     const { ask } = options;
     this.holders =

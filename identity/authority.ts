@@ -67,13 +67,15 @@ export function loadAuthority(dir: string): Authority {
 
 /**
  * A node's certificate, for both ends of a peer stream: CN = node, SAN = DNS:<node>.leasehold and its addresses.
- * Peers know each other by the name, so that an address can change without a new certificate.
+ * Peers know each other by the name, so that an address can change without a new certificate. `after` is the
+ * serial number of the certificate that this one replaces.
  */
 export async function makeNodeCertificate(
   authority: Authority,
   node: string,
   addresses: readonly string[],
   until?: number,
+  after = "",
 ): Promise<CertifiedKey> {
   checkName("a node's name", node);
   for (const address of addresses) {
@@ -88,7 +90,15 @@ export async function makeNodeCertificate(
     NODE_ORGANIZATION,
     ["extendedKeyUsage = serverAuth,clientAuth", `subjectAltName = ${names.join(",")}`],
     until,
+    nextSerial(after),
   );
+}
+
+/** The time of issue, then random bits (admission/serials.ts). A clock that has gone back does not lower it. */
+function nextSerial(after: string): string {
+  const before = Number.parseInt(/^40([0-9A-F]{12})[0-9A-F]{16}$/.exec(after)?.[1] ?? "0", 16);
+  const time = Math.max(Date.now(), before + 1);
+  return `40${time.toString(16).padStart(12, "0")}${randomBytes(8).toString("hex")}`;
 }
 
 /** A certificate for a tool or an application: O = leasehold-client and no node's name, so it is never a peer. */
@@ -119,6 +129,7 @@ async function leaf(
   organization: string,
   extensions: readonly string[],
   until?: number,
+  serial?: string,
 ): Promise<CertifiedKey> {
   const key = makePrivateKey();
   const certificate = await signCertificate({
@@ -133,6 +144,7 @@ async function leaf(
     key,
     issuer: authority,
     until,
+    serial,
   });
   return { certificate, key };
 }

@@ -17,6 +17,8 @@ export interface CertificateRequest {
   readonly issuer: { readonly certificate: string; readonly key: string } | null;
   /** Milliseconds since 1970. If absent, the certificate lasts. */
   readonly until?: number | undefined;
+  /** Hex. If absent, it is random. */
+  readonly serial?: string | undefined;
 }
 
 /**
@@ -44,7 +46,7 @@ export async function signCertificate(request: CertificateRequest): Promise<stri
     // A random serial needs no register to be unique. The top bit is clear to keep it positive.
     const serial = randomBytes(8);
     serial[0] = ((serial[0] ?? 0) & 0x3f) | 0x40;
-    put("serial", `${serial.toString("hex").toUpperCase()}\n`);
+    put("serial", `${(request.serial ?? serial.toString("hex")).toUpperCase()}\n`);
     const csr = join(dir, "subject.csr");
     const out = join(dir, "subject.crt");
     await withKey(dir, request.key, ["req", "-new", "-sha256", "-config", config, "-key", KEY, "-out", csr]);

@@ -18,10 +18,11 @@ export const expiryOf = (certificate: string): number => Date.parse(new X509Cert
 /** Gives the node in `secrets` a new key. `now` is the wall clock. Returns the new certificate. */
 export async function renewNode(secrets: string, authority: Authority, now: number): Promise<string> {
   const { role, tls } = loadClientIdentity(secrets);
-  const names = new X509Certificate(tls.cert).subjectAltName?.split(", ") ?? [];
+  const { subjectAltName, serialNumber } = new X509Certificate(tls.cert);
+  const names = subjectAltName?.split(", ") ?? [];
   const addresses = names.flatMap((name) => /^IP Address:(.+)$/.exec(name)?.[1] ?? []);
   const until = hasAuthority(secrets) ? now + LIFETIME_MS : undefined;
-  const certified = await makeNodeCertificate(authority, role.name, addresses, until);
+  const certified = await makeNodeCertificate(authority, role.name, addresses, until, serialNumber);
   replaceKey(secrets, certified);
   return certified.certificate;
 }

@@ -1,5 +1,4 @@
 /** Shares one subscription to the engine among all clients, so that their number costs the engine nothing. */
-import { LeaseholdError } from "../../errors.ts";
 import type { LeaseState } from "../messages.ts";
 import type { ClusterView, LeaseView } from "../port.ts";
 
@@ -32,14 +31,9 @@ interface Topic {
   stop: () => void;
 }
 
-/** Each name is a subscription in the engine. */
-const TOPICS_MAX = 1024;
-
 export function sharedWatches(watch: LeaseView["watch"]): LeaseView["watch"] {
   const topics = new Map<string, Topic>();
   const open = (name: string): Topic => {
-    if (topics.size >= TOPICS_MAX)
-      throw new LeaseholdError("busy", `${TOPICS_MAX} leases are watched here; ask another node`);
     const topic: Topic = { listeners: new Set(), held: new Map(), last: null, stop: () => {} };
     topic.stop = watch(name, (state) => {
       if (state.held) topic.held.set(state.name, state);

@@ -58,6 +58,7 @@ export async function addKey(name: string, addresses: string[], options: IssueOp
   if (options.json) return print(JSON.stringify({ name, type: "client", directory, may, listed: online }));
   print(clientLine(directory));
   print(`It may: ${may.join(", ")}.`);
+  if (may.includes("steer")) print("Daemons of version 0.5.0 do not know steer, and grant nothing for it.");
   if (!online && !may.includes(ALL)) print("Daemons older than version 0.5.0 give every key all rights.");
 }
 
@@ -131,4 +132,5 @@ async function renewOwnKey(authority: Authority, { config, json }: IssueOptions)
   const until = expiryOf(await renewNode(secrets, authority, Date.now()));
   if (json) print(JSON.stringify({ name: node, type: "node", directory: secrets, until }));
   else print(`${node} has a new key, valid until ${day(until)}. To use it now: leasehold restart ${node}`);
+  if (!json) print(`Then, to end its earlier keys: leasehold keys revoke ${node} --node --older`);
 }

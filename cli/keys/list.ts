@@ -1,6 +1,7 @@
 /** `leasehold keys list` and `keys revoke`. They need a daemon, and no authority. */
 import { existsSync } from "node:fs";
-import type { ListedKey } from "../../api/keymessages.ts";
+import { type ListedKey, OF_NODE } from "../../api/keymessages.ts";
+import type { ClusterClient } from "../../client/cluster.ts";
 import { readSettings } from "../../configuration/node.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { loadClientIdentity } from "../../identity/identity.ts";
@@ -9,7 +10,12 @@ import { expiryOf } from "../../identity/renewal.ts";
 import { type Where, withCluster } from "../connect.ts";
 import { print, requester, table } from "../output.ts";
 
-type Options = Where & { readonly json?: boolean; readonly older?: boolean; readonly unlisted?: boolean };
+type Options = Where & {
+  readonly json?: boolean;
+  readonly older?: boolean;
+  readonly unlisted?: boolean;
+  readonly node?: boolean;
+};
 
 export const day = (at: number): string => new Date(at).toISOString().slice(0, 10);
 
@@ -26,7 +32,8 @@ export async function listKeys(options: Options): Promise<void> {
   const node = ownKey(options);
   if (options.json) return print(JSON.stringify({ keys, node }));
   const rows = keys.map(({ name, may, serials, revoked, at, by }) => {
-    const older = serials.length > 1 ? `, and ${serials.length - 1} older` : "";
+    let older = serials.length > 1 ? `, and ${serials.length - 1} older` : "";
+    if (name.startsWith(OF_NODE)) older = ", older ones revoked";
     return [name, may.join(", "), revoked ? "revoked" : `valid${older}`, day(at), by];
   });
   if (rows.length === 0) print("No client's key is listed. `leasehold keys add NAME --may RIGHT` makes one.");
@@ -47,19 +54,36 @@ function ownKey({ config, endpoint, socket }: Where) {
   };
 }
 
-export function revokeKey(name: string, options: Options): Promise<void> {
+export function revokeKey(given: string, options: Options): Promise<void> {
+  const ofNode = options.node === true || given.startsWith(OF_NODE);
+  const bare = given.replace(OF_NODE, "");
+  const name = ofNode ? OF_NODE + bare : bare;
   return withCluster(options, async (cluster) => {
     // A mistyped name must not look like a revocation.
-    if (options.unlisted !== true && !(await cluster.listKeys()).keys.some((key) => key.name === name)) {
+    if (!ofNode && !options.unlisted && !(await cluster.listKeys()).keys.some((key) => key.name === name)) {
       throw new LeaseholdError(
         "not-found",
         `no key ${name} is listed. For a client's key that was made without a daemon, as by \`leasehold init\`, ` +
-          `add --unlisted. For a node: leasehold node remove ${name}`,
+          `add --unlisted. For a node: leasehold node remove ${name}. For a machine that was never added: --node`,
       );
     }
     const action = options.older ? "revoke-older" : "revoke";
     const { keys } = await cluster.changeKey({ action, name, serial: "", may: [], by: requester() });
-    if (options.json) print(JSON.stringify(keys.find((key) => key.name === name)));
-    else print(`Every key of the client ${name} is revoked${options.older ? ", except the newest" : ""}.`);
+    if (options.json) return print(JSON.stringify(keys.find((key) => key.name === name)));
+    if (!ofNode)
+      print(`Every key of the client ${name} is revoked${options.older ? ", except the newest" : ""}.`);
+    else if (options.older) print(`Every key of ${bare} that is older than the one in use is revoked.`);
+    else print(`Every key of the machine ${bare} is revoked, and no node can get that name.`);
+    if (ofNode) print("Such a key came with the heartbeat key. Replace that too: leasehold keys rotate");
+    else if (options.unlisted)
+      print(`That does not cover a machine's key. For that: leasehold keys revoke ${name} --node`);
+    await nameAbsent(cluster);
   });
+}
+
+/** The revocation may have ended this command's own key, so a failure here is no error. */
+async function nameAbsent(cluster: ClusterClient): Promise<void> {
+  const { members } = await cluster.status().catch(() => ({ members: [] }));
+  for (const { name, alive } of members)
+    if (!alive) print(`Warning: ${name} is not heard. It accepts the key until it has heard a leader.`);
 }

@@ -3,14 +3,14 @@
  * their TTLs.
  */
 import type { Entry } from "../core/types.ts";
+import { hasEnded, nameOfKey } from "./keys.ts";
+import { dropAppLease, putAppLease, whyNoRoom } from "./leaseshares.ts";
 import { tokenOf } from "./query.ts";
 import { type CommandOf, type EntryPosition, refuse } from "./refuse.ts";
 import type { AppLease, Batch, Command, Ledger, LedgerEvent, Token } from "./types.ts";
 
 /** Longest name, owner and note, in characters. */
 const TEXT_LIMIT = 255;
-/** How many names may be leased at once. */
-const APP_LEASE_LIMIT = 10_000;
 
 const isText = (text: string): boolean =>
   // biome-ignore lint/suspicious/noControlCharactersInRegex: those are what may not be in it
@@ -33,10 +33,12 @@ function fault({ name, owner, ttl, note }: CommandOf<"acquire">): string | null 
 export function acquire(ledger: Ledger, at: EntryPosition, command: CommandOf<"acquire">): LedgerEvent[] {
   const wrong = fault(command);
   if (wrong !== null) return refuse(command, "invalid", wrong);
-  const { name, owner, ttl, note } = command;
+  const { name, owner, ttl, note, key } = command;
+  // The node that proposed this may not have known of the revocation (K5).
+  if (hasEnded(ledger, key)) return refuse(command, "revoked", "This key is revoked.");
   const known = ledger.appLeases.get(name);
   if (known !== undefined) {
-    if (known.owner === owner) return [{ type: "acquired", lease: known, repeated: true }];
+    if (known.owner === owner) return repeat(ledger, command, known);
     const who = known.note === "" ? "another owner" : `another owner (${known.note})`;
     return refuse(
       command,
@@ -44,12 +46,31 @@ export function acquire(ledger: Ledger, at: EntryPosition, command: CommandOf<"a
       `The lease "${name}" is held by ${who} with token ${known.token}.`,
     );
   }
-  if (ledger.appLeases.size >= APP_LEASE_LIMIT) {
-    return refuse(command, "invalid", `There are ${APP_LEASE_LIMIT} leases already, as many as may be.`);
-  }
-  const lease: AppLease = { name, owner, token: tokenOf(ledger.epoch, at.index), ttl, note };
-  ledger.appLeases.set(name, lease);
+  const full = whyNoRoom(ledger, name, key);
+  if (full !== null) return refuse(command, "full", full);
+  const token = tokenOf(ledger.epoch, at.index);
+  const lease: AppLease =
+    key === undefined ? { name, owner, token, ttl, note } : { name, owner, token, ttl, note, key };
+  putAppLease(ledger, lease);
   return [{ type: "acquired", lease, repeated: false, ...(command.by && { by: command.by }) }];
+}
+
+/** A repeat with another certificate of the same name takes the lease along, as after `keys renew`. */
+function repeat(ledger: Ledger, command: CommandOf<"acquire">, known: AppLease): LedgerEvent[] {
+  const { key } = command;
+  // A repeat starts the leader's wait again, so it would renew the lease (K5).
+  if (hasEnded(ledger, known.key))
+    return refuse(command, "revoked", `The key that acquired "${known.name}" is revoked.`);
+  if (
+    key === undefined ||
+    known.key === undefined ||
+    key === known.key ||
+    nameOfKey(key) !== nameOfKey(known.key)
+  )
+    return [{ type: "acquired", lease: known, repeated: true }];
+  const lease = { ...known, key };
+  putAppLease(ledger, lease);
+  return [{ type: "acquired", lease, repeated: true }];
 }
 
 /** Returns the lease with this name and token, or a refusal. */
@@ -92,7 +113,7 @@ export function yieldLease(ledger: Ledger, at: EntryPosition, command: CommandOf
   }
   const fit = leaseWithToken(ledger, at, command, name, token);
   if ("refusal" in fit) return fit.refusal;
-  ledger.appLeases.delete(name);
+  dropAppLease(ledger, name);
   return [{ type: "yielded", name, token, how: "released" }];
 }
 
@@ -108,7 +129,7 @@ export function lapse(ledger: Ledger, at: EntryPosition, command: CommandOf<"lap
       `The silence was waited for in term ${command.term}, the entry is of term ${at.term}.`,
     );
   }
-  ledger.appLeases.delete(name);
+  dropAppLease(ledger, name);
   return [{ type: "yielded", name, token, how: "lapsed" }];
 }
 

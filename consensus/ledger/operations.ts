@@ -1,6 +1,6 @@
 /** Operator requests about nodes and groups, and a node's report of its interfaces. Each is idempotent. */
 
-import { changeKeys } from "./keys.ts";
+import { changeKeys, nodeRevokedBy } from "./keys.ts";
 import { polledText, pollingFaults } from "./polled.ts";
 import { currentSession, leaseOf, nodeSpecOf } from "./query.ts";
 import { putLease } from "./records.ts";
@@ -132,8 +132,17 @@ const sameInterfaces = (a: readonly InterfaceFact[], b: readonly InterfaceFact[]
   a.map(textOf).join() === b.map(textOf).join();
 
 export function changeKey(ledger: Ledger, { at }: EntryPosition, command: CommandOf<"key">): LedgerEvent[] {
+  const node = nodeRevokedBy(command);
+  if (node !== null && nodeSpecOf(ledger, node) !== null)
+    return refuse(
+      command,
+      "invalid",
+      `${node} is a node of the cluster; remove it, or revoke its older keys.`,
+    );
   const outcome = changeKeys(ledger.keys ?? [], command, at);
   if ("code" in outcome) return refuse(command, outcome.code, outcome.detail);
   ledger.keys = outcome.keys;
+  // A lagging node would refuse a later machine of this name, which may lead by then (K4).
+  if (node !== null) ledger.retired.add(node);
   return [{ ...command, type: "key-changed" }];
 }

@@ -10,6 +10,7 @@ import type { ClientHttp2Session, ClientHttp2Stream } from "node:http2";
 import { connect as connectHttp2 } from "node:http2";
 import type { SecureContext, TLSSocket } from "node:tls";
 import { connect as connectTls } from "node:tls";
+import { isSuperseded } from "../../admission/serials.ts";
 import { FrameReader, frame as frameMessage } from "../../client/frames.ts";
 import type { NodeId } from "../core/types.ts";
 import { readCertificateRole, tlsNameOf } from "./certificates.ts";
@@ -19,6 +20,7 @@ import { EXCHANGE_PATH, encodeHello, helloMismatch, readHello } from "./protocol
 export interface DialOptions {
   readonly self: Hello;
   readonly peer: NodeId;
+  readonly leastSerial?: string | undefined;
   readonly address: string;
   /** The local address. Undefined: the kernel chooses. */
   readonly source?: string | undefined;
@@ -46,9 +48,9 @@ const QUIET_PERIODS = 20;
 const ANSWERS_PERIODS = 3;
 const WELCOME_BYTES_MAX = 1024;
 
-type Target = Pick<DialOptions, "peer" | "address" | "source" | "port" | "secureContext">;
+type Target = Pick<DialOptions, "peer" | "leastSerial" | "address" | "source" | "port" | "secureContext">;
 
-const connectTo = ({ peer, address, source, port, secureContext }: Target): TLSSocket =>
+const connectTo = ({ peer, leastSerial, address, source, port, secureContext }: Target): TLSSocket =>
   connectTls({
     host: address,
     ...(source === undefined ? {} : { localAddress: source }),
@@ -59,7 +61,10 @@ const connectTo = ({ peer, address, source, port, secureContext }: Target): TLSS
     // TLS has verified the chain. The peer is identified by name, whatever its address.
     checkServerIdentity: (_host, certificate) => {
       const role = readCertificateRole(certificate);
-      if (role.type === "node" && role.name === peer) return undefined;
+      if (role.type === "node" && role.name === peer)
+        return isSuperseded(certificate.serialNumber, leastSerial)
+          ? new Error("its key is revoked")
+          : undefined;
       return new Error(
         role.type === "unknown" ? role.reason : `its certificate is of ${role.type} "${role.name}"`,
       );
@@ -113,6 +118,12 @@ export class DialledStream {
     this.#socket.on("error", (error) => this.#fail(error.message));
     this.#socket.once("close", () => this.#fail("the connection was closed"));
     this.#socket.once("secureConnect", () => this.#open());
+  }
+
+  /** Ends the stream unless its certificate is known to count. */
+  requireSerial(least: string): void {
+    if (isSuperseded(this.#socket.getPeerCertificate()?.serialNumber ?? "", least))
+      this.#fail("its key is revoked");
   }
 
   get #period(): number {

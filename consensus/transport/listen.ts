@@ -6,6 +6,7 @@
 import { createServer, type ServerHttp2Stream } from "node:http2";
 import type { Server as NetServer } from "node:net";
 import type { TLSSocket } from "node:tls";
+import { isSuperseded } from "../../admission/serials.ts";
 import { isPortTaken, oncePortIsFree } from "../../admission/takenport.ts";
 import {
   BACKLOG,
@@ -18,8 +19,9 @@ import type { NodeId } from "../core/types.ts";
 import type { Incarnation } from "../ledger/types.ts";
 import type { Envelope } from "../types.ts";
 import { AcceptedStream, STATUS } from "./accepted.ts";
-import { readCertificateRole } from "./certificates.ts";
+import { type CertificateRole, readCertificateRole } from "./certificates.ts";
 import type { DropCounters, Note } from "./dropcounters.ts";
+import type { Peer } from "./port.ts";
 import type { Hello } from "./protocol.ts";
 import { ENVELOPES, EXCHANGE_PATH, encodeHello, helloMismatch, printable, readHello } from "./protocol.ts";
 
@@ -30,7 +32,7 @@ export interface ListenOptions {
   /** Adds the zone to a link-local address. */
   readonly hostOf: (ip: string) => string;
   /** The nodes that may connect. */
-  readonly peers: ReadonlySet<NodeId>;
+  readonly peers: ReadonlyMap<NodeId, Peer>;
   /** Connections from these addresses bypass the queue for unknown addresses. */
   readonly peerAddresses: ReadonlySet<string>;
   readonly tls: TlsListenerOptions["tls"];
@@ -61,12 +63,17 @@ const REBIND_MAX_MS = 2_000;
 /** While a peer moves to another path, its old stream and the new one live side by side. */
 const STREAMS_PER_PEER = 3;
 
+interface Caller {
+  readonly role: CertificateRole;
+  readonly serial: string;
+}
+
 export class PeerListener {
   readonly #options: ListenOptions;
   /** It gets sockets that have passed TLS and the certificate check, so HTTP/2 sees only bytes from peers. */
   readonly #server = createServer({ settings: { maxConcurrentStreams: 8 } });
   readonly #listening = new Map<string, { readonly server: NetServer; readonly host: string }>();
-  readonly #sockets = new Set<TLSSocket>();
+  readonly #sockets = new Map<TLSSocket, Caller>();
   readonly #inbound = new Map<NodeId, { call: AcceptedStream; incarnation: Incarnation }[]>();
   readonly #retries = new Set<NodeJS.Timeout>();
   /** The current retry delay of each failed address. */
@@ -121,13 +128,18 @@ export class PeerListener {
     }
   }
 
+  /** Call it when the peers have changed. Closes the connections that would be refused now. */
+  dismiss(): void {
+    for (const [socket, caller] of this.#sockets) if (this.#faultOf(caller) !== null) socket.destroy();
+  }
+
   async close(): Promise<void> {
     this.#closed = true;
     for (const timer of this.#retries) clearTimeout(timer);
     const closing = [...this.#listening.values()].map(
       ({ server }) => new Promise<void>((resolve) => server.close(() => resolve())),
     );
-    for (const socket of this.#sockets) socket.destroy();
+    for (const socket of this.#sockets.keys()) socket.destroy();
     await Promise.all(closing);
   }
 
@@ -200,25 +212,32 @@ export class PeerListener {
     }
   }
 
+  #faultOf({ role, serial }: Caller): { readonly reason: string; readonly text: string } | null {
+    if (role.type === "unknown") return { reason: "stranger", text: role.reason };
+    const who = `${role.type} "${printable(role.name)}"`;
+    const peer = role.type === "node" ? this.#options.peers.get(role.name as NodeId) : undefined;
+    if (peer === undefined)
+      return {
+        reason: role.type === "node" ? "no-member" : "stranger",
+        text: `${who} is not a peer of this node`,
+      };
+    if (!isSuperseded(serial, peer.leastSerial)) return null;
+    return { reason: "stranger", text: `this key of ${who} is revoked; that machine needs a newer one` };
+  }
+
   #admit(socket: TLSSocket): void {
     socket.on("error", () => socket.destroy());
-    const role = readCertificateRole(socket.getPeerCertificate());
-    if (role.type !== "node" || !this.#options.peers.has(role.name as NodeId)) {
-      const who =
-        role.type === "unknown"
-          ? role.reason
-          : `${role.type} "${printable(role.name)}" is not a peer of this node`;
+    const certificate = socket.getPeerCertificate();
+    const caller = { role: readCertificateRole(certificate), serial: certificate.serialNumber };
+    const fault = this.#faultOf(caller);
+    if (fault !== null) {
       const from = socket.remoteAddress ?? "an unknown address";
-      this.#options.drops.record(
-        role.type === "node" ? "no-member" : "stranger",
-        "warn",
-        () => `refused a peer stream from ${from}: ${who}`,
-        from,
-      );
+      const text = () => `refused a peer stream from ${from}: ${fault.text}`;
+      this.#options.drops.record(fault.reason, "warn", text, from);
       socket.destroy();
       return;
     }
-    this.#sockets.add(socket);
+    this.#sockets.set(socket, caller);
     socket.once("close", () => this.#sockets.delete(socket));
     this.#server.emit("connection", socket);
   }

@@ -93,7 +93,11 @@ export class OutgoingStream {
 
   /** Dials again if either end has a new address. The old stream carries messages until the new one is up. */
   readdress(peer: Peer = this.#options.peer): void {
+    const { leastSerial } = peer;
+    const isRevocation = leastSerial !== undefined && leastSerial !== this.#options.peer.leastSerial;
     this.#options = { ...this.#options, peer };
+    if (isRevocation)
+      for (const attempt of [this.#dialling, this.#active]) attempt?.stream.requireSerial(leastSerial);
     if (this.#active === null) return;
     const { path, address, source } = this.#active;
     if (address !== peer.addresses[path] || source !== this.#sourceOf(path)) this.#dial();
@@ -109,7 +113,14 @@ export class OutgoingStream {
     const knockOn = (path: number): Promise<boolean> => {
       const address = hostOf(peer.addresses[path]!, path);
       return knock(
-        { peer: peer.node, address, source: this.#sourceOf(path), port, secureContext },
+        {
+          peer: peer.node,
+          leastSerial: peer.leastSerial,
+          address,
+          source: this.#sourceOf(path),
+          port,
+          secureContext,
+        },
         timeoutMs,
       );
     };
@@ -236,6 +247,7 @@ export class OutgoingStream {
       source,
       self,
       peer: peer.node,
+      leastSerial: peer.leastSerial,
       address: this.#options.hostOf(address, path),
       port,
       secureContext,

@@ -7,6 +7,8 @@ export interface Peer {
   readonly node: NodeId;
   /** One IP address per path; index 0 is path 0. */
   readonly addresses: readonly string[];
+  /** Its certificates with a lesser serial number are revoked (K4). */
+  readonly leastSerial?: string;
 }
 
 /** Envelopes over one mutually authenticated gRPC stream per peer, re-dialled over every path. */

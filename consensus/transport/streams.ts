@@ -101,7 +101,7 @@ export async function openPeerStreams(options: PeerStreamOptions): Promise<OpenP
   const secrets = { ...options.tls, minVersion: "TLSv1.3" } as const;
   const secureContext = createSecureContext(secrets);
   const outgoing = new Map<NodeId, OutgoingStream>();
-  const peers = new Set<NodeId>();
+  const peers = new Map<NodeId, Peer>();
   const peerAddresses = new Set<string>();
   const spoke = ({ node: from, incarnation, speaks }: Hello): void =>
     options.onSpoke?.(from, { incarnation, speaks });
@@ -119,6 +119,7 @@ export async function openPeerStreams(options: PeerStreamOptions): Promise<OpenP
     peerAddresses.clear();
     for (const [name, peer] of others) {
       for (const address of peer.addresses) peerAddresses.add(address);
+      peers.set(name, peer);
       outgoing.get(name)?.readdress(peer);
       if (outgoing.has(name)) continue;
       const stream = new OutgoingStream({
@@ -137,7 +138,6 @@ export async function openPeerStreams(options: PeerStreamOptions): Promise<OpenP
         note,
       });
       outgoing.set(name, stream);
-      peers.add(name);
       if (listening) stream.start();
     }
   };
@@ -179,7 +179,10 @@ export async function openPeerStreams(options: PeerStreamOptions): Promise<OpenP
     dropped: drops.counts,
     dropSources: () => drops.dropped,
     send: (to, envelope) => outgoing.get(to)?.send(envelope),
-    setPeers,
+    setPeers: (wanted) => {
+      setPeers(wanted);
+      listener.dismiss();
+    },
     listenAt: (ip) => listener.add(ip),
     followMoves: () => {
       listener.followMoves();

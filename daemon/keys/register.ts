@@ -1,68 +1,35 @@
-/** The ledger's list of clients' keys, as the API reads and changes it. */
+/** The ledger's list of keys, as the API reads and changes it. */
 import type { ChangeKeyRequest, KeyList } from "../../api/keymessages.ts";
-import type { Entry, Position } from "../../consensus/core/types.ts";
-import { changeKeys, KEYS_FROM_LEVEL, type KeyCommand } from "../../consensus/ledger/keys.ts";
-import type { Batch, ClusterDocument } from "../../consensus/ledger/types.ts";
-import { newestDocument } from "../../consensus/logdocuments.ts";
+import type { Entry } from "../../consensus/core/types.ts";
+import { KEYS_FROM_LEVEL, OF_NODE, REVOCATION_FROM_LEVEL } from "../../consensus/ledger/keys.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { type Proposer, proposeAndWait, refusalIn } from "../operations/proposal.ts";
-import { isAhead } from "../storage/replay.ts";
+import { type KnownKeys, knownKeys } from "./stored.ts";
 
 export class KeyRegister {
   readonly #proposer: Proposer;
-  /** After a start the log is applied only when a leader is heard. A revoked key must not work until then. */
-  readonly #stored: readonly (Position & { readonly at: number; readonly command: KeyCommand })[];
-  /** Nor must the key of a removed node. */
-  readonly #storedNodes: readonly (Position & Pick<ClusterDocument, "nodes">)[];
+  readonly #known: () => KnownKeys;
+  readonly #founders: readonly string[];
 
-  /** `stored` is the log as this daemon found it on its disk. */
-  constructor(proposer: Proposer, stored: readonly Entry[]) {
+  /** `stored` is the log as this daemon found it on its disk. `founders` are the nodes until it has a document. */
+  constructor(proposer: Proposer, stored: readonly Entry[], founders: readonly string[] = []) {
     this.#proposer = proposer;
-    this.#stored = stored.flatMap(({ index, term, payload }) => {
-      if (payload.type !== "command") return [];
-      const { at, commands } = payload.command as Batch;
-      return commands.flatMap((command) => (command.type === "key" ? [{ index, term, at, command }] : []));
-    });
-    this.#storedNodes = stored.flatMap((entry) => {
-      const nodes = newestDocument([entry])?.nodes;
-      return nodes === undefined ? [] : [{ index: entry.index, term: entry.term, nodes }];
-    });
-  }
-
-  #retired(): string[] {
-    const ledger = this.#proposer.ledger();
-    const ahead = this.#storedNodes.filter((entry) => isAhead(entry, ledger));
-    const retired = new Set(ledger.retired);
-    const newest = ahead.at(-1);
-    if (newest === undefined) return [...retired];
-    for (const { name } of [ledger.document, ...ahead].flatMap((each) => each?.nodes ?? []))
-      if (newest.nodes.every((node) => node.name !== name)) retired.add(name);
-    return [...retired];
-  }
-
-  #unapplied() {
-    const ledger = this.#proposer.ledger();
-    return this.#stored.filter((entry) => isAhead(entry, ledger));
+    this.#founders = founders;
+    const known = knownKeys(stored);
+    this.#known = () => known(proposer.ledger());
   }
 
   list(): KeyList {
-    const ledger = this.#proposer.ledger();
-    let keys = ledger.keys ?? [];
-    for (const { command, at } of this.#unapplied()) {
-      const outcome = changeKeys(keys, command, at);
-      if ("keys" in outcome) keys = outcome.keys;
-    }
-    return { keys, retired: this.#retired() };
+    const { keys, retired, nodes } = this.#known();
+    return { keys, retired, nodes: nodes ?? this.#founders };
   }
 
   /** Reports the list at once, and then whenever it may have changed. */
   watch(listener: (list: KeyList) => void): () => void {
-    let seen: readonly unknown[] | null = null;
+    let seen: KnownKeys | null = null;
     const look = (): void => {
-      const { keys } = this.#proposer.ledger();
-      const state = [keys, this.#retired().join(), this.#unapplied().length];
-      if (seen?.every((part, at) => part === state[at])) return;
-      seen = state;
+      if (seen === this.#known()) return;
+      seen = this.#known();
       listener(this.list());
     };
     look();
@@ -77,6 +44,13 @@ export class KeyRegister {
         "refused",
         `rights and revocation need level ${KEYS_FROM_LEVEL}, because an older daemon gives every key all ` +
           "rights. Upgrade all nodes, and run: leasehold upgrade finish",
+      );
+    }
+    if (request.name.startsWith(OF_NODE) && level < REVOCATION_FROM_LEVEL) {
+      throw new LeaseholdError(
+        "refused",
+        `revoking a machine's key needs level ${REVOCATION_FROM_LEVEL}, because an older daemon would still ` +
+          "accept it. Upgrade all nodes, and run: leasehold upgrade finish",
       );
     }
     const verdict = await proposeAndWait(this.#proposer, [{ type: "key", ...request }]);

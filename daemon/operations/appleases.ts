@@ -14,10 +14,11 @@ import type {
   ReleaseRequest,
 } from "../../api/messages.ts";
 import type { LeaseView } from "../../api/port.ts";
+import { REVOCATION_FROM_LEVEL } from "../../consensus/ledger/keys.ts";
 import type { AppLease, Token } from "../../consensus/ledger/types.ts";
 import { token as tokenFrom } from "../../consensus/ledger/types.ts";
 import type { KeepAliveResult } from "../../consensus/types.ts";
-import { LeaseholdError } from "../../errors.ts";
+import { type ErrorCode, LeaseholdError } from "../../errors.ts";
 import { Leaderless } from "./leaderless.ts";
 import { LeaseWatch } from "./leasewatch.ts";
 import { Pool } from "./pool.ts";
@@ -41,12 +42,12 @@ interface Waiter {
   giveUp: (() => void) | null;
 }
 
-const WAITING_MAX = 4096;
 /** How long a leader may take to answer, apart from the client's wait for the name. */
 const ANSWER_MS = 4_000;
+const ERROR_CODES: Readonly<Record<string, ErrorCode>> = { full: "busy", revoked: "forbidden" };
 
 export class AppLeases implements LeaseView {
-  readonly #proposer: Proposer;
+  readonly #proposer: Pool;
   readonly #keepAlive: KeepAlive;
   readonly #watch: LeaseWatch;
   readonly #leaderless: Leaderless;
@@ -64,11 +65,6 @@ export class AppLeases implements LeaseView {
   }
 
   acquire(request: AcquireRequest, signal: Gone): Promise<AcquireReply> {
-    if (this.#waiting >= WAITING_MAX) {
-      return Promise.reject(
-        new LeaseholdError("busy", `${WAITING_MAX} clients wait for leases here; ask another node`),
-      );
-    }
     return new Promise((resolve, reject) => {
       const until = performance.now() + request.waitMs;
       const waiter: Waiter = {
@@ -122,7 +118,13 @@ export class AppLeases implements LeaseView {
     });
   }
 
-  async release({ name, owner, token }: ReleaseRequest): Promise<ReleaseReply> {
+  async release({ name, owner, token, revoked }: ReleaseRequest): Promise<ReleaseReply> {
+    if (revoked !== undefined) {
+      // Any other request of a revoked key would add an entry to the log.
+      const lease = this.#proposer.ledger().appLeases.get(name);
+      if (lease?.key !== revoked.key || lease.owner !== owner || `${lease.token}` !== token)
+        throw new LeaseholdError("forbidden", revoked.why);
+    }
     const command = { type: "yield", name, owner, token: tokenFrom(BigInt(token)) } as const;
     const verdict = await proposeAndWait(this.#proposer, [command], ANSWER_MS);
     if (!verdict.ok) throw unavailable(verdict.reason);
@@ -170,17 +172,30 @@ export class AppLeases implements LeaseView {
   }
 
   #ask(waiter: Waiter): void {
-    const { name, owner, ttlMs, note } = waiter.request;
+    const { name, owner, ttlMs, note, key } = waiter.request;
     const timeoutMs = Math.max(ANSWER_MS, waiter.until - performance.now());
     // Set before asking: the answer may come at once.
     waiter.giveUp = () => {};
+    const command = {
+      type: "acquire",
+      name,
+      owner,
+      ttl: ttlMs,
+      note,
+      ...requesterOf(this.#proposer, waiter.request),
+      ...(key !== undefined && this.#proposer.ledger().level >= REVOCATION_FROM_LEVEL && { key }),
+    } as const;
     const giveUp = propose(
       this.#proposer,
-      [{ type: "acquire", name, owner, ttl: ttlMs, note, ...requesterOf(this.#proposer, waiter.request) }],
+      [command],
       (verdict) => this.#answered(waiter, verdict),
       timeoutMs,
     );
-    if (waiter.giveUp !== null) waiter.giveUp = giveUp;
+    if (waiter.giveUp === null) return;
+    waiter.giveUp = () => {
+      giveUp();
+      this.#proposer.withdraw(command);
+    };
   }
 
   #answered(waiter: Waiter, verdict: Verdict): void {
@@ -204,7 +219,8 @@ export class AppLeases implements LeaseView {
       } else this.#refuse(waiter);
     } else {
       const text = refused?.detail ?? `the ledger did not grant ${name} for ${ttlMs} ms`;
-      this.#settle(waiter, () => waiter.reject(new LeaseholdError("invalid-argument", text)));
+      const code = ERROR_CODES[refused?.code ?? ""] ?? "invalid-argument";
+      this.#settle(waiter, () => waiter.reject(new LeaseholdError(code, text)));
     }
   }
 

@@ -1,7 +1,6 @@
 /** Sends the changes of application leases to watchers, each once and in the ledger's order. */
 import type { LeaseState } from "../../api/messages.ts";
 import type { AppLease, DecidedEvent } from "../../consensus/ledger/types.ts";
-import { LeaseholdError } from "../../errors.ts";
 import type { Proposer } from "./proposal.ts";
 
 interface Watcher {
@@ -9,7 +8,6 @@ interface Watcher {
   readonly listener: (state: LeaseState) => void;
 }
 
-const WATCHERS_MAX = 1024;
 /** Leases sent in one turn to a new watcher of all leases. */
 const SENT_PER_TURN = 200;
 /** The ledger keeps this many lease changes. After more at once, watchers get only the net result. */
@@ -28,9 +26,6 @@ export class LeaseWatch {
   }
 
   join(name: string, listener: (state: LeaseState) => void): () => void {
-    if (this.#watchers.size >= WATCHERS_MAX) {
-      throw new LeaseholdError("busy", `${WATCHERS_MAX} clients watch leases here; ask another node`);
-    }
     if (this.#unlisten === null) this.#begin();
     else this.#look();
     const watcher: Watcher = { name, listener };

@@ -45,6 +45,12 @@ export class Pool implements Proposer {
     void Promise.resolve().then(this.#send);
   }
 
+  /** Drops a command that no entry has yet. A client that asks and cancels could otherwise fill the line. */
+  withdraw(command: Command): void {
+    const at = this.#waiting.findLastIndex((each) => each.command === command);
+    if (at >= 0) this.#waiting.splice(at, 1);
+  }
+
   /** Stops waiting for the newest entry. Its answers leave before the next one is proposed. */
   readonly #goOn = (): void => {
     if (this.#awaited === null) return;
@@ -55,6 +61,8 @@ export class Pool implements Proposer {
 
   readonly #send = (): void => {
     const pooled = this.#waiting.splice(0, POOLED_MAX);
+    this.#busy = pooled.length > 0;
+    if (!this.#busy) return;
     this.#awaited = pooled;
     this.#stalled = this.#stalled?.refresh() ?? setTimeout(this.#goOn, STALLED_MS);
     this.#proposer.propose(

@@ -6,6 +6,7 @@ import type { Replica } from "../../consensus/replica.ts";
 import { CALLS_FROM } from "../../consensus/transport/calls.ts";
 import { parseKeyState, saveKeyState } from "../../identity/rotation.ts";
 import { loadSecretFile } from "../../identity/secrets.ts";
+import { knownKeys } from "../keys/stored.ts";
 import { followPeers } from "../peers.ts";
 import type { StartDeps, Storage, Transports } from "../start/open.ts";
 import { isAhead } from "../storage/replay.ts";
@@ -60,9 +61,10 @@ export function followPaths(deps: StartDeps, storage: Storage, replica: Replica,
   };
   follow();
   const onChange = (listener: () => void) => loop.onChange(listener);
+  const known = knownKeys(storage.contents.entries);
   const stops = [
     onChange(follow),
-    followPeers(storage.document, replica, onChange, transports, callers, addresses),
+    followPeers(storage.document, replica, onChange, transports, callers, addresses, known),
   ];
   const stop = (): void => {
     for (const each of stops) each();

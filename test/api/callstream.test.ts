@@ -9,6 +9,7 @@ import type { CallContext } from "../../api/calls.ts";
 import { callStreams } from "../../api/callstream.ts";
 import type { KeepAliveReply, KeepAliveRequest, LeaseAnswer, LeaseCall } from "../../api/messages.ts";
 import { LEASES } from "../../api/methods.ts";
+import { makeShares } from "../../api/shares.ts";
 import { connectCluster } from "../../client/cluster.ts";
 import { connectLeases } from "../../client/leases.ts";
 import { Wire } from "../../client/wire.ts";
@@ -105,7 +106,11 @@ test("a client that reads on keeps its stream although it never catches up, and 
   const stream = new Duplex({ objectMode: true, read: () => {}, write: (_, __, done) => unread.push(done) });
   const refusals: string[] = [];
   stream.on("error", (error) => refusals.push(Reflect.get(error, "details")));
-  const context = { access: { admit: (_: string, __: object, request: object) => request }, open: new Set() };
+  const access = {
+    admit: (_: string, __: object, request: object) => request,
+    partyOf: (name: string) => ({ pool: "local", name }),
+  };
+  const context = { access, shares: makeShares(), open: new Set() };
   const serveCalls = callStreams(context as unknown as CallContext, new FixedView());
   serveCalls(Object.assign(stream, { getPeer: () => "client" }) as never);
   const release = { name: "job", owner: "12345678", token: "5" };

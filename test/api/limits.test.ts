@@ -110,13 +110,13 @@ test("a watcher that does not read is dropped after a bounded number of replies"
   await new Promise((resolve) => stream.once("response", resolve));
   const [listener] = view.watchers;
   const state = { name: "job", held: true, token: "5", note: "n".repeat(200), event: "held" } as const;
-  for (let sent = 0; sent < 40_000 && view.watchers.size > 0; sent++) listener?.(state);
+  for (let sent = 0; sent < 80_000 && view.watchers.size > 0; sent++) listener?.(state);
   assert.equal(view.watchers.size, 0, "the watcher was let go");
   const status = new Promise<string>((resolve) =>
     stream.once("trailers", (headers) => resolve(`${headers["grpc-status"]} ${headers["grpc-message"]}`)),
   );
   stream.resume();
-  assert.match(decodeURIComponent(await status), /^8 16384 replies wait to be read/);
+  assert.match(decodeURIComponent(await status), /^8 65536 replies wait to be read/);
   session.destroy();
 });
 

@@ -6,6 +6,7 @@ import type { LeaseAnswer } from "../../api/messages.ts";
 import { CLUSTER, LEASES, type Method } from "../../api/methods.ts";
 import { altNamesOf, checkRights, missingRight, NEEDS, rightsIn } from "../../api/rights.ts";
 import { Wire } from "../../client/wire.ts";
+import { RESTART_TURN } from "../../consensus/ledger/query.ts";
 import { withHiddenValues } from "../../daemon/operations/hiddenvalues.ts";
 import { makeClientCertificate } from "../../identity/authority.ts";
 import { documentOf, yamlWith } from "../services/resources/documents.ts";
@@ -50,7 +51,7 @@ test("every method names its right in api/rights.ts, and one that does not would
 test("look reads, operate also changes, and a key of an earlier release may do everything", async () => {
   const [look, operate, old] = [await key("eye", "look"), await key("hand", "operate"), await key("old")];
   for (const { wire } of [look, operate, old]) await wire.unary(CLUSTER.status, {});
-  await assert.rejects(look.wire.unary(CLUSTER.stop, STOP), lacks("operate"));
+  await assert.rejects(look.wire.unary(CLUSTER.stop, STOP), lacks("steer"));
   await operate.wire.unary(CLUSTER.stop, { ...STOP, by: "me) and (root" });
   await old.wire.unary(CLUSTER.stop, STOP);
   assert.deepEqual(
@@ -62,6 +63,25 @@ test("look reads, operate also changes, and a key of an earlier release may do e
   await assert.rejects(operate.wire.unary(LEASES.acquire, lease("a")), lacks("lease=a"));
   await old.wire.unary(CLUSTER.changeKey, revoke);
   await old.wire.unary(LEASES.acquire, lease("a"));
+});
+
+test("K7: steer reads, moves, stops and starts, and reaches no other method", async () => {
+  const { wire } = await key("pilot", "steer");
+  const passed: string[] = [];
+  for (const [name, method] of Object.entries(CLUSTER)) {
+    if (NEEDS.get(method.path) === "look") continue;
+    const code = await wire.unary(method as Method<object, unknown>, {}).catch((error) => error.code);
+    if (code !== "forbidden") passed.push(name);
+  }
+  assert.deepEqual(passed, ["move", "standby", "online", "stop", "start"]);
+  await wire.unary(CLUSTER.status, {});
+  await assert.rejects(wire.unary(LEASES.acquire, lease("a")), lacks("lease=a"));
+});
+
+test("K6: a key for all leases cannot take or end the turn of a daemon that restarts", async () => {
+  const { wire } = await key("any", "lease=*");
+  for (const method of [LEASES.acquire, LEASES.release])
+    await assert.rejects(wire.unary(method as Method<object, unknown>, lease(RESTART_TURN)), lacks("all"));
 });
 
 test("each call on a shared stream needs the right to its own lease", async () => {
@@ -105,6 +125,8 @@ test("look reads no value of params or environment, and its document cannot be a
   assert.match((await operate.wire.unary(CLUSTER.getDocument, { revision: 0 })).yaml, /sesame/);
   const { yaml } = await look.wire.unary(CLUSTER.getDocument, { revision: 0 });
   assert.doesNotMatch(yaml, /sesame/);
+  const steer = await key("mover", "steer");
+  assert.equal((await steer.wire.unary(CLUSTER.getDocument, { revision: 0 })).yaml, yaml);
   const request = { yaml, file: "", dryRun: false, baseRevision: 0, by: "", note: "" };
   await assert.rejects(operate.wire.unary(CLUSTER.apply, request), /hidden values/);
 });

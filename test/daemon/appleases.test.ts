@@ -54,3 +54,30 @@ test("after a wait the cluster refuses the client, never the local ledger, which
   assert.equal(got.acquired, true);
   assert.equal(got.token, "7");
 });
+
+test("K6: a client that asks and cancels leaves nothing in the line before the others", async () => {
+  const proposed: string[] = [];
+  const proposer: Proposer = {
+    ledger: createLedger,
+    propose(commands, done) {
+      proposed.push(...commands.map((command) => Reflect.get(command, "name")));
+      done({
+        ok: true,
+        index: 9,
+        events: commands.map(() => ({ type: "acquired", lease: mine, repeated: false })),
+      });
+    },
+    onChange: () => () => {},
+  };
+  const leases = new AppLeases(
+    proposer,
+    () => {},
+    () => true,
+  );
+  const cancelled = new AbortController();
+  leases.acquire({ ...request, name: "cancelled" }, cancelled.signal).catch(() => {});
+  cancelled.abort();
+  await Promise.resolve();
+  await leases.acquire(request, new AbortController().signal);
+  assert.deepEqual(proposed, ["job"]);
+});

@@ -1,9 +1,10 @@
 /** A daemon talks to its peers and, while it has lost contact, to authentic callers. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type NodeId, nodeId } from "../../consensus/core/types.ts";
+import { type Entry, type NodeId, nodeId } from "../../consensus/core/types.ts";
 import { createLedger } from "../../consensus/ledger/apply.ts";
 import type { Peer } from "../../consensus/transport/port.ts";
+import { knownKeys } from "../../daemon/keys/stored.ts";
 import { Callers, followPeers } from "../../daemon/peers.ts";
 import { TIMING } from "../replica/group.ts";
 
@@ -15,7 +16,7 @@ const document = {
   groups: [],
 };
 
-function following() {
+function following(stored: readonly Entry[] = []) {
   const ledger = createLedger();
   let listened: (caller: NodeId) => boolean = () => true;
   let changed = (): void => {};
@@ -27,9 +28,11 @@ function following() {
     changed = listener;
     return () => {};
   };
-  followPeers(document, replica, onChange, { heartbeats, streams: { setPeers: () => {} } }, callers);
+  const transports = { heartbeats, streams: heartbeats };
+  followPeers(document, replica, onChange, transports, callers, undefined, knownKeys(stored));
   return {
     callers,
+    peers: () => told.at(-1),
     names: () => told.at(-1)?.map(({ node }) => node),
     addresses: (node: NodeId) => told.at(-1)?.find((peer) => peer.node === node)?.addresses,
     listen: (to: (caller: NodeId) => boolean) => {
@@ -62,6 +65,29 @@ test("a node that knows its leader listens to no caller, and again when it is lo
   assert.deepEqual(node.names(), [self, former, leader]);
   node.listen(() => false);
   assert.deepEqual(node.names(), [self, former]);
+});
+
+test("K4: before its log is applied, a node refuses the callers and the keys that this log has ended", () => {
+  const batch = (command: object) => ({ type: "command", command: { at: 0, commands: [command] } });
+  const key = (action: string, name: string, serial = "") => batch({ type: "key", action, name, serial });
+  const payloads = [
+    batch({
+      type: "configure",
+      document: { nodes: [...document.nodes, { name: "gone" }, { name: "going" }] },
+    }),
+    batch({ type: "configure", document }),
+    { type: "configuration", configuration: { retired: ["gone"] } },
+    key("revoke", "node:never"),
+    key("revoke", "node:n2"),
+    key("revoke-older", "node:n2", "4002"),
+  ];
+  const { callers, names, peers } = following(
+    payloads.map((payload, at) => ({ index: at + 1, term: 1, payload }) as Entry),
+  );
+  for (const name of ["gone", "going", "never", "n9"]) callers.called(nodeId(name), 0, "10.0.0.9");
+  // The vote of a node that is still in the configuration may be needed.
+  assert.deepEqual(names(), ["n1", "n2", "going", "n9"]);
+  assert.equal(peers()?.[1]?.leastSerial, "4002");
 });
 
 test("the number of remembered callers is bounded", () => {

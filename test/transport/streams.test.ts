@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
 import { after, before, test } from "node:test";
 import { setTimeout as sleep, setTimeout as wait } from "node:timers/promises";
 import { nodeId, term } from "../../consensus/core/types.ts";
 import { incarnation } from "../../consensus/ledger/types.ts";
 import { QUEUE_MAX } from "../../consensus/transport/outgoing.ts";
 import type { Envelope } from "../../consensus/types.ts";
+import { makeNodeCertificate } from "../../identity/authority.ts";
 import { decodeEnvelopes, encodeEnvelopes } from "../../proto/codec.ts";
 import { openRelay } from "./relay.ts";
 import type { Identities, TestNode } from "./support.ts";
@@ -44,6 +46,38 @@ test("envelopes arrive in order, once, in both directions, with the name from th
     const expected = (from: string, to: number) => Array.from({ length: to }, (_, i) => ({ from, n: i + 1 }));
     assert.deepEqual(two.received.all, expected("n1", 2000));
     assert.deepEqual(one.received.all, expected("n2", 50));
+  }));
+
+test("K4: a revocation ends both streams of a peer's key, and its newer key counts", async (t) => {
+  const [a, b, port] = [freshAddress(), freshAddress(), await freePort()];
+  const { serialNumber } = new X509Certificate((await ours.of("n2")).certificate);
+  const { certificate: cert, key } = await makeNodeCertificate(
+    ours.authority,
+    "n2",
+    [],
+    undefined,
+    serialNumber,
+  );
+  const one = await openNode(ours, "n1", { addresses: [a], port }, { n2: [b] });
+  const older = await openNode(ours, "n2", { addresses: [b], port }, { n1: [a] });
+  t.after(() => Promise.all([one.streams.close(), older.streams.close()]));
+  await Promise.all([isUp(one, "n2"), isUp(older, "n1")]);
+  one.streams.setPeers([{ node: n2, addresses: [b], leastSerial: new X509Certificate(cert).serialNumber }]);
+  assert.equal(one.streams.status().get(n2)?.path, null);
+  await one.notes.until("the refusal", (text) => /refused a peer stream .* is revoked/.test(text));
+  assert.equal(one.streams.status().get(n2)?.path, null);
+  await older.streams.close();
+  const tls = { ca: ours.authority.certificate, cert, key };
+  const newer = await openNode(ours, "n2", { addresses: [b], port }, { n1: [a] }, { tls });
+  t.after(() => newer.streams.close());
+  await isUp(newer, "n1");
+  while (one.streams.status().get(n2)?.path === null) await sleep(10);
+});
+
+test("K4: a removed peer loses the stream that it has dialled", () =>
+  pair(async (one) => {
+    one.streams.setPeers([]);
+    await one.notes.until("the refusal", (text) => /"n2" is not a peer/.test(text));
   }));
 
 test("no frame overtakes one that is being prepared, even if that fails", async (t) => {

@@ -1,0 +1,92 @@
+/** Revocations, over TLS against three real nodes in memory. */
+import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
+import { once } from "node:events";
+import { after, test } from "node:test";
+import { connect } from "node:tls";
+import type { ChangeKeyRequest } from "../../api/keymessages.ts";
+import { CLUSTER, LEASES } from "../../api/methods.ts";
+import { connectLeases } from "../../client/leases.ts";
+import { type Credentials, Wire } from "../../client/wire.ts";
+import { type CertifiedKey, makeClientCertificate, makeNodeCertificate } from "../../identity/authority.ts";
+import { authority, closeAll, serve } from "./fixture.ts";
+import { documentOf, eventually, facade, openNodes } from "./nodes.ts";
+
+const tlsOf = ({ certificate: cert, key }: CertifiedKey): Credentials => ({
+  ca: authority.certificate,
+  cert,
+  key,
+});
+const nodeKey = (name: string, after?: string) => makeNodeCertificate(authority, name, [], undefined, after);
+const serialOf = ({ certificate }: CertifiedKey): string => new X509Certificate(certificate).serialNumber;
+
+const older = await nodeKey("alpha");
+const nodes = openNodes(documentOf(["alpha", "beta", "gamma"], []));
+const alpha = nodes.get("alpha")!;
+const inUse = await nodeKey("alpha", serialOf(older));
+const { port, socket } = await serve(facade(alpha.view), { tls: { ca: authority.certificate, ...inUse } });
+const target = `127.0.0.1:${port}`;
+const root = new Wire(`unix:${socket}`);
+after(async () => {
+  await closeAll();
+  for (const node of nodes.values()) node.stop();
+});
+await eventually(alpha, () => alpha.node.ledger().document !== null, "the cluster is founded");
+
+const change = (action: ChangeKeyRequest["action"], name: string) =>
+  root.unary(CLUSTER.changeKey, { action, name, serial: "", may: [], by: "test" });
+const statusWith = (key: CertifiedKey) => new Wire(target, tlsOf(key)).unary(CLUSTER.status, {});
+const forbidden = (message: RegExp) => ({ code: "forbidden", message });
+const raise = (to: number): void => {
+  for (const { node } of nodes.values()) node.ledger().level = to;
+};
+
+test("K4: a machine's key counts only while the document names it, and its name can be retired", async () => {
+  await statusWith(await nodeKey("beta"));
+  await assert.rejects(statusWith(await nodeKey("delta")), forbidden(/delta is not a node/));
+  raise(3);
+  await assert.rejects(change("revoke", "node:delta"), /needs level 4/);
+  raise(4);
+  assert.deepEqual((await change("revoke", "node:delta")).retired, ["delta"]);
+  await assert.rejects(change("revoke", "node:beta"), /beta is a node of the cluster/);
+});
+
+test("K4: only a node itself revokes its older keys, and its later ones count", async () => {
+  await assert.rejects(change("revoke-older", "node:beta"), /run this on beta/);
+  await change("revoke", "alpha"); // A client of that name.
+  await statusWith(older);
+  await change("revoke-older", "node:alpha");
+  await assert.rejects(statusWith(older), forbidden(/revoked/));
+  await statusWith(inUse);
+  await statusWith(await nodeKey("alpha", serialOf(inUse)));
+});
+
+test("K5: a holder learns of its revocation at once, and the name passes on when it lets go", async () => {
+  const credentials = tlsOf(await makeClientCertificate(authority, "app"));
+  const leases = connectLeases({ endpoints: [target], credentials });
+  const held = await Promise.all(["a", "b"].map((name) => leases.acquire(name, { ttl: 86_400_000 })));
+  // After its first keep-alive, the next one is eight hours away.
+  const isRenewed = (name: string) => alpha.node.renewedHere.has(alpha.node.ledger().appLeases.get(name)!);
+  while (!(isRenewed("a") && isRenewed("b"))) await root.unary(CLUSTER.status, {});
+  await (await leases.acquire("later")).release();
+  const told = Promise.all(held.map(({ signal }) => once(signal, "abort")));
+  await change("revoke", "app");
+  await told;
+  assert.match(String(held[0]!.signal.reason), /revoked/);
+
+  const local = connectLeases({ endpoints: [`unix:${socket}`] });
+  await assert.rejects(local.acquire("a"), { code: "lease-held" });
+  assert.equal(await held[0]!.release(), true);
+  const next = await local.acquire("a");
+  const { owner, token } = alpha.node.ledger().appLeases.get("a")!;
+  const theirs = { name: "a", owner, token: `${token}` };
+  await assert.rejects(new Wire(target, credentials).unary(LEASES.release, theirs), forbidden(/revoked/));
+  await next.release();
+});
+
+test("K5: a revoked key cannot stay connected", async () => {
+  const credentials = tlsOf(await makeClientCertificate(authority, "idle"));
+  await change("revoke", "idle");
+  const raw = connect({ host: "127.0.0.1", port, ...credentials, checkServerIdentity: () => undefined });
+  await new Promise((resolve) => raw.resume().on("error", resolve).on("close", resolve));
+});
