@@ -4,6 +4,7 @@
  * leader and relays the answers.
  */
 import type { Millis, NodeId, Term } from "./core/types.ts";
+import { hasEnded } from "./ledger/keys.ts";
 import type { Command, Ledger, LedgerEvent, Token } from "./ledger/types.ts";
 import { longestWait } from "./sessions/arithmetic.ts";
 import type { KeepAliveResult, ReplicaEffect } from "./types.ts";
@@ -135,6 +136,8 @@ function verdict(apps: AppLeaseClock, ledger: Ledger, claimed: Claimed, now: Mil
   if (lease === undefined) return lost(`"${name}" is no longer held`);
   if (lease.owner !== owner) return lost(`"${name}" is held by another owner, with token ${lease.token}`);
   if (lease.token !== token) return lost(`"${name}" is at token ${lease.token}, not ${token}`);
+  // The node that forwarded this may not know of the revocation yet (K5).
+  if (hasEnded(ledger, lease.key)) return lost(`the key that acquired "${name}" is revoked`);
   apps.confirmedAt.set(name, now);
   return { ok: true, ttl: lease.ttl };
 }

@@ -6,7 +6,9 @@
 import type { NodeFile } from "../../configuration/node.ts";
 import { withZone } from "../../configuration/zones.ts";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
-import type { ClusterDocument, Incarnation } from "../../consensus/ledger/types.ts";
+import { createLedger } from "../../consensus/ledger/apply.ts";
+import type { Incarnation } from "../../consensus/ledger/types.ts";
+import type { StoreContents } from "../../consensus/store/port.ts";
 import type { Note } from "../../consensus/transport/dropcounters.ts";
 import type { OpenHeartbeats } from "../../consensus/transport/heartbeats.ts";
 import { type OpenPeerStreams, openPeerStreams } from "../../consensus/transport/streams.ts";
@@ -16,7 +18,10 @@ import type { Identity } from "../../identity/identity.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
 import { decodeEnvelopes, encodeEnvelopes } from "../../proto/codec.ts";
 import { prepareFrame } from "../../proto/prepare.ts";
+import { knownKeys } from "../keys/stored.ts";
+import { trusted } from "../peers.ts";
 import { inSlices } from "../slices.ts";
+import type { StoredState } from "../storage/storedstate.ts";
 
 export interface StreamReceiver {
   readonly heartbeats: Pick<OpenHeartbeats, "addresses" | "sourceOf" | "silenceOf">;
@@ -34,7 +39,12 @@ export interface Streams {
 
 export async function openStreams(
   { file, identity, note }: { readonly file: NodeFile; readonly identity: Identity; readonly note: Note },
-  { document, incarnation }: { readonly document: ClusterDocument; readonly incarnation: Incarnation },
+  {
+    document,
+    incarnation,
+    restored,
+    contents,
+  }: StoredState & { readonly incarnation: Incarnation; readonly contents: Pick<StoreContents, "entries"> },
 ): Promise<Streams> {
   const self = file.node;
   const addresses = document.nodes.find(({ name }) => name === self)?.addresses ?? [];
@@ -51,7 +61,10 @@ export async function openStreams(
     sourceOf: (path) => (receiver === null ? addresses[path] : receiver.heartbeats.sourceOf(path)),
     hostOf: (ip, path) =>
       withZone(ip, path === undefined ? ip : (receiver?.heartbeats.addresses ?? addresses)[path], file.cards),
-    peers: document.nodes.map(({ name, addresses }) => ({ node: name, addresses })),
+    peers: trusted(
+      document.nodes.map(({ name, addresses }) => ({ node: name, addresses })),
+      knownKeys(contents.entries)(restored?.ledger ?? createLedger()),
+    ),
     tls: identity.tls,
     timing: streamTimingOf(document.timing),
     silence: (peer, path) => receiver?.heartbeats.silenceOf(peer, path) ?? 0,
