@@ -2,7 +2,7 @@
  * Decides whether this node's disk is certified (docs/safety-disks.md, R13). A node whose disk may have
  * forgotten a promise must not vote. It receives the log and waits for certification.
  */
-import { isMember } from "./core/config.ts";
+import { isMember, votersOf } from "./core/config.ts";
 import type { Core } from "./core/core.ts";
 import type { LogIndex, Millis, NodeId } from "./core/types.ts";
 import { committedHere, newerElsewhere } from "./currentvoters.ts";
@@ -20,6 +20,8 @@ export interface StartedStore {
   readonly blank: boolean;
   /** The newest incarnation that was certified on this disk; 0 if none is recorded. */
   readonly vetted: number;
+  /** From outside the store: the newest configuration in which this machine has seen other nodes vote (R13.6). */
+  readonly othersVotedAt?: LogIndex | undefined;
 }
 
 export type DiskStatus =
@@ -32,8 +34,11 @@ export type DiskStatus =
   | { readonly type: "unknown-disk"; readonly generation: string }
   /** Asks a majority whether this disk is an old copy (R13.4). */
   | { readonly type: "vetting" }
-  /** The disk is an old copy (R13.5). `by` is the peer that objects, or null for this node's own log. */
-  | { readonly type: "old-image"; readonly by: NodeId | null }
+  /**
+   * The disk is an old copy (R13.5). `by` is the peer that objects, or null for this node's own log. `outgrown`
+   * means that the machine's own record objects (R13.6).
+   */
+  | { readonly type: "old-image"; readonly by: NodeId | null; readonly outgrown?: true }
   /** The cluster was recovered by force without this node's log (R14). */
   | { readonly type: "left-behind"; readonly by: NodeId };
 
@@ -124,6 +129,19 @@ export class DiskCertification {
     return newerElsewhere(core, ledger, liveness)?.index ?? (0 as LogIndex);
   }
 
+  /** What the machine should record as `othersVotedAt`, or null for no change (R13.6). */
+  get othersVotedAt(): LogIndex | null {
+    const { core, store } = this.deps;
+    if (this.isSoleVoter && this.configurationKnown > (store?.othersVotedAt ?? 0))
+      return this.configurationKnown;
+    const [committed] = core.configurations;
+    // While the log is replayed, the committed configuration is an earlier one.
+    if (this.now.type !== "certified" || committed?.index !== core.configurationIndex) return null;
+    return votersOf(committed.configuration).some((voter) => voter !== core.options.self)
+      ? committed.index
+      : null;
+  }
+
   /**
    * Whether this node is the sole voter by its committed log. It then accepts no leader and no vote request.
    * Only an entry on its own disk could add a voter. So if other nodes vote, this disk is an old copy, and
@@ -206,8 +224,15 @@ export class DiskCertification {
     if (against?.kind === "older") return { type: "old-image", by: against.by };
     if (against?.kind === "other") return { type: "unknown-disk", generation: store.generation };
     if (!this.admitted) return this.unadmitted(); // A blank disk does not vote (R13.2, R13.3).
+    if (!this.recorded && this.isOutgrown(store)) return { type: "old-image", by: null, outgrown: true };
     if (!this.recorded) return { type: "vetting" }; // Every start is vetted (R13.4).
     return { type: "certified" };
+  }
+
+  /** A node that has become the only voter again has a later configuration than the record (R13.6). */
+  private isOutgrown({ othersVotedAt }: StartedStore): boolean {
+    const { core } = this.deps;
+    return othersVotedAt !== undefined && core.votesAlone && core.configurationIndex <= othersVotedAt;
   }
 
   private unadmitted(): DiskStatus {
@@ -224,7 +249,8 @@ export class DiskCertification {
   private isFounded(): boolean {
     const { now } = this;
     if (now.type !== "founding" || now.missing.length > 0) return false;
-    return this.isAlone || this.deps.founders.length > 1;
+    const { founders, store } = this.deps;
+    return founders.length > 1 || (this.isAlone && store?.othersVotedAt === undefined);
   }
 
   private maySayFounding(): boolean {

@@ -160,6 +160,10 @@ export class Replica {
   get vouched(): DiskStatus {
     return this.certification.now;
   }
+  /** What this machine should record outside its store, or null (R13.6). */
+  get othersVotedAt(): LogIndex | null {
+    return this.certification.othersVotedAt;
+  }
   /** Whether this node listens to a member of the cluster that it does not know. */
   mayCall(caller: NodeId): boolean {
     return mayCall(this.core, this.ledger, caller);

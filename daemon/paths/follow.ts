@@ -9,6 +9,7 @@ import { loadSecretFile } from "../../identity/secrets.ts";
 import { knownKeys } from "../keys/stored.ts";
 import { followPeers } from "../peers.ts";
 import type { StartDeps, Storage, Transports } from "../start/open.ts";
+import { recordOthersVoted } from "../storage/copies.ts";
 import { isAhead } from "../storage/replay.ts";
 import { KeyExchange } from "./keyexchange.ts";
 import { NodeAddresses } from "./nodeaddresses.ts";
@@ -62,8 +63,10 @@ export function followPaths(deps: StartDeps, storage: Storage, replica: Replica,
   follow();
   const onChange = (listener: () => void) => loop.onChange(listener);
   const known = knownKeys(storage.contents.entries);
+  const recordVoters = recordOthersVoted(file.secrets, (text) => deps.note("warn", text));
   const stops = [
     onChange(follow),
+    onChange(() => recordVoters(replica.othersVotedAt)),
     followPeers(storage.document, replica, onChange, transports, callers, addresses, known),
   ];
   const stop = (): void => {

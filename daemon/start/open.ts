@@ -46,6 +46,7 @@ import type { AskGroups } from "../status/holders.ts";
 import { PeerCounters } from "../status/peercounters.ts";
 import { restoreActiveMembers } from "../storage/activemembers.ts";
 import { openAudit } from "../storage/audit.ts";
+import { claimForMachine, readOthersVoted } from "../storage/copies.ts";
 import { COMPACTION } from "../storage/snapshots.ts";
 import { storedStateOf } from "../storage/storedstate.ts";
 import { envelopesOf } from "../twonodes/fencing.ts";
@@ -91,6 +92,7 @@ export async function openStorage({ file, note }: Pick<StartDeps, "file" | "note
   const owner = { cluster: file.cluster.document.cluster, node: file.node };
   const store = await openStore(join(file.data, "store"), owner);
   const { contents } = store;
+  await claimForMachine(file.data, contents.identity.blank);
   const stored = await storedStateOf(contents, file.cluster.document);
   if (stored.restored !== null) await restoreActiveMembers(file.data, stored.restored.ledger);
   const incarnation = incarnationOf(countOf(contents.identity) * 2 ** 20 + randomInt(2 ** 20));
@@ -130,7 +132,7 @@ export function restoreReplica({ file, bootId, inherited }: StartDeps, storage: 
       entries: contents.entries,
       snapshot: restored,
       base: contents.base,
-      store: contents.identity,
+      store: { ...contents.identity, othersVotedAt: readOthersVoted(file.secrets) },
       configuration,
     },
     bootNow(),

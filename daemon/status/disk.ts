@@ -9,6 +9,9 @@ const wipeAdvice = (self: NodeId): string =>
   "Stop it, put its folder data/store aside, start it with an empty one, " +
   `then \`leasehold node readmit ${self}\` on any node that votes`;
 
+const OTHERS_GONE =
+  "Only if all other nodes are gone for good, remove other-voters from the secrets directory and restart";
+
 /** Why this node's disk is not certified, and what to do. Null if it is certified. */
 export function describeDisk(disk: DiskStatus, self: NodeId): string | null {
   switch (disk.type) {
@@ -31,6 +34,11 @@ export function describeDisk(disk: DiskStatus, self: NodeId): string | null {
     case "vetting":
       return "this node does not vote yet: it is checking with a majority that its disk is not an old copy";
     case "old-image": {
+      if (disk.outgrown)
+        return (
+          "this machine has seen other nodes vote, and its store has not: an old copy of its disk was put back. " +
+          `This node does not vote. ${wipeAdvice(self)}. ${OTHERS_GONE}`
+        );
       const who = disk.by === null ? "the cluster's log" : disk.by;
       return (
         `${who} remembers a later start of this node: an old copy of its disk was put back. ` +
@@ -59,7 +67,10 @@ function describeFounding({ missing, odd }: Extract<DiskStatus, { type: "foundin
       "the cluster is not founded yet: every founder must be up once, with an empty disk; " +
       `not heard so far: ${missing.join(", ")}`
     );
-  return "the cluster is not founded yet: no founder is missing; a sole founder first listens for an existing cluster";
+  return (
+    "the cluster is not founded yet: no founder is missing; a sole founder first listens for an existing cluster, " +
+    `and founds none if its machine has seen other nodes vote. ${OTHERS_GONE}`
+  );
 }
 
 /** Warnings about this node's disk first, then about the disks of its peers. */

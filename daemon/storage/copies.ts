@@ -1,0 +1,75 @@
+/** Two records outside the store, which show that it is a copy when no other node can tell (R13.6, R13.7). */
+import { readFileSync } from "node:fs";
+import { open, rename } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import type { LogIndex } from "../../consensus/core/types.ts";
+import { LeaseholdError, messageOf } from "../../errors.ts";
+
+/** The firmware's id of this machine. A hypervisor gives a clone another one. */
+const HARDWARE_ID = "/sys/class/dmi/id/product_uuid";
+
+const votersFile = (secrets: string): string => join(secrets, "other-voters");
+
+function read(path: string): string | null {
+  try {
+    return readFileSync(path, "utf8").trim() || null;
+  } catch {
+    return null;
+  }
+}
+
+async function save(path: string, text: string): Promise<void> {
+  const file = await open(`${path}.new`, "w", 0o600);
+  try {
+    await file.writeFile(`${text}\n`);
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+  await rename(`${path}.new`, path);
+  const folder = await open(dirname(path), "r");
+  await folder.sync().finally(() => folder.close());
+}
+
+/** The index of the newest configuration in which this machine has seen other nodes vote. */
+export function readOthersVoted(secrets: string): LogIndex | undefined {
+  const text = read(votersFile(secrets));
+  return text !== null && /^\d{1,15}$/.test(text) ? (Number(text) as LogIndex) : undefined;
+}
+
+/** Returns a function that records such an index, unless it is null or recorded. */
+export function recordOthersVoted(
+  secrets: string,
+  warn: (text: string) => void,
+): (index: LogIndex | null) => void {
+  let recorded = readOthersVoted(secrets);
+  let saving = Promise.resolve();
+  const failed = (error: unknown): void =>
+    warn(
+      `${votersFile(secrets)} cannot be written: ${messageOf(error)}. Make that directory writable, ` +
+        "so that an old copy of the store cannot serve alone",
+    );
+  return (index) => {
+    if (index === null || index === recorded) return;
+    recorded = index;
+    saving = saving.then(() => save(votersFile(secrets), `${index}`)).catch(failed);
+  };
+}
+
+/** Kernels and firmware have changed the case and the byte order of one machine's id. */
+const digitsOf = (id: string): string => [...id.toLowerCase()].sort().join("");
+
+/** Throws `refused` if a store that has been certified last ran on another machine. */
+export async function claimForMachine(data: string, isBlank: boolean, source = HARDWARE_ID): Promise<void> {
+  const path = join(data, "machine");
+  const [here, before] = [read(source), read(path)];
+  if (here === null || here === before) return;
+  if (before !== null && !isBlank && digitsOf(before) !== digitsOf(here))
+    throw new LeaseholdError(
+      "refused",
+      `the store in ${data} last ran on the machine ${before}, and this is ${here}. A clone would take the ` +
+        `groups of its original while that serves. If that machine is off for good, remove ${path} and start again`,
+    );
+  // A full disk must not prevent a start. The next one writes the record.
+  await save(path, here).catch(() => {});
+}
