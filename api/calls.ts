@@ -88,9 +88,12 @@ export function unary<Request, Reply>(
         reply(null, Buffer.isBuffer(value) ? value : method.responseSerialize(value));
       try {
         const request = admitted(context, call, method, call.request, bytesMax);
-        const given = answer(request, gone.signal, context.access.partyOf(call.getPeer()));
-        if (given instanceof Promise) given.then(send).catch(refuse);
-        else send(given);
+        const party = context.access.partyOf(call.getPeer());
+        // The engine works on after a cancellation, so the call counts until it has answered.
+        context.shares.calls
+          .during(party, async () => answer(request, gone.signal, party))
+          .then(send)
+          .catch(refuse);
       } catch (error) {
         refuse(error);
       }

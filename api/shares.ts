@@ -65,6 +65,7 @@ export class Shares {
 export const makeShares = () => ({
   connections: new Shares({ of: "connections", total: 512, least: 4 }),
   streams: new Shares({ of: "streams", total: 1024, least: 16 }),
+  calls: new Shares({ of: "calls under way", total: 4096, least: 16, most: 512 }),
   statusWatches: new Shares({ of: "watches of the status", total: 512, least: 4 }),
   queuedBytes: new Shares({ of: "bytes of unread answers", total: 96 * 2 ** 20, least: 2 ** 20 }),
   // Each kind has its own supply, so that waiting for leases never blocks their renewal.

@@ -39,8 +39,14 @@ async function takeStreams<Request, Reply>(
         .stream(method, request, () => resolve(undefined))
         .catch(({ code }: LeaseholdError) => resolve(code));
     });
-  const codes = await Promise.all(wires.flatMap((wire) => Array.from({ length: 128 }, () => open(wire))));
-  return new Set(codes.filter(Boolean));
+  const codes = new Set<string>();
+  // In turn, because a node also limits the calls whose request has not arrived.
+  const fill = async (wire: Wire): Promise<void> => {
+    for (let count = 0; count < 128; count++) codes.add((await open(wire)) ?? "");
+  };
+  await Promise.all(wires.map(fill));
+  codes.delete("");
+  return codes;
 }
 
 test("K6: of streams", async () => {
@@ -91,6 +97,20 @@ test("K6: of the memory for unread answers", async () => {
   for (const listener of [...view.watchers]) for (let sent = 0; sent < 10_000; sent++) listener(state);
   assert.ok(view.watchers.size < 10);
   wire.close();
+});
+
+test("K6: of the engine's work, which a cancellation does not end", async () => {
+  const { view, as, others } = await node();
+  let begun = (): void => {};
+  view.history = () => new Promise(() => begun());
+  const wire = as(0);
+  for (let count = 0; count < 512; count++) {
+    const gone = new AbortController();
+    begun = () => gone.abort();
+    await wire.unary(CLUSTER.history, {}, { signal: gone.signal }).catch(() => {});
+  }
+  await assert.rejects(wire.unary(CLUSTER.status, {}), { code: "busy" });
+  for (const other of others) await other.unary(CLUSTER.status, {});
 });
 
 test("a stream that has ended gives its place back", async () => {

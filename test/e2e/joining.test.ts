@@ -76,7 +76,7 @@ test("a key may do what it says until it is revoked, and the ledger says who did
   await at.run("beta", "leasehold keys add jobs --may 'lease=jobs/*'");
   await at.run("beta", `${withKey("deploy")} move shop gamma`);
   await at.run("beta", `${withKey("jobs")} lease jobs/a -- true`);
-  assert.match(await at.run("beta", `${withKey("jobs")} stop shop`, 1), /jobs lacks the right operate/);
+  assert.match(await at.run("beta", `${withKey("jobs")} stop shop`, 1), /jobs lacks the right steer/);
   await at.run("gamma", "leasehold keys renew deploy");
   await at.run("gamma", "leasehold keys revoke deploy --older");
   assert.match(await at.run("beta", `${withKey("deploy")} status`, 1), /revoked/);
