@@ -20,6 +20,7 @@ import type { Finding, FoundAddress } from "../../services/types.ts";
 import type { EventLoop } from "../loop.ts";
 import { ResourceProbes } from "../resources/probes.ts";
 import type { Inheritance } from "../restart/nextprocess.ts";
+import { watchFenceable } from "./fenceable.ts";
 import { reservationsOf, startPatrol } from "./foreign.ts";
 import type { OwnAddresses } from "./ownedaddresses.ts";
 import { findings, missingChecks, missingPrograms } from "./programs.ts";
@@ -146,12 +147,25 @@ export async function patrol(
     },
   });
   if (inherited?.findings !== undefined) report();
-  const outsiders = watchUnguarded({ outsiders: () => thread.call("outsiders") }, (findings) => {
-    outside = findings;
+  const watches = new Map<string, readonly Finding[]>();
+  const foundBy = (watch: string) => (findings: readonly Finding[]) => {
+    outside = [...watches.set(watch, findings).values()].flat();
     report();
+  };
+  const outsiders = watchUnguarded({ outsiders: () => thread.call("outsiders") }, foundBy("unguarded"));
+  const fenceable = await watchFenceable({
+    self: file.node,
+    document,
+    onChange: (listener) => loop.onChange(listener),
+    found: foundBy("fenceable"),
+    lost: () => {
+      log.error("a fence device could read this machine as off while it serves (R8), so the daemon stops");
+      process.kill(process.pid, "SIGTERM");
+    },
   });
   return {
     close: () => {
+      fenceable.close();
       patrolling.close();
       stopFollowing();
       probes.close();
