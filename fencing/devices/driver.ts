@@ -12,6 +12,8 @@ export interface Deadline {
 
 /** The protocol of one type of device. Each call is a new session. An error says why, without secrets. */
 export interface Driver {
+  /** What to check if the device stays silent. */
+  readonly advice?: string;
   switch(outlet: string, action: "off" | "on", deadline: Deadline, spared: readonly string[]): Promise<void>;
   read(outlet: string, deadline: Deadline): Promise<OutletState>;
 }
@@ -43,7 +45,8 @@ export function deviceOf(name: string, driver: Driver): InspectableDevice {
   ): Promise<T> {
     const { signal } = stop;
     const end = performance.now() + timeout;
-    const expire = (): void => stop.abort(new Error(`no answer within ${Math.round(timeout)} ms`));
+    const advice = driver.advice === undefined ? "" : `; ${driver.advice}`;
+    const expire = (): void => stop.abort(new Error(`no answer within ${Math.round(timeout)} ms${advice}`));
     const timer = setTimeout(expire, timeout);
     const left = (): Millis => {
       const ms = end - performance.now();

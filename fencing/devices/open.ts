@@ -1,5 +1,6 @@
 /** Creates a fence device from its entry in the document. */
 import { isDeepStrictEqual } from "node:util";
+import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import type { FenceDeviceSpec } from "../../consensus/ledger/types.ts";
 import type { InspectableDevice } from "../port.ts";
 import { agentDriver } from "./agent.ts";
@@ -24,8 +25,14 @@ function create(spec: FenceDeviceSpec): InspectableDevice {
     case "lab":
       return createLabDevice(spec);
     case "wti":
-      return deviceOf(spec.name, wtiDriver(spec));
+      return deviceOf(spec.name, { ...wtiDriver(spec), advice: adviceOn(spec) });
     default:
-      return deviceOf(spec.name, agentDriver(spec));
+      return deviceOf(spec.name, { ...agentDriver(spec), advice: adviceOn(spec) });
   }
+}
+
+/** A BMC's closed UDP port is as silent as a dead BMC. */
+function adviceOn({ type, address = "the device", port = 623 }: RemoteDeviceSpec): string {
+  const ipmi = type === "ipmi" ? `, and that it serves IPMI over LAN on UDP port ${port}` : "";
+  return `check that ${address} has power and can be reached from this node${ipmi}`;
 }

@@ -101,6 +101,8 @@ for (const [i, [fields, start]] of SUBJECTS.entries()) {
       await relays.behave({ type: "dead" });
       assert.equal(await proves(200), false);
       assert.notEqual(device.trouble(), null);
+      if (start !== undefined)
+        assert.match(await answerOf(device, "1", 50), /no answer.*has power|no session|not finish/);
     });
 
     test("a scheduled query that hangs gives way to a shot", async () => {
