@@ -7,6 +7,7 @@ import io
 import json
 import os
 import re
+import subprocess
 import sys
 import types
 
@@ -161,18 +162,25 @@ def pve(agent):
 def sbd(agent):
     """The agent reads the message on the last disk, and as soon as it is written."""
 
-    def status(conn, options):
-        wait = agent.get_msg_timeout(options)
-        if not 0 <= wait * 1000 <= agent.settle_ms:
-            refuse("settle is %d ms, and the msgwait of `sbd dump` is %s; set settle to at least that"
-                   % (agent.settle_ms, "%ds" % wait if wait >= 0 else "unknown"))
+    def ask(options, disk, command):
+        return subprocess.run([options["--sbd-path"], "-d", disk, command], stdout=subprocess.PIPE).stdout.decode()
+
+    def status(_, options):
         disks = agent.parse_sbd_devices(options)
-        slots = [agent.get_node_list(conn, dict(options, **{"--devices": disk})) for disk in disks]
-        states = [each[options["--plug"]][1] for each in slots if options["--plug"] in each]
+        states = []
+        for disk in disks:
+            wait = re.search(r"\(msgwait\)\s*:\s*(\d+)", ask(options, disk, "dump"))
+            if wait is None:
+                continue
+            if int(wait.group(1)) * 1000 > agent.settle_ms:
+                refuse("settle is %d ms, and the msgwait of `sbd dump` is %ss; set settle to at least that"
+                       % (agent.settle_ms, wait.group(1)))
+            slots = [line.split() for line in ask(options, disk, "list").splitlines()]
+            states += [slot[2] for slot in slots if len(slot) > 2 and slot[1] == options["--plug"]][:1]
         if not states:
-            refuse("no disk has a slot %s; see `sbd list`" % options["--plug"])
+            refuse("no readable disk has a slot %s; see `sbd list`" % options["--plug"])
         # sbd keeps a machine running while it reads a majority of the disks.
-        return "off" if 2 * states.count("off") > len(disks) else "on"
+        return "off" if 2 * sum(state in ("off", "reset") for state in states) > len(disks) else "on"
 
     agent.get_power_status = status
 
