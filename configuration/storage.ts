@@ -29,12 +29,33 @@ export const filesystem: ResourceSyntax = {
       return reading.wrong(fields("filesystem"), expected);
     if (SYSTEM_FOLDER.test(at)) return reading.wrong(fields("at"), "a folder that the system can do without");
     claims.take("mount point", at, owner, fields("at"));
-    if (/^(\/dev\/|[A-Z]+=)/.test(subject)) claims.take("disk", subject, owner, fields("filesystem"));
+    if (/^(\/dev\/|[A-Z]+=)/.test(subject)) claimDisk(claims, subject, options, owner, fields("filesystem"));
     return { subject, parameters: { at, ...(type && { type }), ...(options && { options }) }, args: [] };
   },
   write: ({ parameters }, scalar) =>
     filesystem.fields.flatMap((name) => (parameters[name] ? [`${name}: ${scalar(parameters[name])}`] : [])),
 };
+
+/** The disks of which a group has named a subvolume, in the document that is being read. */
+const divided = new WeakMap<UniqueValues, Set<string>>();
+
+/** One group may mount several Btrfs subvolumes of a disk. */
+function claimDisk(
+  claims: UniqueValues,
+  disk: string,
+  options: string,
+  owner: string,
+  at: FieldLocation,
+): void {
+  const [, subvolume] = /(?:^|,)(subvol(?:id)?=[^,]*)/.exec(options) ?? [];
+  const known = divided.get(claims) ?? new Set();
+  divided.set(claims, known);
+  const isFurther = subvolume !== undefined && known.has(`${owner} ${disk}`);
+  if (!isFurther && !claims.take("disk", disk, owner, at)) return;
+  if (subvolume === undefined) return;
+  known.add(`${owner} ${disk}`);
+  claims.take("subvolume", `${subvolume} of ${disk}`, owner, at);
+}
 
 export const nfs: ResourceSyntax = {
   fields: [...EXPORT, "exports", "state", "grace", "threads", "serverName"],

@@ -27,6 +27,18 @@ test("storage implies hard proofs, and means the same when it is rendered", () =
   }
 });
 
+test("one group mounts several subvolumes of a disk, and no other group mounts any", () => {
+  const subvolume = (name: string, at = name) =>
+    `{filesystem: LABEL=data, at: /srv/${at}, options: subvol=${name}}`;
+  assert.equal(read(withMembers(subvolume("a"), subvolume("b"))).document.groups[0]!.members.length, 2);
+  assert.match(
+    complaint(withMembers(subvolume("a"), subvolume("a", "b"))),
+    /subvol=a of LABEL=data is already/,
+  );
+  const apart = ["a", "b"].map((name) => `  - {name: ${name}, members: [${subvolume(name)}]}\n`);
+  assert.match(complaint(withGroups(apart.join(""))), /LABEL=data is already used by group a/);
+});
+
 test("X7: the export lies between the disk and the address, whatever the written order", () => {
   for (const order of [
     [ADDRESS, DISK, SERVER],

@@ -73,6 +73,61 @@ test("X6: the group's users of a bind mount are ended, and the users of its sour
   for (const name of ["bind.source", "bind.bound"]) await runner.kill(name);
 });
 
+test("X6: a bind mount takes over only a mount of its own folder, and its stop spares any other", async () => {
+  const at = `${folder}/mail`;
+  const member = resource("mail.data", "filesystem", `${folder}/spool`, { at, options: "bind" });
+  await sh("mkdir spool mail stranger; mount --bind stranger mail");
+  assert.equal((await runner.probe(member))?.type, "unfit");
+  await assert.rejects(start(member), /is mounted at .*mail; unmount it/);
+  await stop(member);
+  await sh("umount mail; mount --bind spool mail");
+  await start(member);
+  await warning(/was mounted already/);
+  await sh("umount mail; mount -t tmpfs stranger mail");
+  await stop(member);
+  assert.ok(isMounted(at));
+});
+
+test("X6: a mount over the member or over its parent is a failure, and a hidden member is not stopped", async () => {
+  const at = `${folder}/top/covered`;
+  const member = memory("covered", at, 200);
+  await start(member);
+  await sh("mount -t tmpfs cover top/covered");
+  assert.match(await failure(), /leads to cover/);
+  await stop(member);
+  assert.ok(!isMounted(at));
+  await start(member);
+  await sh("mount -t tmpfs cover top; mkdir top/covered; mount -t tmpfs stranger top/covered");
+  assert.match(await failure(), /leads to stranger/);
+  await assert.rejects(stop(member, 500));
+  const stopped = stop(member);
+  await warning(/which hides it/);
+  await sh("umount top/covered top");
+  await stopped;
+  assert.ok(!isMounted(at));
+});
+
+test("X6: the stop finds its mount after a link on the way to it has changed", async () => {
+  await sh("mkdir old new; ln -s old current");
+  const member = memory("relinked", `${folder}/current/data`);
+  await start(member);
+  await sh("ln -sfn new current");
+  await stop(member);
+  assert.ok(!isMounted(`${folder}/old/data`));
+});
+
+test("X6: a process that listens on a socket on the disk is named", async (t) => {
+  const member = memory("socket", `${folder}/socket`);
+  await start(member);
+  const listen = `use Socket; $^F = 9; socket(S, AF_UNIX, SOCK_STREAM, 0);
+    bind(S, pack_sockaddr_un("${folder}/socket/agent.sock")) or die; exec @ARGV`;
+  const guest = await outsider(t, "cd /", ["perl", "-e", listen]);
+  const stopped = stop(member);
+  await warning(new RegExp(`outside the group by \\w+ \\(pid ${guest.pid}\\)`));
+  guest.kill();
+  await stopped;
+});
+
 test("a file system that turns read-only, or that somebody unmounts, has failed", async () => {
   const member = memory("failing", `${folder}/failing`, 200);
   for (const [fault, why] of [

@@ -1,8 +1,9 @@
 /** Finds the block device behind a source, and whether anything in this machine has claimed it. */
 import { statSync } from "node:fs";
+import type { Resource } from "../../port.ts";
 import { type RunProgram, succeed } from "../resources/agent.ts";
-import { realPathOf } from "./kernelfiles.ts";
-import type { Mount } from "./mounts.ts";
+import { namesIn, realPathOf, textOf } from "./kernelfiles.ts";
+import { listMounts, type Mount } from "./mounts.ts";
 
 export interface Disk {
   readonly path: string;
@@ -10,9 +11,12 @@ export interface Disk {
   readonly number: string;
 }
 
-const TAG = /^(LABEL|UUID|PARTLABEL|PARTUUID)="?(.*?)"?$/;
+const TAG = /^(LABEL|UUID|PARTLABEL|PARTUUID|ID)="?(.*?)"?$/;
 
 export const namesDisk = (source: string): boolean => TAG.test(source) || /^\/dev\/(?!shm\/)/.test(source);
+
+const numberOf = (rdev: number): string =>
+  `${(rdev >>> 8) & 0xfff}:${(rdev & 0xff) | ((rdev >>> 12) & 0xfff00)}`;
 
 /** Looks in /dev only. */
 export function knownDisk(source: string): Disk | null {
@@ -20,27 +24,65 @@ export function knownDisk(source: string): Disk | null {
   const path = namesDisk(source) ? realPathOf(linked) : null;
   const found = path === null ? undefined : statSync(path, { throwIfNoEntry: false });
   if (path === null || !found?.isBlockDevice()) return null;
-  const { rdev } = found;
-  return { path, number: `${(rdev >>> 8) & 0xfff}:${(rdev & 0xff) | ((rdev >>> 12) & 0xfff00)}` };
+  return { path, number: numberOf(found.rdev) };
 }
 
-/** Btrfs gives its mounts numbers of their own. */
-export const isOf = (disk: Disk, { number, source }: Mount): boolean => {
-  if (number === disk.number) return true;
-  const named = knownDisk(source);
-  return named === null ? source === disk.path : named.number === disk.number;
-};
+/** Btrfs gives its mounts numbers of their own, and names only one of its devices. */
+export function devicesOf({ number, source, type }: Mount): string[] {
+  const named = knownDisk(source)?.number;
+  if (type !== "btrfs" || named === undefined) return number.startsWith("0:") && named ? [named] : [number];
+  const all = namesIn("/sys/fs/btrfs").map((uuid) => {
+    const folder = `/sys/fs/btrfs/${uuid}/devices`;
+    return namesIn(folder).map((name) => textOf(`${folder}/${name}/dev`));
+  });
+  return all.find((devices) => devices.includes(named)) ?? [named];
+}
 
-/** Reads the disks if necessary: udev does not know a label that another machine has written. */
-export async function findDisk(source: string, run: RunProgram): Promise<Disk | null> {
+export const isOf = (disk: Disk, mount: Mount): boolean =>
+  devicesOf(mount).includes(disk.number) || (mount.source === disk.path && knownDisk(disk.path) === null);
+
+/** Runs no program. */
+export function mountOfDisk(source: string): Mount | undefined {
+  const disk = knownDisk(source);
+  return disk === null ? undefined : listMounts().find((mount) => isOf(disk, mount));
+}
+
+export const isBind = ({ parameters: { options = "" } }: Resource): boolean =>
+  /(^|,)r?bind(,|$)/.test(options);
+
+/** By a program, because a folder on the way may hang. */
+export const realPathBy = async (run: RunProgram, path: string): Promise<string> =>
+  (await succeed("realpath", run(["realpath", "-m", path]))).replace(/\n$/, "");
+
+const KIND = `
+use Cwd qw(abs_path);
+print "found ", -b _ ? (stat _)[6] : "file", " ", abs_path($ARGV[0]) if -b $ARGV[0] || -f _`;
+
+/** The block device or the file that a source names, if any. */
+export async function findSource(
+  source: string,
+  run: RunProgram,
+): Promise<{ readonly disk: Disk | null; readonly image: string | null }> {
   const known = knownDisk(source);
-  return known ?? (TAG.test(source) ? knownDisk((await run(["findfs", source])).output.trim()) : null);
+  // udev does not know a label that another machine has written.
+  if (known === null && TAG.test(source))
+    return { disk: knownDisk((await run(["findfs", source])).output.trim()), image: null };
+  if (namesDisk(source) || !source.startsWith("/")) return { disk: known, image: null };
+  const output = await succeed(`the look at ${source}`, run(["perl", "-e", KIND, source]));
+  const [, kind, path] = /^found (\w+) (.*)/ms.exec(output) ?? [];
+  if (path === undefined || kind === "file") return { disk: null, image: path ?? null };
+  return { disk: { path, number: numberOf(Number(kind)) }, image: null };
 }
 
-const CLAIMED = `
+const [FREE, CLAIMED] = [0, 100];
+/** The exit status answers, because output is lost while the runtime folder is full. */
+const CLAIM = `
 my ($O_EXCL, $EBUSY) = (0200, 16);
-print "claimed" if !sysopen(my $disk, $ARGV[0], $O_EXCL) && $! == $EBUSY`;
+exit(!sysopen(my $disk, $ARGV[0], $O_EXCL) && $! == $EBUSY ? ${CLAIMED} : ${FREE})`;
 
 /** True also for a mount that no table shows: in a container, unmounted lazily, or still being written out. */
-export const isClaimed = async ({ path }: Disk, run: RunProgram): Promise<boolean> =>
-  (await succeed(`the test of ${path}`, run(["perl", "-e", CLAIMED, path]))).endsWith("claimed");
+export async function isClaimed({ path }: Disk, run: RunProgram): Promise<boolean> {
+  const { status, summary } = await run(["perl", "-e", CLAIM, path]);
+  if (status !== FREE && status !== CLAIMED) throw new Error(`the test of ${path} ${summary}`);
+  return status === CLAIMED;
+}

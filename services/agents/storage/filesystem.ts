@@ -11,10 +11,20 @@ import {
   succeed,
 } from "../resources/agent.ts";
 import { mountAtBoot } from "./bootmounts.ts";
-import { type Disk, findDisk, isClaimed, isOf, knownDisk, namesDisk } from "./disks.ts";
+import { findSource, isBind, isClaimed, isOf, knownDisk, namesDisk, realPathBy } from "./disks.ts";
 import { formerDisks, hasMeantDisk } from "./formerdisks.ts";
-import { isWithin, listMounts, type Mount } from "./mounts.ts";
-import { nameUsers, type User, usersOf } from "./users.ts";
+import { extentOf, extentOfFile } from "./media.ts";
+import { isWithin, listMounts, type Mount, mountsToward, withMountsOn } from "./mounts.ts";
+import {
+  forgetMount,
+  isSharedInGroup,
+  notedMount,
+  noteMount,
+  ownMount,
+  type Place,
+  showsWhatIsAsked,
+} from "./ownmount.ts";
+import { mountsOver, nameUsers, type User, usersOf } from "./users.ts";
 
 /** Blocks that this machine read while another had the disk are stale. mount adds a hint after its reason. */
 const MOUNT = `
@@ -50,65 +60,58 @@ const READ_ONLY = ["ro", "emergency_ro", "shutdown"];
 const KILL_AFTER = 0.25;
 const GIVE_UP_AFTER = 0.75;
 
-interface Place {
-  /** Without symbolic links, as the kernel lists it. */
-  readonly at: string;
-  /** Null if the source is no block device, or is gone. */
-  readonly disk: Disk | null;
-  /** What the source has meant before, and is still in use. */
-  readonly former: readonly Disk[];
-}
-
 export function filesystemAgent(resource: Resource): ResourceAgent {
   return {
     start: (operation) => start(resource, operation),
     monitor: async (operation) => examine(resource, await placeOf(resource, operation), operation),
     stop: (operation) => stop(resource, operation),
     async objection(operation) {
-      const { at, disk } = await placeOf(resource, operation);
-      return mountAtBoot(resource.subject, disk, at);
+      const place = await placeOf(resource, operation);
+      const other = listMounts().find(({ at }) => at === place.at);
+      const isForeign = other !== undefined && !(await ownMount(resource, place, operation, false));
+      return mountAtBoot(resource.subject, place.disk, place.at) ?? (isForeign ? inTheWay(other) : null);
     },
   };
 }
 
-/** Resolves links without looking at the last folder itself, which may be a mount that hangs. */
-async function placeOf({ subject, parameters: { at = "" } }: Resource, operation: Operation): Promise<Place> {
-  const { run } = operation;
-  const disk = await findDisk(subject, run);
-  const real = listMounts().some((mount) => mount.at === at)
-    ? at
-    : (await succeed("realpath", run(["realpath", "-m", at]))).replace(/\n$/, "");
-  return { at: real, disk, former: await formerDisks(subject, disk, real, operation) };
-}
+const inTheWay = ({ source, at }: Mount): string => `${source} is mounted at ${at}; unmount it`;
 
-/** A mount whose disk has vanished counts as the member's, so that the stop removes it. */
-function ownMount({ subject }: Resource, { at, disk, former }: Place): Mount | undefined {
-  const here = listMounts().filter((mount) => mount.at === at);
-  if (!namesDisk(subject)) return here.at(-1);
-  const hasVanished = ({ source }: Mount) =>
-    namesDisk(source) && (disk === null || knownDisk(source) === null);
-  const disks = disk === null ? former : [disk, ...former];
-  return here.find((mount) => disks.some((each) => isOf(each, mount)) || hasVanished(mount));
+/** Resolves links without looking at the last folder itself, which may be a mount that hangs. */
+async function placeOf(resource: Resource, operation: Operation): Promise<Place> {
+  const { subject, parameters } = resource;
+  const { at: written = "" } = parameters;
+  const { run } = operation;
+  const isFolder = isBind(resource) && !namesDisk(subject);
+  const { disk, image } = isFolder ? { disk: null, image: null } : await findSource(subject, run);
+  const at = listMounts().some((mount) => mount.at === written) ? written : await realPathBy(run, written);
+  const former = await formerDisks(subject, disk, at, operation);
+  const isDisk = disk !== null || namesDisk(subject) || (image === null && hasMeantDisk(subject, operation));
+  return { at, isDisk, disk, image, former };
 }
 
 async function start(resource: Resource, operation: StartOperation): Promise<void> {
   const { subject, parameters } = resource;
+  forgetMount(operation);
   const place = await placeOf(resource, operation);
   const { at, disk } = place;
   const setting = mountAtBoot(subject, disk, at);
   if (setting !== null) throw new Error(setting);
   const { state, why } = await examine(resource, place, operation);
-  if (state === "running") return operation.warn(`${at} was mounted already, and now belongs to the group`);
+  if (state === "running") operation.warn(`${at} was mounted already, and now belongs to the group`);
   // The last probe may be older than that use, so the Release must keep the other nodes away (X3).
-  if (state !== "stopped") throw new ResourceError(`it ${PHRASES["found-active"]}: ${why}`, "found-active");
-  if (disk === null && namesDisk(subject))
-    throw new Error(`this machine has no block device ${subject}; check the path to the disk`);
-  const other = listMounts().find((mount) => isWithin(mount.at, at));
-  if (other !== undefined) throw new Error(`${other.source} is mounted at ${other.at}; unmount it`);
-  const { type, options } = parameters;
-  const args = [...(type ? ["-t", type] : []), ...(options ? ["-o", options] : []), disk?.path ?? subject];
-  await succeed("mount", operation.launch(["sh", "-c", MOUNT, "mount", disk?.path ?? "", at, ...args]));
-  const mount = ownMount(resource, place);
+  else if (state !== "stopped")
+    throw new ResourceError(`it ${PHRASES["found-active"]}: ${why}`, "found-active");
+  else {
+    if (disk === null && place.isDisk)
+      throw new Error(`this machine has no block device ${subject}; check the path to the disk`);
+    const other = listMounts().find((mount) => isWithin(mount.at, at));
+    if (other !== undefined) throw new Error(inTheWay(other));
+    const { type, options } = parameters;
+    const args = [...(type ? ["-t", type] : []), ...(options ? ["-o", options] : []), disk?.path ?? subject];
+    await succeed("mount", operation.launch(["sh", "-c", MOUNT, "mount", disk?.path ?? "", at, ...args]));
+  }
+  const mount = await ownMount(resource, place, operation, state === "stopped");
+  if (mount !== undefined) noteMount(mount, operation);
   // mount falls back to read-only on a write-protected disk.
   if (mount === undefined || isWronglyReadOnly(resource, mount))
     throw new Error(`${subject} could not be mounted for writing; see dmesg`);
@@ -122,9 +125,9 @@ const isWronglyReadOnly = (resource: Resource, { options }: Mount): boolean =>
 
 async function examine(resource: Resource, place: Place, operation: Operation): Promise<Health> {
   const { subject, monitor } = resource;
-  const { at, disk } = place;
+  const { at, isDisk, disk } = place;
   const failed = (why: string): Health => ({ state: "failed", why });
-  const mount = ownMount(resource, place);
+  const mount = await ownMount(resource, place, operation, operation.recurs === true);
   if (mount === undefined) {
     if (disk === null && namesDisk(subject) && !hasMeantDisk(subject, operation))
       return {
@@ -137,12 +140,20 @@ async function examine(resource: Resource, place: Place, operation: Operation): 
     const what = place.former.length === 0 ? subject : `the disk that was ${subject}`;
     return failed(`${what} is in use by ${nameUsers(users)}; free it`);
   }
-  if (namesDisk(subject) && (disk === null || !isOf(disk, mount)))
+  if (isDisk && (disk === null || !isOf(disk, mount)))
     return failed(
       disk === null || knownDisk(mount.source) === null
         ? `the path to ${subject} is gone`
         : `${subject} now names ${disk.path}, but ${mount.source} is mounted at ${at}`,
     );
+  const found = mountsToward(at).at(-1);
+  if (found?.id !== mount.id)
+    return failed(
+      `${subject} is mounted at ${mount.at}, but ${at} leads to ${found?.source} at ${found?.at}`,
+    );
+  if (operation.recurs) noteMount(mount, operation);
+  else if (isDisk && notedMount(operation) === undefined && !showsWhatIsAsked(resource, mount))
+    return failed(`the folder ${mount.root} of ${subject} is mounted at ${at}; unmount it`);
   if (isWronglyReadOnly(resource, mount)) return failed(`${at} has become read-only; see dmesg`);
   const file = monitor.depth >= WRITING_DEPTH && !isForReading(resource) ? ".leasehold-monitor" : "";
   const { status, summary } = await operation.run([
@@ -160,18 +171,20 @@ async function examine(resource: Resource, place: Place, operation: Operation): 
     : failed(`the test of ${at} ${summary}`);
 }
 
-async function usersOfDisks({ at, disk, former }: Place, operation: Operation): Promise<User[]> {
-  const claimed = disk !== null && (await isClaimed(disk, operation.run)) ? [disk] : [];
-  const users: User[] = [];
-  for (const each of [...claimed, ...former]) users.push(...(await claimantsOf(at, each, operation)));
+/** Who has the member's disk, or one that it has had, anywhere on this machine (X6). */
+async function usersOfDisks({ at, disk, image, former }: Place, operation: Operation): Promise<User[]> {
+  const users = image === null ? [] : await mountsOver(extentOfFile(image), operation);
+  for (const each of disk === null ? former : [disk, ...former]) {
+    if (isSharedInGroup(each, operation)) continue;
+    const mounts = await mountsOver(extentOf(each.number), operation);
+    users.push(...mounts);
+    if (mounts.length > 0 || (each === disk && !(await isClaimed(disk, operation.run)))) continue;
+    const found = await usersOf(at, each.number, operation);
+    users.push(
+      ...(found.length > 0 ? found : [{ text: "a lazy unmount, a program or a driver such as multipath" }]),
+    );
+  }
   return users;
-}
-
-async function claimantsOf(at: string, disk: Disk, operation: Operation): Promise<User[]> {
-  const mounts = listMounts().filter((mount) => isOf(disk, mount));
-  if (mounts.length > 0) return mounts.map((mount) => ({ text: `the mount at ${mount.at}` }));
-  const users = await usersOf(at, disk.number, operation);
-  return users.length > 0 ? users : [{ text: "a lazy unmount, a program or a driver such as multipath" }];
 }
 
 async function stop(resource: Resource, operation: Operation): Promise<void> {
@@ -180,7 +193,7 @@ async function stop(resource: Resource, operation: Operation): Promise<void> {
   let said = "";
   for (let pause = 20; ; pause = Math.min(2 * pause, operation.timeout / 20)) {
     const users = await unmount(resource, place, operation);
-    if (users.length === 0) return;
+    if (users.length === 0) return forgetMount(operation);
     const spent = (performance.now() - began) / operation.timeout;
     const text = describeBusy(place.at, users);
     if (spent > GIVE_UP_AFTER) throw new Error(text);
@@ -202,10 +215,15 @@ function describeBusy(at: string, users: readonly User[]): string {
 
 /** Returns what is in the way. Never unmounts lazily: open files could still be written (X6). */
 async function unmount(resource: Resource, place: Place, operation: Operation): Promise<User[]> {
-  const { at, disk } = place;
-  const below = (): Mount[] => listMounts().filter((mount) => isWithin(mount.at, at));
-  if (ownMount(resource, place) !== undefined) {
-    const innermostFirst = below()
+  const own = await ownMount(resource, place, operation, true);
+  if (own !== undefined) {
+    // Once it is gone, a later try must not take another mount for the member's.
+    noteMount(own, operation);
+    const table = listMounts();
+    const passed = mountsToward(own.at, table);
+    if (!passed.some(({ id }) => id === own.id))
+      return [{ text: `the mount at ${passed.at(-1)?.at}, which hides it` }];
+    const innermostFirst = withMountsOn(own, table)
       .map((mount) => mount.at)
       .sort((a, b) => b.length - a.length);
     const { summary } = await operation.run([
@@ -214,13 +232,11 @@ async function unmount(resource: Resource, place: Place, operation: Operation): 
       "--internal-only",
       ...innermostFirst,
     ]);
-    if (below().length > 0) {
-      const users = await usersOf(at, "", operation);
+    if (listMounts().some(({ id, at }) => id === own.id && at === own.at)) {
+      const users = await usersOf(own.at, "", operation);
       return users.length > 0 ? users : [{ text: `the kernel (umount ${summary})` }];
     }
   }
-  return usersOfDisks(
-    { at, disk, former: await formerDisks(resource.subject, disk, at, operation) },
-    operation,
-  );
+  const former = await formerDisks(resource.subject, place.disk, place.at, operation);
+  return usersOfDisks({ ...place, former }, operation);
 }

@@ -4,8 +4,10 @@ import { processesIn } from "../cgroup.ts";
 import { plain } from "../checks/answers.ts";
 import { groupOf } from "../files.ts";
 import { type Operation, succeed } from "../resources/agent.ts";
+import { devicesOf } from "./disks.ts";
 import { namesIn, textOf } from "./kernelfiles.ts";
-import { isWithin, unescaped } from "./mounts.ts";
+import { type Extent, extentOf, overlap } from "./media.ts";
+import { isWithin, listMounts, type Mount, mountIn, unescaped } from "./mounts.ts";
 
 export interface User {
   readonly text: string;
@@ -23,10 +25,13 @@ my ($at, $number) = @ARGV;
 sub names { opendir(my $folder, $_[0]) or return; grep { /^\d+$/ } readdir $folder }
 sub text { open(my $file, "<", $_[0]) or return ""; local $/; <$file> }
 my %seen = (readlink("/proc/self/ns/mnt") => 1);
+my %sockets;
 for my $pid (names "/proc") {
   my $in = "/proc/$pid";
   my @paths = map { readlink "$in/$_" } qw(cwd root exe), map { "fd/$_" } names "$in/fd";
   push @paths, text("$in/maps") =~ m{ (/.*)}g;
+  my $bound = $sockets{readlink "$in/ns/net"} ||= { text("$in/net/unix") =~ m{ (\d+) (/.*)}g };
+  push @paths, map { /^socket:\[(\d+)/ ? $bound->{$1} : () } @paths;
   my $how;
   if (grep { m{^\Q$at\E(/|$)} } @paths) {
     my $environment = "\0" . text "$in/environ";
@@ -49,6 +54,28 @@ export async function usersOf(at: string, number: string, { run, name, cgroup }:
     return how === "marked" || own.has(Number(pid)) ? { text, ownPid: Number(pid) } : { text };
   });
   return [...processes, ...kernelUsersOf(at).map((text) => ({ text }))];
+}
+
+/** Prints "PID LINE" once for each device that only other mount namespaces have mounted. */
+const OTHER_MOUNTS = String.raw`
+opendir(my $proc, "/proc") or die "$!$/";
+my %seen;
+for my $pid ("self", grep { /^\d+$/ } readdir $proc) {
+  next if $seen{readlink "/proc/$pid/ns/mnt"}++ || !open(my $table, "<", "/proc/$pid/mountinfo");
+  while (my $line = <$table>) { print "$pid $line" if $line =~ m{^\d+ \d+ (\S+) .* - \S+ /} && !$seen{$1}++ && $pid ne "self" }
+}`;
+
+/** The mounts that reach these blocks by any device: a second path, a partition or a loop device. */
+export async function mountsOver(extent: Extent, { run }: Operation): Promise<User[]> {
+  const reaches = (mount: Mount) => devicesOf(mount).some((number) => overlap(extent, extentOf(number)));
+  const here = listMounts().filter((mount) => mount.source.startsWith("/") && reaches(mount));
+  if (here.length > 0) return here.map(({ source, at }) => ({ text: `the mount at ${at} (${source})` }));
+  const output = await succeed("the search for mounts", run(["perl", "-e", OTHER_MOUNTS]));
+  return [...output.matchAll(/^(\d+) (.*)/gm)]
+    .filter(([, , line = ""]) => reaches(mountIn(line)))
+    .map(([, pid]) => ({
+      text: `the mount namespace of ${plain(textOf(`/proc/${pid}/comm`))} (pid ${pid})`,
+    }));
 }
 
 function kernelUsersOf(at: string): string[] {

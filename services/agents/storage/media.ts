@@ -1,0 +1,53 @@
+/** Tells from sysfs which block devices lead to the same blocks. It reads no disk, so none can block it. */
+import { readFileSync } from "node:fs";
+import { knownDisk } from "./disks.ts";
+import { namesIn } from "./kernelfiles.ts";
+
+/** A medium, and then ever smaller parts of it, such as ["wwid naa.6001", "partition 2"]. */
+export type Extent = readonly string[];
+
+const UNNAMED = "device ";
+
+/** A device that lacks an attribute, or is going away, answers with one of several errors. */
+function attribute(file: string): string {
+  try {
+    return readFileSync(file, "utf8").trim();
+  } catch {
+    return "";
+  }
+}
+
+export const extentOfFile = (path: string): Extent => [`file ${path}`];
+
+/** `number` is "MAJOR:MINOR". */
+export function extentOf(number: string): Extent {
+  const of = (name: string): string => attribute(`/sys/dev/block/${number}/${name}`);
+  const partition = of("partition");
+  if (partition !== "") return [...extentOf(of("../dev")), `partition ${partition}`];
+  const backing = of("loop/backing_file");
+  if (backing !== "") {
+    // If the mount namespace that attached it has ended, the path begins at its own mount.
+    const below = knownDisk(backing) ?? knownDisk(`/dev${backing}`);
+    const whole = below === null ? extentOfFile(backing) : extentOf(below.number);
+    return of("loop/offset") === "0" && of("loop/sizelimit") === "0"
+      ? whole
+      : [...whole, `offset ${of("loop/offset")}`];
+  }
+  const mapped = of("dm/uuid");
+  const [isView, part] = /^(?:mpath|part(\d+))-/.exec(mapped) ?? [];
+  const [path] = isView ? namesIn(`/sys/dev/block/${number}/slaves`) : [];
+  if (path !== undefined)
+    return [...extentOf(of(`slaves/${path}/dev`)), ...(part ? [`partition ${part}`] : [])];
+  if (mapped !== "") return [`mapped ${mapped}`];
+  // The other forms are made of a model and a serial number, which virtual disks often share.
+  const wwid = of("wwid") || of("device/wwid");
+  return [/^(naa|eui|uuid)\./.test(wwid) ? `wwid ${wwid}` : UNNAMED + number];
+}
+
+export const overlap = (a: Extent, b: Extent): boolean => a.every((step, i) => step === (b[i] ?? step));
+
+/** Whether two extents that do not overlap are known to be different blocks, as a disk and its clone are. */
+export function areApart([a = "", inA = ""]: Extent, [b = "", inB = ""]: Extent): boolean {
+  if (a === b) return inA !== inB && [inA, inB].every((part) => part.startsWith("partition "));
+  return !a.startsWith(UNNAMED) && !b.startsWith(UNNAMED);
+}
