@@ -44,7 +44,8 @@ export function awaitedProbe(
     const unfit = record.ready?.unfit?.find(({ group }) => group === wanted.name);
     if (record.ready?.revision !== view.revision || hasCause(unfit, "not-probed"))
       return `${node} has not probed the new members yet`;
-    if (unfit !== undefined && hasCause(unfit, "found-active")) return `on ${node}, ${unfit.reason}`;
+    if (unfit !== undefined && (hasCause(unfit, "found-active") || unfit.cause === "not-clear"))
+      return `on ${node}, ${unfit.reason}`;
   }
   if (view.expected !== null) return `${view.expected} has not probed the new members yet`;
   const isAway = (node: NodeId) => node !== self && !view.peers.some((peer) => peer.node === node);

@@ -65,6 +65,7 @@ function inputsChanged(holder: Holder, now: Millis): boolean {
   // fails. The peers' probes also matter for resources (X3).
   const probes = view.document !== null && resourcesIn(view.document).length > 0;
   record(inputs, down || probes || dirty.unwell.size > 0 ? view.peers : null);
+  record(inputs, probes ? view.sessions : null);
   record(inputs, view.active);
   record(inputs, probes ? view.expected : null);
   record(inputs, down ? view.cards : null);

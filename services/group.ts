@@ -49,6 +49,7 @@ import {
   NOT_ANNOUNCED,
 } from "./member.ts";
 import type { ServiceSpec } from "./port.ts";
+import { followGoal, isCleared } from "./proberounds.ts";
 import { resourceSpecOf } from "./resources.ts";
 import { beginMaking, isGone, isQuiet } from "./resourcestate.ts";
 import type { StartKind } from "./startlimits.ts";
@@ -67,6 +68,7 @@ const REFRESHES = 5;
 /** The next steps toward the goal; empty while a result is awaited. */
 export function pursue(local: LocalGroup, goal: GroupGoal, context: GroupContext): HolderAction[] {
   local.kept = goal.type === "keep" ? goal.by : null;
+  followGoal(local, goal);
   const ended = goal.type === "serve" ? [] : endChecks(local);
   switch (goal.type) {
     case "wait":
@@ -223,6 +225,7 @@ function startMembers(local: LocalGroup, goal: Serve, context: GroupContext): Ho
 /** All members are up. The group counts as running once each check has passed or has failed for good. */
 function arrived(local: LocalGroup, now: Millis): HolderAction[] {
   const { failing } = local;
+  local.round = null;
   const unproven = local.members.find((member) => !isProven(member));
   if (unproven !== undefined) {
     if (local.phase !== "running" && local.phase !== "restarting")
@@ -355,7 +358,10 @@ function run(local: LocalGroup, member: LocalService, context: GroupContext): Ho
   if (!isQuiet(resource) || now < resource.retryAt || inJeopardy(context)) return [];
   const first = resource.presence === "left" ? null : stopDependents(local, member, context);
   if (first !== null) return first;
+  const isNewResource = member.spec.type === "resource" && resource.presence !== "left";
+  if (isNewResource && !isCleared(local, member.name, context)) return [];
   if (!context.mayBegin("service")) return [];
+  if (isNewResource) local.round?.started.add(member.name);
   const id = context.nextId();
   const adopt = resource.presence === "left" || (resource.awaited && member.spec.type === "unit");
   beginMaking(resource, id);

@@ -112,6 +112,8 @@ function contextFor(
     now,
     ttl: basis.ttl,
     document: basis.view.document,
+    view: basis.view,
+    session: basis.session,
     gateLive: isLive(gating, now),
     guarded: isGuarded(gating),
     openings: gating.openings,
@@ -189,6 +191,7 @@ function applyEvent(holder: Holder, event: HolderEvent, now: Millis): HolderActi
       ];
     case "foreign":
       holder.probed = event.probed ?? holder.probed;
+      holder.answered = event.answered ?? holder.answered;
       return takeForeign(holder, event.findings);
     case "suspended":
       return gateSlept(gating, event.ms, now);

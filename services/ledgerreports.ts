@@ -7,7 +7,7 @@ import type { Millis } from "../consensus/core/types.ts";
 import { CAUSES_FROM, type Cause, causeAt, hasCause, PHRASES } from "../consensus/ledger/causes.ts";
 import { FAILING_FROM, LEAVING_FROM } from "../consensus/ledger/levels.ts";
 import { polledText } from "../consensus/ledger/polled.ts";
-import { acceptedFor, needsGuard, sameUnfit } from "../consensus/ledger/query.ts";
+import { acceptedFor, needsGuard, roundsText, sameRounds, sameUnfit } from "../consensus/ledger/query.ts";
 import { continuesStore } from "../consensus/ledger/stores.ts";
 import type { Handoff } from "../consensus/ledger/types.ts";
 import {
@@ -31,6 +31,7 @@ import {
   settled,
   underWay,
 } from "./pendingproposals.ts";
+import { roundsHere } from "./proberounds.ts";
 import { resourcesIn } from "./resources.ts";
 import {
   isInherited,
@@ -158,15 +159,19 @@ export function reportReady(context: ReportContext): HolderAction[] {
     (armed.guard && isInherited(basis, lease));
   if (!state.guard && [...basis.view.leases.values()].some(resting)) return [];
   const { revision } = basis.view;
-  const same = record.ready?.revision === revision && record.ready.guard === state.guard;
+  const rounds = roundsHere(basis, context.holder.localGroups, context.holder.answered);
+  const same =
+    record.ready?.revision === revision &&
+    record.ready.guard === state.guard &&
+    sameRounds(record.ready, rounds);
   if (same && sameUnfit(record.ready?.unfit ?? [], unfit.unfit ?? [])) {
     settled(context.holder.proposals, "ready");
     return [];
   }
   const against = (unfit.unfit ?? []).map(({ group, reason, cause }) => `${group} ${reason} ${cause}`);
-  const content = [`${revision} ${state.guard} ${state.reason}`, ...against].join("; ");
+  const content = [`${revision} ${state.guard} ${state.reason}`, ...against, roundsText(rounds)].join("; ");
   return propose(context, "ready", content, [
-    { type: "ready", session: record.id, revision, ...state, ...unfit },
+    { type: "ready", session: record.id, revision, ...state, ...unfit, ...rounds },
   ]);
 }
 

@@ -8,12 +8,15 @@ import {
   type GroupName,
   type GroupSpec,
   NO_TOKEN,
+  type ProbeRound,
+  type SessionId,
   type Token,
 } from "../consensus/ledger/types.ts";
 import { isAddress, type LocalMember } from "./member.ts";
 import { isGone } from "./resourcestate.ts";
 import type { StartKind } from "./startlimits.ts";
 import type { HolderAction } from "./types.ts";
+import type { LedgerView } from "./view.ts";
 
 export type GroupPhase =
   | "idle"
@@ -79,6 +82,8 @@ export interface GroupContext {
   /** V: no action that serves may begin after it (T4). */
   readonly validUntil: Millis;
   readonly document: ClusterDocument | null;
+  readonly view: LedgerView;
+  readonly session: SessionId | null;
   readonly gateLive: boolean;
   /** The gate's tables are known to be in place. No service starts without them. */
   readonly guarded: boolean;
@@ -139,6 +144,8 @@ export interface LocalGroup {
   inherited: Token | null;
   /** The last token under which this process could start members, and not only keep them. */
   served: Token | null;
+  /** The probes for the starts that are under way. A round covers one start of each member (X9). */
+  round: { readonly asked: ProbeRound; readonly started: Set<string>; isStale: boolean } | null;
   /** Served under the previous daemon's session, from the handover until the Adopt (G4). */
   carried: boolean;
   /** While the goal is `keep`, its reason. A service that exits is then not restarted. */
@@ -177,6 +184,7 @@ export function newLocalGroup(name: GroupName, order: number, now: Millis): Loca
     gaveUp: null,
     inherited: null,
     served: null,
+    round: null,
     carried: false,
     kept: null,
     unfollowed: null,

@@ -15,6 +15,7 @@ import { failingIn } from "./checks.ts";
 import { brokenInterface, describeInterface, type InterfaceState } from "./interfaces.ts";
 import { type GroupGoal, inJeopardy, isStopped, type LocalGroup, type Right } from "./localgroup.ts";
 import { sameShape } from "./member.ts";
+import { isTurnedDown } from "./proberounds.ts";
 import { type LeaseView, type LedgerView, maintainedBy, openRecord, takerOf } from "./view.ts";
 
 export interface ServingBasis {
@@ -197,6 +198,8 @@ function shouldLeave(
   if (view.standby !== null) return because(`${basis.self} is on standby by ${view.standby}`);
   if (local.gaveUp !== null && local.token === lease.token)
     return because(whyGivenUp(local.gaveUp, view.revision), true, local.gaveUp.cause);
+  if (local.token === lease.token && isTurnedDown(basis, local))
+    return because("a node has not found its resources stopped");
   const spec = view.groups.get(name);
   if (spec === undefined) return because("it is no longer in the document");
   const unwell = local.token === lease.token ? failingIn(local) : null;

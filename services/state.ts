@@ -1,6 +1,7 @@
 /** The state that the holder keeps between events. */
+
 import type { Millis, NodeId } from "../consensus/core/types.ts";
-import type { GroupName, SessionId, Token } from "../consensus/ledger/types.ts";
+import type { GroupName, ProbeRound, SessionId, Token } from "../consensus/ledger/types.ts";
 import type { NetworkInterface } from "../network/port.ts";
 import { type Gating, newGating } from "./gating.ts";
 import type { Handoffs } from "./handoffs.ts";
@@ -153,6 +154,8 @@ export interface Holder {
   foreign: readonly Finding[];
   /** The keys of the groups whose resources have been probed (X3). */
   probed: ReadonlySet<string>;
+  /** The rounds in which those probes were made (X9). */
+  answered: readonly ProbeRound[];
   strays: readonly Stray[];
   /** Service guards hold this deadline at least. */
   extendedTo: Millis;
@@ -197,6 +200,7 @@ export function createHolder(options: HolderOptions): Holder {
     kernelRefused: null,
     foreign: [],
     probed: new Set(),
+    answered: [],
     strays: [],
     extendedTo: Number.NEGATIVE_INFINITY,
     drainTokens: null,

@@ -10,6 +10,7 @@ import type {
   Handoff,
   Ledger,
   LedgerEvent,
+  ProbeRound,
   SessionId,
   Token,
 } from "../consensus/ledger/types.ts";
@@ -133,7 +134,12 @@ export type HolderEvent =
       readonly links: readonly { readonly card: string; readonly up: boolean; readonly gone: boolean }[];
     }
   /** All current findings about the machine (R15). `probed`: the keys of the probed groups (X3). */
-  | { readonly type: "foreign"; readonly findings: readonly Finding[]; readonly probed?: ReadonlySet<string> }
+  | {
+      readonly type: "foreign";
+      readonly findings: readonly Finding[];
+      readonly probed?: ReadonlySet<string>;
+      readonly answered?: readonly ProbeRound[];
+    }
   /** The machine was suspended: the kernel's timers stood still while our clock went on (T1). */
   | { readonly type: "suspended"; readonly ms: Millis }
   /** SIGTERM: stop everything in reverse, release, then say `drained`. */

@@ -82,7 +82,7 @@ export const isWitness = (ledger: Ledger, node: NodeId): boolean =>
 /** A cache. Documents are immutable. */
 const specsByName = new WeakMap<ClusterDocument, ReadonlyMap<GroupName, GroupSpec>>();
 
-export function groupSpecOf({ document }: Ledger, group: GroupName): GroupSpec | null {
+export function groupSpecOf({ document }: Pick<Ledger, "document">, group: GroupName): GroupSpec | null {
   if (document === null) return null;
   let specs = specsByName.get(document);
   if (specs === undefined) {
@@ -170,6 +170,9 @@ export const sameUnfit = (a: readonly Unfit[], b: readonly Unfit[]): boolean =>
 
 export const roundsText = ({ asked = [], answered = [] }: ProbeRounds): string =>
   [asked, answered].map((rounds) => rounds.map(({ group, id }) => `${group} ${id}`).join()).join(";");
+
+export const sameRounds = (a: ProbeRounds, b: ProbeRounds): boolean =>
+  (a.asked === b.asked && a.answered === b.answered) || roundsText(a) === roundsText(b);
 
 /** Returns why the session is not ready for the group, as a phrase after its node's name, or null. */
 export function unreadiness(ledger: Ledger, record: SessionRecord, spec: GroupSpec): string | null {

@@ -13,7 +13,7 @@ import {
   heldBy,
   nodeSpecOf,
   promisedTo,
-  roundsText,
+  sameRounds,
   sameUnfit,
   sessionOf,
 } from "./query.ts";
@@ -112,7 +112,7 @@ export function ready(ledger: Ledger, command: CommandOf<"ready">): LedgerEvent[
   const same =
     known !== null && known.revision === revision && known.guard === guard && known.reason === reason;
   const isOld = same && !leaving && sameUnfit(known.unfit ?? [], unfit);
-  if (isOld && roundsText(known) === roundsText(command)) {
+  if (isOld && sameRounds(known, command)) {
     return refuse(command, "duplicate", `${record.id.node} has said so already.`);
   }
   const { asked, answered } = command;

@@ -19,6 +19,7 @@ import { resourcesIn } from "../../services/resources.ts";
 import type { Finding, FoundAddress } from "../../services/types.ts";
 import type { EventLoop } from "../loop.ts";
 import { ResourceProbes } from "../resources/probes.ts";
+import { disksTakenFrom } from "../resources/takendisks.ts";
 import type { Inheritance } from "../restart/nextprocess.ts";
 import { watchFenceable } from "./fenceable.ts";
 import { reservationsOf, startPatrol } from "./foreign.ts";
@@ -77,11 +78,12 @@ export async function patrol(
   const report = (): void => {
     active = active.filter(({ group }) => !probes.hasProbed(group));
     const findings = [...active, ...probes.findings, ...found, ...outside];
-    loop.toHolder({ type: "foreign", findings, probed: probes.probed });
+    loop.toHolder({ type: "foreign", findings, probed: probes.probed, answered: probes.answered });
   };
   const probes = new ResourceProbes({
     self: file.node,
-    probe: (spec, wasActive) => thread.call("probe", spec, wasActive),
+    probe: (...asked) => thread.call("probe", ...asked),
+    takenFrom: (group) => disksTakenFrom(ledger, group),
     incarnation,
     hasPredecessor,
     reportOf: (group) => ledger.active.find((each) => each.node === file.node && each.group === group),
@@ -93,6 +95,7 @@ export async function patrol(
   const stopFollowing = loop.onChange(() => {
     probes.followStarts(ledger);
     probes.followReports();
+    probes.followRounds(ledger);
   });
   const reserve = (wanted: ClusterDocument): void => {
     active = active.filter(({ group }) => resourcesIn(wanted).some((each) => each.group === group));

@@ -10,6 +10,8 @@ import { type Metadata, parseMetadata } from "../../fencing/devices/agent/metada
 import { inherited } from "../../services/agents/exec.ts";
 import { missingAgent } from "../../services/agents/resources/kinds.ts";
 import { ocfEnvironment, ocfProgram } from "../../services/agents/resources/ocf.ts";
+import { NO_MAJORITY_PVS } from "../../services/agents/storage/volumegroup.ts";
+import { disksNamedTwice } from "./twonames.ts";
 
 const METADATA_MS = 10_000;
 /** The shell library of the agents reads these. */
@@ -80,7 +82,7 @@ export async function withAgentChecks(
   current: ClusterDocument | null,
 ): Promise<ApplyVerdict> {
   if (!verdict.ok) return verdict;
-  const problems: Problem[] = [];
+  const problems: Problem[] = await disksNamedTwice(verdict.document, source, current);
   const warnings = [...verdict.warnings];
   const asked = new Map<string, Metadata | null>();
   for (const [at, group] of verdict.document.groups.entries()) {
@@ -101,6 +103,8 @@ export async function withAgentChecks(
         problems.push({ line: source.lineOf(path), field: fieldName(path), text });
       }
       const advice = adviceFor(member, metadata);
+      if (member.parameters.vg_access_mode === "system_id" && !metadata.parameters.has("majority_pvs"))
+        warnings.push(`${who} ${NO_MAJORITY_PVS}`);
       if (advice.length > 0) warnings.push(`${who} advises ${advice.join(", ")}`);
     }
   }

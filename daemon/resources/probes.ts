@@ -1,8 +1,9 @@
 /** Probes the document's resources at startup, after a change, and periodically (X3). */
 import type { ActiveRecord } from "../../consensus/ledger/activemembers.ts";
 import { hasCause, PHRASES } from "../../consensus/ledger/causes.ts";
-import type { ClusterDocument, GroupName, Ledger } from "../../consensus/ledger/types.ts";
-import type { ProbeFinding } from "../../services/agents/resources/probe.ts";
+import { openRound } from "../../consensus/ledger/rounds.ts";
+import type { ClusterDocument, GroupName, Ledger, ProbeRound } from "../../consensus/ledger/types.ts";
+import type { ProbeFinding, Surroundings } from "../../services/agents/resources/probe.ts";
 import type { Sightings } from "../../services/agents/resources/sightings.ts";
 import type { ResourceSpec } from "../../services/port.ts";
 import { type GroupResources, resourcesIn } from "../../services/resources.ts";
@@ -10,7 +11,13 @@ import type { Finding } from "../../services/types.ts";
 
 export interface ProbeDeps {
   readonly self: string;
-  readonly probe: (spec: ResourceSpec, wasActive: boolean) => Promise<ProbeFinding | null>;
+  readonly probe: (
+    spec: ResourceSpec,
+    wasActive: boolean,
+    around?: Surroundings,
+  ) => Promise<ProbeFinding | null>;
+  /** Null unless the group's starts wait for rounds of probes (X9). */
+  readonly takenFrom?: (group: GroupName) => Surroundings["taken"] | null;
   readonly incarnation: number;
   /** Whether an earlier daemon has run since the boot. */
   readonly hasPredecessor: boolean;
@@ -24,6 +31,7 @@ export interface ProbeDeps {
 /** Agents are large shell scripts, and an idle node should stay idle. */
 const EVERY_MS = 60_000;
 const RETRY_MS = 10_000;
+const UNASKED_MS = 1000;
 
 export class ResourceProbes {
   readonly #deps: ProbeDeps;
@@ -40,6 +48,12 @@ export class ResourceProbes {
 
   get probed(): ReadonlySet<string> {
     return new Set([...this.#groups].flatMap(([key, { findings }]) => (findings === null ? [] : [key])));
+  }
+
+  get answered(): ProbeRound[] {
+    return [...this.#groups.values()].flatMap(({ group, answered: id }) =>
+      id === undefined ? [] : { group, id },
+    );
   }
 
   hasProbed(group: string | null): boolean {
@@ -59,6 +73,8 @@ export class ResourceProbes {
         ...group,
         findings: known?.findings ?? null,
         report: known?.report,
+        asked: known?.asked,
+        answered: known?.answered,
       };
       this.#groups.set(group.key, watched);
       // Before any probe, because one may hang until this daemon has ended.
@@ -117,44 +133,75 @@ export class ResourceProbes {
     }
   }
 
+  /** Only a probe that begins after this node has learnt of a round answers it (X9). */
+  followRounds(ledger: Ledger): void {
+    for (const watched of this.#groups.values()) {
+      const id = openRound(ledger, watched.group)?.id;
+      if (id === undefined || id === watched.asked) continue;
+      watched.asked = id;
+      if (watched.timer !== undefined) void this.#probe(watched);
+    }
+  }
+
   close(): void {
     for (const { timer } of this.#groups.values()) clearTimeout(timer);
     this.#groups.clear();
   }
 
   async #probe(watched: Watched): Promise<void> {
-    // The call fails only while the machine thread restarts.
-    const findings = await this.#findingsOf(watched).catch(() => watched.findings);
+    clearTimeout(watched.timer);
+    watched.timer = undefined;
+    const { asked } = watched;
+    // The call fails only while the machine thread restarts or ends.
+    const findings = await this.#findingsOf(watched).catch(() => null);
     if (this.#groups.get(watched.key) !== watched) return;
-    watched.timer = setTimeout(
-      () => this.#probe(watched),
-      findings?.length === 0 ? EVERY_MS : RETRY_MS,
-    ).unref();
-    if (gistOf(findings) === gistOf(watched.findings)) return;
-    watched.findings = findings;
+    const pause = findings === null ? UNASKED_MS : findings.length === 0 ? EVERY_MS : RETRY_MS;
+    watched.timer = setTimeout(() => this.#probe(watched), watched.asked === asked ? pause : 0).unref();
+    if (findings === null) return;
+    const isNews = gistOf(findings) !== gistOf(watched.findings);
+    if (!isNews && watched.answered === asked) return;
+    if (isNews) watched.findings = findings;
+    watched.answered = asked;
     this.#deps.changed();
   }
 
   async #findingsOf({ group, specs }: Watched): Promise<Finding[]> {
-    const { sightings, probe, incarnation } = this.#deps;
-    const findings: Finding[] = [];
+    const taken = this.#deps.takenFrom?.(group);
+    const [active, unclear, unfit]: [Finding[], Finding[], Finding[]] = [[], [], []];
     for (const spec of specs) {
-      const isInDoubt = sightings.has(spec);
-      const found = await probe(spec, isInDoubt);
-      if (found?.type !== "active") {
-        // Only then: a start may have found it meanwhile.
-        if (isInDoubt) sightings.end(spec, incarnation);
-      } else if (!found.isDoubt || sightings.has(spec)) {
-        // A doubt does not bring back a note that an operator has ended during the probe.
-        sightings.add(spec);
+      const around = taken ? { taken, followsResource: spec !== specs[0] } : undefined;
+      const found = await this.#look(spec, around);
+      if (found === null) continue;
+      const { name } = spec;
+      if (found.type === "unfit") unfit.push({ group, text: `${name}: ${found.why}` });
+      else if (found.type === "unclear") {
+        const remedy = found.isDoubt ? `; mend that, or ${remedyFor(spec, found)}` : "";
+        unclear.push({ group, text: `${name} may be in use (${found.why})${remedy}`, cause: "not-clear" });
+      } else {
+        const text = `${name} ${PHRASES["found-active"]} (${found.why}); ${remedyFor(spec, found)}`;
+        active.unshift({ group, text, cause: "found-active" });
       }
-      if (found?.type === "unfit") findings.push({ group, text: `${spec.name}: ${found.why}` });
-      if (found?.type !== "active") continue;
-      // Only the first finding of a group reaches the ledger.
-      const text = `${spec.name} ${PHRASES["found-active"]} (${found.why}); ${remedyFor(spec, found)}`;
-      findings.unshift({ group, text, cause: "found-active" });
     }
-    return findings;
+    // Only the first finding of a group reaches the ledger.
+    return [...active, ...unclear, ...unfit];
+  }
+
+  /** Probes one member, and keeps its notes. */
+  async #look(spec: ResourceSpec, around: Surroundings | undefined): Promise<ProbeFinding | null> {
+    const { sightings, probe, incarnation } = this.#deps;
+    const wasActive = sightings.has(spec);
+    const found = await probe(spec, wasActive, around);
+    if (found?.type !== "active") {
+      // Only then: a start may have found it meanwhile.
+      if (wasActive) sightings.end(spec, incarnation);
+    } else if (!found.isDoubt || sightings.has(spec)) {
+      // A doubt does not bring back a note that an operator has ended during the probe.
+      sightings.add(spec);
+    }
+    if (!found?.isDoubt) sightings.endDoubt(spec);
+    else if (found.type === "unclear" && !sightings.doubt(spec))
+      return around?.followsResource ? null : { type: "unfit", why: found.why };
+    return found;
   }
 }
 
@@ -168,7 +215,11 @@ interface Watched extends GroupResources {
   findings: readonly Finding[] | null;
   /** The last report of an earlier daemon that the ledger has shown. */
   report: string | undefined;
-  timer?: NodeJS.Timeout;
+  /** The ids of the newest round, and of the one that `findings` answer. */
+  asked: string | undefined;
+  answered: string | undefined;
+  /** Set between two probes. */
+  timer?: NodeJS.Timeout | undefined;
   /** The index of the newest Release that has caused a probe. */
   probedAfter?: number;
 }

@@ -7,6 +7,7 @@ import { describeFailureHistory } from "./failures.ts";
 import { awaitedFor } from "./newcomers.ts";
 import { fitnessOf, isPinned, type PlaceContext, place } from "./place.ts";
 import { preferenceText, rankOf } from "./preference.ts";
+import { describeRound } from "./verdicts.ts";
 
 export interface Explanation {
   /** Where it is and why, one sentence each. */
@@ -44,7 +45,7 @@ function stateLines(ledger: Ledger, lease: Lease, context: PlaceContext): string
         const why = lease.report.reason === "" ? "" : `: ${lease.report.reason}`;
         lines.push(`Its holder reports that it is ${lease.report.state}${why}.`);
       }
-      return lines;
+      return [...lines, ...describeRound(ledger, group).map((line) => `${line}.`)];
     }
     case "orphaned":
       return [

@@ -4,12 +4,41 @@ import type { NodeId } from "../../consensus/core/types.ts";
 import { describeLeftActive, hasProbed, holdsBack } from "../../consensus/ledger/activemembers.ts";
 import { isWrongIn } from "../../consensus/ledger/causes.ts";
 import { currentSession, isBetweenSessions, isRestarting, isWitness } from "../../consensus/ledger/query.ts";
-import type { GroupSpec, Lease, Ledger, SessionId, SessionRecord } from "../../consensus/ledger/types.ts";
+import { answerOf, openRound } from "../../consensus/ledger/rounds.ts";
+import type {
+  GroupName,
+  GroupSpec,
+  Lease,
+  Ledger,
+  SessionId,
+  SessionRecord,
+} from "../../consensus/ledger/types.ts";
 
 /** Lasts until the next revision, `leasehold start` or `leasehold move`. */
 export function isWrongEverywhere({ revision }: Ledger, { state, stopped, failures, move }: Lease): boolean {
   if (state !== "vacant" || move !== null || stopped?.kind !== "released") return false;
   return failures.get(stopped.session.node) === stopped.token && isWrongIn(stopped, revision);
+}
+
+/** Why a live node has not found the group's resources stopped (X9). It counts no longer than its session. */
+function doubtOf({ name, proofs }: GroupSpec, record: SessionRecord | null): string | undefined {
+  if (proofs !== "hard" || record?.ready?.leaving) return undefined;
+  return record?.ready?.unfit?.find(({ group, cause }) => group === name && cause === "not-clear")?.reason;
+}
+
+/** For which nodes the group's holder waits before a start, and why (X9). */
+export function describeRound(ledger: Ledger, name: GroupName): string[] {
+  const round = openRound(ledger, name);
+  if (round === undefined) return [];
+  const holder = ledger.leases.get(name)?.holder?.node;
+  return (ledger.document?.nodes ?? []).flatMap(({ name: node, role }) => {
+    const record = currentSession(ledger, node);
+    if (role === "witness" || (record === null && !isBetweenSessions(ledger, node))) return [];
+    const answer = record === null ? null : answerOf(record, round, node === holder);
+    if (answer?.type === "clear") return [];
+    if (answer?.type === "objects") return `${holder} does not start ${name}: on ${node}, ${answer.reason}`;
+    return `${holder} starts ${name} when ${node} has probed its resources; a probe may take its monitor's timeout`;
+  });
 }
 
 /** Why `node` must wait for another node's probe (X3), as a phrase after its name; or null. */
@@ -36,19 +65,26 @@ export function probeObjection(
     const record = currentSession(ledger, name);
     if (holdsBack(ledger, spec, name))
       return `must wait, because ${record === null ? describeLeftActive(name) : `a member is active on ${name}`}`;
+    const doubt = doubtOf(spec, record);
+    if (doubt !== undefined) return `must wait, because on ${name}, ${doubt}`;
     if (awaitsProbeOf(name, record)) return `waits until ${name} has probed the resources`;
   }
   return null;
 }
 
-/** A node without a session shows no reason of its own in the status. */
+/** What keeps a group from every node. The status shows any other reason beside its node. */
 export function leftActiveWarnings(ledger: Ledger): string[] {
   const { nodes = [], groups = [] } = ledger.document ?? {};
-  return nodes
-    .filter(({ name }) => currentSession(ledger, name) === null)
-    .flatMap(({ name: node }) =>
-      groups
-        .filter((spec) => holdsBack(ledger, spec, node))
-        .map(({ name }) => `no node may start ${name}: ${describeLeftActive(node)}`),
-    );
+  return groups.flatMap((spec) => {
+    if (spec.proofs !== "hard") return [];
+    // A holder reports a start only if it is slow.
+    const waits = ledger.leases.get(spec.name)?.report ? describeRound(ledger, spec.name) : [];
+    const objections = nodes.flatMap(({ name: node }) => {
+      const record = currentSession(ledger, node);
+      if (record === null) return holdsBack(ledger, spec, node) ? describeLeftActive(node) : [];
+      const doubt = waits.length === 0 ? doubtOf(spec, record) : undefined;
+      return doubt === undefined ? [] : `on ${node}, ${doubt}`;
+    });
+    return [...waits, ...objections.map((why) => `no node may start ${spec.name}: ${why}`)];
+  });
 }

@@ -4,7 +4,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setImmediate as settle } from "node:timers/promises";
-import { groupName, incarnation, type Lease } from "../../consensus/ledger/types.ts";
+import {
+  groupName,
+  incarnation,
+  type Lease,
+  type Ledger,
+  type SessionId,
+  sessionKey,
+} from "../../consensus/ledger/types.ts";
 import { type ProbeDeps, ResourceProbes } from "../../daemon/resources/probes.ts";
 import { Sightings, sightingsIn } from "../../services/agents/resources/sightings.ts";
 import { resourcesIn } from "../../services/resources.ts";
@@ -148,6 +155,48 @@ test("X3: a report from before the boot counts for no daemon of this boot", asyn
   const folder = runtimeFolder(t);
   assert.deepEqual(activeIn(await started(t, folder, { hasPredecessor: false, reportOf: reportBy(5) })), []);
   assert.deepEqual(activeIn(await started(t, folder, { incarnation: 20, reportOf: reportBy(5) })), []);
+});
+
+test("X9: a probe that began before a round does not answer it", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const waiting: (() => void)[] = [];
+  const probes = await started(t, runtimeFolder(t), {
+    probe: async ({ position }) =>
+      position > 0 ? null : new Promise((end) => waiting.push(() => end(null))),
+  });
+  const round = { group: groupName("web"), id: "1" };
+  const holder = { node: "beta", incarnation: 1, number: 1 } as SessionId;
+  const leases = new Map([[round.group, { state: "held", holder }]]);
+  const sessions = new Map([[sessionKey(holder), { ready: { asked: [round] } }]]);
+  probes.followRounds({ leases, sessions } as unknown as Ledger);
+  for (const answered of [[], [round]]) {
+    waiting.pop()!();
+    await settle();
+    assert.deepEqual(probes.answered, answered);
+    t.mock.timers.tick(1);
+  }
+});
+
+test("X9: a first probe that fails is reported, until it succeeds or an operator overrules it", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const folder = runtimeFolder(t);
+  let fails = true;
+  const probes = await started(t, folder, {
+    takenFrom: () => [],
+    probe: async ({ position }) =>
+      fails && position === 0 ? { type: "unclear", why: "", isDoubt: true } : null,
+  });
+  const causesAfter = async (next: boolean) => {
+    fails = next;
+    t.mock.timers.tick(60_000);
+    await settle();
+    return probes.findings.map(({ cause }) => cause);
+  };
+  assert.match(probes.findings[0]!.text, /may be in use .* leasehold forget web.a$/);
+  for (const note of sightingsIn(folder)) note.end(10);
+  assert.deepEqual(await causesAfter(true), [undefined], "the node is only unfit");
+  assert.deepEqual(await causesAfter(false), []);
+  assert.deepEqual(await causesAfter(true), ["not-clear"]);
 });
 
 test("X3: an operator ends a doubt, also during a probe, and no finding of the agent", async (t) => {

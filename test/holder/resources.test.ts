@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PHRASES } from "../../consensus/ledger/causes.ts";
+import { type Cause, PHRASES } from "../../consensus/ledger/causes.ts";
 import { currentSession } from "../../consensus/ledger/query.ts";
+import { openRound } from "../../consensus/ledger/rounds.ts";
 import { groupWithFailure } from "../../services/handover.ts";
+import { place } from "../../services/placement/place.ts";
+import { leftActiveWarnings } from "../../services/placement/verdicts.ts";
 import { resourcesIn } from "../../services/resources.ts";
 import { groupWith } from "../services/resources/documents.ts";
 import { fails, phaseOf } from "./serving.ts";
@@ -147,7 +150,7 @@ test("X3: that wait outlasts the daemon that has found the disk active", () => {
     evidence: "",
     attempts: [],
   });
-  assert.match(steps(world), /start disk$/);
+  assert.match(steps(world), /stop volume$/);
 });
 
 /** A vacant group with a disk at level 3, where a leader of 0.5.0 may grant it early. */
@@ -198,6 +201,93 @@ test("X3: a group that is granted after the end of the daemon that found it acti
   assert.equal(steps(world), "start disk");
 });
 
+/** A holder at level 4 beside one other node, with the means to answer its rounds. */
+function withRounds(members: string) {
+  const world = new World();
+  const wanted = groupWith(members);
+  world.commit({ type: "raise-level", to: 4, by: "" });
+  world.configure(wanted);
+  world.start();
+  world.contact();
+  const session = world.other();
+  const round = () => openRound(world.ledger, wanted.name);
+  const answerHere = () => {
+    const probed = new Set(resourcesIn(world.ledger.document!).map(({ key }) => key));
+    world.feed({ type: "foreign", findings: [], probed, answered: [round() ?? []].flat() });
+  };
+  const answerThere = (cause?: Cause, answered = round()) => {
+    const unfit = cause === undefined ? [] : [{ group: wanted.name, reason: "it hangs", cause }];
+    const { revision } = world.ledger;
+    const rounds = answered && { answered: [answered] };
+    world.commit({ type: "ready", session, revision, guard: true, reason: "", unfit, ...rounds });
+  };
+  const answer = () => {
+    answerHere();
+    answerThere();
+    return steps(world);
+  };
+  answer();
+  world.grant();
+  assert.equal(steps(world), "");
+  return { world, session, round, answerHere, answerThere, answer };
+}
+
+test("X9: a start waits for a probe of each live node that began after the holder asked", () => {
+  const { world, session, round, answerHere, answerThere } = withRounds("{ocf: my:volume}, {ocf: my:disk}");
+  answerHere();
+  answerThere(undefined, { ...round()!, id: "an earlier one" });
+  assert.equal(steps(world), "");
+  assert.match(leftActiveWarnings(world.ledger).join(), new RegExp(`when ${session.node} has probed`));
+  answerThere();
+  assert.equal(steps(world), "start volume start disk");
+  assert.equal(round(), undefined);
+});
+
+test("X9: after a probe that fails, a holder that has started nothing gives the lease back", () => {
+  for (const cause of ["not-clear", "found-active"] as const) {
+    const { world, session, answerHere, answerThere } = withRounds("{ocf: my:disk}");
+    answerHere();
+    answerThere(cause);
+    assert.deepEqual([steps(world), world.lease().state, world.lease().failures.size], ["", "vacant", 0]);
+    const { reason } = place(world.ledger, world.lease().group, { alive: () => true });
+    assert.match(reason, new RegExp(`must wait, because .*on ${session.node}`));
+  }
+});
+
+test("X9: a holder that has started a member waits, and all nodes probe again afterwards", () => {
+  const { world, session, answerHere, answerThere, answer } = withRounds("{ocf: my:volume}, {ocf: my:disk}");
+  answer();
+  world.exit("web", "disk");
+  assert.equal(steps(world), "");
+  answerHere();
+  answerThere("not-clear");
+  assert.deepEqual([steps(world), world.lease().state], ["", "held"]);
+  assert.match(leftActiveWarnings(world.ledger).join(), new RegExp(`on ${session.node}, it hangs`));
+  answerThere();
+  assert.equal(steps(world), "");
+  assert.equal(answer(), "start disk");
+});
+
+test("X9: a node whose session has ended is not waited for", () => {
+  const { world, session, answerHere } = withRounds("{ocf: my:disk}");
+  answerHere();
+  world.commit({ type: "suspect", session, reason: "" });
+  assert.equal(steps(world), "");
+  const { index: suspectIndex, term } = currentSession(world.ledger, session.node)!.suspect!;
+  world.commit({ type: "expire", session, suspectIndex, term, evidence: "" });
+  assert.equal(steps(world), "start disk");
+});
+
+test("X9: a restart at the end of maintenance has a round of its own", () => {
+  const { world, answer } = withRounds("{ocf: my:disk}");
+  assert.equal(answer(), "start disk");
+  world.commit({ type: "maintain", group: null, on: true, by: "root" });
+  world.exit("web", "disk");
+  world.commit({ type: "maintain", group: null, on: false, by: "root" });
+  assert.equal(steps(world), "");
+  assert.equal(answer(), "start disk");
+});
+
 test("X3: at level 4 that wait follows the cause, and not the text", () => {
   const world = serving();
   world.commit({ type: "raise-level", to: 4, by: "" });
@@ -213,5 +303,5 @@ test("X3: at level 4 that wait follows the cause, and not the text", () => {
     const unfit = [{ group: wanted.name, reason, cause }];
     world.commit({ type: "ready", session, revision: world.ledger.revision, guard: true, reason: "", unfit });
   }
-  assert.match(steps(world), /start disk$/);
+  assert.match(steps(world), /stop volume$/);
 });

@@ -1,11 +1,20 @@
 /** What the storage members read from /etc, and pass to exportfs. */
+
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { logIndex } from "../../consensus/core/types.ts";
+import { movedUnnamed } from "../../consensus/ledger/disks.ts";
+import { tokenOf } from "../../consensus/ledger/query.ts";
+import type { Lease, Ledger } from "../../consensus/ledger/types.ts";
+import type { ResourceAgent, StartOperation } from "../../services/agents/resources/agent.ts";
 import { mountAtBoot } from "../../services/agents/storage/bootmounts.ts";
 import { exportArguments } from "../../services/agents/storage/nfs.ts";
+import { withVolumeGroupRules } from "../../services/agents/storage/volumegroup.ts";
+import type { Resource } from "../../services/port.ts";
+import { documentOf, yamlWith } from "../services/resources/documents.ts";
 
 test("X5: fstab and enabled units are found if they would mount the disk or use its place", (t) => {
   const etc = mkdtempSync(join(tmpdir(), "leasehold-etc-"));
@@ -37,4 +46,45 @@ test("an export keeps its default fsid in every version", () => {
     "rw,sync,no_subtree_check,ro,fsid=96b53e47e3fc7c29db4c5a4c6977decf",
     "[fd00::]/64:/srv/data",
   ]);
+});
+
+test("X5: the daemon is ordered after what carries disks, and not after mounts from its own cluster", () => {
+  const unit = readFileSync(
+    new URL("../../../packaging/systemd/leaseholdd.service", import.meta.url),
+    "utf8",
+  );
+  const after = [...unit.matchAll(/^After=(.*)/gm)].flatMap(([, units = ""]) => units.split(" "));
+  for (const name of ["open-iscsi", "iscsid", "multipathd", "blk-availability", "drbd"])
+    assert.ok(after.includes(`${name}.service`), name);
+  assert.ok(after.includes("resource-agents-deps.target") && !after.includes("remote-fs.target"));
+});
+
+test("X5: a volume group with an owner changes it by a majority of its disks, or says why it cannot", async () => {
+  const parameters = { vgname: "shared", vg_access_mode: "system_id" };
+  const resource = { subject: "heartbeat:LVM-activate", parameters } as unknown as Resource;
+  const run = async ([, command]: readonly string[]) => ({
+    status: 0,
+    summary: "",
+    output: command === "vgs" ? "LVM2_PV_COUNT='3' LVM2_VG_MISSING_PV_COUNT='1'" : "",
+  });
+  const startWith = (knowsMajority: boolean) =>
+    withVolumeGroupRules(resource, (given) => {
+      const start = async () => assert.ok(knowsMajority && given.parameters.majority_pvs === "true");
+      return { start } as unknown as ResourceAgent;
+    }).start({ run, warn: () => {} } as unknown as StartOperation);
+  await startWith(true);
+  await assert.rejects(startWith(false), /lacks 1 of its 3 disks, .* or use tagging/);
+});
+
+test("X8: a member that names no disk goes to another group only after a release, also by way of a change", () => {
+  const [volume, other] = ["{ocf: my:volume, params: {id: a}}", "{ocf: my:volume, params: {id: b}}"];
+  const revisions = [volume, other].map((member, at) => ({
+    index: 10 * at + 1,
+    document: documentOf(yamlWith(member)),
+  }));
+  const ledger = { revisions, epoch: 0, document: revisions[1]!.document } as unknown as Ledger;
+  const next = documentOf(`${yamlWith(other)}  - {name: db, members: [${volume}]}`);
+  const movedSince = (grant: number) =>
+    movedUnnamed(ledger, { group: "web", token: tokenOf(0, logIndex(grant)) } as Lease, next)?.to;
+  assert.deepEqual([movedSince(5), movedSince(15)], ["db", undefined]);
 });

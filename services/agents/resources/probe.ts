@@ -1,7 +1,12 @@
 /** Looks for a resource on a node that has not started it (X3). */
+
 import { messageOf } from "../../../errors.ts";
+import { diskNameOf, isStorage } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
-import { works } from "./agent.ts";
+import { isLasting } from "../../resources.ts";
+import { mountOfDisk } from "../storage/disks.ts";
+import { takenBy } from "../storage/samedisk.ts";
+import { type Health, works } from "./agent.ts";
 import { agentOf, missingAgent } from "./kinds.ts";
 import { operate } from "./operations.ts";
 import type { StepDeps } from "./steps.ts";
@@ -14,26 +19,31 @@ export interface Surroundings {
   readonly taken: readonly { readonly group: string; readonly disk: string }[];
 }
 
-/** `active`: it is there without Leasehold. `unfit`: this machine must not get it for another reason. */
+/**
+ * `active`: it is there without Leasehold. `unclear`: it may be, or another group has its disk; only in a group with
+ * hard proofs (X9). `unfit`: this machine must not get it for another reason.
+ */
 export interface ProbeFinding {
-  readonly type: "active" | "unfit";
+  readonly type: "active" | "unclear" | "unfit";
   readonly why: string;
-  /** It counts as active only because its agent has not found it stopped. */
+  /** The only reason is that its agent has not found it stopped. */
   readonly isDoubt?: true;
 }
 
-/** Looks for a resource that this node has not started (X3). `wasActive`: a probe that fails does not end that. */
+/** `wasActive`: a probe that fails does not end that. */
 export function probeResource(
   deps: StepDeps,
   spec: ResourceSpec,
   cancel: AbortSignal,
   wasActive: boolean,
-  _around?: Surroundings,
+  around?: Surroundings,
 ): Promise<ProbeFinding | null> {
-  const inDoubt = (why: string): ProbeFinding =>
-    wasActive
-      ? { type: "active", why: `no probe has found it stopped since: ${why}`, isDoubt: true }
-      : { type: "unfit", why };
+  const mayHaveDisk = around !== undefined && !spec.onlyProcesses;
+  const inDoubt = (why: string): ProbeFinding => {
+    if (wasActive)
+      return { type: "active", why: `no probe has found it stopped since: ${why}`, isDoubt: true };
+    return mayHaveDisk ? { type: "unclear", why, isDoubt: true } : { type: "unfit", why };
+  };
   const request = {
     name: spec.name,
     action: "probe",
@@ -51,9 +61,21 @@ export function probeResource(
     const { state, why, isBlind } = health;
     if (works(health) || (state === "failed" && spec.kind === "filesystem"))
       return { type: "active", why: setting === null ? why : `${why}; ${setting}` };
+    if (wasActive && (state === "failed" || isBlind)) return inDoubt(why);
+    const taken = await takenBy(diskNameOf(spec), around?.taken ?? [], operation.run);
+    if (taken !== null) return { type: "unclear", why: taken };
+    if (state === "failed" && mayHaveDisk && !provesAbsence(spec, health, around)) return inDoubt(why);
+    if (setting !== null) return { type: "unfit", why: setting };
     // A later member may fail only because the earlier ones are not here.
-    const hasFailed = wasActive ? state === "failed" || isBlind : state === "failed" && spec.position === 0;
-    if (setting !== null && !(hasFailed && wasActive)) return { type: "unfit", why: setting };
-    return hasFailed ? inDoubt(why) : null;
-  }).catch((error) => inDoubt(messageOf(error)));
+    return state === "failed" && spec.position === 0 ? { type: "unfit", why } : null;
+  }).catch((error) => {
+    // The kernel's table can be read even where no program can run, as with a full runtime folder.
+    const mount = spec.kind === "filesystem" ? mountOfDisk(spec.subject) : undefined;
+    if (mount === undefined) return inDoubt(messageOf(error));
+    return { type: "active", why: `${spec.subject} is mounted at ${mount.at}` };
+  });
 }
+
+/** Whether a monitor has failed for lack of its software, or of the earlier member that has its data. */
+const provesAbsence = (spec: ResourceSpec, { cause }: Health, { followsResource }: Surroundings): boolean =>
+  isLasting(cause) || (followsResource && !isStorage(spec));

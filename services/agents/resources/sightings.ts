@@ -6,7 +6,7 @@ import type { ResourceSpec } from "../../port.ts";
 
 type Resource = Pick<ResourceSpec, "name" | "shape">;
 
-const ACTIVE = /^@active-([0-9a-f]+)-(.+)$/;
+const NOTE = /^@(?:active|doubt)-([0-9a-f]+)-(.+)$/;
 
 export class Sightings {
   readonly #folder: string;
@@ -44,7 +44,19 @@ export class Sightings {
     rmSync(file, { force: true });
   }
 
-  #fileOf(state: "active" | "ended", { name, shape }: Resource): string {
+  /** Notes that a probe has failed. False if an operator has said since that the member has stopped (X9). */
+  doubt(resource: Resource): boolean {
+    if (existsSync(this.#fileOf("excused", resource))) return false;
+    tryToWrite(this.#fileOf("doubt", resource), "");
+    return true;
+  }
+
+  /** A probe has had an answer, so the operator's word does not cover the next one that fails. */
+  endDoubt(resource: Resource): void {
+    for (const state of ["doubt", "excused"] as const) rmSync(this.#fileOf(state, resource), { force: true });
+  }
+
+  #fileOf(state: "active" | "ended" | "doubt" | "excused", { name, shape }: Resource): string {
     const key = createHash("sha256").update(`${this.#bootId} ${shape}`).digest("hex").slice(0, 32);
     return join(this.#folder, `@${state}-${key}-${name}`);
   }
@@ -58,10 +70,11 @@ export interface Note {
 
 export const sightingsIn = (folder: string): Note[] =>
   readdirSync(folder).flatMap((file) => {
-    const [, key, name] = ACTIVE.exec(file) ?? [];
+    const [, key, name] = NOTE.exec(file) ?? [];
     if (name === undefined) return [];
     const end = (incarnation: number): void => {
       tryToWrite(join(folder, `@ended-${key}-${name}`), String(incarnation));
+      tryToWrite(join(folder, `@excused-${key}-${name}`), "");
       rmSync(join(folder, file), { force: true });
     };
     return { name, end };

@@ -1,6 +1,5 @@
 /** Finds the block device behind a source, and whether anything in this machine has claimed it. */
 import { statSync } from "node:fs";
-import type { Resource } from "../../port.ts";
 import { type RunProgram, succeed } from "../resources/agent.ts";
 import { namesIn, realPathOf, textOf } from "./kernelfiles.ts";
 import { listMounts, type Mount } from "./mounts.ts";
@@ -46,9 +45,6 @@ export function mountOfDisk(source: string): Mount | undefined {
   const disk = knownDisk(source);
   return disk === null ? undefined : listMounts().find((mount) => isOf(disk, mount));
 }
-
-export const isBind = ({ parameters: { options = "" } }: Resource): boolean =>
-  /(^|,)r?bind(,|$)/.test(options);
 
 /** By a program, because a folder on the way may hang. */
 export const realPathBy = async (run: RunProgram, path: string): Promise<string> =>

@@ -1,6 +1,7 @@
 /** Mounts, watches and unmounts one file system. */
 
 import { setTimeout as wait } from "node:timers/promises";
+import { isBind } from "../../disknames.ts";
 import type { Resource } from "../../port.ts";
 import { PHRASES, ResourceError } from "../../resources.ts";
 import {
@@ -11,7 +12,7 @@ import {
   succeed,
 } from "../resources/agent.ts";
 import { mountAtBoot } from "./bootmounts.ts";
-import { findSource, isBind, isClaimed, isOf, knownDisk, namesDisk, realPathBy } from "./disks.ts";
+import { findSource, isClaimed, isOf, knownDisk, namesDisk, realPathBy } from "./disks.ts";
 import { formerDisks, hasMeantDisk } from "./formerdisks.ts";
 import { extentOf, extentOfFile } from "./media.ts";
 import { isWithin, listMounts, type Mount, mountsToward, withMountsOn } from "./mounts.ts";

@@ -2,11 +2,12 @@
 import { renameSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { messageOf } from "../../../errors.ts";
+import { isBind } from "../../disknames.ts";
 import type { Resource } from "../../port.ts";
 import { groupOf } from "../files.ts";
 import type { Operation } from "../resources/agent.ts";
 import { ResourceRecords } from "../resources/records.ts";
-import { type Disk, isBind, isOf, knownDisk, namesDisk, realPathBy } from "./disks.ts";
+import { type Disk, isOf, knownDisk, namesDisk, realPathBy } from "./disks.ts";
 import { bootId, textOf } from "./kernelfiles.ts";
 import { extentOf, extentOfFile, overlap } from "./media.ts";
 import { listMounts, type Mount, mountsToward } from "./mounts.ts";

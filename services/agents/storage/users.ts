@@ -62,7 +62,9 @@ opendir(my $proc, "/proc") or die "$!$/";
 my %seen;
 for my $pid ("self", grep { /^\d+$/ } readdir $proc) {
   next if $seen{readlink "/proc/$pid/ns/mnt"}++ || !open(my $table, "<", "/proc/$pid/mountinfo");
-  while (my $line = <$table>) { print "$pid $line" if $line =~ m{^\d+ \d+ (\S+) .* - \S+ /} && !$seen{$1}++ && $pid ne "self" }
+  while (my $line = <$table>) {
+    print "$pid $line" if $line =~ m{^\d+ \d+ (\S+) .* - \S+ /} && !$seen{$1}++ && $pid ne "self";
+  }
 }`;
 
 /** The mounts that reach these blocks by any device: a second path, a partition or a loop device. */

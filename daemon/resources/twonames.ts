@@ -1,0 +1,51 @@
+/** Refuses a document that gives one disk to two groups under two names, if this machine can tell (X8). */
+import { execFile } from "node:child_process";
+import { fieldName, type Problem, type Source } from "../../configuration/yaml.ts";
+import type { ClusterDocument } from "../../consensus/ledger/types.ts";
+import type { RunProgram } from "../../services/agents/resources/agent.ts";
+import { takenBy } from "../../services/agents/storage/samedisk.ts";
+import { diskNameOf } from "../../services/disknames.ts";
+
+const LOOK_MS = 5000;
+
+/** Does not wait for a program that hangs on a dead disk. The probes before a start decide then (X9). */
+const run: RunProgram = ([program = "", ...args]) =>
+  new Promise((resolve, reject) => {
+    const env = { PATH: `${process.env.PATH}:/usr/sbin:/sbin` };
+    const child = execFile(program, args, { env }, (error, output) => {
+      clearTimeout(timer);
+      resolve({ status: error === null ? 0 : 1, output, summary: "" });
+    });
+    const timer = setTimeout(() => {
+      child.kill("SIGKILL");
+      reject(new Error(`${program} did not end`));
+    }, LOOK_MS);
+  });
+
+const disksIn = (document: ClusterDocument | null) =>
+  (document?.groups ?? []).flatMap(({ name: group, members }, at) =>
+    members.flatMap((member, index) => {
+      const disk = member.type === "resource" ? diskNameOf(member) : "";
+      return disk === "" ? [] : { group, disk, path: ["groups", at, "members", index] };
+    }),
+  );
+
+/** Looks only at the disks that are new in their groups. */
+export async function disksNamedTwice(
+  document: ClusterDocument,
+  source: Source,
+  current: ClusterDocument | null,
+): Promise<Problem[]> {
+  const known = new Set(disksIn(current).map(({ group, disk }) => `${group} ${disk}`));
+  const disks = disksIn(document);
+  const earlier = disks.filter(({ group, disk }) => known.has(`${group} ${disk}`));
+  const problems: Problem[] = [];
+  for (const each of disks.filter((disk) => !earlier.includes(disk))) {
+    const others = earlier.filter(({ group }) => group !== each.group);
+    const text = await takenBy(each.disk, others, run).catch(() => undefined);
+    if (text === undefined) break;
+    if (text !== null) problems.push({ line: source.lineOf(each.path), field: fieldName(each.path), text });
+    earlier.push(each);
+  }
+  return problems;
+}

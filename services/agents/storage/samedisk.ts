@@ -1,0 +1,68 @@
+/** Finds two names of one disk or file system, as far as this machine sees both (X8). */
+import type { RunProgram } from "../resources/agent.ts";
+import { findSource, namesDisk } from "./disks.ts";
+import { textOf } from "./kernelfiles.ts";
+import { areApart, type Extent, extentOf, extentOfFile, overlap } from "./media.ts";
+
+interface Identity {
+  readonly path: string;
+  /** Empty for an image. */
+  readonly number: string;
+  readonly extent: Extent;
+}
+
+async function identityOf(name: string, run: RunProgram): Promise<Identity | null> {
+  if (!name.startsWith("/") && !namesDisk(name)) return null;
+  const { disk, image } = await findSource(name, run);
+  if (disk !== null) return { ...disk, extent: extentOf(disk.number) };
+  return image === null ? null : { path: image, number: "", extent: extentOfFile(image) };
+}
+
+/** Such as "btrfs 6f1c…", or null. */
+async function fileSystemOn({ path }: Identity, run: RunProgram): Promise<string | null> {
+  const { output } = await run(["blkid", "--probe", "--output", "export", path]);
+  const [type, uuid, usage] = ["TYPE", "UUID", "USAGE"].map(
+    (key) => new RegExp(`^${key}=(.*)`, "m").exec(output)?.[1],
+  );
+  return uuid && usage === "filesystem" ? `${type} ${uuid}` : null;
+}
+
+/** Btrfs joins all devices that have its UUID. What udev has seen spares the reading of a disk, which may hang. */
+function mayBeJoined(a: Identity, b: Identity): boolean {
+  const [first, second] = [a, b].map(({ number }) => textOf(`/run/udev/data/b${number}`));
+  if (!first || !second) return true;
+  const uuidIn = (facts: string) => /^E:ID_FS_UUID=(.*)/m.exec(facts)?.[1];
+  return first.includes("ID_FS_TYPE=btrfs") && uuidIn(first) === uuidIn(second);
+}
+
+async function areOne(a: Identity, b: Identity, run: RunProgram): Promise<boolean> {
+  if (overlap(a.extent, b.extent)) return true;
+  const isApart = areApart(a.extent, b.extent);
+  if (isApart && !mayBeJoined(a, b)) return false;
+  const found = await fileSystemOn(a, run);
+  if (found === null || (isApart && !found.startsWith("btrfs "))) return false;
+  return found === (await fileSystemOn(b, run));
+}
+
+/** A volume group or a pool contains what is named below it. */
+const areNested = (a: string, b: string): boolean =>
+  !a.startsWith("/") && (`${a}/`.startsWith(`${b}/`) || `${b}/`.startsWith(`${a}/`));
+
+/** Says which of the others' disks `name` is, with the remedy; or null. */
+export async function takenBy(
+  name: string,
+  others: readonly { readonly group: string; readonly disk: string }[],
+  run: RunProgram,
+): Promise<string | null> {
+  if (name === "" || others.length === 0) return null;
+  const own = await identityOf(name, run);
+  for (const { group, disk } of others) {
+    const other = own && (await identityOf(disk, run));
+    if (areNested(name, disk) || (own && other && (await areOne(own, other, run))))
+      return (
+        `${name} is the same disk or file system as ${disk} of the group ${group}; ` +
+        "keep it in one group, or give a clone a UUID of its own"
+      );
+  }
+  return null;
+}

@@ -1,0 +1,77 @@
+/** One disk that each machine reaches by a device of its own, and an operator who mounts it by hand. */
+import assert from "node:assert/strict";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { Cluster } from "../lab/cluster.ts";
+import { revise } from "../lab/macmoves.ts";
+import { run, tryRun, until } from "../lab/shell.ts";
+
+test("X6, X8: a disk is known by what it is, and not by its name", async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "leasehold-storage-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const file = fileURLToPath(new URL("../storage/devices.cases.js", import.meta.url));
+  const apart = ["unshare", "--mount", "env", "-u", "NODE_TEST_CONTEXT", `STORAGE_FOLDER=${folder}`];
+  const ran = await tryRun([...apart, process.execPath, file], { timeoutMs: 300_000 });
+  assert.equal(ran.status, 0, ran.stdout + ran.stderr);
+});
+
+test("X8, X9: neither a mount by hand nor a second name leads to two mounts", async (t) => {
+  const root = mkdtempSync(join(tmpdir(), "lhre-"));
+  const cluster = await Cluster.raise({ profile: "default", patient: true, device: "lab" });
+  const loops: string[] = [];
+  t.after(async () => {
+    await cluster.close();
+    await run(["losetup", "--detach", ...loops]);
+    rmSync(root, { recursive: true });
+  });
+  const initOf = (node: string) => String(cluster.lab.machine(node).init);
+  const on = (node: string, script: string) =>
+    run(["nsenter", "-t", initOf(node), "-m", "-p", "sh", "-ec", `cd ${root}; ${script}`]);
+  const order = (...argv: string[]) => cluster.order("alpha", argv);
+  const mounted = () =>
+    cluster.names.filter((node) =>
+      readFileSync(`/proc/${initOf(node)}/mounts`, "utf8").includes(`${root}/at`),
+    );
+  const shows = (text: RegExp) =>
+    until(`${text}`, 60_000, 200, async () => {
+      assert.ok(mounted().length <= 1, `mounted on ${mounted()}`);
+      return text.test(await order("status")) || null;
+    }).catch(async (error: Error) => assert.fail(`${error.message}\n${await order("status")}`));
+  const add = (name: string, link: string, node: string) => {
+    const member = `{filesystem: ${root}/links/${link}, at: ${root}/at-${name}}`;
+    const group = `{name: ${name}, prefers: [${node}], members: [${member}]}`;
+    return revise(cluster, (text) => text.replace(/^groups:\n/m, `$&  - ${group}\n`));
+  };
+  mkdirSync(join(root, "links"));
+  await run(["sh", "-ec", `cd ${root}; truncate -s 16M disk; mkfs.ext4 -q disk`]);
+  for (const node of cluster.names) {
+    loops.push((await run(["losetup", "--find", "--show", join(root, "disk")])).trim());
+    await on(node, `mount -t tmpfs links links; ln -s ${loops.at(-1)} links/data; ln -s data links/alias`);
+  }
+  await add("one", "data", "beta");
+  await shows(/^\s*one +beta +running/m);
+
+  await order("stop", "one");
+  await on("beta", "mount links/data at-one");
+  const starting = order("start", "one").catch(() => {});
+  await shows(/beta: not for one: one.* is active without Leasehold/);
+  assert.deepEqual(mounted(), ["beta"]);
+  await on("beta", "umount at-one");
+  await shows(/^\s*one +\w+ +running/m);
+  await starting;
+
+  await assert.rejects(
+    add("two", "alias", "gamma"),
+    /is the same disk or file system as .*data of the group one/,
+  );
+  await add("two", "later", "gamma");
+  for (const node of cluster.names) await on(node, "ln -s data links/later");
+  await shows(/later is the same disk or file system/);
+  // A probe may have run while the second group was held.
+  await until("the move", 60_000, 1000, () => order("move", "one", "beta").catch(() => null));
+  await shows(/^\s*one +beta +running/m);
+  assert.deepEqual(mounted(), ["beta"]);
+});

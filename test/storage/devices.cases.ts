@@ -1,0 +1,197 @@
+/** Disks under several names, on loop devices. test/e2e/shareddisk.test.ts runs this in a mount namespace. */
+import assert from "node:assert/strict";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { after, test } from "node:test";
+import { parseYaml } from "../../configuration/yaml.ts";
+import { disksNamedTwice } from "../../daemon/resources/twonames.ts";
+import type { ResourceSpec } from "../../services/port.ts";
+import { until } from "../lab/shell.ts";
+import { installAgents } from "../services/resources/agents.ts";
+import { documentOf, yamlWith } from "../services/resources/documents.ts";
+import {
+  folder,
+  isMounted,
+  outsider,
+  PATIENCE_MS,
+  resource,
+  runner,
+  sh,
+  start,
+  stop,
+  warning,
+} from "./bench.ts";
+
+const ALONE = { taken: [], followsResource: false };
+const noBtrfs = !existsSync("/sbin/mkfs.btrfs") && "needs btrfs-progs";
+const loops: string[] = [];
+after(() => sh(`losetup -d ${loops.reverse().join(" ")}`));
+
+async function attach(file: string): Promise<string> {
+  loops.push((await sh(`losetup -f --show ${file}`)).trim());
+  return loops.at(-1)!;
+}
+
+async function newDisk(name: string): Promise<string> {
+  await sh(`truncate -s 16M ${name}.img; mkfs.ext4 -q ${name}.img`);
+  return attach(`${name}.img`);
+}
+
+const memberOn = (name: string, source: string, options = ""): ResourceSpec =>
+  resource(name, "filesystem", source, { at: `${folder}/${name}`, ...(options && { options }) });
+
+test("X6: a disk is not stopped while it is mounted by another device, here or in a container", async (t) => {
+  const device = await newDisk("paths");
+  const member = memberOn("paths.data", device);
+  await sh("mkdir byhand");
+  for (const other of [await attach("paths.img"), await attach(device)]) {
+    await sh(`mount ${other} byhand`);
+    assert.match((await runner.probe(member))?.why ?? "", /in use by the mount at .*byhand/);
+    await assert.rejects(start(member), /in use/);
+    await stop(member);
+    await sh("umount byhand");
+  }
+  await start(member);
+  const container = await outsider(
+    t,
+    `umount ${folder}/paths.data; mount -o ro,noload ${loops.at(-2)} ${folder}/byhand`,
+    ["unshare", "--mount"],
+  );
+  const stopped = stop(member);
+  await warning(/the mount namespace of/);
+  container.kill();
+  await stopped;
+});
+
+test("X8: a partition is part of its disk, and apart from the next one", async (t) => {
+  await sh("truncate -s 8M parted.img");
+  const whole = await attach("-P parted.img");
+  await sh(`addpart ${whole} 1 2048 4096; addpart ${whole} 2 8192 4096`);
+  if (!existsSync(`${whole}p2`)) return t.skip("this machine makes no nodes for partitions");
+  const around = { ...ALONE, taken: [{ group: "one", disk: `${whole}p1` }] };
+  assert.equal((await runner.probe(memberOn("whole.data", whole), false, around))?.type, "unclear");
+  assert.equal(await runner.probe(memberOn("next.data", `${whole}p2`), false, around), null);
+});
+
+test("X6: a link outside /dev and an image are disks too", async () => {
+  const device = await newDisk("linked");
+  await sh(`ln -s ${device} link; mkdir aside; mount ${device} aside`);
+  const members = [memberOn("link.data", `${folder}/link`), memberOn("image.data", `${folder}/linked.img`)];
+  for (const member of members) assert.equal((await runner.probe(member))?.type, "active");
+  await sh("umount aside");
+  for (const member of members) {
+    await start(member);
+    await stop(member);
+    assert.equal(await runner.probe(member), null);
+  }
+});
+
+test("X6: a mount of only a folder of the disk is not taken over", async () => {
+  const device = await newDisk("part");
+  await sh(
+    `mkdir whole part.data; mount ${device} whole; mount --bind whole/lost+found part.data; umount whole`,
+  );
+  await assert.rejects(start(memberOn("part.data", device)), /the folder \/lost\+found of/);
+  await sh("umount part.data");
+});
+
+test("X6: Btrfs on two devices starts and stops by either", { skip: noBtrfs }, async () => {
+  await sh("truncate -s 128M leg1 leg2");
+  const legs = [await attach("leg1"), await attach("leg2")];
+  await sh(`mkfs.btrfs -q -d raid1 -m raid1 ${legs.join(" ")}`);
+  for (const leg of legs) {
+    const member = memberOn("mirror.data", leg, legs.map((each) => `device=${each}`).join());
+    await start(member);
+    await stop(member);
+    assert.ok(!isMounted(`${folder}/mirror.data`));
+  }
+  const taken = [{ group: "other", disk: legs[0]! }];
+  assert.equal(
+    (await runner.probe(memberOn("leg.data", legs[1]!), false, { ...ALONE, taken }))?.type,
+    "unclear",
+  );
+});
+
+test("X6: a group mounts two subvolumes, and its last stop waits for the whole disk", {
+  skip: noBtrfs,
+}, async () => {
+  await sh("truncate -s 128M pool.img; mkfs.btrfs -q pool.img");
+  const device = await attach("pool.img");
+  await sh(
+    `mkdir pool; mount ${device} pool; for each in a b; do btrfs subvolume create pool/$each; done; umount pool`,
+  );
+  const [a, b] = [memberOn("sub.a", device, "subvol=a"), memberOn("sub.b", device, "subvol=b")];
+  await sh(`mkdir sub.a; mount -o subvol=b ${device} sub.a`);
+  await assert.rejects(start(a), /the folder \/b of/);
+  await sh("umount sub.a");
+  for (const each of [a, b]) await start(each);
+  await sh(`mount ${device} pool`);
+  await stop(b);
+  const stopped = stop(a);
+  await warning(/the mount at .*pool/);
+  await sh("umount pool");
+  await stopped;
+});
+
+test("X8: another group's disk is known under any name, and its clone is another disk", async () => {
+  const device = await newDisk("twice");
+  await sh(`cp twice.img clone.img; ln -s ${device} alias`);
+  const [second, clone] = [await attach("twice.img"), await attach("clone.img")];
+  const around = { ...ALONE, taken: [{ group: "one", disk: device }] };
+  for (const [name, isSame] of [
+    [second, true],
+    [`${folder}/alias`, true],
+    [`${folder}/twice.img`, true],
+    [clone, false],
+  ] as const) {
+    const found = await runner.probe(memberOn("two.data", name), false, around);
+    assert.equal(found?.type, isSame ? "unclear" : undefined, name);
+    const two = `  - {name: two, members: [{filesystem: ${name}, at: /srv/b}]}`;
+    const yaml = yamlWith(`{filesystem: ${device}, at: /srv/a}`) + two;
+    const problems = await disksNamedTwice(documentOf(yaml), parseYaml("c.yaml", yaml), null);
+    assert.equal(problems.length, isSame ? 1 : 0, name);
+  }
+});
+
+test("X9: a disk that is mounted by hand is found while the runtime folder is full", async (t) => {
+  const device = await newDisk("full");
+  const member = memberOn("full.data", device);
+  await sh(
+    `mkdir cramped; mount ${device} cramped; mount -t tmpfs -o size=4k full run; head -c 4096 /dev/zero >run/all`,
+  );
+  t.after(() => sh("umount run"));
+  assert.equal((await runner.probe(member))?.type, "active");
+  await sh("umount cramped");
+  assert.equal((await runner.probe(member, false, ALONE))?.type, "unclear");
+});
+
+function thing(name: string, onMonitor: string): ResourceSpec {
+  installAgents(folder);
+  mkdirSync(`${folder}/${name}`);
+  writeFileSync(`${folder}/${name}/on-monitor`, onMonitor);
+  return resource(`${name}.thing`, "ocf", "test:thing", { at: `${folder}/${name}` }, 50);
+}
+
+test("X9: only an agent that lacks its software or an earlier member may fail its probe", async () => {
+  const failing = thing("failing", "exit 1");
+  assert.equal((await runner.probe(failing, false, ALONE))?.type, "unclear");
+  assert.equal(
+    await runner.probe({ ...failing, position: 1 }, false, { ...ALONE, followsResource: true }),
+    null,
+  );
+  assert.equal((await runner.probe(thing("lacking", "exit 5"), false, ALONE))?.type, "unfit");
+  assert.equal(await runner.probe({ ...failing, subject: "test:absent" }, false, ALONE), null);
+  const hanging = {
+    ...thing("hanging", "sleep 600"),
+    position: 1,
+    monitor: { every: 1000, timeout: 200, depth: 0 },
+  };
+  assert.equal((await runner.probe(hanging, false, { ...ALONE, followsResource: true }))?.type, "unclear");
+});
+
+test("an agent that rejects a depth is monitored at the next lower one", async () => {
+  const shallow = thing("shallow", `case $OCF_CHECK_LEVEL in 0) ;; 10) : >"$at/deep" ;; *) exit 6 ;; esac`);
+  await start({ ...shallow, monitor: { ...shallow.monitor, depth: 20 } });
+  await warning(/rejects monitor.depth 20, so it is monitored at 10/);
+  await until("the monitor", PATIENCE_MS, 20, () => existsSync(`${folder}/shallow/deep`) || null);
+  await stop(shallow);
+});
