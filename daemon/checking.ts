@@ -14,6 +14,7 @@ import { FIRST_LEVEL, levelNeeded } from "../consensus/ledger/levels.ts";
 import { messageOf } from "../errors.ts";
 import { withDeviceChecks } from "../fencing/devices/check.ts";
 import { unitStates } from "../services/agents/unit.ts";
+import { withOutlivingChecks } from "./machine/outliving.ts";
 import { missingChecks, missingPrograms, missingUnits, withLacks } from "./machine/programs.ts";
 import type { Answer, Answers, Job } from "./operations/documentworker.ts";
 import { withAgentChecks } from "./resources/metadata.ts";
@@ -41,7 +42,8 @@ async function check(job: Extract<Job, { type: "check" }>): Promise<ApplyVerdict
   const units = await missingUnits(document, unitStates);
   const programs = missingPrograms(document, { running });
   const lacks = [...programs, ...units, ...missingChecks(document, running)];
-  const complete = withLacks(verdict, lacks, source, job.current, self, running);
+  const found = withLacks(verdict, lacks, source, job.current, self, running);
+  const complete = await withOutlivingChecks(found, source, job.current, unitStates);
   return withDeviceChecks(await withAgentChecks(complete, source, job.current), source, job.current);
 }
 

@@ -49,6 +49,7 @@ cpSync(join(root, "proto/leasehold"), join(root, out, "proto/leasehold"), { recu
 for (const script of [
   "fencing/devices/agent/ipmitool.sh",
   "fencing/devices/agent/strict.py",
+  "services/agents/delegation/systemctl.sh",
   "services/agents/resources/su.sh",
 ])
   cpSync(join(root, script), join(root, out, script));

@@ -30,6 +30,8 @@ export interface ResourceSpec extends Resource {
   readonly position: number;
   /** Its agent is known to make nothing that outlives its cgroup. */
   readonly onlyProcesses: boolean;
+  /** Its group may move on the proof `guard`, so its service must stay in its cgroup (G14). */
+  readonly reliesOnGuard?: boolean;
   readonly startTimeout: Millis;
   readonly stopTimeout: Millis;
 }

@@ -46,6 +46,7 @@ export function resourceSpecOf(group: GroupSpec, member: ResourceMember, positio
     shape: shapeOf(member),
     position,
     onlyProcesses,
+    reliesOnGuard: group.accepts.includes("guard"),
   };
 }
 

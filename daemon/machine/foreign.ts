@@ -15,6 +15,7 @@ import type { Reservation } from "../../services/agents/reserved.ts";
 import { hasSystemd } from "../../services/agents/systemctl.ts";
 import { foreignUnit, type UnitState } from "../../services/agents/unit.ts";
 import type { Finding } from "../../services/types.ts";
+import { stopCommandFault } from "./outliving.ts";
 
 export interface ForeignSources {
   /** State of each unit, by its name. */
@@ -100,9 +101,14 @@ async function foreignUnits(document: ClusterDocument, sources: ForeignSources):
   try {
     const found: Foreign[] = [];
     const ours = await sources.ourUnits();
+    const groups = new Map(document.groups.map((group) => [group.name, group]));
     for (const [unit, state] of await sources.unitStates([...units.keys()])) {
       const text = foreignUnit(unit, state, ours.has(unit));
       if (text !== null) found.push(...of(unit, text));
+      for (const group of units.get(unit) ?? []) {
+        const fault = stopCommandFault(groups.get(group)!, unit, state);
+        if (fault !== null) found.push({ group, address: null, text: fault, advice: true });
+      }
       for (const starter of await sources.starters(unit, state, ours.has(unit)))
         found.push(...of(unit, starter).map((each) => ({ ...each, advice: true }) as const));
     }

@@ -5,7 +5,8 @@ import type { Runner } from "../../services/runner.ts";
 import type { Finding } from "../../services/types.ts";
 import type { Foreign } from "./foreign.ts";
 
-const SEE = 'where no guard stops it when the lease ends; see docs/services.md, "What runs elsewhere"';
+const SEE =
+  'where no guard stops it when the lease ends; see docs/services.md, "Processes outside the cgroup"';
 
 /** A warning if the command delegates its work to another program, otherwise null. */
 export function describeDelegation(service: string, command: string): string | null {

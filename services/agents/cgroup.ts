@@ -131,7 +131,7 @@ export async function emptyCgroup(paths: Cgroups, timeout: number): Promise<void
 }
 
 /** Calls back when a cgroup becomes empty or populated. Returns a function that stops watching. */
-function watchEvents(paths: Cgroups, changed: () => void): () => void {
+export function watchEvents(paths: Cgroups, changed: () => void): () => void {
   const ends = each(paths).map((path) => {
     try {
       const watcher = watch(join(path, "cgroup.events"), { persistent: false }, () => changed());

@@ -125,13 +125,23 @@ function judgeAgain({ exited, startedAt, cgroup }: UnitState, known: Run): Run {
 /** A failed start by hand counts too. A restart goes on after a failed stop, and systemd then forgets that stop. */
 export const hasFailedStop = ({ active }: UnitState): boolean => active === "failed";
 
+/**
+ * Those of a unit and its parts that `record` does not judge, and whose stop command has failed or was killed. A start
+ * that did not complete may have set something up, and a guard may have taken that command for a daemon.
+ */
+export const brokenStops = (unit: string, state: UnitState, record: Runs | null): string[] =>
+  [[unit, state] as const, ...state.parts].flatMap(([name, own]) => {
+    const isScript = own.endsBy !== undefined && (own.type === "oneshot" || own.canBeExited);
+    return isScript && own.hasBrokenStop && hasFailedStop(own) && record?.[name] === undefined ? name : [];
+  });
+
 /** Throws LeaseholdError "service" until the operator has reset each unit whose stop has failed. */
 export async function verifyStops(units: readonly string[], patience: Millis): Promise<void> {
   for (const unit of units) {
     const state = await stateWithin(unit, patience);
     if (!hasFailedStop(state)) continue;
     const wasStarted = state.startedAt > state.stoppedAt || state.result === "start-limit-hit";
-    const what = wasStarted ? "a restart" : "the stop command";
+    const what = wasStarted && !state.hasBrokenStop ? "a restart" : "the stop command";
     throw new LeaseholdError(
       "service",
       `${what} of ${unit} has failed (${state.result}), so what the unit has set up may remain; ` +

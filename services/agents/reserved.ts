@@ -173,6 +173,9 @@ export class Reservations {
 
 const fileIn = (folder: string, unit: string): string => join(folder, `${unit}.d`, DROP_IN);
 
+export const isReserved = (unit: string): boolean =>
+  FOLDERS.some((folder) => existsSync(fileIn(folder, unit)));
+
 /** The units reserved by any daemon with this runtime folder. */
 function reservedFor(runtimeDirectory: string): { readonly unit: string; readonly file: string }[] {
   return FOLDERS.flatMap((folder) =>

@@ -8,6 +8,12 @@ export interface UnitState {
   readonly exited: boolean;
   /** It has RemainAfterExit=, and no main process that runs or was killed. */
   readonly canBeExited: boolean;
+  /** The stop command of a unit that may be active without a process. systemd never skips ExecStopPost=. */
+  readonly endsBy?: "ExecStop" | "ExecStopPost" | undefined;
+  /** One of those commands has failed or was killed in its last run. */
+  readonly hasBrokenStop?: boolean;
+  /** systemd has started this run by Restart=. */
+  readonly wasRestarted?: boolean;
   readonly result: string;
   /** Its Type=. */
   readonly type: string;
@@ -68,9 +74,13 @@ export const PROPERTIES = [
   "InactiveExitTimestampMonotonic",
   "ActiveExitTimestampMonotonic",
   "ExecMainExitTimestampMonotonic",
-  "ExecStart",
+  "NRestarts",
+  ...["ExecStart", "ExecStop", "ExecStopPost"],
   ...["Wants", "Requires", "BindsTo", "ConsistsOf", "BoundBy"],
 ];
+
+/** The types by which a server says that it is ready. A unit of another type may do some work and exit. */
+export const SERVERS = ["forking", "notify", "notify-reload", "dbus"];
 
 /** CLD_KILLED and CLD_DUMPED. */
 const BY_SIGNAL = ["2", "3"];
@@ -79,7 +89,10 @@ const BY_SIGNAL = ["2", "3"];
 export const ROOT_SLICE = "-.slice";
 
 /** A command is printed as it is, blank lines included; everything else takes one line. */
-const COMMAND = /^ExecStart=\{ path=[\s\S]*? ; status=\S+ \}$/gm;
+const COMMAND = /^Exec\w+=\{ path=[\s\S]*? ; status=\S+ \}$/gm;
+
+const BROKEN_STOP =
+  /^ExecStop(Post)?=.*( code=(killed|dumped) |ignore_errors=no .* code=exited ; status=[1-9])/m;
 
 /** Splits the output into one paragraph per unit. systemctl prints them in the order of `units`. */
 export function paragraphsOf(units: readonly string[], output: string): Map<string, string> {
@@ -129,6 +142,12 @@ export function stateOf(
       value("RemainAfterExit") === "yes" &&
       value("MainPID") === "0" &&
       !BY_SIGNAL.includes(value("ExecMainCode")),
+    endsBy:
+      value("RemainAfterExit") === "yes" && !SERVERS.includes(value("Type"))
+        ? (["ExecStopPost", "ExecStop"] as const).find((name) => value(name) !== "")
+        : undefined,
+    hasBrokenStop: BROKEN_STOP.test(output),
+    wasRestarted: Number(value("NRestarts")) > 0,
     result: value("Result"),
     type: value("Type"),
     file: value("UnitFileState"),

@@ -4,6 +4,7 @@ import { type Cgroups, followEvents, isPopulated } from "./cgroup.ts";
 import { isAlive, type MainProcess } from "./exec.ts";
 import { pollUnits, runs, type UnitState, whyEnded } from "./unit.ts";
 import type { AskUnits } from "./unitpoll.ts";
+import { SERVERS } from "./unitstate.ts";
 
 /** How often an adopted main process is polled. */
 const LOOK_MS = 200;
@@ -93,9 +94,6 @@ export function watchUnit(
 }
 
 const isUp = (part: UnitState): boolean => runs(part) || part.active === "deactivating";
-
-/** The types by which a server says that it is ready. A part of another type may do some work and exit. */
-const SERVERS = ["forking", "notify", "notify-reload", "dbus"];
 
 const hasLostItsParts = ({ parts, startedAt }: UnitState): boolean =>
   ![...parts.values()].some(runs) &&

@@ -11,6 +11,7 @@ import type { ServiceRunner, ServiceSpec } from "../../port.ts";
 import { NotAdopted } from "../../resources.ts";
 import { close, reopen } from "../activators.ts";
 import { createCgroup, emptyCgroup, isPopulated, killAll, signalAll, waitEmpty } from "../cgroup.ts";
+import { type DelegationWatch, refusingPath, watchDelegation } from "../delegation/command.ts";
 import { isAlive, type MainProcess, recallMain } from "../exec.ts";
 import { groupOf, marksOf } from "../files.ts";
 import { endOtherGuards, type ServiceGuard, startGuard } from "../guard.ts";
@@ -51,6 +52,8 @@ interface RunningService {
   readonly triggers: readonly string[] | null;
   /** Null when adopted. */
   child: ChildProcess | null;
+  /** For a command that this daemon has started. */
+  delegation?: DelegationWatch;
   /** A stop was requested, or a final exit was reported. A unit's exit is not final while its guard lives. */
   over: boolean;
   /** The end of a unit was reported, and not yet its return. */
@@ -295,15 +298,20 @@ export class CgroupRunner implements ServiceRunner {
       throw new LeaseholdError("service", `${spec.name} was not started: its deadline has passed`);
     }
     this.#outputs.forgetLastLine(spec.name);
+    const { runtimeDirectory, node } = this.#options;
+    const path = refusingPath(runtimeDirectory, spec.environment.PATH);
+    const ended = (why: string, byGuard = false): void => this.#ended(spec.name, service, why, byGuard);
+    const delegation = watchDelegation(spec, ended);
+    service.delegation = delegation;
     service.child = await launchCommand({
       command: spec.command,
-      environment: { ...spec.environment, ...marksOf(this.#options.node, spec.name, token) },
+      environment: { ...spec.environment, ...path, ...marksOf(node, spec.name, token) },
       cgroup: this.#places.cgroups(spec.name)[0],
       files: this.#places.files(spec.name),
       output,
       isDue: () => service.guard.isDue(this.#options.now()),
       explain: (exit) => this.#outputs.explainExit(spec.name, exit),
-      onEnd: (why, byGuard) => this.#ended(spec.name, service, why, byGuard),
+      onEnd: (why, byGuard) => (byGuard ? ended(why, true) : void delegation.end().then(() => ended(why))),
     });
   }
 
@@ -434,12 +442,13 @@ export class CgroupRunner implements ServiceRunner {
     const place = this.#places.unitOf(name);
     this.#retire(name);
     await emptyCgroup(cgroups, KILL_MS);
+    await this.#services.get(name)?.delegation?.end();
     if (place !== undefined) {
       // The cgroups are also empty between two processes of a unit, so systemd must confirm the stop.
       const processless = await this.#endings.processless(name, KILL_MS);
       await stopUnit(place.unit, KILL_MS, processless);
       await emptyCgroup(cgroups, KILL_MS);
-      await verifyStops(processless, KILL_MS);
+      await verifyStops([...processless, ...(await this.#endings.brokenStops(name, KILL_MS))], KILL_MS);
     }
     await this.#services.get(name)?.guard.end();
     this.#services.delete(name);

@@ -4,6 +4,7 @@ import type { Millis } from "../../../consensus/core/types.ts";
 import { isPopulated } from "../cgroup.ts";
 import { forbidStart, permitStart, type ServiceFiles, writeEnvironment } from "../files.ts";
 import {
+  brokenStops,
   lapsedRuns,
   markedRuns,
   presumedRuns,
@@ -102,6 +103,13 @@ export class Endings {
     if (unit !== undefined && (this.runsOf(name) === null || this.hasLapsed(name) || this.#isStarting(name)))
       this.#runs.set(name, this.completed(name, unit, await stateWithin(unit, patience)));
     return processlessIn(this.runsOf(name) ?? {});
+  }
+
+  /** Call it once the unit is at rest. It asks systemd only after an unfinished start or a guard's stop. */
+  async brokenStops(name: string, patience: Millis): Promise<string[]> {
+    const unit = this.#places.unitOf(name)?.unit;
+    if (unit === undefined || !(this.hasLapsed(name) || this.#isStarting(name))) return [];
+    return brokenStops(unit, await stateWithin(unit, patience), recallRuns(this.#places.files(name)));
   }
 
   /** The record of a unit that is to end, with presumptions for what neither a daemon nor a guard has seen. */

@@ -5,7 +5,7 @@ import { cgroupMount, isPopulated, removeCgroup } from "../cgroup.ts";
 import { forgetMain } from "../exec.ts";
 import { checkedName, filesOf, forgetStart, markBoot, type ServiceFiles } from "../files.ts";
 import { guardedCgroups } from "../guard.ts";
-import { hasFailedStop, processlessIn } from "../processless.ts";
+import { brokenStops, hasFailedStop, processlessIn, recallRuns } from "../processless.ts";
 import { ownTurn } from "../spawnqueue.ts";
 import { type UnguardedProcess, unguardedOf } from "../unguarded.ts";
 import { runs, type UnitState, unitStates } from "../unit.ts";
@@ -131,7 +131,8 @@ export class ServicePlaces {
         const own = each === unit ? state : state.parts.get(each);
         return own !== undefined && (hasFailedStop(own) || own.active === "deactivating");
       };
-      if (processlessIn(this.endings.completed(name, unit, state)).some(isUnstopped))
+      const broken = brokenStops(unit, state, recallRuns(this.files(name)));
+      if (broken.length > 0 || processlessIn(this.endings.completed(name, unit, state)).some(isUnstopped))
         found.unstopped.push(name);
     }
     return found;

@@ -4,6 +4,7 @@ import { basename, resolve } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Resource } from "../../port.ts";
 import { isLasting, PHRASES, ResourceError, wrongHere } from "../../resources.ts";
+import { isPopulated } from "../cgroup.ts";
 import { realPathOf } from "../storage/kernelfiles.ts";
 import { type Health, type Operation, type ResourceAgent, type RunProgram, works } from "./agent.ts";
 
@@ -55,9 +56,15 @@ export function lsbAgent({ subject, args }: Resource): ResourceAgent {
         "; its status says stopped. If nothing is left, make the script exit with 0 in that case";
       throw new Error(`${subject} stop ${summary}${isStopped ? advice : ""}`);
     }
+    let isRepeated = false;
     // Many scripts only send a signal, and return while the service still saves its data.
     for (let pause = 50; works(await monitor(operation)); pause = Math.min(2 * pause, PAUSE_MAX_MS)) {
       if (performance.now() > until) throw new Error(`${subject} still runs after its stop`);
+      // It is not in its cgroup, so it may have been started by hand just after the stop.
+      if (pause === PAUSE_MAX_MS && !isRepeated && !isPopulated(operation.cgroup)) {
+        isRepeated = true;
+        await call(run, "stop");
+      }
       await wait(pause);
     }
   }

@@ -6,13 +6,21 @@ import { fileURLToPath } from "node:url";
 const SU = fileURLToPath(new URL("./su.sh", import.meta.url));
 
 export function agentPath(runtimeDirectory: string): string {
-  const folder = join(runtimeDirectory, "@programs");
+  return `${suFolder(runtimeDirectory)}:${process.env.PATH ?? "/usr/bin:/bin"}:/usr/sbin:/sbin`;
+}
+
+export const suFolder = (runtimeDirectory: string): string =>
+  standIns(runtimeDirectory, "@programs", SU, existsSync("/sbin/runuser") ? ["su", "runuser"] : []);
+
+/** Returns a folder in which `script` has the names of `programs`. */
+export function standIns(runtimeDirectory: string, name: string, script: string, programs: string[]): string {
+  const folder = join(runtimeDirectory, name);
   // Links, because programs in /run may not be executed.
-  for (const link of ["su", "runuser"].map((name) => join(folder, name))) {
-    if (existsSync(link) || !existsSync("/sbin/runuser")) continue;
+  for (const link of programs.map((program) => join(folder, program))) {
+    if (existsSync(link)) continue;
     mkdirSync(folder, { recursive: true });
     rmSync(link, { force: true });
-    symlinkSync(SU, link);
+    symlinkSync(script, link);
   }
-  return `${folder}:${process.env.PATH ?? "/usr/bin:/bin"}:/usr/sbin:/sbin`;
+  return folder;
 }

@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ResourceSpec } from "../../port.ts";
+import type { Programs } from "./strays.ts";
 
 export interface ResourceRecord {
   readonly spec: ResourceSpec;
@@ -10,6 +11,9 @@ export interface ResourceRecord {
   readonly phase: "starting" | "refused" | "up" | "stopping";
   /** Why a monitor has failed since the start. What works afterwards may have been started by hand, unguarded. */
   readonly failure?: string;
+  /** A unit began during its start, and the group's hard proofs made it needless to find out whose it is (G14). */
+  readonly mayHaveUnit?: boolean;
+  readonly programs?: Programs;
 }
 
 const SUFFIX = ".resource";

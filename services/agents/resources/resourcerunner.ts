@@ -4,10 +4,12 @@
  */
 
 import { existsSync } from "node:fs";
+import { join } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import type { ResourceSpec, ServiceRunner, ServiceSpec } from "../../port.ts";
 import { type Cause, NotAdopted } from "../../resources.ts";
+import { isPopulated, watchEvents } from "../cgroup.ts";
 import { filesOf, groupOf, marksOf } from "../files.ts";
 import { Queues } from "../spawnqueue.ts";
 import { works } from "./agent.ts";
@@ -15,7 +17,11 @@ import { agentOf } from "./kinds.ts";
 import { type OperationDeps, operate } from "./operations.ts";
 import { type ProbeFinding, probeResource, type Surroundings } from "./probe.ts";
 import { ResourceRecords } from "./records.ts";
-import { examine, type Marked, type StepDeps, startResource, stopResource } from "./steps.ts";
+import { examine, type Marked, type StepDeps, startResource, stopResource, whyUnguarded } from "./steps.ts";
+import type { Programs } from "./strays.ts";
+
+/** Lets a restart by hand end. A stop in the middle of it would find nothing to stop. */
+const RESTART_MS: Millis = 1000;
 
 /** A resource that should run. */
 interface Wanted extends Marked {
@@ -39,6 +45,8 @@ export class ResourceRunner implements ServiceRunner {
   /** By group. The holder asks for all kills at once, but a disk must wait for what uses it (X2). */
   readonly #kills = new Queues();
   readonly #wanted = new Map<string, Wanted>();
+  /** Of the resources that have failed, until their next start. */
+  readonly #lastPrograms = new Map<string, Programs>();
   readonly #probes = new Map<string, AbortController>();
   readonly #listeners: Parameters<ServiceRunner["onExit"]>[0][] = [];
 
@@ -73,16 +81,31 @@ export class ResourceRunner implements ServiceRunner {
     };
     this.#wanted.set(name, wanted);
     return this.#operations.inTurn(name, async () => {
+      const earlier = this.#lastPrograms.get(name);
       if (!adopt) await stopResource(this.#deps, name, 0);
       else if (!(await this.#isAdoptable(wanted))) throw new NotAdopted();
       control.signal.throwIfAborted();
       await this.#processes.start(spec, token, deadline, adopt);
       wanted.guarded = true;
       if (adopt) await this.#deps.outputs.open(name);
-      else await startResource(this.#deps, wanted, control.signal);
+      else await startResource(this.#deps, wanted, control.signal, earlier);
+      this.#lastPrograms.delete(name);
       if (!adopt && agentOf(spec).announced) wanted.told = new Set();
-      this.#monitorAfter(wanted, adopt ? 0 : wanted.spec.monitor.every);
+      this.#monitorAfter(wanted, adopt || earlier !== undefined ? 0 : wanted.spec.monitor.every);
+      if (spec.reliesOnGuard) this.#monitorWhenEmpty(wanted);
     });
+  }
+
+  /** A restart by hand must not run without a guard until the next monitor is due (G14). */
+  #monitorWhenEmpty(wanted: Wanted): void {
+    const cgroup = join(this.#deps.home, wanted.spec.name);
+    const { signal } = wanted.control;
+    if (signal.aborted) return;
+    const unwatch = watchEvents(cgroup, () => {
+      if (wanted.timer !== undefined && !isPopulated(cgroup))
+        this.#monitorAfter(wanted, Math.min(RESTART_MS, wanted.spec.monitor.every));
+    });
+    signal.addEventListener("abort", unwatch);
   }
 
   async #isAdoptable(wanted: Wanted): Promise<boolean> {
@@ -107,9 +130,12 @@ export class ResourceRunner implements ServiceRunner {
         examine(this.#deps, wanted, "monitor", signal),
       );
       if (signal.aborted) return;
-      if (!works(health)) {
-        this.#recordFailure(name, health.why);
-        return this.#ended(name, health.why, false, health.cause);
+      const why = works(health)
+        ? whyUnguarded(this.#deps, wanted.spec, pause < wanted.spec.monitor.every)
+        : health.why;
+      if (why !== null) {
+        this.#recordFailure(name, why);
+        return this.#ended(name, why, false, health.cause);
       }
       if (health.state === "degraded" && !wanted.degraded)
         this.#deps.onTrouble(name, `it runs, but may fail soon: ${health.why}`);
@@ -120,6 +146,8 @@ export class ResourceRunner implements ServiceRunner {
 
   #recordFailure(name: string, failure: string): void {
     const record = this.#records.get(name);
+    const { programs = {} } = record ?? {};
+    if (Object.keys(programs).length > 0) this.#lastPrograms.set(name, programs);
     try {
       if (record !== undefined) this.#records.put({ ...record, failure });
     } catch (error) {

@@ -1,15 +1,19 @@
 /** The start, monitor, probe and stop of one resource, with its record (X1). The caller runs one at a time. */
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
+import type { ResourceSpec } from "../../port.ts";
 import { causeOf, isLasting, ResourceError, wrongHere } from "../../resources.ts";
 import { emptyCgroup } from "../cgroup.ts";
+import { suspectsOfStart, trySuspects } from "../delegation/resource.ts";
 import { bootId } from "../storage/kernelfiles.ts";
 import { type Health, works } from "./agent.ts";
 import { agentOf, missingAgent } from "./kinds.ts";
 import { type OperationDeps, operate } from "./operations.ts";
 import type { ResourceRecord, ResourceRecords } from "./records.ts";
 import { Sightings } from "./sightings.ts";
+import { type Programs, programsIn, strayOf } from "./strays.ts";
 
 export interface StepDeps extends OperationDeps {
   readonly node: string;
@@ -19,17 +23,20 @@ export type Marked = Omit<ResourceRecord, "phase">;
 
 const KILL_MS: Millis = 5000;
 
+/** `earlier`: what its last run had. A start by hand may have won against this one, which then starts nothing. */
 export async function startResource(
   deps: StepDeps,
   { spec, marks }: Marked,
   cancel: AbortSignal,
+  earlier: Programs = {},
 ): Promise<void> {
-  const { name, startTimeout: timeout } = spec;
+  const { name, startTimeout: timeout, stopTimeout } = spec;
   const record = (phase: ResourceRecord["phase"]) => deps.records.put({ spec, marks, phase });
   const missing = missingAgent(spec);
   if (missing !== null) throw wrongHere(missing);
-  try {
-    await operate(deps, { name, action: "start", timeout, marks, cancel }, (operation) =>
+  const cgroup = join(deps.home, name);
+  const start = () =>
+    operate(deps, { name, action: "start", timeout, marks, cancel }, (operation) =>
       agentOf(spec).start({
         ...operation,
         // A start that is refused before its first change leaves nothing to stop.
@@ -39,13 +46,51 @@ export async function startResource(
         },
       }),
     );
+  const stop = () =>
+    operate(deps, { name, action: "stop", timeout: stopTimeout, marks, cancel }, agentOf(spec).stop);
+  const trial = { cgroup, stopTimeout, start, stop };
+  let mayHaveUnit = false;
+  try {
+    const suspects = await suspectsOfStart(trial);
+    if (suspects.length > 0 && spec.reliesOnGuard) await trySuspects(trial, suspects);
+    else mayHaveUnit = suspects.length > 0;
   } catch (error) {
     if (deps.records.get(name) !== undefined && isLasting(causeOf(error))) record("refused");
     // The probe that follows may fail.
     if (causeOf(error) === "found-active") new Sightings(deps.runtimeDirectory, bootId()).add(spec);
     throw error;
   }
-  record("up");
+  deps.records.put({
+    spec,
+    marks,
+    phase: "up",
+    mayHaveUnit,
+    programs: { ...earlier, ...programsIn(cgroup) },
+  });
+}
+
+/**
+ * Says why a resource that its monitor has found running may be without its guard (G14). An early monitor forgets no
+ * program, because it may fall between the stop and the start of a restart by hand.
+ */
+export function whyUnguarded(
+  deps: StepDeps,
+  { name, reliesOnGuard }: ResourceSpec,
+  isEarly: boolean,
+): string | null {
+  const record = deps.records.get(name);
+  if (record === undefined || !reliesOnGuard) return null;
+  if (record.mayHaveUnit) return "its group no longer has hard proofs, so it must start under its guard";
+  const programs = programsIn(join(deps.home, name));
+  const stray = strayOf(record.programs ?? {}, programs);
+  if (stray !== null)
+    return `${stray} was restarted outside Leasehold, where no guard ends it with the lease`;
+  try {
+    if (!isEarly && !isDeepStrictEqual(programs, record.programs)) deps.records.put({ ...record, programs });
+  } catch {
+    // The next monitor compares with the earlier programs.
+  }
+  return null;
 }
 
 export function examine(

@@ -7,6 +7,7 @@ import { createInterface } from "node:readline";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { activatorsOf } from "../../../services/agents/activators.ts";
 import { foreignUnit, unitState } from "../../../services/agents/unit.ts";
+import type { ServiceSpec } from "../../../services/port.ts";
 import { createRunner } from "../../../services/runner.ts";
 
 const say = (line: object): void => {
@@ -27,6 +28,8 @@ interface Order {
   readonly op: "start" | "stop" | "kill" | "extend" | "running" | "reserve" | "findings";
   readonly name?: string;
   readonly unit?: string;
+  /** What to start, if it is no unit. */
+  readonly spec?: ServiceSpec;
   readonly deadline?: number;
   readonly timeout?: number;
   readonly adopt?: boolean;
@@ -50,7 +53,7 @@ async function obey(order: Order): Promise<unknown> {
   switch (order.op) {
     case "start":
       return runner.start(
-        { type: "unit", name, unit: order.unit ?? "", startTimeout: 20_000 },
+        order.spec ?? { type: "unit", name, unit: order.unit ?? "", startTimeout: 20_000 },
         7n,
         deadline,
         order.adopt === true,

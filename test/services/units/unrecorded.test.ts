@@ -186,3 +186,27 @@ for (const [what, seconds, verdict] of [
     assert.match(String((await newDriver().ask("kill")).value), verdict);
     await machine.run(["systemctl", "reset-failed"]);
   });
+
+test("G8: after a missed start, an operator's stop that the guard takes for a daemon has failed", async () => {
+  await prepare("rm -f opening closing; echo 99 > pause");
+  await rewrite(EXPORT.replace(/ExecStart=.*/, "ExecStart=/bin/sh -c ': > /run/opening; sleep 0.5'"));
+  void newDriver().ask("start", { unit: "other.service", deadline: 3000, renewed: true });
+  await until("its start", () => has("/run/opening"));
+  await crash();
+  await machine.run(["sh", "-c", "systemctl start other; systemctl stop --no-block other"]);
+  await failureOf("other.service");
+  const next = newDriver();
+  assert.deepEqual((await next.ask("running")).value, ["group.unit"]);
+  assert.match(String((await next.ask("kill")).value), /^the stop command of other/);
+  await machine.run(["systemctl", "reset-failed"]);
+});
+
+for (const cleanup of ["false", "true"])
+  test(`G8: a start that fails halfway has stopped only if its ExecStopPost= succeeds: ${cleanup}`, async () => {
+    await prepare(": > unstartable");
+    await rewrite(`${EXPORT}ExecStopPost=${cleanup}\n`);
+    const driver = newDriver();
+    assert.equal((await driver.ask("start", { unit: "other.service" })).ok, false);
+    assert.equal((await driver.ask("kill")).ok, cleanup === "true");
+    await machine.run(["systemctl", "reset-failed"]);
+  });

@@ -1,0 +1,88 @@
+/** Refuses a new member whose work would outlive its lease: a container, or what only a stop command ends (G8). */
+import type { ApplyVerdict } from "../../configuration/apply.ts";
+import { fieldName, inOrder, type Problem, type Source } from "../../configuration/yaml.ts";
+import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
+import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
+import { delegationOf } from "../../services/agents/unguarded.ts";
+import type { UnitState } from "../../services/agents/unit.ts";
+
+type UnitStates = ReadonlyMap<string, UnitState>;
+
+const CONTAINERS = /^(docker|podman|nerdctl)(-compose)?$/;
+const OR_ANY = "proofs: any if it may be active on two nodes";
+const reliesOnGuard = ({ accepts }: GroupSpec): boolean => accepts.includes("guard");
+
+/** Why a takeover of the group may come before the unit, or a part of it, has ended. Null if it cannot. Pure. */
+export function stopCommandFault(group: GroupSpec, unit: string, state: UnitState): string | null {
+  for (const [name, { endsBy }] of [[unit, state] as const, ...state.parts]) {
+    const subject = `only its stop command ends what ${name} sets up`;
+    if (endsBy !== undefined && reliesOnGuard(group))
+      return `${subject}, and a takeover does not wait for that; write proofs: hard for the group`;
+    if (endsBy === "ExecStop")
+      return `${subject}, and a failed start skips ExecStop=; give it an ExecStopPost=: systemctl edit ${name}`;
+  }
+  return null;
+}
+
+function containerFault(group: GroupSpec, command: string): string | null {
+  const program = delegationOf(command) ?? "";
+  // Such a group is not released until its storage has stopped.
+  if (!CONTAINERS.test(program) || group.members.some(impliesHardProofs)) return null;
+  return `${program} runs its container where no guard ends it with the lease; write podman run --cgroups=split`;
+}
+
+function faultOf(group: GroupSpec, member: MemberSpec, states: UnitStates): string | null {
+  if (member.type === "command") return containerFault(group, member.command.join(" "));
+  const state = member.type === "unit" ? states.get(member.unit) : undefined;
+  if (member.type !== "unit" || state === undefined) return null;
+  return state.endsBy === undefined
+    ? (stopCommandFault(group, member.unit, state) ?? containerFault(group, state.command))
+    : stopCommandFault(group, member.unit, state);
+}
+
+const workOf = (member: MemberSpec): string | null =>
+  member.type === "unit" ? member.unit : member.type === "command" ? member.command.join(" ") : null;
+
+/** A member that is in force with the same fault gets a warning. A group that writes `proofs: any` has decided. */
+export async function withOutlivingChecks(
+  verdict: ApplyVerdict,
+  source: Source,
+  current: ClusterDocument | null,
+  unitStates: (units: readonly string[]) => Promise<UnitStates>,
+): Promise<ApplyVerdict> {
+  if (!verdict.ok) return verdict;
+  const { groups } = verdict.document;
+  const units = groups.flatMap(({ members }) =>
+    members.flatMap((each) => (each.type === "unit" ? each.unit : [])),
+  );
+  // Without an answer, each node's patrol reports the unit later.
+  const states: UnitStates = units.length === 0 ? new Map() : await unitStates(units).catch(() => new Map());
+  const written = writtenGroups(source);
+  const before = new Map(current?.groups.map((group) => [group.name, group]));
+  const problems: Problem[] = [];
+  const warnings = [...verdict.warnings];
+  for (const group of groups) {
+    const { at = 0, saysAny = false } = written.get(group.name) ?? {};
+    for (const member of saysAny ? [] : group.members) {
+      const fault = faultOf(group, member, states);
+      if (fault === null) continue;
+      const text = `${member.name}: ${fault}${reliesOnGuard(group) ? `, or ${OR_ANY}` : ""}`;
+      const was = before.get(group.name);
+      const isKnown = was?.members.some((old) => workOf(old) === workOf(member) && faultOf(was, old, states));
+      if (isKnown && (reliesOnGuard(was!) || !reliesOnGuard(group)))
+        warnings.push(`group ${group.name}: ${text}`);
+      else problems.push({ line: source.lineOf(["groups", at]), field: fieldName(["groups", at]), text });
+    }
+  }
+  return problems.length > 0 ? { ok: false, problems: inOrder(problems) } : { ...verdict, warnings };
+}
+
+/** The document does not keep whether `proofs: any` was written. */
+function writtenGroups({ value }: Source): Map<unknown, { at: number; saysAny: boolean }> {
+  const groups = value instanceof Map ? value.get("groups") : null;
+  return new Map(
+    (Array.isArray(groups) ? groups : []).flatMap((group, at) =>
+      group instanceof Map ? [[group.get("name"), { at, saysAny: group.get("proofs") === "any" }]] : [],
+    ),
+  );
+}

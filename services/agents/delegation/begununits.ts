@@ -1,0 +1,90 @@
+/** The units that have begun while a member started. The member may have asked systemd for them (G14). */
+import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { join } from "node:path";
+import type { Millis } from "../../../consensus/core/types.ts";
+import { isReserved } from "../reserved.ts";
+import { systemctl } from "../systemctl.ts";
+import { type UnitState, unitStates } from "../unit.ts";
+
+/** systemd keeps a link here for each run of a service, from its start until it is inactive. */
+const RUNS = "/run/systemd/units";
+const RUN_PREFIX = "invocation:";
+/** A scope has no such link. */
+const TRANSIENT = "/run/systemd/transient";
+const SESSIONS = "/run/systemd/sessions";
+
+/** The id of each unit's run, by its name. */
+export type UnitRuns = ReadonlyMap<string, string>;
+
+const namesIn = (folder: string): string[] => (existsSync(folder) ? readdirSync(folder) : []);
+
+/** Asks systemd nothing, so it adds no time to a start. Empty on a machine without systemd. */
+export function unitRuns(): UnitRuns {
+  const runs = new Map(namesIn(TRANSIENT).flatMap((name) => (name.endsWith(".scope") ? [[name, ""]] : [])));
+  for (const name of namesIn(RUNS).filter(
+    (each) => each.startsWith(RUN_PREFIX) && each.endsWith(".service"),
+  )) {
+    try {
+      runs.set(name.slice(RUN_PREFIX.length), readlinkSync(join(RUNS, name)));
+    } catch {
+      // It has ended meanwhile.
+    }
+  }
+  return runs;
+}
+
+/** Logins come and go at any time. The session that `su` opens for a service is none. */
+function isLogin(unit: string): boolean {
+  const session = /^session-(.*)\.scope$/.exec(unit)?.[1];
+  if (session === undefined) return /^(user|user-runtime-dir|(serial-)?getty)@/.test(unit);
+  try {
+    return !/^SERVICE=(su|runuser|sudo)\b/m.test(readFileSync(join(SESSIONS, session), "utf8"));
+  } catch {
+    return true; // it has ended
+  }
+}
+
+export interface BegunUnit {
+  readonly unit: string;
+  /** An earlier run of it was there before. */
+  readonly isRestart: boolean;
+  /** `systemd-run` or a container's runtime has made it, perhaps with a random name. */
+  readonly isTransient: boolean;
+  /** Undefined if systemd has not answered. */
+  readonly state: UnitState | undefined;
+}
+
+/** Leaves out members of groups, which have their own guard, and what is known to begin for another reason. */
+export async function unitsBegunSince(before: UnitRuns): Promise<BegunUnit[]> {
+  const begun = [...unitRuns()]
+    .filter(([unit, run]) => before.get(unit) !== run && !isLogin(unit) && !isReserved(unit))
+    .map(([unit]) => ({ unit, isRestart: before.has(unit), isTransient: existsSync(join(TRANSIENT, unit)) }));
+  if (begun.length === 0) return [];
+  const states = await unitStates(begun.map(({ unit }) => unit)).catch(() => null);
+  return begun
+    .map((each) => ({ ...each, state: states?.get(each.unit) }))
+    .filter(({ state }) => state === undefined || !beginsByItself(state));
+}
+
+const beginsByItself = ({ type, triggers, wasRestarted }: UnitState): boolean =>
+  type === "dbus" || wasRestarted === true || triggers.some((each) => !each.endsWith(".socket"));
+
+/** Stops the units, and returns why the member is refused. */
+export async function refuseUnits(units: readonly BegunUnit[], timeout: Millis): Promise<string> {
+  const names = units.map(({ unit }) => unit);
+  const runs = unitRuns();
+  const left = names.filter((unit) => runs.has(unit));
+  if (left.length > 0) await systemctl(["stop", "--", ...left], timeout).catch(() => {});
+  const unstopped = names.filter((unit) => unitRuns().has(unit));
+  // The parts of a unit come with it.
+  const parts = units.flatMap(({ state }) => [...(state?.parts.keys() ?? [])]);
+  const own = units.filter(({ unit, isTransient }) => !isTransient && !parts.includes(unit));
+  const instead =
+    own.length === 0
+      ? "the program itself as a command or a unit"
+      : own.map(({ unit }) => `{unit: ${unit}}`).join(", ");
+  return (
+    `it has systemd run ${names.join(", ")}, where no guard ends it with the lease; write ${instead} in its place` +
+    (unstopped.length === 0 ? "" : `, and run: systemctl stop ${unstopped.join(" ")}`)
+  );
+}

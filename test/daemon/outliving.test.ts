@@ -1,0 +1,56 @@
+/** What `apply` says of a member whose work would outlive its lease (G8). */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { parseYaml } from "../../configuration/yaml.ts";
+import { withOutlivingChecks } from "../../daemon/machine/outliving.ts";
+import { stateOf } from "../../services/agents/unitstate.ts";
+import { documentOf, verdictOf, yamlWith } from "../services/resources/documents.ts";
+
+const STOP = "ExecStop={ path=/sbin/unexport ; status=0/0 }\n";
+const EXPORT = `Type=oneshot\nRemainAfterExit=yes\n${STOP}`;
+const yamlOf = (proofs: string): string => yamlWith("{unit: export.service}", proofs && `proofs: ${proofs}`);
+
+async function said(shown: string, proofs = "", inForce: string | null = null): Promise<string> {
+  const yaml = yamlOf(proofs);
+  const current = inForce === null ? null : documentOf(yamlOf(inForce));
+  const states = new Map([["export.service", stateOf("export.service", shown, "/", "", new Map())]]);
+  const source = parseYaml("c.yaml", yaml);
+  const verdict = await withOutlivingChecks(verdictOf(yaml), source, current, async () => states);
+  if (!verdict.ok) return `refused: ${verdict.problems[0]?.text}`;
+  return verdict.warnings.filter((text) => text.includes("export.service")).join();
+}
+
+test("G8: a new unit without a process needs hard proofs and an ExecStopPost=, or proofs: any", async () => {
+  assert.match(await said(EXPORT), /^refused: .*write proofs: hard/);
+  assert.match(await said(EXPORT, "hard"), /^refused: .*give it an ExecStopPost=/);
+  assert.equal(await said(EXPORT.replace("ExecStop", "ExecStopPost"), "hard"), "");
+  assert.equal(await said(EXPORT, "any"), "");
+});
+
+test("G8: such a unit that is in force gets a warning, unless its group gives up hard proofs", async () => {
+  assert.match(await said(EXPORT, "", ""), /^group web: /);
+  assert.match(await said(EXPORT, "hard", ""), /^group web: /);
+  assert.match(await said(EXPORT, "", "hard"), /^refused: /);
+});
+
+test("a server, an init script's unit and a unit without a stop command need nothing", async () => {
+  for (const shown of [
+    `Type=simple\n${STOP}`,
+    EXPORT.replace("oneshot", "forking"),
+    EXPORT.replace(STOP, ""),
+  ])
+    assert.equal(await said(shown), "");
+});
+
+test("G8: a new container outside the guard is refused, and one in force gets a warning", async () => {
+  const check = (command: string, more = "", isInForce = false) => {
+    const yaml = yamlWith(`{command: [${command}]}`, more);
+    const current = isInForce ? documentOf(yaml) : null;
+    return withOutlivingChecks(verdictOf(yaml), parseYaml("c.yaml", yaml), current, async () => new Map());
+  };
+  assert.equal((await check("docker, run, db")).ok, false);
+  assert.equal((await check("docker, run, db", "proofs: any")).ok, true);
+  assert.equal((await check("podman, run, --cgroups=split, db")).ok, true);
+  const inForce = await check("docker, run, db", "", true);
+  assert.match(inForce.ok ? inForce.warnings.join() : "", /docker runs its container where no guard/);
+});

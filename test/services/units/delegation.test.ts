@@ -1,0 +1,124 @@
+/** Scripts and commands that have systemd run their service (G14). */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { resourceSpecOf } from "../../../services/resources.ts";
+import { groupWith } from "../resources/documents.ts";
+import { machine, newDriver, property, until } from "./machine.ts";
+
+const NAME = "group.unit";
+const INSTEAD = /it has systemd run demo\.service, .*write \{unit: demo\.service\} in its place/;
+
+async function script(start: string, stop: string, status: string, proofs = "any") {
+  const text = `#!/bin/sh
+    echo $1 >> /run/calls
+    case $1 in start) ${start};; stop) ${stop};; status) ${status};; esac`;
+  await machine.write("/etc/init.d/thing", text);
+  await machine.run(["sh", "-c", "chmod +x /etc/init.d/thing; rm -f /run/calls"]);
+  const group = groupWith("{lsb: thing, monitor: {every: 1h}}");
+  const [member] = group.members;
+  assert.ok(member?.type === "resource");
+  const accepts = proofs === "any" ? group.accepts : [];
+  return { spec: { ...resourceSpecOf({ ...group, accepts }, member, 0), name: NAME } };
+}
+/** As Debian's apache2, it keeps nothing of its environment. */
+const SYSTEMCTL = "env -i /bin/systemctl";
+const DELEGATING = [
+  `${SYSTEMCTL} start demo`,
+  `${SYSTEMCTL} stop demo`,
+  `${SYSTEMCTL} is-active demo`,
+] as const;
+const MARKING = [": > /run/on", "rm -f /run/on", "[ -e /run/on ]"] as const;
+const command = (line: string) => ({
+  spec: { type: "command", name: NAME, command: ["sh", "-c", line], environment: {}, startTimeout: 30_000 },
+});
+const isRunning = async (program: string): Promise<boolean> =>
+  (await machine.tryRun(["pgrep", "-fx", program])).status === 0;
+
+test("G14: a script that has systemd run its service is refused, and the unit is not left running", async () => {
+  const { ok, value } = await newDriver().ask("start", await script(...DELEGATING));
+  assert.equal(ok, false);
+  assert.match(String(value), INSTEAD);
+  assert.equal(await property("ActiveState"), "inactive");
+});
+
+test("G14: so is a script that uses systemd-run, though it keeps a helper in its cgroup", async () => {
+  const start = "systemd-run -p Type=exec sleep 1234; sleep 1000 > /dev/null &  :";
+  const spec = await script(start, "systemctl stop 'run-*.service'", "pgrep -fx '.*bin/sleep 1234'");
+  const { value } = await newDriver().ask("start", spec);
+  assert.match(String(value), /it has systemd run run-.*write the program itself/);
+  assert.equal(await isRunning(".*bin/sleep 1234"), false);
+});
+
+test("G14: so is a script that kills the unit's daemon itself, while systemd is slow to stop the unit", async () => {
+  await machine.write(
+    "/etc/systemd/system/slow.service",
+    "[Service]\nType=exec\nExecStart=sleep 2345\nExecStopPost=sleep 1\n",
+  );
+  const spec = await script("systemctl start slow", "pkill -fx 'sleep 2345'", "pgrep -fx 'sleep 2345'");
+  assert.match(String((await newDriver().ask("start", spec)).value), /write \{unit: slow\.service\}/);
+  assert.equal(await isRunning("sleep 2345"), false);
+});
+
+test("G14: with hard proofs, such a script runs", async () => {
+  assert.equal((await newDriver().ask("start", await script(...DELEGATING, "hard"))).ok, true);
+  assert.equal(await property("ActiveState"), "active");
+});
+
+test("G14: a script without a process runs, also if a unit begins beside it", async () => {
+  const driver = newDriver();
+  assert.equal((await driver.ask("start", await script(...MARKING))).ok, true);
+  assert.equal(await machine.run(["cat", "/run/calls"]), "status\nstart\n");
+  await driver.ask("stop");
+  const [start, ...rest] = MARKING;
+  assert.equal((await driver.ask("start", await script(`${start}; systemctl start demo`, ...rest))).ok, true);
+  assert.equal(await property("ActiveState"), "active");
+});
+
+test("G14: a resource that is restarted by hand fails without waiting for its next monitor", async () => {
+  const daemon =
+    "setsid sleep 4321 > /dev/null 2>&1 < /dev/null & echo $! > /run/pid; until pgrep -fx 'sleep 4321'; do :; done";
+  const spec = await script(
+    `[ -e /run/pid ] || { ${daemon}; }`,
+    "pkill -fx 'sleep 4321'; rm -f /run/pid",
+    "[ -e /run/pid ]",
+  );
+  const driver = newDriver();
+  await driver.ask("start", spec);
+  await machine.run([
+    "sh",
+    "-c",
+    `old=$(cat /run/pid); (setsid sleep 4321 > /dev/null 2>&1 < /dev/null &)
+    until [ $(pgrep -cfx 'sleep 4321') = 2 ]; do :; done; kill $old`,
+  ]);
+  await until("its failure", () => driver.exits.length > 0);
+  assert.match(driver.exits[0]!.why, /sleep was restarted outside Leasehold/);
+  await driver.ask("start", spec);
+  assert.match(await machine.run(["sh", "-c", "cat /proc/$(pgrep -fx 'sleep 4321')/cgroup"]), /group\.unit/);
+});
+
+test("G14: a command that starts a unit fails, and the unit does not run", async () => {
+  const driver = newDriver();
+  const lines = {
+    "unit=demo; systemctl --quiet start $unit; sleep 1000": INSTEAD,
+    "/bin/systemctl start demo.service; sleep 1000": INSTEAD,
+    [`${SYSTEMCTL} start demo`]: INSTEAD,
+    "systemd-run --wait sleep 1234": /write the program itself/,
+    "/bin/systemd-run --wait sleep 1234": /write the program itself/,
+  };
+  for (const [line, why] of Object.entries(lines)) {
+    await driver.ask("start", command(line));
+    await until(line, () => driver.exits.length > 0);
+    assert.match(driver.exits.pop()!.why, why, line);
+    assert.equal(await property("ActiveState"), "inactive", line);
+    assert.equal(await isRunning(".*bin/sleep 1234"), false, line);
+  }
+});
+
+test("a command may ask systemd, and restart a unit that the machine runs anyway", async () => {
+  await machine.run(["systemctl", "enable", "--now", "demo"]);
+  const driver = newDriver();
+  await driver.ask("start", command("systemctl is-active demo && systemctl restart demo && exit 9"));
+  await until("its end", () => driver.exits.length > 0);
+  assert.match(driver.exits[0]!.why, /status 9/);
+  assert.equal(await property("ActiveState"), "active");
+});
