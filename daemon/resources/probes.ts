@@ -10,6 +10,7 @@ import type {
   Ledger,
   ProbeRound,
 } from "../../consensus/ledger/types.ts";
+import { messageOf } from "../../errors.ts";
 import type { ProbeFinding, Surroundings } from "../../services/agents/resources/probe.ts";
 import type { Sightings } from "../../services/agents/resources/sightings.ts";
 import type { ResourceSpec } from "../../services/port.ts";
@@ -265,7 +266,18 @@ export class ResourceProbes {
   async #activeUnits(watched: Watched): Promise<Finding[]> {
     const { group, units } = watched;
     if (units.length === 0 || this.#isWitness || watched.areUnitsStopped) return [];
-    const foreign = (await this.#deps.foreignUnits?.(units.map(({ unit }) => unit))) ?? [];
+    const names = units.map(({ unit }) => unit);
+    const foreign = (await this.#deps.foreignUnits?.(names).catch(messageOf)) ?? [];
+    if (typeof foreign === "string") {
+      // Without rounds, only a probe that has not ended holds the group back.
+      if (!this.#deps.takenFrom?.(group)) throw new Error(foreign);
+      // A failure does not end a report, also not that of an earlier daemon.
+      const reported = units.find(({ name }) => name === this.#deps.reportOf(group)?.member);
+      const why = `(systemd does not answer: ${foreign}); mend that`;
+      return reported === undefined
+        ? [{ group, text: `${names.join(", ")} may be running ${why}`, cause: "not-clear" }]
+        : [{ group, text: `${reported.name} ${PHRASES["found-active"]} ${why}`, cause: "found-active" }];
+    }
     watched.areUnitsStopped = foreign.length === 0;
     return units
       .filter(({ unit }) => foreign.includes(unit))

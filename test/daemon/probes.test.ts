@@ -276,12 +276,13 @@ test("X3: a shutdown waits for a last probe, and for its report, whoever holds t
 
 test("X3: with hard proofs, a unit that runs already is reported until it has stopped", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
-  let running = ["vault.service"];
+  let running: string[] | null = null;
   const document = documentOf(yamlWith("{unit: vault.service}", "proofs: hard"));
   const probes = new ResourceProbes({
     self: document.nodes[0]!.name,
     probe: async () => null,
-    foreignUnits: async () => running,
+    foreignUnits: async () => running ?? Promise.reject(new Error("no bus")),
+    takenFrom: () => [],
     ...FIRST_OF_BOOT,
     sightings: new Sightings(runtimeFolder(t), "boot"),
     retune: () => {},
@@ -289,6 +290,10 @@ test("X3: with hard proofs, a unit that runs already is reported until it has st
   });
   t.after(() => probes.close());
   probes.follow(document);
+  await settle();
+  assert.match(probes.findings[0]?.text ?? "", /vault.service may be running .*no bus/);
+  running = ["vault.service"];
+  t.mock.timers.tick(60_000);
   await settle();
   assert.equal(probes.findings[0]?.cause, "found-active");
   running = [];
