@@ -1,6 +1,6 @@
 /**
- * Keeps systemd from doing a resource's work: a mount on demand, whatever `noauto` says (X5), or an init script's
- * start at boot (R15). The holder runs `mount` and the script without systemd, so it needs no permit.
+ * Keeps systemd from doing a resource's work: a mount on demand, whatever `noauto` says (X5), or a server's
+ * start at boot (R15). The holder runs `mount` and the agent without systemd, so it needs no permit.
  */
 import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -19,7 +19,7 @@ let isReloadDue = false;
 const ownerOf = (runtimeDirectory: string): string => `X-Leasehold-Mount=${runtimeDirectory} `;
 const keyOf = (resource: Resource): string =>
   createHash("sha256")
-    .update(JSON.stringify(mountOf(resource) ?? resource.subject))
+    .update(JSON.stringify(mountOf(resource) ?? [resource.subject, resource.parameters]))
     .digest("hex")
     .slice(0, 16);
 

@@ -13,6 +13,7 @@ import {
   succeed,
   works,
 } from "./agent.ts";
+import { blockPackageUnit, packageUnitsOf } from "./packageunit.ts";
 
 const ocfRoot = (): string => process.env.OCF_ROOT ?? "/usr/lib/ocf";
 
@@ -59,7 +60,8 @@ function makeStateFolder(): void {
   }
 }
 
-export function ocfAgent({ subject, parameters, monitor }: Resource): ResourceAgent {
+export function ocfAgent(resource: Resource): ResourceAgent {
+  const { subject, parameters, monitor } = resource;
   const entries = Object.entries(parameters);
   const secrets = entries.flatMap(([name, value]) => (SECRET.test(name) && value !== "" ? [value] : []));
   async function call(run: RunProgram, action: string, { name, timeout, recurs }: Operation): Promise<Ran> {
@@ -94,6 +96,9 @@ export function ocfAgent({ subject, parameters, monitor }: Resource): ResourceAg
       throw new ResourceError(`${subject} ${started.summary}`, started.cause);
     },
     monitor: examine,
+    ...(packageUnitsOf(resource).length > 0 && {
+      objection: (operation) => blockPackageUnit(resource, operation),
+    }),
     async stop(operation) {
       await succeed(subject, call(operation.run, "stop", operation));
     },
