@@ -218,14 +218,15 @@ export function fencingWarnings({ nodes, arbitration, devices }: ClusterDocument
         "add power, or a third voter",
     );
   else {
-    // Only the two voters fence each other, and the groups accept only hard proofs. The proof `guard` would
-    // suffice for a node that does not vote, but accepting it needs a new level.
-    const others = nodes.filter(({ voter }) => !voter).map(({ name }) => name);
+    // The groups of such a pair accept only hard proofs.
+    const others = nodes
+      .filter(({ voter, power = [] }) => !voter && power.length === 0)
+      .map(({ name }) => name);
     if (others.length > 0)
       found.push(
         `${others.join(" and ")} may serve and ${others.length === 1 ? "does" : "do"} not vote: ` +
           "if such a node fails, the takeover waits for an operator (leasehold fence confirm NODE); " +
-          "let it vote (leasehold node promote NODE)",
+          "add power, or let it vote (leasehold node promote NODE)",
       );
   }
   return found;
