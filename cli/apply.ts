@@ -18,7 +18,8 @@ interface ChangeFlags {
   readonly json?: boolean;
 }
 
-const FORCE = "change or drop a resource that is active on a node without Leasehold, and forget that";
+const FORCE =
+  "change or drop a resource that is active on a node without Leasehold; add a disk while a node is silent";
 
 export function addConfiguration(program: Command): void {
   program

@@ -185,9 +185,14 @@ export class DocumentOperations {
     if (fault !== null) return this.#refused([wholeDocument(fault)]);
     const held = await inSlices(stillHeld(this.#ledger, document));
     if (held.length > 0) return this.#refused(held.map(wholeDocument));
+    const unprobed = unprobedDisks(this.#ledger, document);
+    if (unprobed.length > 0 && !options.force)
+      return this.#refused(
+        unprobed.map((text) => wholeDocument(`${text}, and add --force, or start its daemon`)),
+      );
     const conflicts = await this.#conflicts(document);
     if (conflicts.problems.length > 0) return this.#refused(conflicts.problems.map(wholeDocument));
-    const warnings = [...verdict.warnings, ...conflicts.warnings, ...unprobedDisks(this.#ledger, document)];
+    const warnings = [...verdict.warnings, ...conflicts.warnings, ...unprobed];
     if (options.dryRun || changes.length === 0) {
       // The changes are relative to `revision`, even if a newer one was committed during the check.
       return { ok: true, problems: [], changes, warnings, revision };
@@ -361,7 +366,7 @@ function* stillHeld(ledger: Ledger, document: ClusterDocument): Steps<string[]> 
   return found;
 }
 
-/** A warning for each new disk, and each node that cannot probe it (X3). One that is off may mount it at boot. */
+/** A sentence for each new disk, and each node that cannot probe it (X3). One that is off may mount it at boot. */
 function unprobedDisks(ledger: Ledger, next: ClusterDocument): string[] {
   const silent = next.nodes.filter(
     ({ name, role }) => role !== "witness" && currentSession(ledger, name) === null && ledger.ended.has(name),

@@ -61,11 +61,12 @@ test("X3: it keeps its group from the others after a crash, until an operator sw
   const disk = "  - {name: db, members: [{filesystem: /dev/none, at: /srv/none}]}\n";
   const file = join(root, "with-disk.yaml");
   writeFileSync(file, (await order("config")).replace(/^groups:\n/m, `$&${disk}`));
-  assert.match(await order("apply", "-f", file, "--dry-run"), /gamma is silent and cannot probe the disk/);
+  await assert.rejects(order("apply", "-f", file), /gamma is silent and cannot probe the disk/);
 
   await order("fence", "gamma", "--off", "--reason", "test");
   await shows(/^\s*app +(alpha|beta) +running/m);
-  assert.match(await order("apply", "-f", file, "--dry-run"), /gamma is silent.*also at boot/);
+  await assert.rejects(order("apply", "-f", file), /gamma is silent.*also at boot, and add --force/);
+  assert.match(await order("apply", "-f", file, "--dry-run", "--force"), /gamma is silent.*also at boot/);
 });
 
 test("X3: an operator ends the report of a member whose agent cannot tell that it has stopped", async (t) => {
