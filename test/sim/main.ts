@@ -144,7 +144,7 @@ async function main(): Promise<number> {
   const played = { ...how, jobs: Math.max(1, number("jobs")) };
   const report = await playSeeds({ from: number("from"), count: number("seeds", 100), ...played });
   // Only the chosen seeds count for coverage, or the result would depend on luck.
-  const missed = notSeen(report, profile);
+  const missed = report.seeds === 0 ? [] : notSeen(report, profile);
   const fresh = number("fresh");
   if (fresh > 0) {
     const from = randomInt(10_000_000, 2_000_000_000);
@@ -156,7 +156,7 @@ async function main(): Promise<number> {
       delete (report.seen as Partial<Seen>)[name];
   if (values.json) console.log(JSON.stringify({ ...report, notSeen: missed, cpuSeconds: cpuSeconds() }));
   else print(report, missed);
-  return missed.length > 0 ? 1 : verdict(report, profile);
+  return verdict(report, profile, missed);
 }
 
 process.exit(await main());

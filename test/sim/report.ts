@@ -91,5 +91,5 @@ export function notSeen({ seen, lost }: Report, profile: Profile): string[] {
 }
 
 /** The exit code: 1 after a violation, or if a required situation never occurred. */
-export const verdict = (report: Report, profile: Profile): 0 | 1 =>
-  report.violations.length > 0 || notSeen(report, profile).length > 0 ? 1 : 0;
+export const verdict = (report: Report, profile: Profile, missed = notSeen(report, profile)): 0 | 1 =>
+  report.violations.length > 0 || missed.length > 0 ? 1 : 0;

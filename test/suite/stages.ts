@@ -38,8 +38,7 @@ const V8_FLAGS = ["--always-sparkplug", "--max-inlined-bytecode-size-cumulative=
 
 export function simulations(long: boolean): Job[] {
   return Object.entries(FIRST_SEEDS).map(([profile, from]) => {
-    const seeds = long ? "--seeds 36 --fresh 4" : "--seeds 36";
-    const options = `--profile ${profile} --from ${from} ${seeds}`;
+    const options = `--profile ${profile} ${long ? "--seeds 0 --fresh 4" : `--from ${from} --seeds 36`}`;
     const argv = [...V8_FLAGS, compiled("test/sim/main.ts"), ...options.split(" "), "--jobs", "1"];
     return tool(`npm run sim -- ${options}`, argv, long ? IDLE : POLITE);
   });
