@@ -19,7 +19,7 @@ interface ChangeFlags {
 }
 
 const FORCE =
-  "change or drop a resource that is active on a node without Leasehold; add a disk while a node is silent";
+  "change or drop a resource that is active on a node without Leasehold; add one while a node is silent";
 
 export function addConfiguration(program: Command): void {
   program

@@ -12,7 +12,7 @@ import type {
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
 import { activeFault } from "../../consensus/ledger/activemembers.ts";
-import { allDisksOf, movedDisk, movedService, movedUnnamed } from "../../consensus/ledger/disks.ts";
+import { movedDisk, movedService, movedUnnamed } from "../../consensus/ledger/disks.ts";
 import { documentFault, factsOf } from "../../consensus/ledger/document.ts";
 import { NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
 import { currentSession, groupSpecOf, RESTART_TURN } from "../../consensus/ledger/query.ts";
@@ -29,7 +29,6 @@ import type {
 import { addressesOf, type Lease } from "../../consensus/ledger/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { prepareDocument } from "../../proto/prepare.ts";
-import { resourcesIn } from "../../services/resources.ts";
 import { hasFaultElsewhere, type PeerUnits, unitsOf } from "../machine/outliving.ts";
 import { inSlices } from "../slices.ts";
 import { type AskOwners, describeConflicts, newAddresses } from "./addressconflicts.ts";
@@ -37,6 +36,7 @@ import type { Answers, DocumentWorker, Ports } from "./documentworker.ts";
 import { withHiddenValues } from "./hiddenvalues.ts";
 import type { AskUnits } from "./peerunits.ts";
 import { type Proposer, proposeAndWait, refusalIn } from "./proposal.ts";
+import { unprobedMembers } from "./unprobed.ts";
 import { tooNewFor } from "./upgrade.ts";
 
 interface Checked {
@@ -185,7 +185,7 @@ export class DocumentOperations {
     if (fault !== null) return this.#refused([wholeDocument(fault)]);
     const held = await inSlices(stillHeld(this.#ledger, document));
     if (held.length > 0) return this.#refused(held.map(wholeDocument));
-    const unprobed = unprobedDisks(this.#ledger, document);
+    const unprobed = unprobedMembers(this.#ledger, document);
     if (unprobed.length > 0 && !options.force)
       return this.#refused(
         unprobed.map((text) => wholeDocument(`${text}, and add --force, or start its daemon`)),
@@ -364,26 +364,6 @@ function* stillHeld(ledger: Ledger, document: ClusterDocument): Steps<string[]> 
     yield;
   }
   return found;
-}
-
-/** A sentence for each new disk, and each node that cannot probe it (X3). One that is off may mount it at boot. */
-function unprobedDisks(ledger: Ledger, next: ClusterDocument): string[] {
-  const silent = next.nodes.filter(
-    ({ name, role }) => role !== "witness" && currentSession(ledger, name) === null && ledger.ended.has(name),
-  );
-  if (silent.length === 0) return [];
-  const probedIn = (document: ClusterDocument): string[] => [
-    ...document.groups.flatMap(allDisksOf),
-    ...resourcesIn(document).flatMap(({ units }) => units.map(({ unit }) => `unit ${unit}`)),
-  ];
-  const known = new Set(ledger.document && probedIn(ledger.document));
-  const added = [...new Set(probedIn(next))].filter((disk) => !known.has(disk));
-  return added.flatMap((disk) =>
-    silent.map(
-      ({ name }) =>
-        `${name} is silent and cannot probe the ${disk}; make sure that it does not use it, also at boot`,
-    ),
-  );
 }
 
 function describeRemovedGroup({ state, group }: Lease, holder: string): string {

@@ -58,10 +58,10 @@ test("X3: it keeps its group from the others after a crash, until an operator sw
       /app must keep its name, its resources/,
     );
 
-  const disk = "  - {name: db, members: [{filesystem: /dev/none, at: /srv/none}]}\n";
+  const disk = "  - {name: db, members: [{filesystem: /dev/none, at: /srv/none}, {unit: none.service}]}\n";
   const file = join(root, "with-disk.yaml");
   writeFileSync(file, (await order("config")).replace(/^groups:\n/m, `$&${disk}`));
-  await assert.rejects(order("apply", "-f", file), /gamma is silent and cannot probe the disk/);
+  await assert.rejects(order("apply", "-f", file), /gamma is silent and cannot probe the disk .*, the unit/);
 
   await order("fence", "gamma", "--off", "--reason", "test");
   await shows(/^\s*app +(alpha|beta) +running/m);
