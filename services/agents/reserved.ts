@@ -112,7 +112,7 @@ export class Reservations {
     const states =
       units.length === 0 ? new Map<string, UnitState>() : await unitStates([...this.#wanted.keys()]);
     const parts = units.flatMap((each) =>
-      [...(states.get(each.unit)?.parts.keys() ?? [])].map((part) => ({ ...each, unit: part })),
+      partsToReserve(each.unit, states.get(each.unit)).map((part) => ({ ...each, unit: part })),
     );
     this.#wanted = new Map([...parts, ...units].map((each) => [each.unit, each]));
     const all = new Map([...states].flatMap(([unit, state]) => [[unit, state] as const, ...state.parts]));
@@ -187,6 +187,15 @@ export class Reservations {
     this.#reloading = this.#queued.catch(() => {});
     return this.#queued;
   }
+}
+
+/** A package starts a part right after it has made it. Until there is one, its template stands in for it. */
+function partsToReserve(unit: string, state: UnitState | undefined): string[] {
+  if (state === undefined) return [];
+  const awaitsParts = !state.loaded || (state.canBeExited && state.endsBy === undefined);
+  return state.parts.size === 0 && awaitsParts && /^[^@]+\.service$/.test(unit)
+    ? [unit.replace(/\.service$/, "@.service")]
+    : [...state.parts.keys()];
 }
 
 const fileIn = (folder: string, unit: string): string => join(folder, `${unit}.d`, DROP_IN);

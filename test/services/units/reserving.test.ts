@@ -290,3 +290,32 @@ test("X5: a daemon in a sandbox names the setting", async () => {
   ] as const)
     assert.match(await machine.run(["systemd-run", "-qPp", setting, process.execPath, "-e", script]), said);
 });
+
+test("R15: systemd skips the unit of an agent's server while it is enabled", async () => {
+  const group = groupWith("{ocf: 'heartbeat:nginx'}");
+  assert.ok(group.members[0]?.type === "resource");
+  const [driver, spec] = [newDriver(), resourceSpecOf(group, group.members[0], 0)];
+  const agent = "/usr/lib/ocf/resource.d/heartbeat/nginx";
+  const failing = "[Service]\nType=oneshot\nExecStart=false\n[Install]\nWantedBy=multi-user.target\n";
+  await machine.write("/etc/systemd/system/nginx.service", failing);
+  await machine.run(["install", "-D", "/bin/false", agent]);
+  for (const [order, status] of [
+    ["enable", 0],
+    ["disable", 1],
+  ] as const) {
+    await machine.run(["systemctl", order, "nginx"]);
+    await driver.ask("probe", { spec });
+    await machine.run(["systemctl", "daemon-reload"]);
+    assert.equal((await machine.tryRun(["systemctl", "start", "nginx"])).status, status);
+  }
+});
+
+test("R15: a part that a package makes and starts at once is reserved already", async () => {
+  await newDriver().ask("reserve", { unit: "later.service" });
+  await machine.write(
+    "/etc/systemd/system/later@.service",
+    "[Service]\nType=oneshot\nExecStart=touch /run/ran\n",
+  );
+  await machine.run(["sh", "-ec", "systemctl daemon-reload; systemctl start later@main"]);
+  assert.equal(await has("/run/ran"), false);
+});
