@@ -14,6 +14,7 @@ import {
   recallByJournal,
   watchAftermath,
 } from "../../daemon/fence/aftermath.ts";
+import { clearShot } from "../../daemon/fence/clearance.ts";
 import { readJournal } from "../../daemon/fence/journal.ts";
 import { awaitLateShot } from "../../daemon/fence/lateshots.ts";
 import type { Switching } from "../../daemon/fence/operator.ts";
@@ -225,4 +226,12 @@ test("F10: --really is refused while a watchdog could give the node its new boot
   ledger.watchdogs.set(alpha, { armed: {} } as never);
   const switching = { parts: boot(), node: alpha, levels: [[outlet]], isTest: true, report: () => {} };
   await assert.rejects(testBySwitching(switching as unknown as Switching), /maintain --all/);
+});
+
+test("R11: an operator's shot that could cross the peer's needs --force", async (t) => {
+  const parts = (await rack(t)).boot();
+  Object.assign(parts.replica, { turnAgainst: () => ({ mine: true, at: 0, doubt: "no turn is safe" }) });
+  const clear = (force: boolean) => clearShot({ parts, node: alpha, force } as Switching, [outlet]);
+  await assert.rejects(clear(false), /no turn is safe.*--force/);
+  assert.ok((await clear(true)) > 0);
 });

@@ -96,3 +96,15 @@ test("F10: what was learnt about an outlet outlasts the daemons that learnt it",
   assert.deepEqual(scene.thrown(), before, "the machine on that outlet is spared");
   assert.notEqual((await cluster.status("beta"))?.groups[0]?.state, "running");
 });
+
+test("R8: a pair with swapped outlets keeps one node on, and switches the other on again", async (t) => {
+  const { cluster, slowDown, holder, thrown } = await raise(t, { pair: "switch" });
+  await revise(cluster, (text) => text.replace(/outlet: "?([12])\b"?/g, (_, own) => `outlet: ${3 - own}`));
+  await slowDown();
+  await cluster.rack.behave({ type: "obeys", delay: 0 });
+  await cluster.lab.partition(await holder("alpha"));
+  await until("the second throw", WAIT_MS, 50, () => thrown().length > 1 || null);
+  assert.match(thrown().join(), /^(\w+) off,\1 on$/);
+  await cluster.lab.heal();
+  await cluster.settled(WAIT_MS);
+});

@@ -222,3 +222,17 @@ test("X6: a stop waits for another group's mount inside its own", async () => {
   await stop(inner);
   await stopped;
 });
+
+test("X6: while the machine shuts down, the stop also ends a user outside the group", async (t) => {
+  const at = `${folder}/last`;
+  const member = memory("last", at);
+  await start(member);
+  await outsider(t, `cd ${at}`);
+  await sh(`mkdir bin; printf '#!/bin/sh\\necho stopping\\n' >bin/systemctl; chmod +x bin/systemctl
+    mount -t tmpfs run /run; mkdir -p /run/systemd/system`);
+  const { PATH } = process.env;
+  process.env.PATH = `${folder}/bin:${PATH}`;
+  t.after(() => sh("umount /run").then(() => Object.assign(process.env, { PATH })));
+  await stop(member, 60_000);
+  assert.ok(!isMounted(at));
+});
