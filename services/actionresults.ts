@@ -146,8 +146,12 @@ export function serviceExited(
   const why = `${name}: ${end.why}`;
   if (member.resource.making.size > 0) {
     member.exitedWhileStarting = why;
+    if (end.cause !== "unguarded") return [];
     // However that start ends, no other may follow (G14).
-    return end.cause === "unguarded" && local.kept === null ? [giveUp(local, why, end.cause)] : [];
+    if (local.kept === null) return [giveUp(local, why, end.cause)];
+    if (local.phase !== "stopping" && local.phase !== "stop-failed")
+      enter(local, "restarting", why, context.now, end.cause);
+    return [];
   }
   if (member.resource.presence !== "present" || member.resource.undoing !== null) return [];
   return exited(local, member, why, context, end.byGuard, end.cause);
@@ -194,7 +198,7 @@ function exited(
   if (local.kept !== null) {
     if (!isResource) member.resource.awaited = member.spec?.type === "unit" && !byGuard;
     // Nothing keeps an operator from starting a resource by hand, outside its guard (G14).
-    const risk = isResource ? "unguarded" : "other";
+    const risk = isResource || cause === "unguarded" ? "unguarded" : "other";
     enter(local, "restarting", `${why}; not started again: ${local.kept}`, now, risk);
     return [note(local, "warn", local.why)];
   }

@@ -7,7 +7,7 @@ import type { ResourceMember } from "../consensus/ledger/spec.ts";
 import type { ClusterDocument, GroupName, GroupSpec } from "../consensus/ledger/types.ts";
 import type { ResourceSpec } from "./port.ts";
 
-export { type Cause, PHRASES };
+export { type Cause, footprintOf, PHRASES };
 
 export const NOT_ADOPTED = "it did not outlast the previous daemon";
 

@@ -4,13 +4,14 @@ import { keepBlocksOf } from "./agents/blockedunits.ts";
 import { ServiceOutputs } from "./agents/output.ts";
 import { CgroupRunner, type RunnerOptions } from "./agents/processes/cgrouprunner.ts";
 import { ServicePlaces } from "./agents/processes/places.ts";
+import { mayHaveLeftWork } from "./agents/processless.ts";
 import type { Reservation } from "./agents/reserved.ts";
 import { ResourceRunner } from "./agents/resources/resourcerunner.ts";
 import { createSurveyor } from "./agents/storage/survey.ts";
 import { hasSystemd } from "./agents/systemctl.ts";
 import type { UnguardedProcess } from "./agents/unguarded.ts";
 import { runs, type UnitState, unitStates } from "./agents/unit.ts";
-import type { Resource, ServiceRunner } from "./port.ts";
+import type { ResourceSpec, ServiceRunner } from "./port.ts";
 
 export interface Runner extends ServiceRunner, Pick<ResourceRunner, "probe" | "retune"> {
   /** Looks at a member's disk beside its probe (X10). */
@@ -19,7 +20,7 @@ export interface Runner extends ServiceRunner, Pick<ResourceRunner, "probe" | "r
   reserve(
     units: readonly Reservation[],
     reloadAfter?: Millis,
-    resources?: readonly Resource[],
+    resources?: readonly ResourceSpec[],
   ): Promise<void>;
   /** Units that Leasehold has started, or is about to, and that it has not seen stopped. */
   units(): ReadonlySet<string>;
@@ -60,7 +61,8 @@ export function createRunner(options: RunnerOptions): Runner {
       // Before and after the question, because a start or a stop may end meanwhile.
       const others = hasSystemd() ? units.filter((unit) => !places.units().has(unit)) : [];
       if (others.length === 0) return [];
-      const isUp = (state: UnitState): boolean => runs(state) || state.active === "deactivating";
+      const isUp = (state: UnitState): boolean =>
+        runs(state) || state.active === "deactivating" || mayHaveLeftWork(state);
       return [...(await unitStates(others))].flatMap(([unit, state]) =>
         [state, ...state.parts.values()].some(isUp) && !places.units().has(unit) ? unit : [],
       );

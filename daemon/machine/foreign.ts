@@ -149,7 +149,14 @@ export function reservationsOf({ nodes, groups }: ClusterDocument, self: string)
     servicesOf(group).flatMap((member) => {
       if (member.type !== "unit") return [];
       const times = { start: member.startTimeout, stop: member.stopTimeout };
-      return [{ unit: member.unit, name: `${group.name}.${member.name}`, times }];
+      return [
+        {
+          unit: member.unit,
+          name: `${group.name}.${member.name}`,
+          times,
+          ...(!group.accepts.includes("guard") && { hasHardProofs: true }),
+        },
+      ];
     }),
   );
 }

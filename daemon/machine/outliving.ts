@@ -18,12 +18,17 @@ const reliesOnGuard = ({ accepts }: GroupSpec): boolean => accepts.includes("gua
 
 /** Why a takeover of the group may come before the unit, or a part of it, has ended. Null if it cannot. Pure. */
 export function stopCommandFault(group: GroupSpec, unit: string, state: UnitState): string | null {
-  for (const [name, { endsBy }] of [[unit, state] as const, ...state.parts]) {
+  const [left] = state.endsBy === undefined ? (state.leaves ?? []) : [];
+  if (left !== undefined)
+    return `${unit} starts ${left} and does not stop it; give that PartOf=${unit}, or make it the member`;
+  for (const [name, { endsBy, unmounts, cleanup }] of [[unit, state] as const, ...state.parts]) {
     const subject = `only its stop command ends what ${name} sets up`;
     if (endsBy !== undefined && reliesOnGuard(group))
       return `${subject}, and a takeover does not wait for that; write proofs: hard for the group`;
     if (endsBy === "ExecStop")
       return `${subject}, and a failed start skips ExecStop=; give it an ExecStopPost=: systemctl edit ${name}`;
+    if (unmounts && endsBy === undefined && (reliesOnGuard(group) || cleanup === undefined))
+      return `${name} runs umount, and a takeover does not wait for that; write a filesystem member for its disk`;
   }
   return null;
 }

@@ -282,7 +282,9 @@ export class ResourceProbes {
     return units
       .filter(({ unit }) => foreign.includes(unit))
       .map(({ name, unit }) => {
-        const text = `${name} ${PHRASES["found-active"]}; run: systemctl disable --now ${unit}`;
+        const text =
+          `${name} ${PHRASES["found-active"]}; run: systemctl disable --now ${unit}. ` +
+          `If its stop has failed, clean up, and run: systemctl reset-failed ${unit}`;
         return { group, text, cause: "found-active" };
       });
   }

@@ -1,12 +1,10 @@
-/**
- * Keeps systemd from doing a resource's work: a mount on demand, whatever `noauto` says (X5), or a server's
- * start at boot (R15). The holder runs `mount` and the agent without systemd, so it needs no permit.
- */
+/** Keeps systemd from doing a resource's work: its mount, whatever `noauto` says (X5), or its server's start (R15). */
 import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { mountOf } from "../disknames.ts";
-import type { Resource } from "../port.ts";
-import { dropInsWith, keepSpare, removeDropIn, writeDropIn } from "./reserved.ts";
+import type { Resource, ResourceSpec } from "../port.ts";
+import { bootMarkIn, filesOf } from "./files.ts";
+import { dropInsWith, isReserved, keepSpare, removeDropIn, writeDropIn } from "./reserved.ts";
 import type { Operation } from "./resources/agent.ts";
 import { hasSystemd } from "./systemctl.ts";
 import { reloadSystemd } from "./unit.ts";
@@ -14,14 +12,15 @@ import { reloadSystemd } from "./unit.ts";
 /** A reload of systemd would hold up the adoptions after a restart. */
 const ADOPTIONS_MS = 5000;
 
+type Named = Resource & Pick<ResourceSpec, "name">;
+
 let isReloadDue = false;
 
 const ownerOf = (runtimeDirectory: string): string => `X-Leasehold-Mount=${runtimeDirectory} `;
-const keyOf = (resource: Resource): string =>
-  createHash("sha256")
-    .update(JSON.stringify(mountOf(resource) ?? [resource.subject, resource.parameters]))
-    .digest("hex")
-    .slice(0, 16);
+const hashOf = (value: unknown): string =>
+  createHash("sha256").update(JSON.stringify(value)).digest("hex").slice(0, 16);
+const keyOf = (resource: Resource): string => hashOf(mountOf(resource));
+const serverKeyOf = ({ name, subject, parameters }: Named): string => hashOf([name, subject, parameters]);
 
 /**
  * An assertion also fails the units that need the mount, which would otherwise work on the folder below it. A boot
@@ -33,7 +32,21 @@ export function block(
   resource: Resource,
   operation: Operation,
 ): void {
-  const rule = `${by}PathExists=!/`;
+  // The holder runs `mount` without systemd, so it needs no permit.
+  restrict(unit, `${by}PathExists=!/`, keyOf(resource), operation);
+}
+
+/** Lets the unit start only on the holder, where a script may call it. A unit that has a drop-in keeps it. */
+export function tieToPermit(unit: string, resource: Resource, operation: Operation): void {
+  const { runtimeDirectory, name } = operation;
+  const paths = [bootMarkIn(runtimeDirectory), filesOf(runtimeDirectory, name).permit];
+  // `Reservations` takes a plain ConditionPathExists= for its own.
+  const rule = paths.map((path) => `ConditionPathExistsGlob=${path}`).join("\n");
+  if (!isReserved(unit) || dropInsWith(rule).some((each) => each.unit === unit))
+    restrict(unit, rule, serverKeyOf({ ...resource, name }), operation);
+}
+
+function restrict(unit: string, rule: string, key: string, operation: Operation): void {
   if (!hasSystemd()) return;
   const known = dropInsWith(rule).find((each) => each.unit === unit);
   if (known !== undefined) {
@@ -44,7 +57,7 @@ export function block(
 # This file goes when the cluster's document has that member no more.
 [Unit]
 ${rule}
-${ownerOf(operation.runtimeDirectory)}${keyOf(resource)}
+${ownerOf(operation.runtimeDirectory)}${key}
 `;
   writeDropIn(unit, text);
   reloadSoon(operation);
@@ -71,9 +84,10 @@ function reloadSoon({ warn }: Operation): void {
 }
 
 /** Frees the units that were blocked for other resources than these. */
-export async function keepBlocksOf(resources: readonly Resource[], runtimeDirectory: string): Promise<void> {
+export async function keepBlocksOf(resources: readonly Named[], runtimeDirectory: string): Promise<void> {
   const blocks = hasSystemd() ? dropInsWith(ownerOf(runtimeDirectory)) : [];
-  const stale = blocks.filter(({ text }) => !resources.some((each) => text.includes(keyOf(each))));
+  const keys = blocks.length === 0 ? [] : resources.flatMap((each) => [keyOf(each), serverKeyOf(each)]);
+  const stale = blocks.filter(({ text }) => !keys.some((key) => text.includes(key)));
   for (const { file } of stale) removeDropIn(file);
   if (stale.length > 0) await reloadSystemd();
 }

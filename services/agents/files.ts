@@ -11,6 +11,8 @@ export interface ServiceFiles {
   readonly permit: string;
   /** A unit's guard lists here what it spares, when it fires. The unit may still be active, or in its stop command. */
   readonly lapsed: string;
+  /** Exists for a unit with an ExecStopPost= and hard proofs. It is stopped in order, and not killed (G8). */
+  readonly cleansUp: string;
   /** The environment of a unit's processes, including its stop commands. */
   readonly environment: string;
   /** Exists while a unit's start job may be running. */
@@ -23,7 +25,8 @@ export interface ServiceFiles {
   readonly output: string;
 }
 
-/** The guard adds this to the permit's path. */
+/** The guard adds these to the permit's path. */
+export const CLEANS_UP = ".cleans-up";
 export const LAPSED = ".lapsed";
 /** In that file, precedes a cgroup that is not spared and had a process before the deadline. */
 export const HAD_PROCESS = "had ";
@@ -34,6 +37,7 @@ export function filesOf(folder: string, name: string): ServiceFiles {
   return {
     permit: `${path}.env`,
     lapsed: `${path}.env${LAPSED}`,
+    cleansUp: `${path}.env${CLEANS_UP}`,
     environment: `${path}.environment`,
     starting: `${path}.starting`,
     runs: `${path}.runs`,

@@ -8,7 +8,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { processesIn } from "./cgroup.ts";
-import { HAD_PROCESS, LAPSED } from "./files.ts";
+import { CLEANS_UP, HAD_PROCESS, LAPSED } from "./files.ts";
 import { CLOCK_CALL, PERL_CGROUPS, PERL_CLOCK } from "./perl.ts";
 import { PERL_SCOPES, userSlice } from "./tags.ts";
 
@@ -75,6 +75,7 @@ sub has_daemon { is_old($_) and return 1 for processes($_[0]); return 0 }
 sub mark { open(my $f, '>>', "$permit${LAPSED}") or return; syswrite($f, join('', map { "$_\\n" } @_)) }
 mark(keys %spared, map { "${HAD_PROCESS}$_" } grep { !$spared{$_} && has_daemon($_) } ($cgroup, @parts))
   if $unit ne '';
+%spared = map { $_ => 1 } ($cgroup, @parts) if $unit ne '' && -e "$permit${CLEANS_UP}";
 # A unit that was restarted in another slice just now has its processes where only systemd finds them.
 my $elsewhere = !$spared{$cgroup} && !populated();
 my @empty = grep { !$spared{$_} && !is_populated($_) } ($cgroup, @parts);

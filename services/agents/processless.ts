@@ -146,6 +146,19 @@ export const brokenStops = (unit: string, state: UnitState, record: Runs | null)
     return isScript && own.hasBrokenStop && hasFailedStop(own) && record?.[name] === undefined ? name : [];
   });
 
+/** A reload of systemd forgets how a command has ended, so only a known success counts. */
+const hasFailedCleanup = (state: UnitState): boolean => hasFailedStop(state) && state.cleanup === "undone";
+
+export const failedCleanups = (unit: string, state: UnitState): string[] =>
+  [[unit, state] as const, ...state.parts].flatMap(([name, own]) => (hasFailedCleanup(own) ? name : []));
+
+/** Of a unit that somebody else has stopped. */
+export const mayHaveLeftWork = (state: UnitState): boolean =>
+  hasFailedCleanup(state) ||
+  (state.endsBy !== undefined &&
+    hasFailedStop(state) &&
+    (state.hasBrokenStop || state.stoppedAt > state.startedAt));
+
 /** Throws LeaseholdError "service" until the operator has reset each unit whose stop has failed. */
 export async function verifyStops(units: readonly string[], patience: Millis): Promise<void> {
   for (const unit of units) {

@@ -31,6 +31,8 @@ export interface Reservation {
   readonly name: string;
   /** Null keeps the unit's own timeouts. */
   readonly times: { readonly start: Millis; readonly stop: Millis } | null;
+  /** No takeover relies on its guard. */
+  readonly hasHardProofs?: boolean;
 }
 
 /** The drop-in should survive a boot, when units start before the daemon. /run is for a read-only /etc. */
@@ -107,10 +109,12 @@ export class Reservations {
   async set(units: readonly Reservation[], inUse: ReadonlySet<string>, reloadAfter: Millis): Promise<void> {
     this.#wanted = new Map(units.map((each) => [each.unit, each]));
     if (!hasSystemd()) return;
+    for (const each of units) if (!each.hasHardProofs) this.#noteCleanup(each.unit, undefined);
     // Write before asking systemd, because an activator could start the units meanwhile.
     let changed = units.filter((each) => this.#write(each)).length > 0;
     const states =
       units.length === 0 ? new Map<string, UnitState>() : await unitStates([...this.#wanted.keys()]);
+    for (const [unit, state] of states) this.#noteCleanup(unit, state);
     const parts = units.flatMap((each) =>
       partsToReserve(each.unit, states.get(each.unit)).map((part) => ({ ...each, unit: part })),
     );
@@ -133,6 +137,7 @@ export class Reservations {
    * which `state` may be stale.
    */
   async ensure(unit: string, name: string, state: UnitState): Promise<boolean> {
+    this.#noteCleanup(unit, state);
     const all = [[unit, state] as const, ...state.parts];
     const written = all.filter(([each, own]) =>
       this.#write(this.#wanted.get(each) ?? { unit: each, name, times: null }, own),
@@ -144,6 +149,15 @@ export class Reservations {
     const again = written.length > 0 || !read;
     await (again ? this.#reload() : this.#reloading);
     return again;
+  }
+
+  #noteCleanup(unit: string, state: UnitState | undefined): void {
+    const wanted = this.#wanted.get(unit);
+    if (wanted === undefined) return;
+    const { cleansUp } = filesOf(this.#runtimeDirectory, wanted.name);
+    const all = state === undefined ? [] : [state, ...state.parts.values()];
+    if (wanted.hasHardProofs && all.some(({ cleanup }) => cleanup)) writeFileSync(cleansUp, "");
+    else rmSync(cleansUp, { force: true });
   }
 
   stopTimeoutOf(unit: string): Millis | undefined {

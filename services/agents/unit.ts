@@ -11,9 +11,9 @@ import { HeldBackJobs } from "./heldback.ts";
 import { hasSystemd, systemctl } from "./systemctl.ts";
 import { type AskUnits, sharedPoll } from "./unitpoll.ts";
 import {
+  allPartsOf,
   PROPERTIES,
   paragraphsOf,
-  partsOf,
   property,
   ROOT_SLICE,
   stateOf,
@@ -45,9 +45,15 @@ export async function unitState(unit: string): Promise<UnitState> {
 /** The states of several units, keyed by the given names. */
 export async function unitStates(units: readonly string[]): Promise<Map<string, UnitState>> {
   const output = await describe([...units, ROOT_SLICE]);
-  const parts = new Map(units.map((unit) => [unit, partsOf(output.get(unit) ?? "")]));
-  const all = [...new Set([...parts.values()].flat())];
-  const partsOutput = all.length === 0 ? new Map<string, string>() : await describe(all);
+  const partsOutput = new Map(output);
+  for (;;) {
+    const unknown = units
+      .flatMap((unit) => allPartsOf(unit, partsOutput))
+      .filter((part) => !partsOutput.has(part));
+    if (unknown.length === 0) break;
+    const found = await describe([...new Set(unknown)]);
+    for (const part of unknown) partsOutput.set(part, found.get(part) ?? "");
+  }
   const mount = cgroupMount();
   const root = property("ControlGroup", output.get(ROOT_SLICE) ?? "");
   const state = (unit: string, text: string, own: ReadonlyMap<string, UnitState>): UnitState =>
@@ -55,10 +61,12 @@ export async function unitStates(units: readonly string[]): Promise<Map<string, 
   output.delete(ROOT_SLICE);
   return new Map(
     [...output].map(([unit, text]) => {
-      const own = (parts.get(unit) ?? []).map((part) => {
-        return [part, state(part, partsOutput.get(part) ?? "", new Map())] as const;
-      });
-      return [unit, state(unit, text, new Map(own))];
+      const all = allPartsOf(unit, partsOutput).map(
+        (part) => [part, state(part, partsOutput.get(part) ?? "", new Map())] as const,
+      );
+      const services = new Map(all.filter(([part]) => part.endsWith(".service")));
+      const activeTargets = all.flatMap(([part, own]) => (!services.has(part) && runs(own) ? part : []));
+      return [unit, { ...state(unit, text, services), activeTargets }];
     }),
   );
 }

@@ -14,6 +14,12 @@ export interface UnitState {
   readonly endsBy?: "ExecStop" | "ExecStopPost" | undefined;
   /** One of those commands has failed or was killed in its last run. */
   readonly hasBrokenStop?: boolean;
+  /** How its last run has left the ExecStopPost= commands whose failure matters. Undefined if it has none. */
+  readonly cleanup?: "done" | "undone" | undefined;
+  /** A stop command names `umount`. */
+  readonly unmounts?: boolean;
+  /** The active targets between it and its parts. A start would skip what those bring up. */
+  readonly activeTargets?: readonly string[];
   /** systemd has started this run by Restart=. */
   readonly wasRestarted?: boolean;
   /** 0 if it has none. */
@@ -51,6 +57,8 @@ export interface UnitState {
   readonly command: string;
   /** Services that it brings up, and that stop with it: Debian's postgresql.service runs nothing itself. */
   readonly parts: ReadonlyMap<string, UnitState>;
+  /** Of a unit that has neither a program nor parts: the services that it brings up, and does not stop. */
+  readonly leaves?: readonly string[];
 }
 
 export const PROPERTIES = [
@@ -123,10 +131,39 @@ const listProperty = (output: string, ...names: readonly string[]): string[] =>
     ),
   );
 
-export function partsOf(output: string): string[] {
-  const stopped = new Set(listProperty(output, "ConsistsOf", "BoundBy"));
-  const started = new Set(listProperty(output, "Wants", "Requires", "BindsTo"));
-  return [...started].filter((unit) => stopped.has(unit) && unit.endsWith(".service"));
+const startedBy = (output: string): string[] => listProperty(output, "Wants", "Requires", "BindsTo");
+
+/** The services and targets that one of these units brings up, and that stop with one of them. */
+export function partsOf(...outputs: readonly string[]): string[] {
+  const stopped = new Set(outputs.flatMap((output) => listProperty(output, "ConsistsOf", "BoundBy")));
+  return [...new Set(outputs.flatMap(startedBy))].filter(
+    (unit) => stopped.has(unit) && /\.(service|target)$/.test(unit),
+  );
+}
+
+/** With the parts of its parts, as far as `outputs` has them. Includes targets. */
+export function allPartsOf(unit: string, outputs: ReadonlyMap<string, string>): string[] {
+  const names = listProperty(outputs.get(unit) ?? "", "Names");
+  for (let known: string[] = []; ; ) {
+    const texts = [unit, ...known].map((each) => outputs.get(each) ?? "");
+    const found = partsOf(...texts).filter((each) => !names.includes(each));
+    if (found.length === known.length) return found;
+    known = found;
+  }
+}
+
+function cleanupOf(output: string): UnitState["cleanup"] {
+  const commands = output.match(/^ExecStopPost=.* ignore_errors=no .*/gm);
+  if (commands === null) return undefined;
+  return commands.every((line) => / code=exited ; status=0\b/.test(line)) ? "done" : "undone";
+}
+
+/** The ExecStart= of a unit that only brings up others. */
+const DOES_NOTHING = /^ExecStart=\{ path=(\S*\/)?true ;/;
+
+function leftBy(output: string, parts: ReadonlyMap<string, UnitState>): string[] {
+  const isUmbrella = output.match(/^ExecStart=.*/gm)?.every((line) => DOES_NOTHING.test(line));
+  return isUmbrella && parts.size === 0 ? startedBy(output).filter((unit) => unit.endsWith(".service")) : [];
 }
 
 /** `root`: the folder of the root slice. */
@@ -151,6 +188,8 @@ export function stateOf(
         ? (["ExecStopPost", "ExecStop"] as const).find((name) => value(name) !== "")
         : undefined,
     hasBrokenStop: BROKEN_STOP.test(output),
+    cleanup: cleanupOf(output),
+    unmounts: /^ExecStop(Post)?=.*\bumount /m.test(output),
     wasRestarted: Number(value("NRestarts")) > 0,
     mainPid: Number(value("MainPID")),
     result: value("Result"),
@@ -171,6 +210,7 @@ export function stateOf(
     after: listProperty(output, "After"),
     command: value("ExecStart"),
     parts,
+    leaves: leftBy(output, parts),
   };
 }
 

@@ -88,3 +88,16 @@ test("G8: a unit is refused if only another node has it with that fault", async 
     /on beta, only its stop command ends what part.service/,
   );
 });
+
+test("G8: a unit that only starts a service, and does not stop it, is refused", async () => {
+  const umbrella = "Wants=worker.service\nExecStart={ path=/bin/true ; status=0/0 }\n";
+  assert.match(await said(umbrella), /^refused: .*give that PartOf=export.service/);
+  assert.equal(await said(umbrella.replace("true", "server")), "");
+});
+
+test("G8: a server that unmounts needs hard proofs and an ExecStopPost= whose failure counts", async () => {
+  const server = "ExecStopPost={ path=/bin/umount ; argv[]=umount /srv ; ignore_errors=no ; status=0/0 }\n";
+  assert.match(await said(server), /^refused: .*write a filesystem member/);
+  assert.match(await said(server.replace("=no", "=yes"), "hard"), /^refused: /);
+  assert.equal(await said(server, "hard"), "");
+});

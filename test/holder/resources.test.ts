@@ -407,3 +407,13 @@ test("G14: nor is it a proof while a script is left to an operator under mainten
   world.expire();
   assert.equal(world.lease().state, "orphaned");
 });
+
+test("G14: the guard is no proof after a command has been refused under maintenance", () => {
+  const { world } = withRounds("{lsb: worker}, {command: [web], name: server}");
+  steps(world);
+  world.commit({ type: "maintain", group: null, on: true, by: "root" });
+  world.exit("web", "server", "it has tmux run a program", false, "unguarded");
+  world.pass(5000);
+  world.expire();
+  assert.equal(world.lease().state, "orphaned");
+});

@@ -522,4 +522,8 @@ test("a bind mount can put one file over another", async () => {
     await stop(member);
   }
   assert.equal(await sh("cat one.conf"), "own\n");
+  await sh("rm one.conf");
+  await start(member);
+  assert.equal(await sh("cat one.conf"), "shared\n");
+  await stop(member);
 });

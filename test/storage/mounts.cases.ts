@@ -189,7 +189,7 @@ test("X6: a bind mount whose source is replaced fails, and its stop removes it",
   await sh("mkdir www");
   await start(member);
   await sh("mv www www.old; mkdir www");
-  assert.match(await failure(), /still shows the former folder/);
+  assert.match(await failure(), /still shows the former one/);
   await stop(member);
   await start(member);
   await sh("mount -t tmpfs late www");

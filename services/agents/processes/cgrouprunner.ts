@@ -22,6 +22,7 @@ import { type Reservation, Reservations } from "../reserved.ts";
 import { processOf } from "../resources/strays.ts";
 import { ownTurn, Queues } from "../spawnqueue.ts";
 import { moveInside } from "../start-command.ts";
+import { systemctl } from "../systemctl.ts";
 import { emptyMember, tagHere } from "../tags.ts";
 import { foreignUnit, runs, startUnit, stopUnit, type UnitState, unitState, whyEnded } from "../unit.ts";
 import { watchMain, watchUnit } from "../watching.ts";
@@ -128,6 +129,7 @@ export class CgroupRunner implements ServiceRunner {
     if (spec.type === "unit" && state !== null && left === null) {
       // After a reload the unit may be in another slice, and the guard needs the right cgroup.
       if (await this.#reservations.ensure(spec.unit, spec.name, state)) state = await this.#locate(spec);
+      if (state?.activeTargets?.length) await systemctl(["stop", "--", ...state.activeTargets]);
     }
     const cgroups = this.#places.cgroups(spec.name);
     const [cgroup] = cgroups;
@@ -527,7 +529,7 @@ export class CgroupRunner implements ServiceRunner {
     this.#retire(name);
     // Without an answer the kill goes ahead. A stop command that it hits has failed, and `#clear` sees that.
     const processless = await this.#endings.processless(name, KILL_MS).catch(() => []);
-    if (unit === undefined || processless.length === 0) return;
+    if (unit === undefined || (processless.length === 0 && !this.#endings.cleansUp(name))) return;
     await emptyCgroup(this.#endings.unspared(name), KILL_MS);
     await this.#stopInOrder(name, unit, this.#reservations.stopTimeoutOf(unit) ?? KILL_MS);
   }
@@ -563,6 +565,9 @@ export class CgroupRunner implements ServiceRunner {
       await stopUnit(place.unit, KILL_MS, processless);
       await empty();
       await verifyStops([...processless, ...(await this.#endings.brokenStops(name, KILL_MS))], KILL_MS);
+      // After a reload of systemd, a probe could not tell a crash from a failed cleanup.
+      if (this.#endings.cleansUp(name))
+        await systemctl(["reset-failed", "--", ...unitsIn(place)]).catch(() => {});
     }
     this.#places.leftWork.verifyEnded(name);
     await this.#services.get(name)?.guard.end();

@@ -5,6 +5,7 @@ import { isPopulated } from "../cgroup.ts";
 import { forbidStart, permitStart, type ServiceFiles, writeEnvironment } from "../files.ts";
 import {
   brokenStops,
+  failedCleanups,
   lapsedRuns,
   markedRuns,
   presumedRuns,
@@ -105,11 +106,21 @@ export class Endings {
     return processlessIn(this.runsOf(name) ?? {});
   }
 
-  /** Call it once the unit is at rest. It asks systemd only after an unfinished start or a guard's stop. */
+  cleansUp(name: string): boolean {
+    return this.#places.unitOf(name) !== undefined && existsSync(this.#places.files(name).cleansUp);
+  }
+
+  /** Call it once the unit is at rest. It asks systemd only after a cleanup, an unfinished start or a guard's stop. */
   async brokenStops(name: string, patience: Millis): Promise<string[]> {
     const unit = this.#places.unitOf(name)?.unit;
-    if (unit === undefined || !(this.hasLapsed(name) || this.#isStarting(name))) return [];
-    return brokenStops(unit, await stateWithin(unit, patience), recallRuns(this.#places.files(name)));
+    if (unit === undefined || !(this.hasLapsed(name) || this.#isStarting(name) || this.cleansUp(name)))
+      return [];
+    return this.brokenIn(name, unit, await stateWithin(unit, patience));
+  }
+
+  brokenIn(name: string, unit: string, state: UnitState): string[] {
+    const unclean = this.cleansUp(name) ? failedCleanups(unit, state) : [];
+    return [...brokenStops(unit, state, recallRuns(this.#places.files(name))), ...unclean];
   }
 
   /** The record of a unit that is to end, with presumptions for what neither a daemon nor a guard has seen. */
@@ -132,10 +143,11 @@ export class Endings {
 
   /** Whether a stop command of the service may outlast the deadline. */
   mayStopLate(name: string): boolean {
-    return this.lacksRecord(name) || this.spared(name).length > 0;
+    return this.lacksRecord(name) || this.spared(name).length > 0 || this.cleansUp(name);
   }
 
   unspared(name: string): string[] {
+    if (this.cleansUp(name)) return [];
     const spared = this.spared(name);
     return this.#places.cgroups(name).filter((cgroup) => !spared.includes(cgroup));
   }

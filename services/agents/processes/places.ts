@@ -6,7 +6,7 @@ import { LeftWork } from "../delegation/leftwork.ts";
 import { forgetMain } from "../exec.ts";
 import { checkedName, filesOf, forgetStart, markBoot, type ServiceFiles } from "../files.ts";
 import { guardedCgroups } from "../guard.ts";
-import { brokenStops, hasFailedStop, processlessIn, recallRuns } from "../processless.ts";
+import { hasFailedStop, processlessIn } from "../processless.ts";
 import { ownTurn } from "../spawnqueue.ts";
 import { scopesOf, taggedScopes } from "../tags.ts";
 import { type UnguardedProcess, unguardedOf } from "../unguarded.ts";
@@ -136,7 +136,7 @@ export class ServicePlaces {
         const own = each === unit ? state : state.parts.get(each);
         return own !== undefined && (hasFailedStop(own) || own.active === "deactivating");
       };
-      const broken = brokenStops(unit, state, recallRuns(this.files(name)));
+      const broken = this.endings.brokenIn(name, unit, state);
       if (broken.length > 0 || processlessIn(this.endings.completed(name, unit, state)).some(isUnstopped))
         found.unstopped.push(name);
     }

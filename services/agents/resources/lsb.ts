@@ -2,15 +2,13 @@
 
 import { basename, resolve } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
-import { mountOf } from "../../disknames.ts";
 import type { Resource } from "../../port.ts";
 import { isLasting, PHRASES, ResourceError, wrongHere } from "../../resources.ts";
-import { block, unblockAllBut } from "../blockedunits.ts";
 import { isPopulated } from "../cgroup.ts";
-import { isReserved } from "../reserved.ts";
 import { enabledUnits, namesIn, realPathOf } from "../storage/kernelfiles.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { type Health, type Operation, type ResourceAgent, type RunProgram, works } from "./agent.ts";
+import { reservePackageUnits } from "./packageunit.ts";
 
 export const lsbProgram = (subject: string): string => resolve("/etc/init.d", subject);
 
@@ -100,11 +98,8 @@ export function lsbAgent(resource: Resource): ResourceAgent {
     monitor,
     async objection(operation) {
       if (isMasked() && (await monitor(operation)).why === masked) return masked;
-      const enabled = startAtBoot(subject);
-      if (enabled !== null && !isReserved(unit)) block(unit, "Condition", resource, operation);
-      // The script Filesystem has the blocks of its mount.
-      if (enabled === null && mountOf(resource) === null) unblockAllBut([], resource, operation);
-      return enabled;
+      reservePackageUnits(resource, operation);
+      return startAtBoot(subject);
     },
     stop: (operation) => stop(operation, operation.run),
   };

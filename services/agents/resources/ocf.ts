@@ -13,7 +13,7 @@ import {
   succeed,
   works,
 } from "./agent.ts";
-import { blockPackageUnit, packageUnitsOf } from "./packageunit.ts";
+import { packageUnitsOf, reservePackageUnits } from "./packageunit.ts";
 
 const ocfRoot = (): string => process.env.OCF_ROOT ?? "/usr/lib/ocf";
 
@@ -97,7 +97,11 @@ export function ocfAgent(resource: Resource): ResourceAgent {
     },
     monitor: examine,
     ...(packageUnitsOf(resource).length > 0 && {
-      objection: (operation) => blockPackageUnit(resource, operation),
+      async objection(operation) {
+        reservePackageUnits(resource, operation);
+        // The patrol reports a unit that is enabled.
+        return null;
+      },
     }),
     async stop(operation) {
       await succeed(subject, call(operation.run, "stop", operation));

@@ -1,41 +1,61 @@
-/** Finds the unit by which systemd would also start an agent's server at boot, as Debian's packages arrange (R15). */
+/** The units by which systemd would also run the server of an agent or a script, as packages arrange (R15). */
 import { basename } from "node:path";
 import type { Resource } from "../../port.ts";
-import { block, unblockAllBut } from "../blockedunits.ts";
-import { isReserved } from "../reserved.ts";
-import { enabledUnits } from "../storage/kernelfiles.ts";
+import { footprintOf } from "../../resources.ts";
+import { tieToPermit } from "../blockedunits.ts";
 import type { Operation } from "./agent.ts";
 
-type Server = Resource & { readonly onlyProcesses?: boolean };
-
-/** Where the unit does not have the agent's name. */
-const UNITS: ReadonlyMap<string, readonly string[]> = new Map([
+/** Where the unit does not have the agent's name, or the agent has no server. */
+const UNITS: ReadonlyMap<string, readonly string[]> = new Map<string, readonly string[]>([
   ["apache", ["apache2", "httpd"]],
+  ["dhcpd", ["dhcpd", "isc-dhcp-server"]],
   ["mysql", ["mysql", "mysqld", "mariadb"]],
   ["pgsql", ["postgresql"]],
   ["redis", ["redis", "redis-server"]],
   ["rsyncd", ["rsync", "rsyncd"]],
+  ...["anything", "delay", "dummy", "mailto"].map((agent) => [agent, []] as const),
 ]);
+/** These only pull in the instances of their template, which start even if they themselves are skipped. */
+const UMBRELLAS = ["postgresql", "postfix", "openvpn"];
 
-export function packageUnitsOf({ subject, onlyProcesses }: Server): readonly string[] {
+const POSTGRESQL = /^\/(?:etc|var\/lib)\/postgresql\/([\d.]+)\/([\w.]+)(\/|$)/;
+/** The packages' own settings and data, which guides often spell out. */
+const USUAL_PATHS = [
+  /^\/etc\/(apache2|asterisk|dovecot|haproxy|kamailio|nginx|proftpd|redis|squid)\/\1\.(conf|cfg)$/,
+  /^\/etc\/(httpd\/conf\/httpd|(bind\/)?named|dhcp\/dhcpd|rsyncd|vsftpd|redis)\.conf$/,
+  /^\/etc\/((mysql\/)?my\.cnf|mysql\/mariadb\.cnf|postfix\/?|ldap\/slapd\.d\/?)$/,
+  /^\/var\/lib\/(mysql|pgsql\/data)\/?$/,
+  POSTGRESQL,
+];
+
+/** Without `.service`. */
+export function packageUnitsOf(resource: Resource): readonly string[] {
+  const { kind, subject } = resource;
+  if (kind === "lsb") return /^(\/etc\/init\.d\/)?[^/]+$/.test(subject) ? [basename(subject, ".sh")] : [];
   const agent = subject.replace(/.*:/, "").toLowerCase();
-  return UNITS.get(agent) ?? (onlyProcesses ? [agent] : []);
+  return UNITS.get(agent) ?? (footprintOf(resource) === "processes" ? [agent] : []);
 }
 
 /** `enabled` has the paths of the enabled units. */
-export const enabledUnitOf = (server: Server, enabled: readonly string[]): string | undefined =>
-  packageUnitsOf(server).find((unit) => enabled.some((path) => basename(path, ".service") === unit));
+export const enabledUnitOf = (resource: Resource, enabled: readonly string[]): string | undefined =>
+  packageUnitsOf(resource).find((unit) => enabled.some((path) => basename(path, ".service") === unit));
 
 /** With settings of its own, the member may be a second instance beside the unit's. */
-export const mayBeAnotherInstance = ({ parameters }: Server): boolean =>
-  Object.keys(parameters).some((key) => /conf|data/.test(key));
+export function mayBeAnotherInstance({ parameters }: Resource): boolean {
+  const paths = Object.entries(parameters).flatMap(([key, path]) => (/conf|data/.test(key) ? path : []));
+  return paths.length > 0 && !paths.some((path) => USUAL_PATHS.some((usual) => usual.test(path)));
+}
 
-/** The patrol reports the unit, so this has no objection of its own. */
-export async function blockPackageUnit(server: Server, operation: Operation): Promise<null> {
-  const name = enabledUnitOf(server, enabledUnits());
-  // postgresql.service only pulls in the units that run the servers.
-  const unit = name === "postgresql" ? "postgresql@.service" : `${name}.service`;
-  if (name === undefined || mayBeAnotherInstance(server)) unblockAllBut([], server, operation);
-  else if (!isReserved(unit)) block(unit, "Condition", server, operation);
-  return null;
+function unitsToReserve(resource: Resource): string[] {
+  if (mayBeAnotherInstance(resource)) return [];
+  const { config = "", pgdata = "" } = resource.parameters;
+  const [, version, cluster] = POSTGRESQL.exec(config) ?? POSTGRESQL.exec(pgdata) ?? [];
+  if (cluster !== undefined) return [`postgresql@${version}-${cluster}`];
+  // A script's arguments choose among the instances.
+  if (resource.args.length > 0) return [...packageUnitsOf(resource)];
+  return packageUnitsOf(resource).flatMap((unit) => (UMBRELLAS.includes(unit) ? [unit, `${unit}@`] : unit));
+}
+
+export function reservePackageUnits(resource: Resource, operation: Operation): void {
+  for (const unit of unitsToReserve(resource)) tieToPermit(`${unit}.service`, resource, operation);
 }

@@ -35,8 +35,9 @@ import { nameUsers, type User, usersOf } from "./users.ts";
 
 /** Blocks that this machine read while another had the disk are stale. mount adds a hint after its reason. */
 const MOUNT = `
-disk=$1 at=$2
-shift 2
+disk=$1 at=$2 bound=$3
+shift 3
+[ -e "$at" ] || [ ! -f "$bound" ] || install -D -m 644 /dev/null "$at" || exit
 [ -e "$at" ] || mkdir -p "$at" || exit
 [ -z "$disk" ] || blockdev --flushbufs "$disk" || exit
 said=$(mount "$@" "$at" 2>&1) || { set -f; echo $said; exit 1; }`;
@@ -127,7 +128,11 @@ async function start(resource: Resource, operation: StartOperation): Promise<voi
     await findBtrfsDevices(resource, place, operation);
     const { type, options } = parameters;
     const args = [...(type ? ["-t", type] : []), ...(options ? ["-o", options] : []), disk?.path ?? subject];
-    await succeed("mount", operation.launch(["sh", "-c", MOUNT, "mount", disk?.path ?? "", at, ...args]));
+    const bound = isBind(resource) ? subject : "";
+    await succeed(
+      "mount",
+      operation.launch(["sh", "-c", MOUNT, "mount", disk?.path ?? "", at, bound, ...args]),
+    );
   }
   const mount = await ownMount(resource, place, operation, state === "stopped");
   if (mount !== undefined) noteMount(mount, operation);
@@ -178,7 +183,7 @@ async function examine(resource: Resource, place: Place, operation: Operation): 
       `${subject} is mounted at ${mount.at}, but ${at} leads to ${found?.source} at ${found?.at}`,
     );
   if (isBind(resource) && isRenamed(mount, operation) && !(await showsFolder(resource, operation))(mount))
-    return failed(`${subject} has been renamed or replaced, and ${at} still shows the former folder`);
+    return failed(`${subject} has been renamed or replaced, and ${at} still shows the former one`);
   const home = isBind(resource) && operation.recurs ? await homeOf(resource, operation) : undefined;
   if (home !== undefined && home.number !== mount.number && home.type !== "autofs")
     return failed(`${subject} now lies on ${home.source}, which ${at} does not show; mount ${home.at} first`);

@@ -141,3 +141,22 @@ for (const isFrozen of [false, true])
     }
     await until("its end at the deadline", async () => (await show("MainPID")) === "0");
   });
+
+test("G8: a part behind a target is reserved, and a stop waits for it", async () => {
+  const units = {
+    "top.service": "Wants=middle.target\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=true",
+    "middle.target": "PartOf=top.service\nWants=low.service",
+    "low.service": "PartOf=middle.target\n[Service]\nExecStart=sleep 1000\nExecStop=sleep 2",
+  };
+  for (const [name, text] of Object.entries(units))
+    await machine.write(`/etc/systemd/system/${name}`, `[Unit]\n${text}\n`);
+  const low = async () => (await machine.tryRun(["systemctl", "is-active", "low"])).stdout.trim();
+  const driver = newDriver();
+  await driver.ask("reserve", { unit: "top.service" });
+  await machine.run(["systemctl", "start", "top", "middle.target"]);
+  assert.equal(await low(), "inactive");
+  assert.equal((await driver.ask("start", { unit: "top.service" })).value, null);
+  await until("its start", async () => (await low()) === "active");
+  await driver.ask("stop");
+  assert.equal(await low(), "inactive");
+});

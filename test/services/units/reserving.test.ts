@@ -252,7 +252,7 @@ test("R15: an init script that is enabled at boot makes the node unfit", async (
     "-ec",
     "systemctl daemon-reload; systemctl start worker; rm /etc/rc3.d/S01worker",
   ]);
-  await driver.ask("probe", { spec });
+  await driver.ask("reserve", { unit: "demo.service" });
   assert.equal(await has("/etc/systemd/system/worker.service.d"), false);
 });
 
@@ -291,23 +291,23 @@ test("X5: a daemon in a sandbox names the setting", async () => {
     assert.match(await machine.run(["systemd-run", "-qPp", setting, process.execPath, "-e", script]), said);
 });
 
-test("R15: systemd skips the unit of an agent's server while it is enabled", async () => {
-  const group = groupWith("{ocf: 'heartbeat:nginx'}");
+test("R15: systemd runs the unit of an agent's server only where the member runs", async () => {
+  const group = groupWith("{ocf: 'heartbeat:nginx', params: {configfile: /etc/nginx/nginx.conf}}");
   assert.ok(group.members[0]?.type === "resource");
   const [driver, spec] = [newDriver(), resourceSpecOf(group, group.members[0], 0)];
-  const agent = "/usr/lib/ocf/resource.d/heartbeat/nginx";
-  const failing = "[Service]\nType=oneshot\nExecStart=false\n[Install]\nWantedBy=multi-user.target\n";
-  await machine.write("/etc/systemd/system/nginx.service", failing);
-  await machine.run(["install", "-D", "/bin/false", agent]);
-  for (const [order, status] of [
-    ["enable", 0],
-    ["disable", 1],
-  ] as const) {
-    await machine.run(["systemctl", order, "nginx"]);
-    await driver.ask("probe", { spec });
-    await machine.run(["systemctl", "daemon-reload"]);
-    assert.equal((await machine.tryRun(["systemctl", "start", "nginx"])).status, status);
-  }
+  const agent =
+    "#!/bin/sh\ncase $1 in start) : >/run/up;; stop) rm -f /run/up;; *) [ -e /run/up ] || exit 7;; esac\n";
+  await machine.write("/run/agent", agent);
+  await machine.run(["install", "-D", "/run/agent", "/usr/lib/ocf/resource.d/heartbeat/nginx"]);
+  await machine.write("/etc/systemd/system/nginx.service", "[Service]\nType=oneshot\nExecStart=false\n");
+  const runs = async () => (await machine.tryRun(["systemctl", "start", "nginx"])).status !== 0;
+  await driver.ask("probe", { spec });
+  await machine.run(["systemctl", "daemon-reload"]);
+  assert.equal(await runs(), false);
+  assert.equal((await driver.ask("start", { spec })).value, null);
+  assert.equal(await runs(), true);
+  await driver.ask("stop", { name: spec.name });
+  assert.equal(await runs(), false);
 });
 
 test("R15: a part that a package makes and starts at once is reserved already", async () => {
@@ -318,4 +318,15 @@ test("R15: a part that a package makes and starts at once is reserved already", 
   );
   await machine.run(["sh", "-ec", "systemctl daemon-reload; systemctl start later@main"]);
   assert.equal(await has("/run/ran"), false);
+});
+
+test("X3: a unit whose stop by hand has failed counts as active until it is reset", async () => {
+  const unit = "vault.service";
+  const text = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=true\nExecStop=false\n";
+  await machine.write(`/etc/systemd/system/${unit}`, text);
+  await machine.run(["sh", "-c", "systemctl start vault; systemctl stop vault; systemctl daemon-reload"]);
+  const driver = newDriver();
+  assert.deepEqual((await driver.ask("foreign", { unit })).value, [unit]);
+  await machine.run(["systemctl", "reset-failed", unit]);
+  assert.deepEqual((await driver.ask("foreign", { unit })).value, []);
 });

@@ -26,13 +26,24 @@ runner.onExit((name, why, byGuard) => say({ type: "exit", name, why, byGuard }))
 runner.onReturn(() => say({ type: "return" }));
 interface Order {
   readonly id: number;
-  readonly op: "start" | "stop" | "kill" | "extend" | "running" | "reserve" | "findings" | "probe" | "mounts";
+  readonly op:
+    | "start"
+    | "stop"
+    | "kill"
+    | "extend"
+    | "running"
+    | "reserve"
+    | "findings"
+    | "probe"
+    | "mounts"
+    | "foreign";
   readonly name?: string;
   readonly unit?: string;
   /** What to start, if it is no unit. */
   readonly spec?: ServiceSpec;
   readonly deadline?: number;
   readonly timeout?: number;
+  readonly hard?: boolean;
   readonly adopt?: boolean;
   /** The process stalls until this file exists, after it has begun the operation and before it starts a guard. */
   readonly stallsUntil?: string;
@@ -66,12 +77,21 @@ async function obey(order: Order): Promise<unknown> {
     case "extend":
       return runner.extend(name, deadline);
     case "reserve":
-      return runner.reserve([{ unit: order.unit ?? "", name, times: { start: 20_000, stop: 10_000 } }]);
+      return runner.reserve([
+        {
+          unit: order.unit ?? "",
+          name,
+          times: { start: 20_000, stop: 10_000 },
+          hasHardProofs: order.hard === true,
+        },
+      ]);
     case "findings": {
       const unit = order.unit ?? "";
       const [state, ours] = [await unitState(unit), runner.units().has(unit)];
       return [...(await activatorsOf(unit, state, ours)), foreignUnit(unit, state, ours) ?? "ours"];
     }
+    case "foreign":
+      return runner.foreignUnits([order.unit ?? ""]);
     case "mounts":
       return [...(await unitStatesWithMounts([order.unit ?? ""])).values()][0]?.mounts;
     case "probe":

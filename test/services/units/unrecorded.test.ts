@@ -210,3 +210,29 @@ for (const cleanup of ["false", "true"])
     assert.equal((await driver.ask("kill")).ok, cleanup === "true");
     await machine.run(["systemctl", "reset-failed"]);
   });
+
+test("G8: with hard proofs, a server's ExecStopPost= is never killed, and its failure is a failed stop", async () => {
+  await prepare("rm -f busy cleaned");
+  await rewrite(
+    "[Service]\nExecStart=sleep 1000\nExecStopPost=sh -ec 'sleep 1; [ ! -e /run/busy ]; echo >>/run/cleaned'\n",
+  );
+  const [driver, unit] = [newDriver(), "other.service"];
+  await driver.ask("reserve", { unit, hard: true });
+  await driver.ask("start", { unit, deadline: 3000, renewed: true });
+  await driver.ask("running");
+  await until("the guard's stop", () => has("/run/cleaned"));
+  await driver.ask("kill");
+  await driver.ask("start", { unit });
+  await machine.run(["systemctl", "kill", "--kill-who=main", "--signal=KILL", unit]);
+  assert.equal((await driver.ask("start", { unit })).value, null);
+  assert.equal((await machine.tryRun(["cat", "/run/cleaned"])).stdout, "\n\n");
+  await machine.write("/run/busy", "");
+  assert.match(String((await driver.ask("stop")).value), /^the stop command of other/);
+  await crash();
+  await machine.run(["systemctl", "daemon-reload"]);
+  const next = newDriver();
+  assert.deepEqual((await next.ask("running")).value, ["group.unit"]);
+  await machine.run(["systemctl", "reset-failed"]);
+  assert.equal((await next.ask("kill")).value, null);
+  await next.ask("reserve", { unit });
+});
