@@ -49,6 +49,9 @@ export class ResourceProbes {
   readonly #deps: ProbeDeps;
   /** By the key of a group. `findings` is null before the first result. */
   readonly #groups = new Map<string, Watched>();
+  /** The probe that is under way, by the same key. */
+  readonly #running = new Map<string, Promise<unknown>>();
+  #document: ClusterDocument | null = null;
   #applied = -1;
   #isWitness = false;
 
@@ -78,7 +81,13 @@ export class ResourceProbes {
     return [...this.#groups.values()].some((each) => each.group === group && each.findings !== null);
   }
 
+  /** Call it also after a reload of systemd. */
   follow(document: ClusterDocument): void {
+    if (document === this.#document && this.#groups.size > 0) {
+      this.#probeIdle();
+      return;
+    }
+    this.#document = document;
     const isWitness = document.nodes.some(({ name, role }) => name === this.#deps.self && role === "witness");
     // What a witness has found does not clear a node that may hold the group.
     if (isWitness !== this.#isWitness) this.close();
@@ -106,6 +115,14 @@ export class ResourceProbes {
     }
     // The caller may be inside the loop's notification.
     queueMicrotask(this.#deps.changed);
+  }
+
+  /** A probe that is under way goes on, because a round may wait for it. */
+  #probeIdle(): void {
+    for (const watched of this.#groups.values()) {
+      watched.areUnitsStopped = false;
+      if (watched.timer !== undefined) void this.#probe(watched);
+    }
   }
 
   #recall(watched: Watched): void {
@@ -204,10 +221,16 @@ export class ResourceProbes {
   async #probe(watched: Watched): Promise<void> {
     clearTimeout(watched.timer);
     watched.timer = undefined;
+    // Of the probes that wait for an outdated one, only the newest is still wanted.
+    if (this.#running.has(watched.key)) await this.#running.get(watched.key);
+    if (this.#groups.get(watched.key) !== watched) return;
     const { asked, version } = watched;
     const disks: FoundDisk[] = [];
     // The call fails only while the machine thread restarts or ends, or systemd does not answer.
-    const findings = await this.#findingsOf(watched, disks).catch(() => null);
+    const running = this.#findingsOf(watched, disks).catch(() => null);
+    this.#running.set(watched.key, running);
+    const findings = await running;
+    this.#running.delete(watched.key);
     if (this.#groups.get(watched.key) !== watched) return;
     const pause = findings === null ? UNASKED_MS : findings.length === 0 ? EVERY_MS : RETRY_MS;
     const isCurrent = watched.asked === asked && watched.version === version;

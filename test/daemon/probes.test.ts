@@ -301,3 +301,25 @@ test("X3: with hard proofs, a unit that runs already is reported until it has st
   await settle();
   assert.deepEqual([probes.findings, probes.hasProbed("web")], [[], true]);
 });
+
+test("X9: reloads of systemd do not discard a slow probe, and new mounts queue only one more", async (t) => {
+  const document = documentOf(yamlWith("{lsb: store}", "proofs: hard"));
+  const answers: ((found: null) => void)[] = [];
+  const probes = new ResourceProbes({
+    self: document.nodes[0]!.name,
+    probe: () => new Promise((resolve) => answers.push(resolve)),
+    ...FIRST_OF_BOOT,
+    sightings: new Sightings(runtimeFolder(t), "boot"),
+    retune: () => {},
+    changed: () => {},
+  });
+  t.after(() => probes.close());
+  for (let i = 0; i < 5; i++) probes.follow(document);
+  answers.shift()?.(null);
+  await settle();
+  assert.ok(probes.hasProbed("web"));
+  for (let i = 0; i < 5; i++) probes.probeStorage();
+  answers.shift()?.(null);
+  await settle();
+  assert.equal(answers.length, 1);
+});
