@@ -1,12 +1,15 @@
 /** Reports the agents whose server has an enabled unit too (R15). */
 
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
-import { enabledUnitOf, mayBeAnotherInstance } from "../../services/agents/resources/packageunit.ts";
-import { enabledUnits } from "../../services/agents/storage/kernelfiles.ts";
+import {
+  enabledUnitOf,
+  mayBeAnotherInstance,
+  startedAtBoot,
+} from "../../services/agents/resources/packageunit.ts";
 import { resourcesIn } from "../../services/resources.ts";
 import type { Foreign } from "../machine/foreign.ts";
 
-export function enabledPackageUnits(document: ClusterDocument, enabled = enabledUnits): Foreign[] {
+export function enabledPackageUnits(document: ClusterDocument, enabled = startedAtBoot): Foreign[] {
   const agents = resourcesIn(document).flatMap(({ group, specs }) =>
     specs.filter(({ kind }) => kind === "ocf").map((spec) => ({ group, spec })),
   );

@@ -185,7 +185,9 @@ export function missingUnit(
 export function foreignUnit(unit: string, state: UnitState, ours: boolean): string | null {
   const missing = missingUnit(unit, state);
   if (missing !== null) return missing;
-  if (state.file === "enabled" || state.file === "enabled-runtime") {
+  // A generator links postgresql@15-main into postgresql.service, and no command undoes that. It is reserved anyway.
+  const isOnlyLinked = unit.includes("@") && state.wantedBy.every((other) => other.endsWith(".service"));
+  if (state.file === "enabled" || (state.file === "enabled-runtime" && !isOnlyLinked)) {
     return (
       `the unit ${unit} is enabled: systemd would start it at boot without a lease; ` +
       `run: systemctl disable ${unit}`

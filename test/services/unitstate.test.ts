@@ -103,3 +103,11 @@ test("a unit waits for the daemon also where others stand between them", async (
   );
   assert.equal(describeOrderingCycle("usual.service", { after: waits["usual.service"]! }), null);
 });
+
+test("R15: an instance that a generator has linked into its umbrella is not enabled at boot", () => {
+  const unit = "postgresql@15-main.service";
+  const said = (by: string) =>
+    foreignUnit(unit, read(unit, `LoadState=loaded\nUnitFileState=enabled-runtime\nWantedBy=${by}`), false);
+  assert.equal(said("postgresql.service"), null);
+  assert.match(said("multi-user.target") ?? "", /is enabled/);
+});

@@ -5,10 +5,10 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Resource } from "../../port.ts";
 import { isLasting, PHRASES, ResourceError, wrongHere } from "../../resources.ts";
 import { isPopulated } from "../cgroup.ts";
-import { enabledUnits, namesIn, realPathOf } from "../storage/kernelfiles.ts";
+import { realPathOf } from "../storage/kernelfiles.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { type Health, type Operation, type ResourceAgent, type RunProgram, works } from "./agent.ts";
-import { reservePackageUnits } from "./packageunit.ts";
+import { enabledUnitOf, reservePackageUnits, startedAtBoot } from "./packageunit.ts";
 
 export const lsbProgram = (subject: string): string => resolve("/etc/init.d", subject);
 
@@ -27,15 +27,11 @@ const saysStopped = (output: string): boolean =>
   /\b(stopped|not running)\b/i.test(output) && !/(?<!not )\b(running|OK)\b/i.test(output);
 
 /** A fenced holder would start such a script again, beside its successor (R15). */
-function startAtBoot(subject: string): string | null {
-  const [script, name] = [basename(subject), basename(subject, ".sh")];
-  if (lsbProgram(subject) !== lsbProgram(script)) return null;
-  const links = [..."S2345"].flatMap((level) => namesIn(`/etc/rc${level}.d`));
-  const isEnabled =
-    links.some((link) => link.replace(/^S\d\d/, "") === script) ||
-    enabledUnits().some((unit) => basename(unit) === `${name}.service`);
+function startAtBoot(resource: Resource): string | null {
+  const [script, name] = [basename(resource.subject), enabledUnitOf(resource, startedAtBoot())];
+  if (name === undefined) return null;
   const remedy = hasSystemd() ? `systemctl disable ${name}` : `update-rc.d ${script} disable`;
-  return isEnabled ? `${script} is enabled, and would start at boot without a lease; run: ${remedy}` : null;
+  return `${script} is enabled, and would start at boot without a lease; run: ${remedy}`;
 }
 
 export function lsbAgent(resource: Resource): ResourceAgent {
@@ -99,7 +95,7 @@ export function lsbAgent(resource: Resource): ResourceAgent {
     async objection(operation) {
       if (isMasked() && (await monitor(operation)).why === masked) return masked;
       reservePackageUnits(resource, operation);
-      return startAtBoot(subject);
+      return startAtBoot(resource);
     },
     stop: (operation) => stop(operation, operation.run),
   };

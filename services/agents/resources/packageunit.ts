@@ -3,6 +3,7 @@ import { basename } from "node:path";
 import type { Resource } from "../../port.ts";
 import { footprintOf } from "../../resources.ts";
 import { tieToPermit } from "../blockedunits.ts";
+import { enabledUnits, namesIn } from "../storage/kernelfiles.ts";
 import type { Operation } from "./agent.ts";
 
 /** Where the unit does not have the agent's name, or the agent has no server. */
@@ -10,9 +11,12 @@ const UNITS: ReadonlyMap<string, readonly string[]> = new Map<string, readonly s
   ["apache", ["apache2", "httpd"]],
   ["dhcpd", ["dhcpd", "isc-dhcp-server"]],
   ["mysql", ["mysql", "mysqld", "mariadb"]],
+  ["nagios", ["nagios", "nagios4"]],
   ["pgsql", ["postgresql"]],
   ["redis", ["redis", "redis-server"]],
   ["rsyncd", ["rsync", "rsyncd"]],
+  ["tomcat", ["tomcat", "tomcat9", "tomcat10", "tomcat11"]],
+  ["zabbixserver", ["zabbix-server"]],
   ...["anything", "delay", "dummy", "mailto"].map((agent) => [agent, []] as const),
 ]);
 /** These only pull in the instances of their template, which start even if they themselves are skipped. */
@@ -24,7 +28,7 @@ const USUAL_PATHS = [
   /^\/etc\/(apache2|asterisk|dovecot|haproxy|kamailio|nginx|proftpd|redis|squid)\/\1\.(conf|cfg)$/,
   /^\/etc\/(httpd\/conf\/httpd|(bind\/)?named|dhcp\/dhcpd|rsyncd|vsftpd|redis)\.conf$/,
   /^\/etc\/((mysql\/)?my\.cnf|mysql\/mariadb\.cnf|postfix\/?|ldap\/slapd\.d\/?)$/,
-  /^\/var\/lib\/(mysql|pgsql\/data)\/?$/,
+  /^\/var\/lib\/(mysql|pgsql\/data|tomcat\d*)\/?$/,
   POSTGRESQL,
 ];
 
@@ -36,13 +40,20 @@ export function packageUnitsOf(resource: Resource): readonly string[] {
   return UNITS.get(agent) ?? (footprintOf(resource) === "processes" ? [agent] : []);
 }
 
-/** `enabled` has the paths of the enabled units. */
+/** The paths of the enabled units, and the names of the enabled init scripts. */
+export function startedAtBoot(): string[] {
+  const links = [..."S2345"].flatMap((level) => namesIn(`/etc/rc${level}.d`));
+  return [...enabledUnits(), ...links.flatMap((link) => /^S\d\d(.*?)(?:\.sh)?$/.exec(link)?.[1] ?? [])];
+}
+
 export const enabledUnitOf = (resource: Resource, enabled: readonly string[]): string | undefined =>
   packageUnitsOf(resource).find((unit) => enabled.some((path) => basename(path, ".service") === unit));
 
 /** With settings of its own, the member may be a second instance beside the unit's. */
 export function mayBeAnotherInstance({ parameters }: Resource): boolean {
-  const paths = Object.entries(parameters).flatMap(([key, path]) => (/conf|data/.test(key) ? path : []));
+  const paths = Object.entries(parameters).flatMap(([key, path]) =>
+    /conf|data|catalina_base/.test(key) ? path : [],
+  );
   return paths.length > 0 && !paths.some((path) => USUAL_PATHS.some((usual) => usual.test(path)));
 }
 
