@@ -102,7 +102,8 @@ export function movedUnnamed(ledger: Ledger, lease: Lease, next: ClusterDocument
   const { document } = ledger;
   const has = (where: ClusterDocument | null, group: GroupName, member: Resource) =>
     unnamedIn(groupSpecOf({ document: where }, group)).some((each) => shapeOf(each) === shapeOf(member));
-  const lost = hardSpecsSinceGrant(ledger, lease)
+  const lost = specsSinceGrant(ledger, lease)
+    .filter(isHard)
     .flatMap(unnamedIn)
     .filter((member) => !has(next, lease.group, member));
   for (const member of lost) {
@@ -116,26 +117,35 @@ export function movedUnnamed(ledger: Ledger, lease: Lease, next: ClusterDocument
   return null;
 }
 
-function hardSpecsSinceGrant({ revisions, epoch }: Ledger, { group, token }: Lease): GroupSpec[] {
+function specsSinceGrant({ revisions, epoch }: Ledger, { group, token }: Lease): GroupSpec[] {
   const first = revisions.findLastIndex(({ index }) => tokenOf(epoch, index) < token);
-  const specs = revisions.slice(Math.max(0, first)).flatMap((revision) => groupSpecOf(revision, group) ?? []);
-  return specs.filter(({ proofs }) => proofs === "hard");
+  return revisions.slice(Math.max(0, first)).flatMap((revision) => groupSpecOf(revision, group) ?? []);
 }
 
-/** The same for a unit or a command. Without hard proofs, only a unit that the group still has counts. */
+const isHard = ({ proofs }: GroupSpec): boolean => proofs === "hard";
+
+/** With `broadly`, a service is also the same with other arguments, or as an instance of its template. */
+const servicesIn = (spec: GroupSpec | null, broadly: boolean): string[] =>
+  (spec?.members ?? []).flatMap((member) => {
+    if (member.type !== "unit" && member.type !== "command") return [];
+    const names =
+      member.type === "unit"
+        ? [`unit ${member.unit}`, `unit ${member.unit.replace(/@.*\./, ".")}`]
+        : [`command ${member.command.join(" ")}`, `command ${member.command[0]}`];
+    return broadly ? names : names.slice(0, 1);
+  });
+
+/** The same for a unit or a command. Without hard proofs, a lost one counts only until the group runs again. */
 export function movedService(ledger: Ledger, lease: Lease, next: ClusterDocument) {
-  const hard = hardSpecsSinceGrant(ledger, lease);
-  const servicesIn = (spec: GroupSpec | null): string[] =>
-    (spec?.members ?? []).flatMap((member) => {
-      if (member.type === "unit") return `unit ${member.unit}`;
-      return member.type === "command" && hard.length > 0 ? `command ${member.command.join(" ")}` : [];
-    });
-  const had = [groupSpecOf(ledger, lease.group), ...hard].flatMap(servicesIn);
-  const kept = had.length === 0 ? [] : servicesIn(groupSpecOf({ document: next }, lease.group));
+  const specs = specsSinceGrant(ledger, lease).filter(
+    (spec) => isHard(spec) || lease.report?.state !== "running",
+  );
+  const namesIn = (spec: GroupSpec | null): string[] => servicesIn(spec, specs.some(isHard));
+  const had = [groupSpecOf(ledger, lease.group), ...specs].flatMap(namesIn);
+  const kept = had.length === 0 ? [] : namesIn(groupSpecOf({ document: next }, lease.group));
   for (const service of had.filter((each) => !kept.includes(each))) {
     const to = next.groups.find(
-      (spec) =>
-        servicesIn(spec).includes(service) && !servicesIn(groupSpecOf(ledger, spec.name)).includes(service),
+      (spec) => namesIn(spec).includes(service) && !namesIn(groupSpecOf(ledger, spec.name)).includes(service),
     );
     if (to !== undefined) return { disk: service, to: to.name };
   }

@@ -162,16 +162,21 @@ test("X5: a volume or a redundant array is found below partitions and mappings, 
 test("X8: a unit or a command goes to another group only after a release", () => {
   const memberOf = (name: string) =>
     name === "sleep" ? "{command: [/bin/sleep, 1h]}" : `{unit: ${name}.service}`;
+  const report = { state: "running" };
   const movedTo = (proofs: string, ...units: string[]) => {
     const yamlOf = (unit: string) => yamlWith(memberOf(unit), `proofs: ${proofs}`);
     const revisions = units.map((unit, at) => ({ index: 10 * at + 1, document: documentOf(yamlOf(unit)) }));
     const ledger = { revisions, epoch: 0, document: revisions.at(-1)!.document } as unknown as Ledger;
-    const next = documentOf(`${yamlOf("other")}  - {name: db, members: [${memberOf(units[0]!)}]}`);
-    return movedService(ledger, { group: "web", token: tokenOf(0, logIndex(5)) } as Lease, next)?.to;
+    const next = documentOf(
+      `${yamlOf("other")}  - {name: db, members: [${memberOf(units[0]!.replace("@main", ""))}]}`,
+    );
+    return movedService(ledger, { group: "web", token: tokenOf(0, logIndex(5)), report } as Lease, next)?.to;
   };
   assert.deepEqual(
     [movedTo("any", "vault"), movedTo("hard", "vault", "other"), movedTo("any", "vault", "other")],
     ["db", "db", undefined],
   );
-  assert.equal(movedTo("hard", "sleep"), "db");
+  assert.deepEqual([movedTo("any", "sleep"), movedTo("hard", "vault@main")], ["db", "db"]);
+  report.state = "restarting";
+  assert.equal(movedTo("any", "vault", "other"), "db");
 });
