@@ -292,7 +292,8 @@ function takeLeftovers(
   holder.started = true;
   sortLeftovers(holder, event.addresses, event.services, (name) => ensureLocalGroup(holder, name, now));
   if (event.guard.ok) return [];
-  const unguarded = `this kernel does not support the guard: ${event.guard.detail}`;
+  const lack = event.guard.isUntested ? "it has no guard" : "this kernel does not support the guard";
+  const unguarded = `${lack}: ${event.guard.detail}`;
   holder.kernelRefused = unguarded;
   return [{ type: "note", level: "warn", group: null, text: unguarded }];
 }

@@ -131,7 +131,7 @@ export type HolderEvent =
       readonly addresses: readonly FoundAddress[];
       readonly services: readonly { readonly group: GroupName; readonly member: string }[];
       /** Whether the kernel supports the guard. If not, the node must hold no group that relies on it. */
-      readonly guard: { readonly ok: boolean; readonly detail: string };
+      readonly guard: { readonly ok: boolean; readonly detail: string; readonly isUntested?: boolean };
     }
   /** The kernel reports a network change, made by this daemon or by another program. */
   | { readonly type: "network"; readonly change: NetworkChange }

@@ -185,11 +185,9 @@ export class DocumentOperations {
     if (fault !== null) return this.#refused([wholeDocument(fault)]);
     const held = await inSlices(stillHeld(this.#ledger, document));
     if (held.length > 0) return this.#refused(held.map(wholeDocument));
-    const unprobed = unprobedMembers(this.#ledger, document);
+    const unprobed = await unprobedMembers(this.#ledger, document, this.#askUnits);
     if (unprobed.length > 0 && !options.force)
-      return this.#refused(
-        unprobed.map((text) => wholeDocument(`${text}, and add --force, or start its daemon`)),
-      );
+      return this.#refused(unprobed.map((text) => wholeDocument(`${text}, and add --force`)));
     const conflicts = await this.#conflicts(document);
     if (conflicts.problems.length > 0) return this.#refused(conflicts.problems.map(wholeDocument));
     const warnings = [...verdict.warnings, ...conflicts.warnings, ...unprobed];

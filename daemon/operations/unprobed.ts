@@ -1,7 +1,10 @@
-/** Finds what a revision adds while a node is silent. That node may run it now, or start it at its boot (X3). */
+/** Finds what a revision adds that a silent node or a witness may run now, or start at its boot (X3). */
 import { allDisksOf } from "../../consensus/ledger/disks.ts";
-import { currentSession } from "../../consensus/ledger/query.ts";
-import type { ClusterDocument, GroupSpec, Ledger } from "../../consensus/ledger/types.ts";
+import { currentSession, nodeSpecOf } from "../../consensus/ledger/query.ts";
+import type { ClusterDocument, GroupSpec, Ledger, NodeSpec } from "../../consensus/ledger/types.ts";
+import { packageUnitsOf } from "../../services/agents/resources/packageunit.ts";
+import { runs, type UnitState } from "../../services/agents/unit.ts";
+import type { AskUnits } from "./peerunits.ts";
 
 /** A command is left out: nothing but Leasehold knows it. */
 const startableIn = (group: GroupSpec): string[] => [
@@ -13,18 +16,55 @@ const startableIn = (group: GroupSpec): string[] => [
   }),
 ];
 
-/** A sentence for each silent node. */
-export function unprobedMembers(ledger: Ledger, next: ClusterDocument): string[] {
-  const silent = next.nodes.filter(
-    ({ name, role }) => role !== "witness" && currentSession(ledger, name) === null && ledger.ended.has(name),
-  );
-  if (silent.length === 0) return [];
-  const known = new Set(ledger.document?.groups.flatMap(startableIn));
-  const added = [...new Set(next.groups.flatMap(startableIn))].filter((each) => !known.has(each));
-  if (added.length === 0) return [];
-  return silent.map(
-    ({ name }) =>
-      `${name} is silent and cannot probe the ${added.join(", the ")}; ` +
-      "make sure that it does not use that, also at boot",
-  );
+const unitsIn = ({ members }: GroupSpec): string[] =>
+  members.flatMap((member) => {
+    if (member.type === "unit") return member.unit;
+    return member.type === "resource" && member.kind === "lsb"
+      ? packageUnitsOf(member).map((name) => `${name}.service`)
+      : [];
+  });
+
+/** A witness may run a web server of its own, so only groups with hard proofs concern it. */
+function addedFor(
+  { name, role }: NodeSpec,
+  ledger: Ledger,
+  next: ClusterDocument,
+  list: (group: GroupSpec) => string[],
+): string[] {
+  const listOf = (document: ClusterDocument | null) =>
+    new Set(document?.groups.filter(({ proofs }) => role !== "witness" || proofs === "hard").flatMap(list));
+  // A node that becomes a witness gives its reservations up.
+  const isNewWitness = role === "witness" && nodeSpecOf(ledger, name)?.role !== "witness";
+  const known = listOf(isNewWitness ? null : ledger.document);
+  return [...listOf(next)].filter((each) => !known.has(each));
+}
+
+const isInUse = (state: UnitState): boolean =>
+  runs(state) || state.file === "enabled" || state.wantedBy.length > 0;
+
+/** A sentence for each finding. `--force` overrules them. */
+export async function unprobedMembers(
+  ledger: Ledger,
+  next: ClusterDocument,
+  askUnits: AskUnits,
+): Promise<string[]> {
+  const found: string[] = [];
+  for (const node of next.nodes) {
+    const { name, role } = node;
+    const isLive = currentSession(ledger, name) !== null;
+    const unprobed = !isLive && ledger.ended.has(name) ? addedFor(node, ledger, next, startableIn) : [];
+    if (unprobed.length > 0)
+      found.push(
+        `${name} is silent and cannot probe the ${unprobed.join(", the ")}; ` +
+          "start its daemon, or make sure that it does not use that, also at boot",
+      );
+    const units = isLive && role === "witness" ? addedFor(node, ledger, next, unitsIn) : [];
+    for (const [unit, state] of units.length === 0 ? [] : ((await askUnits([name], units)).get(name) ?? []))
+      if (isInUse(state))
+        found.push(
+          `the witness ${name} runs ${unit}, or would start it; run there: systemctl disable --now ${unit}. ` +
+            "Or make sure that it uses no shared disk",
+        );
+  }
+  return found;
 }

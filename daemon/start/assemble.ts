@@ -87,7 +87,11 @@ import {
 } from "./open.ts";
 
 /** A witness holds nothing, so there is nothing to guard. */
-const WITNESS_GUARD = { ok: false, detail: "a witness guards nothing", ipv6: { ok: true, detail: "" } };
+const WITNESS_GUARD = {
+  ok: false,
+  detail: "its daemon has started as a witness; to hold groups, run: systemctl restart leaseholdd",
+  ipv6: { ok: true, detail: "" },
+};
 
 /** What the command has made before the start. */
 export interface Prepared {
@@ -435,7 +439,7 @@ async function initializeHolder(
     type: "leftovers",
     addresses: leftoverAddresses(file, contents.entries, restored?.ledger ?? null, ours),
     services,
-    guard: { ok: guard.ok, detail: guard.detail },
+    guard: { ok: guard.ok, detail: guard.detail, isUntested: witness },
   });
   return guard;
 }

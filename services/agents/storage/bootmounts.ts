@@ -33,6 +33,27 @@ export async function ruleOutOtherMounts(
 ): Promise<string | null> {
   const { sought = [] } = resource;
   const mounts = await configuredMounts(mountOf(resource)!.source, { ...place, sought }, operation.run);
+  const units = await blockMounts(mounts, resource, operation);
+  // Without the disk, its other names are not recognised.
+  const isAbsent = mountedNameOf(resource) !== "" && place.disk === null && place.image === null;
+  if (!isAbsent) unblockAllBut(units, resource, operation);
+  return mounts.find(({ remedy }) => remedy !== null)?.remedy ?? whySandboxed();
+}
+
+/** On a witness, only the disk's id counts. Clones of one machine share the UUIDs of their volumes. */
+export async function ruleOutMountsById(resource: Resource & Sought, operation: Operation): Promise<void> {
+  const shared = resource.sought?.filter(({ medium }) => !medium.startsWith("mapped ")) ?? [];
+  const mounts = allMounts("/etc").filter(({ what }) => shared.some((each) => hasMedium(what, each)));
+  await blockMounts(mounts, resource, operation);
+}
+
+/** Returns the units of those mounts. */
+async function blockMounts(
+  mounts: readonly BootMount[],
+  resource: Resource & Sought,
+  operation: Operation,
+): Promise<string[]> {
+  const { sought = [] } = resource;
   const atBoot = mounts.length === 0 ? [] : allMounts("/etc").filter(({ remedy }) => remedy !== null);
   const units: string[] = [];
   for (const { what, where } of mounts) {
@@ -55,10 +76,7 @@ export async function ruleOutOtherMounts(
     block(unit, isNeededAtBoot ? "Condition" : "Assert", resource, operation);
     if (namesDisk(what)) block(check, "Condition", resource, operation);
   }
-  // Without the disk, its other names are not recognised.
-  const isAbsent = mountedNameOf(resource) !== "" && place.disk === null && place.image === null;
-  if (!isAbsent) unblockAllBut(units, resource, operation);
-  return mounts.find(({ remedy }) => remedy !== null)?.remedy ?? whySandboxed();
+  return units;
 }
 
 /** Those that use this disk or this mount point, also as the source of a bind mount. */

@@ -20,6 +20,7 @@ import { type OperationDeps, operate } from "../resources/operations.ts";
 import { ResourceRecords } from "../resources/records.ts";
 import { Queues } from "../spawnqueue.ts";
 import { activeVolume } from "./activevolumes.ts";
+import { ruleOutMountsById } from "./bootmounts.ts";
 import { findSource, isOf, knownDisk, mountPointOf } from "./disks.ts";
 import { isContainer, usersOfBlocks, usersOfDisks } from "./diskusers.ts";
 import { formerDisks } from "./formerdisks.ts";
@@ -88,9 +89,10 @@ async function survey(
     return operate(deps, { name: own, action: "probe", timeout, marks: {} }, work);
   };
   if (isWitness)
-    return step("search", READ_MS, (operation) => mountsById(sought, operation)).catch(
-      (error): Survey => (sought.some(isAttached) ? { doubt: messageOf(error) } : {}),
-    );
+    return step("search", READ_MS, async (operation) => {
+      await ruleOutMountsById({ ...spec, sought }, { ...operation, name: spec.name });
+      return mountsById(sought, operation);
+    }).catch((error): Survey => (sought.some(isAttached) ? { doubt: messageOf(error) } : {}));
   const wasStarted = isStarted();
   // An open device could make the stop of the member below it fail.
   if (wasStarted && isKnown) return {};
