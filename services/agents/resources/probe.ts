@@ -97,7 +97,9 @@ export async function stopLeftover(
   found: ProbeFinding | null,
 ): Promise<boolean> {
   const { name, stopTimeout: timeout } = spec;
-  if (!deps.unstopped.takeEarlier(spec) || found?.type !== "active") return false;
+  if (!deps.unstopped.takeEarlier(spec) || found === null) return false;
+  // Processes end with the boot, so something else has started those. A stale pid file only fails the monitor.
+  if (spec.onlyProcesses && found.type === "active") return false;
   const request = { name, action: "stop", timeout, marks: { LEASEHOLD_NODE: deps.node } } as const;
   await operate(deps, request, agentOf(spec).stop).then(
     () => deps.onTrouble(name, "it had outlasted a boot of this machine, and was stopped"),

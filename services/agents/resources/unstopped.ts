@@ -23,9 +23,9 @@ export class UnstoppedResources {
     this.#ofEarlierBoots = new Set(notes.filter((note) => !note.endsWith(bootId())));
   }
 
-  /** Processes and mounts end with the boot, so something else has started those that are found after one. */
+  /** Mounts end with the boot, so something else has started those that are found after one. */
   add(spec: ResourceSpec): void {
-    if (spec.onlyProcesses || isStorage(spec)) return;
+    if (isStorage(spec)) return;
     this.#inOrder(async (folder) => {
       await mkdir(folder, { recursive: true });
       await writeFile(join(folder, keyOf(spec) + bootId()), "");

@@ -220,3 +220,16 @@ test("X1: what has outlasted a power cut is stopped at the next boot, and an ope
     assert.equal((await runner.probe(spec))?.type, found);
   }
 });
+
+test("X1: a stale pid file of an earlier boot is removed by the agent's stop", async () => {
+  const [spec, notes] = [{ ...thing("", "stale"), onlyProcesses: true }, `${DATA}/unstopped`];
+  await start(spec);
+  const noted = () => namesIn(notes).find((each) => each.startsWith(spec.name));
+  await eventually("the note", () => noted() !== undefined);
+  renameSync(`${notes}/${noted()}`, `${notes}/${noted()!.replace(bootId(), "earlier")}`);
+  await runner.stop(spec.name, 0);
+  nextDaemon();
+  writeFileSync(`${WORK}/stale/on-monitor`, "exit 1");
+  writeFileSync(`${WORK}/stale/on-stop`, 'rm "$at/on-monitor"');
+  assert.equal(await runner.probe(spec), null);
+});
