@@ -115,7 +115,7 @@ function whyHarmful({ parts, node }: Switching): string | null {
   if (ledger.watchdogs.get(node)?.armed)
     return (
       `the watchdog of ${node} would reset it even if the outlet only cut it off. ` +
-      "Disarm it for the test: leasehold maintain --all"
+      "Disarm it for the test: leasehold maintain --all on"
     );
   return canSpare({ parts, node })
     ? null

@@ -59,9 +59,15 @@ export function leftoverAddresses(
 /** A probe that hangs must not hold up a shutdown. */
 const LAST_PROBE_MS = 5000;
 
+const PROMOTED: Finding = {
+  group: null,
+  text: "it was a witness, and holds no group before a restart; run there: systemctl restart leaseholdd",
+};
+
 interface Origin {
   readonly inherited: Pick<Inheritance, "findings" | "holding"> | null;
   readonly hasPredecessor: boolean;
+  readonly firstDocument: ClusterDocument;
   readonly incarnation: number;
 }
 
@@ -74,7 +80,7 @@ export async function patrol(
   watched: () => Iterable<string>,
   loop: EventLoop,
   log: Logger,
-  { inherited, hasPredecessor, incarnation }: Origin,
+  { inherited, hasPredecessor, incarnation, firstDocument }: Origin,
 ): Promise<{ probeOnceMore(): Promise<void>; close(): void }> {
   const interfaces = allInterfaceNames(file.cards);
   const block = createAddressBlock(file.node, interfaces, file.guard);
@@ -84,9 +90,13 @@ export async function patrol(
   // What the previous process has found active counts until this one has probed (X3).
   let active = inherited?.findings?.filter(({ cause }) => cause === "found-active") ?? [];
   let outside: readonly Finding[] = [];
+  const roleIn = ({ nodes }: ClusterDocument) => nodes.find(({ name }) => name === file.node)?.role;
+  // Such a daemon has no gate.
+  const wasWitness = roleIn(firstDocument) === "witness";
   const report = (): void => {
     active = active.filter(({ group }) => !probes.hasProbed(group));
-    const findings = [...active, ...probes.findings, ...found, ...outside];
+    const isPromoted = wasWitness && roleIn(document()) !== "witness";
+    const findings = [...active, ...probes.findings, ...found, ...outside, ...(isPromoted ? [PROMOTED] : [])];
     const { probed, answered, disks } = probes;
     loop.toHolder({ type: "foreign", findings, probed, answered, disks });
   };
@@ -121,6 +131,7 @@ export async function patrol(
   const reserve = (wanted: ClusterDocument): void => {
     active = active.filter(({ group }) => resourcesIn(wanted).some((each) => each.group === group));
     probes.follow(wanted);
+    if (wasWitness) queueMicrotask(report);
     // A reload of systemd would hold up the adoption of a unit without processes.
     const reloadAfter = Math.max(0, (inherited?.holding.validUntil ?? 0) - bootNow());
     const resources = resourcesIn(wanted).flatMap(({ specs }) => specs);

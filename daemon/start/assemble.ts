@@ -89,7 +89,7 @@ import {
 /** A witness holds nothing, so there is nothing to guard. */
 const WITNESS_GUARD = {
   ok: false,
-  detail: "its daemon has started as a witness; to hold groups, run: systemctl restart leaseholdd",
+  detail: "its daemon has started as a witness",
   ipv6: { ok: true, detail: "" },
 };
 
@@ -485,7 +485,7 @@ async function startWatchers(deps: StartDeps, opened: Opened, parts: NodeParts) 
     watch.addresses,
     loop,
     log,
-    { ...deps, incarnation: opened.storage.incarnation },
+    { ...deps, incarnation: opened.storage.incarnation, firstDocument: opened.storage.document },
   );
   const stopCounters = shareCounters(parts);
   const onChange = (listener: () => void) => loop.onChange(listener);
