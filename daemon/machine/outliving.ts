@@ -18,9 +18,12 @@ const reliesOnGuard = ({ accepts }: GroupSpec): boolean => accepts.includes("gua
 
 /** Why a takeover of the group may come before the unit, or a part of it, has ended. Null if it cannot. Pure. */
 export function stopCommandFault(group: GroupSpec, unit: string, state: UnitState): string | null {
-  const [left] = state.endsBy === undefined ? (state.leaves ?? []) : [];
+  const isHollow = state.isUmbrella && state.parts.size === 0 && state.endsBy === undefined;
+  const left = (isHollow ? state.onlyStarts : state.mounters)?.find(
+    (other) => !unitsOf({ groups: [group] }).includes(other),
+  );
   if (left !== undefined)
-    return `${unit} starts ${left} and does not stop it; give that PartOf=${unit}, or make it the member`;
+    return `${unit} starts ${left} and does not stop it; give that PartOf=${unit}, or make it a member`;
   for (const [name, { endsBy, unmounts, cleanup }] of [[unit, state] as const, ...state.parts]) {
     const subject = `only its stop command ends what ${name} sets up`;
     if (endsBy !== undefined && reliesOnGuard(group))
@@ -31,6 +34,15 @@ export function stopCommandFault(group: GroupSpec, unit: string, state: UnitStat
       return `${name} runs umount, and a takeover does not wait for that; write a filesystem member for its disk`;
   }
   return null;
+}
+
+/** An instance such as openvpn@site, which the boot or a person starts, looks like a part and has no lease. */
+export function describeFalseParts(unit: string, { isUmbrella, onlyStops = [] }: UnitState): string | null {
+  const [other] = isUmbrella ? onlyStops : [];
+  return other === undefined
+    ? null
+    : `${other} stops with ${unit}, but starts without it and without a lease; if it belongs to the group, ` +
+        `run: systemctl disable ${other}; systemctl add-wants ${unit} ${other}`;
 }
 
 /** systemd mounts a disk for a unit that needs it, and leaves it mounted when the unit stops (X5). */
@@ -72,7 +84,7 @@ function faultOf(group: GroupSpec, member: MemberSpec, states: UnitStates): stri
     : stopCommandFault(group, member.unit, state);
 }
 
-export const unitsOf = ({ groups }: ClusterDocument): string[] =>
+export const unitsOf = ({ groups }: Pick<ClusterDocument, "groups">): string[] =>
   groups.flatMap(({ members }) => members.flatMap((each) => (each.type === "unit" ? each.unit : [])));
 
 /** The fault on the first other node that has one. */
@@ -112,6 +124,9 @@ export async function withOutlivingChecks(
   for (const group of groups) {
     const { at = 0, saysAny = false } = written.get(group.name) ?? {};
     for (const member of saysAny ? [] : group.members) {
+      const state = member.type === "unit" ? states.get(member.unit) : undefined;
+      const falsePart = state && describeFalseParts(workOf(member)!, state);
+      if (falsePart) warnings.push(`group ${group.name}: ${falsePart}`);
       const fault = anyFault(group, member);
       if (fault === null) continue;
       const text = `${member.name}: ${fault}${reliesOnGuard(group) ? `, or ${OR_ANY}` : ""}`;

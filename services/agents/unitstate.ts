@@ -4,6 +4,8 @@ import { join } from "node:path";
 export interface UnitState {
   /** Where systemd would mount a disk for it. Only `unitStatesWithMounts` asks for that. */
   readonly mounts?: readonly string[];
+  /** Likewise the services that would mount one for it, and do not stop with it. */
+  readonly mounters?: readonly string[];
   /** active, inactive, failed, activating, deactivating, ... */
   readonly active: string;
   /** It is active without a process (RemainAfterExit=). */
@@ -57,8 +59,11 @@ export interface UnitState {
   readonly command: string;
   /** Services that it brings up, and that stop with it: Debian's postgresql.service runs nothing itself. */
   readonly parts: ReadonlyMap<string, UnitState>;
-  /** Of a unit that has neither a program nor parts: the services that it brings up, and does not stop. */
-  readonly leaves?: readonly string[];
+  /** It has no program of its own. */
+  readonly isUmbrella?: boolean;
+  /** The services that lack one half of being a part. */
+  readonly onlyStarts?: readonly string[];
+  readonly onlyStops?: readonly string[];
 }
 
 export const PROPERTIES = [
@@ -161,11 +166,6 @@ function cleanupOf(output: string): UnitState["cleanup"] {
 /** The ExecStart= of a unit that only brings up others. */
 const DOES_NOTHING = /^ExecStart=\{ path=(\S*\/)?true ;/;
 
-function leftBy(output: string, parts: ReadonlyMap<string, UnitState>): string[] {
-  const isUmbrella = output.match(/^ExecStart=.*/gm)?.every((line) => DOES_NOTHING.test(line));
-  return isUmbrella && parts.size === 0 ? startedBy(output).filter((unit) => unit.endsWith(".service")) : [];
-}
-
 /** `root`: the folder of the root slice. */
 export function stateOf(
   unit: string,
@@ -175,6 +175,7 @@ export function stateOf(
   parts: ReadonlyMap<string, UnitState>,
 ): UnitState {
   const value = (name: string): string => property(name, output);
+  const isNoPart = (other: string): boolean => other.endsWith(".service") && !parts.has(other);
   const place = `${slicePath(value("Slice") || "system.slice")}/${folderOf(value("Id") || unit)}`;
   return {
     active: value("ActiveState"),
@@ -210,7 +211,9 @@ export function stateOf(
     after: listProperty(output, "After"),
     command: value("ExecStart"),
     parts,
-    leaves: leftBy(output, parts),
+    isUmbrella: output.match(/^ExecStart=.*/gm)?.every((line) => DOES_NOTHING.test(line)) === true,
+    onlyStarts: startedBy(output).filter(isNoPart),
+    onlyStops: listProperty(output, "ConsistsOf").filter(isNoPart),
   };
 }
 

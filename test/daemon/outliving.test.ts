@@ -93,6 +93,7 @@ test("G8: a unit that only starts a service, and does not stop it, is refused", 
   const umbrella = "Wants=worker.service\nExecStart={ path=/bin/true ; status=0/0 }\n";
   assert.match(await said(umbrella), /^refused: .*give that PartOf=export.service/);
   assert.equal(await said(umbrella.replace("true", "server")), "");
+  assert.match(await said(umbrella.replace("Wants", "ConsistsOf")), /^group web: worker.service stops with/);
 });
 
 test("G8: a server that unmounts needs hard proofs and an ExecStopPost= whose failure counts", async () => {

@@ -557,6 +557,11 @@ export class CgroupRunner implements ServiceRunner {
     this.#retire(name);
     const all = [...cgroups, ...(this.#services.get(name)?.untagged ?? [])];
     const empty = () => emptyMember(this.#options.runtimeDirectory, name, all, KILL_MS);
+    if (place !== undefined && this.#endings.cleansUp(name) && isPopulated(all)) {
+      // Only once, because the ExecStopPost= follows in the same cgroup.
+      killAll(all);
+      await this.#stopInOrder(name, place.unit, this.#reservations.stopTimeoutOf(place.unit) ?? KILL_MS);
+    }
     await empty();
     await this.#services.get(name)?.delegation?.end();
     if (place !== undefined) {

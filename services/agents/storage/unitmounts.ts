@@ -6,6 +6,12 @@ import { mountUnitOf } from "./shutdownorder.ts";
 
 export async function unitStatesWithMounts(units: readonly string[]): Promise<Map<string, UnitState>> {
   const [states, onDemand] = [await unitStates(units), disksOnDemand()];
+  const started = [...new Set([...states.values()].flatMap(({ onlyStarts = [] }) => onlyStarts))];
+  const others = started.length === 0 ? null : await unitStates(started);
+  // One that the boot starts has a disk of this machine.
+  const mounts = (other: string) => others?.get(other)?.unmounts && others.get(other)?.file !== "enabled";
+  for (const [unit, state] of states)
+    states.set(unit, { ...state, mounters: state.onlyStarts?.filter(mounts) ?? [] });
   if (onDemand.length === 0) return states;
   for (const [unit, state] of states) {
     const needed = await dependenciesOf(unit);

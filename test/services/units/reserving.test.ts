@@ -206,10 +206,13 @@ test("X5: a disk on demand is found behind the units that a unit requires", asyn
   await machine.write("/etc/fstab", "/a.img /srv/my-db ext4 noauto\n/b.img /srv/b ext4 noauto\n");
   const write = (name: string, lines: string) =>
     machine.write(`/etc/systemd/system/${name}.service`, `[Unit]\n${lines}\n[Service]\nExecStart=true\n`);
-  await write("inner", "RequiresMountsFor=/srv/my-db");
+  await write("inner", "RequiresMountsFor=/srv/my-db\n[Service]\nExecStop=umount /srv/c");
   await write("outer", "Requires=inner.service\nAfter=srv-b.mount");
   await machine.run(["systemctl", "daemon-reload"]);
-  assert.deepEqual((await newDriver().ask("mounts", { unit: "outer.service" })).value, ["/srv/my-db"]);
+  assert.deepEqual((await newDriver().ask("mounts", { unit: "outer.service" })).value, [
+    "/srv/my-db",
+    "inner.service",
+  ]);
 });
 
 test("X5: systemd checks no member's disk, and a boot survives its line in fstab", async () => {

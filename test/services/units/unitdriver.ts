@@ -93,7 +93,9 @@ async function obey(order: Order): Promise<unknown> {
     case "foreign":
       return runner.foreignUnits([order.unit ?? ""]);
     case "mounts":
-      return [...(await unitStatesWithMounts([order.unit ?? ""])).values()][0]?.mounts;
+      return [...(await unitStatesWithMounts([order.unit ?? ""])).values()].flatMap(
+        ({ mounts = [], mounters = [] }) => [...mounts, ...mounters],
+      );
     case "probe":
       return order.spec?.type === "resource" && runner.probe(order.spec, false);
     case "running":
