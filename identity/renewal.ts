@@ -1,6 +1,6 @@
 /** Replaces a key and its certificate in their directory, so that a power cut leaves a matching pair. */
 import { X509Certificate } from "node:crypto";
-import { closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync } from "node:fs";
+import { closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { LeaseholdError } from "../errors.ts";
 import { type Authority, type CertifiedKey, makeNodeCertificate } from "./authority.ts";
@@ -32,10 +32,11 @@ export function replaceKey(dir: string, { key, certificate }: CertifiedKey): voi
   finishReplacement(dir);
   if (!new X509Certificate(certificate).verify(new X509Certificate(loadClientIdentity(dir).tls.ca).publicKey))
     throw new LeaseholdError("certificate", `${dir} belongs to another authority, and stays as it is`);
+  const owner = statSync(join(dir, "node.key"));
   durably(dir, () => rmSync(join(dir, "node.crt.new"), { force: true }));
   rmSync(join(dir, "node.key.new"), { force: true });
-  durably(dir, () => writeSecretFile(join(dir, "node.key.new"), key));
-  durably(dir, () => writePublicFile(join(dir, "node.crt.new"), certificate));
+  durably(dir, () => writeSecretFile(join(dir, "node.key.new"), key, owner));
+  durably(dir, () => writePublicFile(join(dir, "node.crt.new"), certificate, owner));
   durably(dir, () => renameSync(join(dir, "node.key.new"), join(dir, "node.key")));
   finishReplacement(dir);
 }

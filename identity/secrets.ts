@@ -2,11 +2,13 @@
 import {
   chmodSync,
   closeSync,
+  fchownSync,
   fstatSync,
   fsyncSync,
   mkdirSync,
   openSync,
   readFileSync,
+  type Stats,
   writeSync,
 } from "node:fs";
 import { dirname } from "node:path";
@@ -15,6 +17,9 @@ import { LeaseholdError } from "../errors.ts";
 /** Read or write by group or others: any of these bits makes a secret public. */
 const OTHERS = 0o077;
 const SECRET_BYTES_MAX = 64 * 1024;
+
+/** Only root can give a file away. */
+type Owner = Pick<Stats, "uid" | "gid">;
 
 /** A directory for secrets, mode 0700, parents included; an existing one is narrowed. */
 export function makePrivateDirectory(path: string): void {
@@ -26,16 +31,16 @@ export function makePrivateDirectory(path: string): void {
  * Writes a file with mode 0600 from its first byte on, synced. Refuses to replace an existing one: a key that is
  * overwritten by accident cuts a node off its cluster.
  */
-export function writeSecretFile(path: string, text: string): void {
-  writeNewFile(path, text, 0o600);
+export function writeSecretFile(path: string, text: string, owner?: Owner): void {
+  writeNewFile(path, text, 0o600, owner);
 }
 
 /** Like `writeSecretFile`, with mode 0644 for certificates. */
-export function writePublicFile(path: string, text: string): void {
-  writeNewFile(path, text, 0o644);
+export function writePublicFile(path: string, text: string, owner?: Owner): void {
+  writeNewFile(path, text, 0o644, owner);
 }
 
-function writeNewFile(path: string, text: string, mode: number): void {
+function writeNewFile(path: string, text: string, mode: number, owner?: Owner): void {
   let file: number;
   try {
     file = openSync(path, "wx", mode);
@@ -48,6 +53,7 @@ function writeNewFile(path: string, text: string, mode: number): void {
     );
   }
   try {
+    if (owner !== undefined && process.geteuid?.() === 0) fchownSync(file, owner.uid, owner.gid);
     writeSync(file, text);
     fsyncSync(file);
   } finally {

@@ -1,6 +1,6 @@
 /** From bare machines to a served address, by the commands that a user types. The stories share one cluster. */
 import assert from "node:assert/strict";
-import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { chownSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { openIssuer } from "../../identity/issuing.ts";
@@ -86,6 +86,10 @@ test("a key may do what it says until it is revoked, and the ledger says who did
   assert.match(log, /shop .* gamma .*asked by key deploy \(root@beta\)/);
   assert.match(log, /"jobs\/a" .*asked by key jobs/);
   assert.match(log, /revoked, by root@gamma/);
+  const key = join(lab.disk("beta"), "client-jobs/node.key");
+  chownSync(key, 1000, 1000);
+  await at.run("beta", "leasehold keys renew jobs");
+  assert.equal(statSync(key).uid, 1000, "a renewed key keeps its owner");
 });
 
 test("a daemon renews a certificate that has expired on its disk, and still knows the revoked keys", async () => {
