@@ -144,21 +144,25 @@ export function blockAndReport(
 
 /** The units that only Leasehold may start on this node. A witness reserves none. */
 export function reservationsOf({ nodes, groups }: ClusterDocument, self: string): Reservation[] {
-  if (!nodes.some(({ name, role }) => name === self && role !== "witness")) return [];
-  return groups.flatMap((group) =>
-    servicesOf(group).flatMap((member) => {
-      if (member.type !== "unit") return [];
-      const times = { start: member.startTimeout, stop: member.stopTimeout };
-      return [
-        {
-          unit: member.unit,
-          name: `${group.name}.${member.name}`,
-          times,
-          ...(!group.accepts.includes("guard") && { hasHardProofs: true }),
-        },
-      ];
-    }),
-  );
+  const node = nodes.find(({ name }) => name === self);
+  if (node?.role === "witness") return [];
+  // A removed machine may still reach the shared disks.
+  return groups
+    .filter(({ proofs }) => node !== undefined || proofs === "hard")
+    .flatMap((group) =>
+      servicesOf(group).flatMap((member) => {
+        if (member.type !== "unit") return [];
+        const times = { start: member.startTimeout, stop: member.stopTimeout };
+        return [
+          {
+            unit: member.unit,
+            name: `${group.name}.${member.name}`,
+            times,
+            ...(!group.accepts.includes("guard") && { hasHardProofs: true }),
+          },
+        ];
+      }),
+    );
 }
 
 /** After a handover, the new service guards need the processors first. */

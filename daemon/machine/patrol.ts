@@ -59,10 +59,8 @@ export function leftoverAddresses(
 /** A probe that hangs must not hold up a shutdown. */
 const LAST_PROBE_MS = 5000;
 
-const PROMOTED: Finding = {
-  group: null,
-  text: "it was a witness, and holds no group before a restart; run there: systemctl restart leaseholdd",
-};
+const PROMOTED =
+  "it was a witness, and holds no group before a restart; run there: systemctl restart leaseholdd";
 
 interface Origin {
   readonly inherited: Pick<Inheritance, "findings" | "holding"> | null;
@@ -96,7 +94,8 @@ export async function patrol(
   const report = (): void => {
     active = active.filter(({ group }) => !probes.hasProbed(group));
     const isPromoted = wasWitness && roleIn(document()) !== "witness";
-    const findings = [...active, ...probes.findings, ...found, ...outside, ...(isPromoted ? [PROMOTED] : [])];
+    const unfit = isPromoted ? document().groups.map(({ name }) => ({ group: name, text: PROMOTED })) : [];
+    const findings = [...active, ...probes.findings, ...found, ...outside, ...unfit];
     const { probed, answered, disks } = probes;
     loop.toHolder({ type: "foreign", findings, probed, answered, disks });
   };

@@ -84,6 +84,7 @@ groups:
   assert.deepEqual(reservationsOf(document, "n2"), [{ unit: "nginx.service", name: "web.nginx", times }]);
   assert.deepEqual(reservationsOf(document, "n3"), []);
   assert.deepEqual(reservationsOf(document, "gone"), []);
+  assert.equal(reservationsOf(documentOf(yamlWith("{unit: a.service}", "proofs: hard")), "gone").length, 1);
 });
 
 test("a document that comes into force during a scan is scanned too", async () => {
