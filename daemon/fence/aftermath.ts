@@ -91,6 +91,7 @@ export function watchAftermath(parts: NodeParts): () => void {
     }
     await checkOwnOutlets(parts);
     await noteOutlivedShots(parts);
+    if (now() < replica.validUntil && replica.leader !== null) void parts.fencing.findings.record();
     // A late shot of the last boot can still end the majority.
     if (now() < replica.validUntil) recallAt = now() + COMMIT_PATIENCE_MS;
     if (now() < recallAt) return;

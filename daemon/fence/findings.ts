@@ -43,13 +43,19 @@ export class Findings {
     finding: Finding,
     asked = this.#deps.document(),
   ): Promise<boolean> {
-    const { document, ledger, commit } = this.#deps;
+    const { document } = this.#deps;
     for (const outlet of outlets) this.#add(recordOf(asked, node, outlet, finding));
     // One of two supplies may be off. If all are, they do not feed the node, whatever they read later.
     const isOff = (outlet: Outlet): boolean => this.of(node, outlet) === "off";
     const { power = [] } = document()?.nodes.find(({ name }) => name === node) ?? {};
     for (const outlet of power.filter((level) => level.every(isOff)).flat())
       this.#add(recordOf(document(), node, outlet, "wrong"));
+    return this.record();
+  }
+
+  /** Proposes the findings that the ledger lacks, such as those of a split. */
+  async record(): Promise<boolean> {
+    const { ledger, commit } = this.#deps;
     const sent = this.#unrecorded;
     if (sent.length === 0) return true;
     if (commit === undefined || (ledger?.().level ?? 0) < SHOTS_FROM) return false;

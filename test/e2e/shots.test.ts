@@ -98,7 +98,7 @@ test("F10: what was learnt about an outlet outlasts the daemons that learnt it",
 });
 
 test("R8: a pair with swapped outlets keeps one node on, and switches the other on again", async (t) => {
-  const { cluster, slowDown, holder, thrown } = await raise(t, { pair: "switch" });
+  const { cluster, slowDown, holder, thrown, typed } = await raise(t, { pair: "switch" });
   await revise(cluster, (text) => text.replace(/outlet: "?([12])\b"?/g, (_, own) => `outlet: ${3 - own}`));
   await slowDown();
   await cluster.rack.behave({ type: "obeys", delay: 0 });
@@ -107,4 +107,11 @@ test("R8: a pair with swapped outlets keeps one node on, and switches the other 
   assert.match(thrown().join(), /^(\w+) off,\1 on$/);
   await cluster.lab.heal();
   await cluster.settled(WAIT_MS);
+  const [hit = ""] = thrown()[0]!.split(" ");
+  await until(
+    "the doubt on the node that fired",
+    WAIT_MS,
+    500,
+    async () => /hit another machine/.test(await typed(hit, "doctor")) || null,
+  );
 });
