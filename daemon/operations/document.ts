@@ -346,6 +346,11 @@ function* stillHeld(ledger: Ledger, document: ClusterDocument): Steps<string[]> 
     if (lease.state === "vacant" || lease.holder === null) return [];
     const { node } = lease.holder;
     if (!names.has(lease.group)) return [describeRemovedGroup(lease, node)];
+    // The ledger refuses that too, but a daemon that starts goes by the last document in its log.
+    if (document.nodes.some(({ name, role }) => name === node && role === "witness"))
+      return [
+        `${node} cannot become a witness while it holds ${lease.group}; run: leasehold standby ${node}`,
+      ];
     const moved =
       movedDisk(lease, ledger.document, document, true) ??
       movedUnnamed(ledger, lease, document) ??

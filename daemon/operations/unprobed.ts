@@ -58,11 +58,7 @@ export async function unprobedMembers(
         `${name} is silent and cannot probe the ${unprobed.join(", the ")}; ` +
           "start its daemon, or make sure that it does not use that, also at boot",
       );
-    const unheldIn = (group: GroupSpec) => {
-      const lease = ledger.leases.get(group.name);
-      return lease?.state === "held" && lease.holder?.node === name ? [] : unitsIn(group);
-    };
-    const units = isLive && role === "witness" ? addedFor(node, ledger, next, unheldIn) : [];
+    const units = isLive && role === "witness" ? addedFor(node, ledger, next, unitsIn) : [];
     for (const [unit, state] of units.length === 0 ? [] : ((await askUnits([name], units)).get(name) ?? []))
       if (isInUse(state))
         found.push(

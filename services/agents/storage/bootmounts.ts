@@ -7,7 +7,7 @@ import { isReserved } from "../reserved.ts";
 import type { Operation, RunProgram } from "../resources/agent.ts";
 import { asTag, knownDisk, linkOf, mountPointOf, namesDisk, type Source } from "./disks.ts";
 import { enabledUnits, namesIn, textOf } from "./kernelfiles.ts";
-import { extentOf, extentOfFile, extentOfMedium, fileOf, overlap } from "./media.ts";
+import { devicesWithin, extentOf, extentOfFile, extentOfMedium, fileOf, overlap } from "./media.ts";
 import { isWithin, listMounts, unescaped } from "./mounts.ts";
 import { notedMount } from "./ownmount.ts";
 import { whySandboxed } from "./sandbox.ts";
@@ -43,7 +43,12 @@ export async function ruleOutOtherMounts(
 /** On a witness, only the disk's id counts. Clones of one machine share the UUIDs of their volumes. */
 export async function ruleOutMountsById(resource: Resource & Sought, operation: Operation): Promise<void> {
   const shared = resource.sought?.filter(({ medium }) => !medium.startsWith("mapped ")) ?? [];
-  const mounts = allMounts("/etc").filter(({ what }) => shared.some((each) => hasMedium(what, each)));
+  const disks = shared.flatMap(({ medium }) => devicesWithin(extentOfMedium(medium)));
+  const mounts: BootMount[] = [];
+  for (const mount of allMounts("/etc"))
+    for (const disk of disks)
+      if (!mounts.includes(mount) && (await reaches(mount, { disk, image: null }, operation.run)))
+        mounts.push(mount);
   await blockMounts(mounts, resource, operation);
 }
 
