@@ -1,6 +1,6 @@
 /** A node's identity on disk: the directory that `leasehold init` fills and the daemon loads. */
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { existsSync, renameSync, rmSync } from "node:fs";
+import { existsSync, renameSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { readCertificateRole } from "../consensus/transport/certificates.ts";
 import type { HeartbeatKey } from "../consensus/transport/packet.ts";
@@ -105,7 +105,7 @@ export function loadClientIdentity(dir: string): Identity {
 export function writeRevokedNodes(dir: string, text: string): void {
   const next = join(dir, `${FILES.revoked}.new`);
   rmSync(next, { force: true });
-  writePublicFile(next, text);
+  writePublicFile(next, text, statSync(dir));
   renameSync(next, join(dir, FILES.revoked));
 }
 
