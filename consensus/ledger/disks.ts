@@ -124,6 +124,9 @@ function specsSinceGrant({ revisions, epoch }: Ledger, { group, token }: Lease):
 
 const isHard = ({ proofs }: GroupSpec): boolean => proofs === "hard";
 
+/** The words before a command's own program. */
+const WRAPS = /^-|=|(^|\/)(env|setpriv|nice|sudo|runuser|(ba|da)?sh|python[\d.]*|perl|node|java)$/;
+
 /** With `broadly`, a service is also the same with other arguments, or as an instance of its template. */
 const servicesIn = (spec: GroupSpec | null, broadly: boolean): string[] =>
   (spec?.members ?? []).flatMap((member) => {
@@ -131,7 +134,10 @@ const servicesIn = (spec: GroupSpec | null, broadly: boolean): string[] =>
     const names =
       member.type === "unit"
         ? [`unit ${member.unit}`, `unit ${member.unit.replace(/@.*\./, ".")}`]
-        : [`command ${member.command.join(" ")}`, `command ${member.command[0]}`];
+        : [
+            `command ${member.command.join(" ")}`,
+            `command ${member.command.find((word) => !WRAPS.test(word))}`,
+          ];
     return broadly ? names : names.slice(0, 1);
   });
 
@@ -141,7 +147,10 @@ export function movedService(ledger: Ledger, lease: Lease, next: ClusterDocument
     (spec) => isHard(spec) || lease.report?.state !== "running",
   );
   const namesIn = (spec: GroupSpec | null): string[] => servicesIn(spec, specs.some(isHard));
-  const had = [groupSpecOf(ledger, lease.group), ...specs].flatMap(namesIn);
+  const had = [
+    ...namesIn(groupSpecOf(ledger, lease.group)),
+    ...specs.flatMap((spec) => servicesIn(spec, false)),
+  ];
   const kept = had.length === 0 ? [] : namesIn(groupSpecOf({ document: next }, lease.group));
   for (const service of had.filter((each) => !kept.includes(each))) {
     const to = next.groups.find(
