@@ -18,8 +18,7 @@ interface ChangeFlags {
   readonly json?: boolean;
 }
 
-const FORCE =
-  "change or drop a resource that is active on a node without Leasehold; add one while a node is silent";
+const FORCE = "change or drop a resource that is active on a node without Leasehold; add one unchecked";
 
 export function addConfiguration(program: Command): void {
   program

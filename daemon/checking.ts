@@ -44,7 +44,14 @@ async function check(job: Extract<Job, { type: "check" }>): Promise<ApplyVerdict
   const programs = missingPrograms(document, { running });
   const lacks = [...programs, ...units, ...missingChecks(document, running)];
   const found = withLacks(verdict, lacks, source, job.current, self, running);
-  const complete = await withOutlivingChecks(found, source, job.current, unitStatesWithMounts, job.peerUnits);
+  const complete = await withOutlivingChecks(
+    found,
+    source,
+    job.current,
+    unitStatesWithMounts,
+    job.peerUnits,
+    job.force,
+  );
   return withDeviceChecks(
     await withAgentChecks(complete, source, job.current),
     source,

@@ -4,13 +4,13 @@ import { keepBlocksOf } from "./agents/blockedunits.ts";
 import { ServiceOutputs } from "./agents/output.ts";
 import { CgroupRunner, type RunnerOptions } from "./agents/processes/cgrouprunner.ts";
 import { ServicePlaces } from "./agents/processes/places.ts";
-import { mayHaveLeftWork } from "./agents/processless.ts";
+import { mayBeActive } from "./agents/processless.ts";
 import type { Reservation } from "./agents/reserved.ts";
 import { ResourceRunner } from "./agents/resources/resourcerunner.ts";
 import { createSurveyor } from "./agents/storage/survey.ts";
 import { hasSystemd } from "./agents/systemctl.ts";
 import type { UnguardedProcess } from "./agents/unguarded.ts";
-import { runs, type UnitState, unitStates } from "./agents/unit.ts";
+import { unitStates } from "./agents/unit.ts";
 import type { ResourceSpec, ServiceRunner } from "./port.ts";
 
 export interface Runner extends ServiceRunner, Pick<ResourceRunner, "probe" | "retune"> {
@@ -61,10 +61,8 @@ export function createRunner(options: RunnerOptions): Runner {
       // Before and after the question, because a start or a stop may end meanwhile.
       const others = hasSystemd() ? units.filter((unit) => !places.units().has(unit)) : [];
       if (others.length === 0) return [];
-      const isUp = (state: UnitState): boolean =>
-        runs(state) || state.active === "deactivating" || mayHaveLeftWork(state);
       return [...(await unitStates(others))].flatMap(([unit, state]) =>
-        [state, ...state.parts.values()].some(isUp) && !places.units().has(unit) ? unit : [],
+        mayBeActive(state) && !places.units().has(unit) ? unit : [],
       );
     },
     outsiders: () => places.outsiders(),

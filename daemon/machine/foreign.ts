@@ -15,7 +15,7 @@ import type { Reservation } from "../../services/agents/reserved.ts";
 import { hasSystemd } from "../../services/agents/systemctl.ts";
 import { foreignUnit, type UnitState } from "../../services/agents/unit.ts";
 import type { Finding } from "../../services/types.ts";
-import { describeFalseParts, mountFault, stopCommandFault } from "./outliving.ts";
+import { describeFalseParts, describeMountStep, mountFault, stopCommandFault } from "./outliving.ts";
 
 export interface ForeignSources {
   /** State of each unit, by its name. */
@@ -111,6 +111,13 @@ async function foreignUnits(document: ClusterDocument, sources: ForeignSources):
         // Under other proofs, the disk may be this machine's own.
         if (mount !== null)
           found.push({ group, address: null, text: mount, ...(spec.proofs !== "hard" && { advice: true }) });
+        if (state.mountStep !== undefined)
+          found.push({
+            group,
+            address: null,
+            text: `${unit}: ${describeMountStep(state.mountStep)}`,
+            advice: true,
+          });
         const fault = stopCommandFault(spec, unit, state) ?? describeFalseParts(unit, state);
         if (fault !== null) found.push({ group, address: null, text: fault, advice: true });
       }

@@ -4,6 +4,8 @@ import type { ApplyVerdict } from "../../configuration/apply.ts";
 import { fieldName, inOrder, type Problem, type Source } from "../../configuration/yaml.ts";
 import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
+import { lsbProgram } from "../../services/agents/resources/lsb.ts";
+import { mountStepOf } from "../../services/agents/storage/selfmounts.ts";
 import { delegationOf } from "../../services/agents/unguarded.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
 import { mountOf } from "../../services/disknames.ts";
@@ -19,21 +21,30 @@ const reliesOnGuard = ({ accepts }: GroupSpec): boolean => accepts.includes("gua
 /** Why a takeover of the group may come before the unit, or a part of it, has ended. Null if it cannot. Pure. */
 export function stopCommandFault(group: GroupSpec, unit: string, state: UnitState): string | null {
   const isHollow = state.isUmbrella && state.parts.size === 0 && state.endsBy === undefined;
-  const left = (isHollow ? state.onlyStarts : state.mounters)?.find(
+  const left = (isHollow ? state.onlyStarts : [])?.find(
     (other) => !unitsOf({ groups: [group] }).includes(other),
   );
   if (left !== undefined)
     return `${unit} starts ${left} and does not stop it; give that PartOf=${unit}, or make it a member`;
-  for (const [name, { endsBy, unmounts, cleanup }] of [[unit, state] as const, ...state.parts]) {
+  for (const [name, { endsBy }] of [[unit, state] as const, ...state.parts]) {
     const subject = `only its stop command ends what ${name} sets up`;
     if (endsBy !== undefined && reliesOnGuard(group))
       return `${subject}, and a takeover does not wait for that; write proofs: hard for the group`;
     if (endsBy === "ExecStop")
       return `${subject}, and a failed start skips ExecStop=; give it an ExecStopPost=: systemctl edit ${name}`;
-    if (unmounts && endsBy === undefined && (reliesOnGuard(group) || cleanup === undefined))
-      return `${name} runs umount, and a takeover does not wait for that; write a filesystem member for its disk`;
   }
   return null;
+}
+
+export const describeMountStep = (step: string): string =>
+  `it runs "${step}", and nothing shows that this disk is free at a takeover; write a filesystem member for it`;
+
+/** A script with hard proofs answers for its storage as an agent does (X1). */
+async function mountStepAnywhere(group: GroupSpec, member: MemberSpec, states: readonly UnitStates[]) {
+  if (member.type === "unit") return states.map((each) => each.get(member.unit)?.mountStep).find(Boolean);
+  if (member.type === "command") return await mountStepOf([member.command]);
+  const isScript = member.type === "resource" && member.kind === "lsb" && reliesOnGuard(group);
+  return isScript ? await mountStepOf([[lsbProgram(member.subject)]]) : undefined;
 }
 
 /** An instance such as openvpn@site, which the boot or a person starts, looks like a part and has no lease. */
@@ -97,10 +108,13 @@ function faultElsewhere(group: GroupSpec, member: MemberSpec, peers: PeerUnits):
 }
 
 export const hasFaultElsewhere = ({ groups }: ClusterDocument, peers: PeerUnits): boolean =>
-  groups.some((group) => group.members.some((member) => faultElsewhere(group, member, peers) !== null));
+  groups.some((group) => group.members.some((member) => faultElsewhere(group, member, peers) !== null)) ||
+  [...peers.values()].some((states) => [...states.values()].some(({ mountStep }) => mountStep));
 
-const workOf = (member: MemberSpec): string | null =>
-  member.type === "unit" ? member.unit : member.type === "command" ? member.command.join(" ") : null;
+function workOf(member: MemberSpec): string | null {
+  if (member.type === "resource") return member.subject;
+  return member.type === "unit" ? member.unit : member.type === "command" ? member.command.join(" ") : null;
+}
 
 /** A member that is in force with the same fault gets a warning. A group that writes `proofs: any` has decided. */
 export async function withOutlivingChecks(
@@ -109,6 +123,7 @@ export async function withOutlivingChecks(
   current: ClusterDocument | null,
   unitStates: (units: readonly string[]) => Promise<UnitStates>,
   peers: PeerUnits = new Map(),
+  force = false,
 ): Promise<ApplyVerdict> {
   if (!verdict.ok) return verdict;
   const { groups } = verdict.document;
@@ -123,18 +138,31 @@ export async function withOutlivingChecks(
   const warnings = [...verdict.warnings];
   for (const group of groups) {
     const { at = 0, saysAny = false } = written.get(group.name) ?? {};
+    const was = before.get(group.name);
+    const refuse = (text: string) =>
+      problems.push({ line: source.lineOf(["groups", at]), field: fieldName(["groups", at]), text });
     for (const member of saysAny ? [] : group.members) {
       const state = member.type === "unit" ? states.get(member.unit) : undefined;
       const falsePart = state && describeFalseParts(workOf(member)!, state);
       if (falsePart) warnings.push(`group ${group.name}: ${falsePart}`);
+      const isInForce =
+        was?.members.some((old) => workOf(old) === workOf(member)) &&
+        (reliesOnGuard(was) || !reliesOnGuard(group));
+      const step = isInForce
+        ? undefined
+        : await mountStepAnywhere(group, member, [states, ...peers.values()]);
+      if (step !== undefined) {
+        const text = `${member.name}: ${describeMountStep(step)}`;
+        if (force) warnings.push(`group ${group.name}: ${text}`);
+        else refuse(`${text}, or add --force if the disk is not shared`);
+      }
       const fault = anyFault(group, member);
       if (fault === null) continue;
       const text = `${member.name}: ${fault}${reliesOnGuard(group) ? `, or ${OR_ANY}` : ""}`;
-      const was = before.get(group.name);
       const isKnown = was?.members.some((old) => workOf(old) === workOf(member) && anyFault(was, old));
       if (isKnown && (reliesOnGuard(was!) || !reliesOnGuard(group)))
         warnings.push(`group ${group.name}: ${text}`);
-      else problems.push({ line: source.lineOf(["groups", at]), field: fieldName(["groups", at]), text });
+      else refuse(text);
     }
   }
   return problems.length > 0 ? { ok: false, problems: inOrder(problems) } : { ...verdict, warnings };

@@ -172,7 +172,13 @@ export class DocumentOperations {
     if (options.baseRevision !== 0 && options.baseRevision !== revision) {
       return this.#refused([wholeDocument(this.#overtaken(options.baseRevision))]);
     }
-    const verdict = await this.#check(yaml, file === "" ? "document" : file, current, cards);
+    const verdict = await this.#check(
+      yaml,
+      file === "" ? "document" : file,
+      current,
+      cards,
+      options.force === true,
+    );
     if (!verdict.ok)
       return this.#refused(verdict.problems.map(({ line, ...rest }) => ({ line: line ?? 0, ...rest })));
     const { document, changes } = verdict;
@@ -216,6 +222,7 @@ export class DocumentOperations {
     file: string,
     current: ClusterDocument | null,
     facts: Ledger["cards"],
+    force: boolean,
   ): Promise<ApplyVerdict> {
     const interfaces = new Map(facts);
     const running = this.#running();
@@ -244,6 +251,7 @@ export class DocumentOperations {
       self,
       speaks: NEWEST_LEVEL,
       running,
+      force,
       packed: true,
     } as const;
     let verdict = await inSlices(unpack(await this.#worker.run<"check">(job)));
@@ -251,7 +259,7 @@ export class DocumentOperations {
     if (peerUnits !== null)
       verdict = await inSlices(unpack(await this.#worker.run<"check">({ ...job, peerUnits })));
     // The remedy for a refusal is often on a machine, and the same document follows at once.
-    if (!verdict.ok) return verdict;
+    if (!verdict.ok || force) return verdict;
     this.#checked = { yaml, file, current, cards: interfaces, outlets, running, verdict };
     this.#forget?.refresh();
     this.#forget ??= setTimeout(() => {

@@ -33,6 +33,7 @@ export type Job =
       /** Groups that run on it now. */
       readonly running?: readonly GroupName[];
       readonly peerUnits?: PeerUnits;
+      readonly force?: boolean;
       /** Asks for `packedGroups` in the answer. Earlier releases do not. */
       readonly packed?: true;
     }

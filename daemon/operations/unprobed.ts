@@ -2,8 +2,9 @@
 import { allDisksOf } from "../../consensus/ledger/disks.ts";
 import { currentSession, nodeSpecOf } from "../../consensus/ledger/query.ts";
 import type { ClusterDocument, GroupSpec, Ledger, NodeSpec } from "../../consensus/ledger/types.ts";
+import { mayBeActive } from "../../services/agents/processless.ts";
 import { packageUnitsOf } from "../../services/agents/resources/packageunit.ts";
-import { runs, type UnitState } from "../../services/agents/unit.ts";
+import type { UnitState } from "../../services/agents/unit.ts";
 import type { AskUnits } from "./peerunits.ts";
 
 /** A command is left out: nothing but Leasehold knows it. */
@@ -40,7 +41,7 @@ function addedFor(
 }
 
 const isInUse = (state: UnitState): boolean =>
-  runs(state) || state.file === "enabled" || state.wantedBy.length > 0;
+  mayBeActive(state) || state.file === "enabled" || state.wantedBy.length > 0;
 
 /** A sentence for each finding. `--force` overrules them. */
 export async function unprobedMembers(
@@ -62,7 +63,8 @@ export async function unprobedMembers(
     for (const [unit, state] of units.length === 0 ? [] : ((await askUnits([name], units)).get(name) ?? []))
       if (isInUse(state))
         found.push(
-          `the witness ${name} runs ${unit}, or would start it; run there: systemctl disable --now ${unit}. ` +
+          `the witness ${name} runs ${unit}, would start it, or has failed to stop it; ` +
+            `disable and stop it there, and see: systemctl status ${unit}. ` +
             "Or make sure that it uses no shared disk",
         );
   }

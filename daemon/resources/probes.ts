@@ -306,7 +306,7 @@ export class ResourceProbes {
       .filter(({ unit }) => foreign.includes(unit))
       .map(({ name, unit }) => {
         const text =
-          `${name} ${PHRASES["found-active"]}; run: systemctl disable --now ${unit}. ` +
+          `${name} ${PHRASES["found-active"]}; run: systemctl disable ${unit}; systemctl stop ${unit}. ` +
           `If its stop has failed, clean up, and run: systemctl reset-failed ${unit}`;
         return { group, text, cause: "found-active" };
       });

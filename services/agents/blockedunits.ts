@@ -6,7 +6,8 @@ import type { Resource, ResourceSpec } from "../port.ts";
 import { bootMarkIn, filesOf } from "./files.ts";
 import { dropInsWith, isReserved, keepSpare, removeDropIn, writeDropIn } from "./reserved.ts";
 import type { Operation } from "./resources/agent.ts";
-import { hasSystemd } from "./systemctl.ts";
+import { namesIn } from "./storage/kernelfiles.ts";
+import { hasSystemd, systemctl } from "./systemctl.ts";
 import { reloadSystemd } from "./unit.ts";
 
 /** A reload of systemd would hold up the adoptions after a restart. */
@@ -41,9 +42,19 @@ export function tieToPermit(unit: string, resource: Resource, operation: Operati
   const { runtimeDirectory, name } = operation;
   const paths = [bootMarkIn(runtimeDirectory), filesOf(runtimeDirectory, name).permit];
   // `Reservations` takes a plain ConditionPathExists= for its own.
-  const rule = paths.map((path) => `ConditionPathExistsGlob=${path}`).join("\n");
+  const conditions = paths.map((path) => `ConditionPathExistsGlob=${path}\n`).join("");
+  // A restart by systemd tests no condition.
+  const rule = `${conditions}[Service]\nRestart=no`;
   if (!isReserved(unit) || dropInsWith(rule).some((each) => each.unit === unit))
     restrict(unit, rule, serverKeyOf({ ...resource, name }), operation);
+}
+
+/** Somebody may have started such a unit beside the member, while it had the permit. */
+export async function stopTiedUnits({ runtimeDirectory, name, timeout }: Operation): Promise<void> {
+  const tied = hasSystemd() ? dropInsWith(`Glob=${filesOf(runtimeDirectory, name).permit}\n`) : [];
+  const started = namesIn("/run/systemd/units").flatMap((file) => /^invocation:(.*)/.exec(file)?.[1] ?? []);
+  const units = started.filter((each) => tied.some(({ unit }) => unit === each));
+  if (units.length > 0) await systemctl(["stop", "--job-mode=ignore-dependencies", "--", ...units], timeout);
 }
 
 function restrict(unit: string, rule: string, key: string, operation: Operation): void {

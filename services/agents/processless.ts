@@ -8,7 +8,7 @@ import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { isPopulated, processesIn } from "./cgroup.ts";
 import { HAD_PROCESS, type ServiceFiles } from "./files.ts";
-import { stateWithin, type UnitState } from "./unit.ts";
+import { runs, stateWithin, type UnitState } from "./unit.ts";
 import type { UnitCgroup } from "./unitcgroups.ts";
 
 /** What one start of a unit has left. */
@@ -152,12 +152,16 @@ const hasFailedCleanup = (state: UnitState): boolean => hasFailedStop(state) && 
 export const failedCleanups = (unit: string, state: UnitState): string[] =>
   [[unit, state] as const, ...state.parts].flatMap(([name, own]) => (hasFailedCleanup(own) ? name : []));
 
-/** Of a unit that somebody else has stopped. */
-export const mayHaveLeftWork = (state: UnitState): boolean =>
-  hasFailedCleanup(state) ||
-  (state.endsBy !== undefined &&
-    hasFailedStop(state) &&
-    (state.hasBrokenStop || state.stoppedAt > state.startedAt));
+function mayHaveLeftWork(state: UnitState): boolean {
+  const needsItsStop = state.endsBy !== undefined || state.canBeExited || hasFailedCleanup(state);
+  return needsItsStop && hasFailedStop(state) && (state.hasBrokenStop || state.stoppedAt > state.startedAt);
+}
+
+/** Of a unit that somebody else has started. Its stop may have failed (X3). */
+export const mayBeActive = (state: UnitState): boolean =>
+  [state, ...state.parts.values()].some(
+    (own) => runs(own) || own.active === "deactivating" || mayHaveLeftWork(own),
+  );
 
 /** Throws LeaseholdError "service" until the operator has reset each unit whose stop has failed. */
 export async function verifyStops(units: readonly string[], patience: Millis): Promise<void> {

@@ -206,10 +206,13 @@ export class Reservations {
 /** A package starts a part right after it has made it. Until there is one, its template stands in for it. */
 function partsToReserve(unit: string, state: UnitState | undefined): string[] {
   if (state === undefined) return [];
-  const awaitsParts = !state.loaded || (state.canBeExited && state.endsBy === undefined);
-  return state.parts.size === 0 && awaitsParts && /^[^@]+\.service$/.test(unit)
-    ? [unit.replace(/\.service$/, "@.service")]
-    : [...state.parts.keys()];
+  if (state.parts.size > 0 || !/^[^@]+\.service$/.test(unit)) return [...state.parts.keys()];
+  const template = unit.replace(/\.service$/, "@.service");
+  // A template that is there without the unit does not belong to it.
+  const isInstalled = ["/etc", "/usr/lib", "/lib"].some((top) =>
+    existsSync(`${top}/systemd/system/${template}`),
+  );
+  return (state.loaded ? state.isUmbrella : !isInstalled) ? [template] : [];
 }
 
 const fileIn = (folder: string, unit: string): string => join(folder, `${unit}.d`, DROP_IN);

@@ -66,7 +66,10 @@ export async function unitStates(units: readonly string[]): Promise<Map<string, 
       );
       const services = new Map(all.filter(([part]) => part.endsWith(".service")));
       const activeTargets = all.flatMap(([part, own]) => (!services.has(part) && runs(own) ? part : []));
-      return [unit, { ...state(unit, text, services), activeTargets }];
+      const own = state(unit, text, services);
+      const started = [own, ...all.map(([, each]) => each)].flatMap((each) => each.onlyStarts ?? []);
+      const onlyStarts = started.filter((other) => !services.has(other) && !own.names.includes(other));
+      return [unit, { ...own, activeTargets, onlyStarts }];
     }),
   );
 }

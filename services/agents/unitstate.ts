@@ -4,8 +4,8 @@ import { join } from "node:path";
 export interface UnitState {
   /** Where systemd would mount a disk for it. Only `unitStatesWithMounts` asks for that. */
   readonly mounts?: readonly string[];
-  /** Likewise the services that would mount one for it, and do not stop with it. */
-  readonly mounters?: readonly string[];
+  /** Likewise the step by which it mounts a disk itself, or a service does that it brings up. */
+  readonly mountStep?: string | undefined;
   /** active, inactive, failed, activating, deactivating, ... */
   readonly active: string;
   /** It is active without a process (RemainAfterExit=). */
@@ -18,8 +18,8 @@ export interface UnitState {
   readonly hasBrokenStop?: boolean;
   /** How its last run has left the ExecStopPost= commands whose failure matters. Undefined if it has none. */
   readonly cleanup?: "done" | "undone" | undefined;
-  /** A stop command names `umount`. */
-  readonly unmounts?: boolean;
+  /** The words of all its start commands. */
+  readonly starts?: readonly (readonly string[])[];
   /** The active targets between it and its parts. A start would skip what those bring up. */
   readonly activeTargets?: readonly string[];
   /** systemd has started this run by Restart=. */
@@ -92,8 +92,8 @@ export const PROPERTIES = [
   "ActiveExitTimestampMonotonic",
   "ExecMainExitTimestampMonotonic",
   "NRestarts",
-  ...["ExecStart", "ExecStop", "ExecStopPost"],
-  ...["Wants", "Requires", "BindsTo", "ConsistsOf", "BoundBy"],
+  ...["ExecStartPre", "ExecStart", "ExecStartPost", "ExecStop", "ExecStopPost"],
+  ...["Wants", "Requires", "BindsTo", "Upholds", "ConsistsOf", "BoundBy", "PropagatesStopTo"],
 ];
 
 /** The types by which a server says that it is ready. A unit of another type may do some work and exit. */
@@ -136,11 +136,14 @@ const listProperty = (output: string, ...names: readonly string[]): string[] =>
     ),
   );
 
-const startedBy = (output: string): string[] => listProperty(output, "Wants", "Requires", "BindsTo");
+const startedBy = (output: string): string[] =>
+  listProperty(output, "Wants", "Requires", "BindsTo", "Upholds");
 
 /** The services and targets that one of these units brings up, and that stop with one of them. */
 export function partsOf(...outputs: readonly string[]): string[] {
-  const stopped = new Set(outputs.flatMap((output) => listProperty(output, "ConsistsOf", "BoundBy")));
+  const stopped = new Set(
+    outputs.flatMap((output) => listProperty(output, "ConsistsOf", "BoundBy", "PropagatesStopTo")),
+  );
   return [...new Set(outputs.flatMap(startedBy))].filter(
     (unit) => stopped.has(unit) && /\.(service|target)$/.test(unit),
   );
@@ -157,9 +160,24 @@ export function allPartsOf(unit: string, outputs: ReadonlyMap<string, string>): 
   }
 }
 
+/** These end nothing that a successor could meet. */
+const TIDIES = /^\S+ path=(\S*\/)?(rm|rmdir|unlink|touch|echo|logger|sleep|true) /;
+/** systemd could not set the process up, as for a missing user, or has not got that far. */
+const UNSPAWNED = / code=(\(null\) |exited ; status=2[0-4]\d\b)/;
+
 function cleanupOf(output: string): UnitState["cleanup"] {
-  const commands = output.match(/^ExecStopPost=.* ignore_errors=no .*/gm);
-  if (commands === null) return undefined;
+  const commands =
+    output.match(/^ExecStopPost=.* ignore_errors=no .*/gm)?.filter((line) => !TIDIES.test(line)) ?? [];
+  if (commands.length === 0) return undefined;
+  const starts = output.match(/^ExecStart\w*=.*/gm) ?? [];
+  const wasUp =
+    Number(property("ActiveExitTimestampMonotonic", output)) >
+    Number(property("InactiveExitTimestampMonotonic", output));
+  // After a reload, every command looks as if it had not run.
+  const isRefused =
+    (property("Result", output) === "resources" && !wasUp) ||
+    starts.some((line) => / code=exited /.test(line));
+  if (isRefused && starts.every((line) => UNSPAWNED.test(line))) return "done";
   return commands.every((line) => / code=exited ; status=0\b/.test(line)) ? "done" : "undone";
 }
 
@@ -190,7 +208,9 @@ export function stateOf(
         : undefined,
     hasBrokenStop: BROKEN_STOP.test(output),
     cleanup: cleanupOf(output),
-    unmounts: /^ExecStop(Post)?=.*\bumount /m.test(output),
+    starts: [...output.matchAll(/^ExecStart\w*=.*? argv\[\]=(.*) ; ignore_errors=/gm)].map(([, line]) =>
+      line!.split(" "),
+    ),
     wasRestarted: Number(value("NRestarts")) > 0,
     mainPid: Number(value("MainPID")),
     result: value("Result"),

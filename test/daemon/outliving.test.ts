@@ -96,9 +96,31 @@ test("G8: a unit that only starts a service, and does not stop it, is refused", 
   assert.match(await said(umbrella.replace("Wants", "ConsistsOf")), /^group web: worker.service stops with/);
 });
 
-test("G8: a server that unmounts needs hard proofs and an ExecStopPost= whose failure counts", async () => {
-  const server = "ExecStopPost={ path=/bin/umount ; argv[]=umount /srv ; ignore_errors=no ; status=0/0 }\n";
-  assert.match(await said(server), /^refused: .*write a filesystem member/);
-  assert.match(await said(server.replace("=no", "=yes"), "hard"), /^refused: /);
-  assert.equal(await said(server, "hard"), "");
+test("X5: a new service that mounts a disk by itself needs --force", async () => {
+  const isTaken = async (script: string, force = false) => {
+    const yaml = yamlWith(`{command: [sh, -c, '${script}']}`, "proofs: hard");
+    return (
+      await withOutlivingChecks(
+        verdictOf(yaml),
+        parseYaml("c.yaml", yaml),
+        null,
+        async () => new Map(),
+        new Map(),
+        force,
+      )
+    ).ok;
+  };
+  for (const script of [
+    "mount /srv",
+    "mountpoint /a || /bin/mount LABEL=a /a",
+    "if ! mount $DISK; then :; fi",
+  ])
+    assert.deepEqual([await isTaken(script), await isTaken(script, true)], [false, true], script);
+  for (const script of [
+    "mount | grep /srv",
+    "mount --bind /a /b",
+    "mount -t tmpfs x /a",
+    "rclone mount a /b",
+  ])
+    assert.ok(await isTaken(script), script);
 });

@@ -21,7 +21,9 @@ test("X3: a witness that runs a unit or script of a group with hard proofs objec
     ).join();
   };
   assert.match(await said("{unit: vault.service}", "hard", "ActiveState=active"), /witness gamma runs vault/);
-  assert.match(await said("{lsb: store}", "hard", "WantedBy=multi-user.target"), /disable --now store/);
+  assert.match(await said("{lsb: store}", "hard", "WantedBy=multi-user.target"), /status store/);
+  const failed = "ActiveState=failed\nRemainAfterExit=yes\nMainPID=0\nActiveExitTimestampMonotonic=5";
+  assert.match(await said("{lsb: store}", "hard", failed), /failed to stop/);
   assert.equal(await said("{unit: vault.service}", "hard", "ActiveState=inactive"), "");
   assert.equal(await said("{unit: vault.service}", "any", "ActiveState=active"), "");
 });

@@ -323,6 +323,7 @@ export class CgroupRunner implements ServiceRunner {
 
   #unitChanged(name: string, service: RunningService, why: string | null): void {
     service.isDown = why !== null;
+    if (service.isDown) this.#endings.noteCleanup(name).catch(() => {}); // its stop asks again
     if (service.delegation?.isRefusing() && this.#isGuarded(service)) return; // the refusal is the reason
     if (!this.#isGuarded(service)) this.#ended(name, service, why ?? "its deadline has passed", true);
     else if (why === null) for (const listener of this.#returnListeners) listener(name);

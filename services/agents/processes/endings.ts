@@ -14,7 +14,7 @@ import {
   recallRuns,
   recordRuns,
 } from "../processless.ts";
-import { stateWithin, type UnitState } from "../unit.ts";
+import { pollUnits, stateWithin, type UnitState } from "../unit.ts";
 import type { UnitCgroup } from "../unitcgroups.ts";
 
 interface Places {
@@ -29,6 +29,9 @@ export class Endings {
   readonly #underOldGuard = new Set<string>();
   /** The records that this daemon has made. They count even if they could not be written. */
   readonly #runs = new Map<string, Runs>();
+
+  /** By unit: the start whose cleanup was seen to succeed. */
+  readonly #cleaned = new Map<string, number>();
 
   constructor(places: Places) {
     this.#places = places;
@@ -118,8 +121,21 @@ export class Endings {
     return this.brokenIn(name, unit, await stateWithin(unit, patience));
   }
 
+  /** Call it when a unit goes down by itself. Under maintenance, a reload of systemd may come before its stop. */
+  async noteCleanup(name: string): Promise<void> {
+    const unit = this.#places.unitOf(name)?.unit ?? "";
+    while (this.cleansUp(name)) {
+      const state = (await pollUnits([unit])).get(unit);
+      const all = state === undefined ? [] : [[unit, state] as const, ...state.parts];
+      for (const [each, { cleanup, startedAt, active }] of all)
+        if (cleanup === "done" && active === "failed") this.#cleaned.set(each, startedAt);
+      if (!all.some(([, { active }]) => active === "deactivating")) return;
+    }
+  }
+
   brokenIn(name: string, unit: string, state: UnitState): string[] {
-    const unclean = this.cleansUp(name) ? failedCleanups(unit, state) : [];
+    const isUnseen = (each: string) => this.#cleaned.get(each) !== (state.parts.get(each) ?? state).startedAt;
+    const unclean = this.cleansUp(name) ? failedCleanups(unit, state).filter(isUnseen) : [];
     return [...brokenStops(unit, state, recallRuns(this.#places.files(name))), ...unclean];
   }
 

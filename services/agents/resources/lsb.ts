@@ -4,6 +4,7 @@ import { basename, resolve } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Resource } from "../../port.ts";
 import { isLasting, PHRASES, ResourceError, wrongHere } from "../../resources.ts";
+import { stopTiedUnits } from "../blockedunits.ts";
 import { isPopulated } from "../cgroup.ts";
 import { realPathOf } from "../storage/kernelfiles.ts";
 import { hasSystemd } from "../systemctl.ts";
@@ -97,6 +98,6 @@ export function lsbAgent(resource: Resource): ResourceAgent {
       reservePackageUnits(resource, operation);
       return startAtBoot(resource);
     },
-    stop: (operation) => stop(operation, operation.run),
+    stop: (operation) => stop(operation, operation.run).finally(() => stopTiedUnits(operation)),
   };
 }

@@ -4,6 +4,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { Resource } from "../../port.ts";
 import { PHRASES, ResourceError } from "../../resources.ts";
+import { stopTiedUnits } from "../blockedunits.ts";
 import {
   type Health,
   type Operation,
@@ -104,7 +105,7 @@ export function ocfAgent(resource: Resource): ResourceAgent {
       },
     }),
     async stop(operation) {
-      await succeed(subject, call(operation.run, "stop", operation));
+      await succeed(subject, call(operation.run, "stop", operation)).finally(() => stopTiedUnits(operation));
     },
   };
 }

@@ -2,16 +2,21 @@
 import { systemctl } from "../systemctl.ts";
 import { type UnitState, unitStates } from "../unit.ts";
 import { disksOnDemand } from "./bootmounts.ts";
+import { mountStepOf } from "./selfmounts.ts";
 import { mountUnitOf } from "./shutdownorder.ts";
 
 export async function unitStatesWithMounts(units: readonly string[]): Promise<Map<string, UnitState>> {
   const [states, onDemand] = [await unitStates(units), disksOnDemand()];
   const started = [...new Set([...states.values()].flatMap(({ onlyStarts = [] }) => onlyStarts))];
   const others = started.length === 0 ? null : await unitStates(started);
-  // One that the boot starts has a disk of this machine.
-  const mounts = (other: string) => others?.get(other)?.unmounts && others.get(other)?.file !== "enabled";
-  for (const [unit, state] of states)
-    states.set(unit, { ...state, mounters: state.onlyStarts?.filter(mounts) ?? [] });
+  for (const [unit, state] of states) {
+    // One that the boot starts has a disk of this machine.
+    const pulled = (state.onlyStarts ?? [])
+      .flatMap((each) => others?.get(each) ?? [])
+      .filter(({ file }) => file !== "enabled");
+    const commands = [state, ...state.parts.values(), ...pulled].flatMap(({ starts = [] }) => starts);
+    states.set(unit, { ...state, mountStep: await mountStepOf(commands) });
+  }
   if (onDemand.length === 0) return states;
   for (const [unit, state] of states) {
     const needed = await dependenciesOf(unit);

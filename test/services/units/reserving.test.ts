@@ -206,12 +206,13 @@ test("X5: a disk on demand is found behind the units that a unit requires", asyn
   await machine.write("/etc/fstab", "/a.img /srv/my-db ext4 noauto\n/b.img /srv/b ext4 noauto\n");
   const write = (name: string, lines: string) =>
     machine.write(`/etc/systemd/system/${name}.service`, `[Unit]\n${lines}\n[Service]\nExecStart=true\n`);
-  await write("inner", "RequiresMountsFor=/srv/my-db\n[Service]\nExecStop=umount /srv/c");
+  await write("inner", "RequiresMountsFor=/srv/my-db\n[Service]\nExecStartPre=sh /run/attach");
+  await machine.write("/run/attach", "mount /dev/sdc /srv/c\n");
   await write("outer", "Requires=inner.service\nAfter=srv-b.mount");
   await machine.run(["systemctl", "daemon-reload"]);
   assert.deepEqual((await newDriver().ask("mounts", { unit: "outer.service" })).value, [
     "/srv/my-db",
-    "inner.service",
+    "mount /dev/sdc /srv/c",
   ]);
 });
 
@@ -302,8 +303,9 @@ test("R15: systemd runs the unit of an agent's server only where the member runs
     "#!/bin/sh\ncase $1 in start) : >/run/up;; stop) rm -f /run/up;; *) [ -e /run/up ] || exit 7;; esac\n";
   await machine.write("/run/agent", agent);
   await machine.run(["install", "-D", "/run/agent", "/usr/lib/ocf/resource.d/heartbeat/nginx"]);
-  await machine.write("/etc/systemd/system/nginx.service", "[Service]\nType=oneshot\nExecStart=false\n");
-  const runs = async () => (await machine.tryRun(["systemctl", "start", "nginx"])).status !== 0;
+  await machine.write("/etc/systemd/system/nginx.service", "[Service]\nExecStart=sleep 1000\n");
+  const runs = async () =>
+    (await machine.tryRun(["sh", "-c", "systemctl start nginx; systemctl is-active nginx"])).status === 0;
   await driver.ask("probe", { spec });
   await machine.run(["systemctl", "daemon-reload"]);
   assert.equal(await runs(), false);
@@ -325,7 +327,7 @@ test("R15: a part that a package makes and starts at once is reserved already", 
 
 test("X3: a unit whose stop by hand has failed counts as active until it is reset", async () => {
   const unit = "vault.service";
-  const text = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=true\nExecStop=false\n";
+  const text = "[Service]\nType=forking\nRemainAfterExit=yes\nExecStart=true\nExecStop=false\n";
   await machine.write(`/etc/systemd/system/${unit}`, text);
   await machine.run(["sh", "-c", "systemctl start vault; systemctl stop vault; systemctl daemon-reload"]);
   const driver = newDriver();

@@ -94,7 +94,7 @@ async function obey(order: Order): Promise<unknown> {
       return runner.foreignUnits([order.unit ?? ""]);
     case "mounts":
       return [...(await unitStatesWithMounts([order.unit ?? ""])).values()].flatMap(
-        ({ mounts = [], mounters = [] }) => [...mounts, ...mounters],
+        ({ mounts = [], mountStep }) => [...mounts, mountStep],
       );
     case "probe":
       return order.spec?.type === "resource" && runner.probe(order.spec, false);

@@ -236,3 +236,26 @@ test("G8: with hard proofs, a server's ExecStopPost= is never killed, and its fa
   assert.equal((await next.ask("kill")).value, null);
   await next.ask("reserve", { unit });
 });
+
+test("G8: neither a reload after a cleanup nor a server that cannot be spawned is a failed stop", async () => {
+  const [server, unit] = [
+    "[Service]\nType=exec\nExecStart=sleep 1000\nExecStopPost=sh -c :\n",
+    "other.service",
+  ];
+  await rewrite(server);
+  const driver = newDriver();
+  await driver.ask("reserve", { unit, hard: true });
+  await driver.ask("start", { unit });
+  await machine.run(["systemctl", "kill", "--kill-who=main", "--signal=KILL", unit]);
+  await failureOf(unit);
+  await until("its exit", async () => driver.exits.length > 0);
+  // The runner asks once more after that, and says nothing of it.
+  await machine.run(["sh", "-c", "sleep 3; systemctl daemon-reload"]);
+  assert.equal((await driver.ask("stop")).value, null);
+  for (const setting of ["User=nobody-here", "EnvironmentFile=/none"]) {
+    await rewrite(`${server}${setting}\n`);
+    assert.equal((await driver.ask("start", { unit })).ok, false);
+    assert.equal((await driver.ask("stop")).value, null, setting);
+  }
+  await driver.ask("reserve", { unit });
+});
