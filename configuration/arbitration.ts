@@ -87,7 +87,7 @@ const AN_OUTLET_NAME =
   "an outlet as the device names it: 1 to 64 letters, digits and . _ : / - without spaces";
 const AN_OUTLET = "an outlet such as {device: pdu, outlet: 1}, or a list of those that must all be off";
 
-const isOutlet = (text: string): boolean => /^[A-Za-z0-9][\w.:/ -]{0,63}(?<! )$/.test(text);
+const isOutlet = (text: string): boolean => /^[A-Za-z0-9][\w.:/ ()-]{0,63}(?<! )$/.test(text);
 /** Other agents paste the outlet into a command line, where a second word may name another machine. */
 const takesSpaces = (device: FenceDeviceSpec): boolean =>
   device.type === "agent" && /(^|\/)fence_vmware_rest$/.test(device.agent ?? "");
@@ -156,7 +156,7 @@ export function checkFencing(
   for (const power of powers) {
     for (const { outlet, at: place } of power?.levels.flat() ?? []) {
       const device = devices?.find(({ name }) => name === outlet.device);
-      if (device !== undefined && outlet.outlet.includes(" ") && !takesSpaces(device))
+      if (device !== undefined && /[ ()]/.test(outlet.outlet) && !takesSpaces(device))
         reading.wrong({ value: outlet.outlet, key: "outlet", up: place }, AN_OUTLET_NAME);
       if (device !== undefined && isBmc(device)) {
         if (used.has(device))
