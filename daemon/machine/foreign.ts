@@ -2,7 +2,9 @@
  * Finds units that systemd starts by itself and addresses that another program has configured. They would
  * serve a group without a lease (R15). They are reported and left in place, but the addresses are blocked.
  */
+
 import { setTimeout as sleep } from "node:timers/promises";
+import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
 import {
   addressesOf,
   type ClusterDocument,
@@ -165,7 +167,10 @@ export function reservationsOf({ nodes, groups }: ClusterDocument, self: string)
             unit: member.unit,
             name: `${group.name}.${member.name}`,
             times,
-            ...(!group.accepts.includes("guard") && { hasHardProofs: true }),
+            ...(group.proofs === "hard" && {
+              hasHardProofs: true,
+              hasStorage: group.members.some(impliesHardProofs),
+            }),
           },
         ];
       }),

@@ -43,7 +43,7 @@ export const describeMountStep = (step: string): string =>
 async function mountStepAnywhere(group: GroupSpec, member: MemberSpec, states: readonly UnitStates[]) {
   if (member.type === "unit") return states.map((each) => each.get(member.unit)?.mountStep).find(Boolean);
   if (member.type === "command") return await mountStepOf([member.command]);
-  const isScript = member.type === "resource" && member.kind === "lsb" && reliesOnGuard(group);
+  const isScript = member.type === "resource" && member.kind === "lsb" && group.proofs !== "hard";
   return isScript ? await mountStepOf([[lsbProgram(member.subject)]]) : undefined;
 }
 

@@ -13,7 +13,7 @@ import { reloadSystemd } from "./unit.ts";
 /** A reload of systemd would hold up the adoptions after a restart. */
 const ADOPTIONS_MS = 5000;
 
-type Named = Resource & Pick<ResourceSpec, "name">;
+type Named = Resource & Pick<ResourceSpec, "name" | "reliesOnGuard">;
 
 let isReloadDue = false;
 
@@ -21,7 +21,8 @@ const ownerOf = (runtimeDirectory: string): string => `X-Leasehold-Mount=${runti
 const hashOf = (value: unknown): string =>
   createHash("sha256").update(JSON.stringify(value)).digest("hex").slice(0, 16);
 const keyOf = (resource: Resource): string => hashOf(mountOf(resource));
-const serverKeyOf = ({ name, subject, parameters }: Named): string => hashOf([name, subject, parameters]);
+const serverKeyOf = ({ name, subject, parameters, reliesOnGuard }: Named): string =>
+  hashOf([name, subject, parameters, reliesOnGuard]);
 
 /**
  * An assertion also fails the units that need the mount, which would otherwise work on the folder below it. A boot
@@ -38,9 +39,11 @@ export function block(
 }
 
 /** Lets the unit start only on the holder, where a script may call it. A unit that has a drop-in keeps it. */
-export function tieToPermit(unit: string, resource: Resource, operation: Operation): void {
+export function tieToPermit(unit: string, resource: Omit<Named, "name">, operation: Operation): void {
   const { runtimeDirectory, name } = operation;
-  const paths = [bootMarkIn(runtimeDirectory), filesOf(runtimeDirectory, name).permit];
+  const { permit, starting } = filesOf(runtimeDirectory, name);
+  // No guard ends the unit. During the member's start, G14 finds it and says what to write instead.
+  const paths = [bootMarkIn(runtimeDirectory), ...(resource.reliesOnGuard ? [starting] : []), permit];
   // `Reservations` takes a plain ConditionPathExists= for its own.
   const conditions = paths.map((path) => `ConditionPathExistsGlob=${path}\n`).join("");
   // A restart by systemd tests no condition.

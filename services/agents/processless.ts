@@ -173,7 +173,8 @@ export async function verifyStops(units: readonly string[], patience: Millis): P
     throw new LeaseholdError(
       "service",
       `${what} of ${unit} has failed (${state.result}), so what the unit has set up may remain; ` +
-        `see journalctl -u ${unit}, clean up, and run: systemctl reset-failed ${unit}`,
+        `see journalctl -u ${unit}, clean up, and run: systemctl reset-failed ${unit}` +
+        (state.cleanup === "undone" ? ". If its failure does not matter, write ExecStopPost=-COMMAND" : ""),
     );
   }
 }

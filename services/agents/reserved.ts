@@ -33,6 +33,8 @@ export interface Reservation {
   readonly times: { readonly start: Millis; readonly stop: Millis } | null;
   /** No takeover relies on its guard. */
   readonly hasHardProofs?: boolean;
+  /** Its group has a resource, whose stop shows that the storage is free. */
+  readonly hasStorage?: boolean;
 }
 
 /** The drop-in should survive a boot, when units start before the daemon. /run is for a read-only /etc. */
@@ -156,8 +158,13 @@ export class Reservations {
     if (wanted === undefined) return;
     const { cleansUp } = filesOf(this.#runtimeDirectory, wanted.name);
     const all = state === undefined ? [] : [state, ...state.parts.values()];
-    if (wanted.hasHardProofs && all.some(({ cleanup }) => cleanup)) writeFileSync(cleansUp, "");
+    if (wanted.hasHardProofs && !wanted.hasStorage && all.some(({ cleanup }) => cleanup))
+      writeFileSync(cleansUp, "");
     else rmSync(cleansUp, { force: true });
+  }
+
+  hasHardProofs(unit: string): boolean {
+    return this.#wanted.get(unit)?.hasHardProofs === true;
   }
 
   stopTimeoutOf(unit: string): Millis | undefined {

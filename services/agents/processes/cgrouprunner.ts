@@ -571,8 +571,8 @@ export class CgroupRunner implements ServiceRunner {
       await stopUnit(place.unit, KILL_MS, processless);
       await empty();
       await verifyStops([...processless, ...(await this.#endings.brokenStops(name, KILL_MS))], KILL_MS);
-      // After a reload of systemd, a probe could not tell a crash from a failed cleanup.
-      if (this.#endings.cleansUp(name))
+      // A later probe could not tell a crash from a failed stop (X3).
+      if (this.#reservations.hasHardProofs(place.unit))
         await systemctl(["reset-failed", "--", ...unitsIn(place)]).catch(() => {});
     }
     this.#places.leftWork.verifyEnded(name);

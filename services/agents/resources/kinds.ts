@@ -11,6 +11,7 @@ import type { ResourceAgent } from "./agent.ts";
 import { withLesserDepths } from "./depths.ts";
 import { lsbAgent, lsbProgram } from "./lsb.ts";
 import { ocfAgent, ocfProgram } from "./ocf.ts";
+import { withPackageUnits } from "./packageunit.ts";
 
 const AGENTS: Readonly<Record<Resource["kind"], (resource: Resource) => ResourceAgent>> = {
   ocf: (resource) =>
@@ -23,7 +24,8 @@ const AGENTS: Readonly<Record<Resource["kind"], (resource: Resource) => Resource
   nfs: nfsAgent,
 };
 
-export const agentOf = (resource: Resource): ResourceAgent => AGENTS[resource.kind](resource);
+export const agentOf = (resource: Resource): ResourceAgent =>
+  withPackageUnits(resource, AGENTS[resource.kind](resource));
 
 /** False for a script that may be on a file system that its group mounts. */
 export const belongsToSystem = ({ kind, subject }: Resource): boolean =>

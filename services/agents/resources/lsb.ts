@@ -4,12 +4,11 @@ import { basename, resolve } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Resource } from "../../port.ts";
 import { isLasting, PHRASES, ResourceError, wrongHere } from "../../resources.ts";
-import { stopTiedUnits } from "../blockedunits.ts";
 import { isPopulated } from "../cgroup.ts";
 import { realPathOf } from "../storage/kernelfiles.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { type Health, type Operation, type ResourceAgent, type RunProgram, works } from "./agent.ts";
-import { enabledUnitOf, reservePackageUnits, startedAtBoot } from "./packageunit.ts";
+import { enabledUnitOf, startedAtBoot } from "./packageunit.ts";
 
 export const lsbProgram = (subject: string): string => resolve("/etc/init.d", subject);
 
@@ -95,9 +94,8 @@ export function lsbAgent(resource: Resource): ResourceAgent {
     monitor,
     async objection(operation) {
       if (isMasked() && (await monitor(operation)).why === masked) return masked;
-      reservePackageUnits(resource, operation);
       return startAtBoot(resource);
     },
-    stop: (operation) => stop(operation, operation.run).finally(() => stopTiedUnits(operation)),
+    stop: (operation) => stop(operation, operation.run),
   };
 }

@@ -4,7 +4,6 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { Resource } from "../../port.ts";
 import { PHRASES, ResourceError } from "../../resources.ts";
-import { stopTiedUnits } from "../blockedunits.ts";
 import {
   type Health,
   type Operation,
@@ -14,7 +13,6 @@ import {
   succeed,
   works,
 } from "./agent.ts";
-import { packageUnitsOf, reservePackageUnits } from "./packageunit.ts";
 
 const ocfRoot = (): string => process.env.OCF_ROOT ?? "/usr/lib/ocf";
 
@@ -61,8 +59,7 @@ function makeStateFolder(): void {
   }
 }
 
-export function ocfAgent(resource: Resource): ResourceAgent {
-  const { subject, parameters, monitor } = resource;
+export function ocfAgent({ subject, parameters, monitor }: Resource): ResourceAgent {
   const entries = Object.entries(parameters);
   const secrets = entries.flatMap(([name, value]) => (SECRET.test(name) && value !== "" ? [value] : []));
   async function call(run: RunProgram, action: string, { name, timeout, recurs }: Operation): Promise<Ran> {
@@ -97,15 +94,8 @@ export function ocfAgent(resource: Resource): ResourceAgent {
       throw new ResourceError(`${subject} ${started.summary}`, started.cause);
     },
     monitor: examine,
-    ...(packageUnitsOf(resource).length > 0 && {
-      async objection(operation) {
-        reservePackageUnits(resource, operation);
-        // The patrol reports a unit that is enabled.
-        return null;
-      },
-    }),
     async stop(operation) {
-      await succeed(subject, call(operation.run, "stop", operation)).finally(() => stopTiedUnits(operation));
+      await succeed(subject, call(operation.run, "stop", operation));
     },
   };
 }

@@ -1,10 +1,12 @@
 /** The units by which systemd would also run the server of an agent or a script, as packages arrange (R15). */
+import { rmSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import type { Resource } from "../../port.ts";
 import { footprintOf } from "../../resources.ts";
-import { tieToPermit } from "../blockedunits.ts";
+import { stopTiedUnits, tieToPermit } from "../blockedunits.ts";
+import { filesOf } from "../files.ts";
 import { enabledUnits, namesIn } from "../storage/kernelfiles.ts";
-import type { Operation } from "./agent.ts";
+import type { ResourceAgent } from "./agent.ts";
 
 /** Where the unit does not have the agent's name, or the agent has no server. */
 const UNITS: ReadonlyMap<string, readonly string[]> = new Map<string, readonly string[]>([
@@ -36,6 +38,7 @@ const USUAL_PATHS = [
 export function packageUnitsOf(resource: Resource): readonly string[] {
   const { kind, subject } = resource;
   if (kind === "lsb") return /^(\/etc\/init\.d\/)?[^/]+$/.test(subject) ? [basename(subject, ".sh")] : [];
+  if (kind !== "ocf") return [];
   const agent = subject.replace(/.*:/, "").toLowerCase();
   return UNITS.get(agent) ?? (footprintOf(resource) === "processes" ? [agent] : []);
 }
@@ -67,6 +70,20 @@ function unitsToReserve(resource: Resource): string[] {
   return packageUnitsOf(resource).flatMap((unit) => (UMBRELLAS.includes(unit) ? [unit, `${unit}@`] : unit));
 }
 
-export function reservePackageUnits(resource: Resource, operation: Operation): void {
-  for (const unit of unitsToReserve(resource)) tieToPermit(`${unit}.service`, resource, operation);
+export function withPackageUnits(resource: Resource, agent: ResourceAgent): ResourceAgent {
+  const units = unitsToReserve(resource);
+  if (units.length === 0) return agent;
+  return {
+    ...agent,
+    async objection(operation) {
+      for (const unit of units) tieToPermit(`${unit}.service`, resource, operation);
+      return (await agent.objection?.(operation)) ?? null;
+    },
+    async start(operation) {
+      const { starting } = filesOf(operation.runtimeDirectory, operation.name);
+      writeFileSync(starting, "", { mode: 0o600 });
+      await agent.start(operation).finally(() => rmSync(starting, { force: true }));
+    },
+    stop: (operation) => agent.stop(operation).finally(() => stopTiedUnits(operation)),
+  };
 }

@@ -295,8 +295,8 @@ test("X5: a daemon in a sandbox names the setting", async () => {
     assert.match(await machine.run(["systemd-run", "-qPp", setting, process.execPath, "-e", script]), said);
 });
 
-test("R15: systemd runs the unit of an agent's server only where the member runs", async () => {
-  const group = groupWith("{ocf: 'heartbeat:nginx', params: {configfile: /etc/nginx/nginx.conf}}");
+test("R15: systemd runs the unit of an agent's server only on a holder with hard proofs", async () => {
+  const group = groupWith("{ocf: nginx, params: {configfile: /etc/nginx/nginx.conf}}");
   assert.ok(group.members[0]?.type === "resource");
   const [driver, spec] = [newDriver(), resourceSpecOf(group, group.members[0], 0)];
   const agent =
@@ -306,13 +306,16 @@ test("R15: systemd runs the unit of an agent's server only where the member runs
   await machine.write("/etc/systemd/system/nginx.service", "[Service]\nExecStart=sleep 1000\n");
   const runs = async () =>
     (await machine.tryRun(["sh", "-c", "systemctl start nginx; systemctl is-active nginx"])).status === 0;
-  await driver.ask("probe", { spec });
-  await machine.run(["systemctl", "daemon-reload"]);
-  assert.equal(await runs(), false);
-  assert.equal((await driver.ask("start", { spec })).value, null);
-  assert.equal(await runs(), true);
-  await driver.ask("stop", { name: spec.name });
-  assert.equal(await runs(), false);
+  for (const reliesOnGuard of [true, false]) {
+    await driver.ask("reserve", { unit: "demo.service" });
+    await driver.ask("probe", { spec: { ...spec, reliesOnGuard } });
+    await machine.run(["systemctl", "daemon-reload"]);
+    assert.equal(await runs(), false);
+    assert.equal((await driver.ask("start", { spec })).value, null);
+    assert.equal(await runs(), !reliesOnGuard);
+    await driver.ask("stop", { name: spec.name });
+    assert.equal(await runs(), false);
+  }
 });
 
 test("R15: a part that a package makes and starts at once is reserved already", async () => {
