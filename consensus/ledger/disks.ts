@@ -1,6 +1,6 @@
 /** The disks that only a group's holder may use (X8). The ledger stores these texts, so a change needs a level. */
 import { footprintOf } from "./footprints.ts";
-import { groupSpecOf, tokenOf } from "./query.ts";
+import { groupSpecOf, maintainedBy, tokenOf } from "./query.ts";
 import { type Resource, shapeOf } from "./resources.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec, ResourceMember } from "./spec.ts";
 import type { GroupName, Lease, Ledger, ProofKind } from "./types.ts";
@@ -143,9 +143,8 @@ const servicesIn = (spec: GroupSpec | null, broadly: boolean): string[] =>
 
 /** The same for a unit or a command. Without hard proofs, a lost one counts only until the group runs again. */
 export function movedService(ledger: Ledger, lease: Lease, next: ClusterDocument) {
-  const specs = specsSinceGrant(ledger, lease).filter(
-    (spec) => isHard(spec) || lease.report?.state !== "running",
-  );
+  const hasDropped = lease.report?.state === "running" && maintainedBy(ledger, lease.group) === null;
+  const specs = specsSinceGrant(ledger, lease).filter((spec) => isHard(spec) || !hasDropped);
   const namesIn = (spec: GroupSpec | null): string[] => servicesIn(spec, specs.some(isHard));
   const had = [
     ...namesIn(groupSpecOf(ledger, lease.group)),

@@ -162,11 +162,17 @@ test("X5: a volume or a redundant array is found below partitions and mappings, 
 test("X8: a unit or a command goes to another group only after a release", () => {
   const memberOf = (name: string) =>
     name === "sleep" ? "{command: [/bin/sleep, 1h]}" : `{unit: ${name}.service}`;
+  const maintained = new Map<null, string>();
   const report = { state: "running" };
   const movedTo = (proofs: string, ...units: string[]) => {
     const yamlOf = (unit: string) => yamlWith(memberOf(unit), `proofs: ${proofs}`);
     const revisions = units.map((unit, at) => ({ index: 10 * at + 1, document: documentOf(yamlOf(unit)) }));
-    const ledger = { revisions, epoch: 0, document: revisions.at(-1)!.document } as unknown as Ledger;
+    const ledger = {
+      revisions,
+      epoch: 0,
+      maintained,
+      document: revisions.at(-1)!.document,
+    } as unknown as Ledger;
     const next = documentOf(
       `${yamlOf("other")}  - {name: db, members: [${memberOf(units[0]!.replace("@main", ""))}]}`,
     );
@@ -177,6 +183,9 @@ test("X8: a unit or a command goes to another group only after a release", () =>
     ["db", "db", undefined],
   );
   assert.deepEqual([movedTo("any", "sleep"), movedTo("hard", "vault@main")], ["db", "db"]);
+  maintained.set(null, "root");
+  assert.equal(movedTo("any", "vault", "other"), "db");
+  maintained.clear();
   report.state = "restarting";
   assert.equal(movedTo("any", "vault", "other"), "db");
 });
