@@ -30,6 +30,9 @@ export function stopCommandFault(group: GroupSpec, unit: string, state: UnitStat
     const subject = `only its stop command ends what ${name} sets up`;
     if (endsBy !== undefined && reliesOnGuard(group))
       return `${subject}, and a takeover does not wait for that; write proofs: hard for the group`;
+    // A pair has hard proofs by default, but probes units only on request (X3).
+    if (endsBy !== undefined && group.proofs !== "hard")
+      return `${subject}, and no start looks for that on the other node; write proofs: hard for the group`;
     if (endsBy === "ExecStop")
       return `${subject}, and a failed start skips ExecStop=; give it an ExecStopPost=: systemctl edit ${name}`;
   }
@@ -158,7 +161,7 @@ export async function withOutlivingChecks(
       }
       const fault = anyFault(group, member);
       if (fault === null) continue;
-      const text = `${member.name}: ${fault}${reliesOnGuard(group) ? `, or ${OR_ANY}` : ""}`;
+      const text = `${member.name}: ${fault}${group.proofs !== "hard" ? `, or ${OR_ANY}` : ""}`;
       const isKnown = was?.members.some((old) => workOf(old) === workOf(member) && anyFault(was, old));
       if (isKnown && (reliesOnGuard(was!) || !reliesOnGuard(group)))
         warnings.push(`group ${group.name}: ${text}`);

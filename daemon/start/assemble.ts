@@ -89,7 +89,7 @@ import {
 /** A witness holds nothing, so there is nothing to guard. */
 const WITNESS_GUARD = {
   ok: false,
-  detail: "its daemon has started as a witness",
+  detail: "its daemon has started as a witness, and needs a restart",
   ipv6: { ok: true, detail: "" },
 };
 

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { parseYaml } from "../../configuration/yaml.ts";
 import { nodeId } from "../../consensus/core/types.ts";
 import { PeerCalls } from "../../consensus/transport/calls.ts";
-import { mountFault, withOutlivingChecks } from "../../daemon/machine/outliving.ts";
+import { mountFault, stopCommandFault, withOutlivingChecks } from "../../daemon/machine/outliving.ts";
 import { exchangeUnits } from "../../daemon/operations/peerunits.ts";
 import { stateOf } from "../../services/agents/unitstate.ts";
 import { documentOf, verdictOf, yamlWith } from "../services/resources/documents.ts";
@@ -123,4 +123,10 @@ test("X5: a new service that mounts a disk by itself needs --force", async () =>
     "rclone mount a /b",
   ])
     assert.ok(await isTaken(script), script);
+});
+
+test("X3: in a fenced pair too, a unit without a process needs proofs: hard", () => {
+  const group = { ...documentOf(yamlOf("")).groups[0]!, accepts: ["released", "fenced"] as const };
+  const state = stateOf("a.service", EXPORT.replace("ExecStop", "ExecStopPost"), "/", "", new Map());
+  assert.match(stopCommandFault(group, "a.service", state) ?? "", /write proofs: hard/);
 });
