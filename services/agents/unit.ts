@@ -8,6 +8,7 @@ import { LeaseholdError, messageOf } from "../../errors.ts";
 import { UNIT_STOP_FACTOR } from "../port.ts";
 import { cgroupMount } from "./cgroup.ts";
 import { HeldBackJobs } from "./heldback.ts";
+import { pidIn, processOf } from "./resources/strays.ts";
 import { hasSystemd, systemctl } from "./systemctl.ts";
 import { type AskUnits, sharedPoll } from "./unitpoll.ts";
 import {
@@ -69,9 +70,16 @@ export async function unitStates(units: readonly string[]): Promise<Map<string, 
       const own = state(unit, text, services);
       const started = [own, ...all.map(([, each]) => each)].flatMap((each) => each.onlyStarts ?? []);
       const onlyStarts = started.filter((other) => !services.has(other) && !own.names.includes(other));
-      return [unit, { ...own, activeTargets, onlyStarts }];
+      return [unit, { ...own, activeTargets, onlyStarts, strayPid: strayOf(own, property("PIDFile", text)) }];
     }),
   );
+}
+
+/** A file elsewhere may be on a disk that hangs, or be of an earlier boot. */
+function strayOf(state: UnitState, pidFile: string): number | undefined {
+  const pid = isOver(state) && pidFile.startsWith("/run/") ? pidIn(pidFile) : 0;
+  const program = /path=\S*\/([^\s/]+) /.exec(state.command)?.[1];
+  return pid > 1 && program !== undefined && processOf(pid)?.program === program ? pid : undefined;
 }
 
 const askUnits = sharedPoll(unitStates, 0);
@@ -196,6 +204,8 @@ export function foreignUnit(unit: string, state: UnitState, ours: boolean): stri
       `run: systemctl disable ${unit}`
     );
   }
+  if (state.strayPid !== undefined)
+    return `the server of ${unit} runs outside its unit, without a lease; run: kill ${state.strayPid}`;
   const [running] = [[unit, state] as const, ...state.parts].filter(([, each]) => runs(each));
   return running === undefined || ours
     ? null

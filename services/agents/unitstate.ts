@@ -59,6 +59,8 @@ export interface UnitState {
   readonly command: string;
   /** Services that it brings up, and that stop with it: Debian's postgresql.service runs nothing itself. */
   readonly parts: ReadonlyMap<string, UnitState>;
+  /** Its server runs by its PIDFile= although the unit is down, as certbot leaves nginx. */
+  readonly strayPid?: number | undefined;
   /** It has no program of its own. */
   readonly isUmbrella?: boolean;
   /** The services that lack one half of being a part. */
@@ -92,6 +94,7 @@ export const PROPERTIES = [
   "ActiveExitTimestampMonotonic",
   "ExecMainExitTimestampMonotonic",
   "NRestarts",
+  "PIDFile",
   ...["ExecStartPre", "ExecStart", "ExecStartPost", "ExecStop", "ExecStopPost"],
   ...["Wants", "Requires", "BindsTo", "Upholds", "ConsistsOf", "BoundBy", "PropagatesStopTo"],
 ];

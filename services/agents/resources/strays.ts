@@ -1,5 +1,5 @@
 /** Notices a resource that was restarted by hand between two monitors. It runs, but outside its guard (G14). */
-import { readdirSync, readFileSync } from "node:fs";
+import { closeSync, constants, openSync, readdirSync, readFileSync, readSync } from "node:fs";
 import { processesIn } from "../cgroup.ts";
 
 export interface Process {
@@ -22,6 +22,20 @@ export function processOf(pid: number | string): Process | null {
     return fields[0] === "Z" ? null : { program, parent: Number(fields[1]), startedAt: Number(fields[19]) };
   } catch {
     return null;
+  }
+}
+
+/** 0 if it has none. The service's user may have put a pipe or a link there. */
+export function pidIn(file: string): number {
+  let descriptor: number | undefined;
+  try {
+    descriptor = openSync(file, constants.O_NONBLOCK | constants.O_NOFOLLOW);
+    const head = Buffer.alloc(16);
+    return Number.parseInt(head.toString("utf8", 0, readSync(descriptor, head)), 10) || 0;
+  } catch {
+    return 0;
+  } finally {
+    if (descriptor !== undefined) closeSync(descriptor);
   }
 }
 

@@ -338,3 +338,20 @@ test("X3: a unit whose stop by hand has failed counts as active until it is rese
   await machine.run(["systemctl", "reset-failed", unit]);
   assert.deepEqual((await driver.ask("foreign", { unit })).value, []);
 });
+
+test("R15: a server that runs outside its unit is found by its pid file", async () => {
+  await machine.write(
+    "/etc/systemd/system/web.service",
+    "[Service]\nPIDFile=/run/web.pid\nExecStart=/bin/sleep 9\n",
+  );
+  await machine.run([
+    "sh",
+    "-c",
+    "systemd-run -qu stray -pType=exec sleep 999; systemctl show -PMainPID stray >/run/web.pid",
+  ]);
+  const driver = newDriver();
+  const found = async () => String((await driver.ask("findings", { unit: "web.service" })).value);
+  assert.match(await found(), /runs outside its unit/);
+  await machine.run(["systemctl", "stop", "stray"]);
+  assert.equal(await found(), "ours");
+});
