@@ -130,7 +130,9 @@ const WRAPS = /^-|=|(^|\/)(env|setpriv|nice|sudo|runuser|(ba|da)?sh|python[\d.]*
 /** With `broadly`, a service is also the same with other arguments, or as an instance of its template. */
 const servicesIn = (spec: GroupSpec | null, broadly: boolean): string[] =>
   (spec?.members ?? []).flatMap((member) => {
-    if (member.type !== "unit" && member.type !== "command") return [];
+    if (member.type === "address") return [];
+    if (member.type === "resource")
+      return footprintOf(member) === "storage" ? [] : `service ${member.subject}`;
     const names =
       member.type === "unit"
         ? [`unit ${member.unit}`, `unit ${member.unit.replace(/@.*\./, ".")}`]
@@ -141,7 +143,7 @@ const servicesIn = (spec: GroupSpec | null, broadly: boolean): string[] =>
     return broadly ? names : names.slice(0, 1);
   });
 
-/** The same for a unit or a command. Without hard proofs, a lost one counts only until the group runs again. */
+/** The same for any service. Without hard proofs, a lost one counts only until the group runs again. */
 export function movedService(ledger: Ledger, lease: Lease, next: ClusterDocument) {
   const hasDropped = lease.report?.state === "running" && maintainedBy(ledger, lease.group) === null;
   const specs = specsSinceGrant(ledger, lease).filter((spec) => isHard(spec) || !hasDropped);

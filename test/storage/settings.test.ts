@@ -161,7 +161,7 @@ test("X5: a volume or a redundant array is found below partitions and mappings, 
 
 test("X8: a unit or a command goes to another group only after a release", () => {
   const memberOf = (name: string) =>
-    name === "sleep" ? "{command: [/bin/sleep, 1h]}" : `{unit: ${name}.service}`;
+    ({ sleep: "{command: [/bin/sleep, 1h]}", apache: "{ocf: apache}" })[name] ?? `{unit: ${name}.service}`;
   const maintained = new Map<null, string>();
   const report = { state: "running" };
   const movedTo = (proofs: string, ...units: string[]) => {
@@ -183,6 +183,7 @@ test("X8: a unit or a command goes to another group only after a release", () =>
     ["db", "db", undefined],
   );
   assert.deepEqual([movedTo("any", "sleep"), movedTo("hard", "vault@main")], ["db", "db"]);
+  assert.equal(movedTo("any", "apache"), "db");
   maintained.set(null, "root");
   assert.equal(movedTo("any", "vault", "other"), "db");
   maintained.clear();
