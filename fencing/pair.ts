@@ -444,7 +444,11 @@ export function judgeShotNow(pair: Pair, facts: PairFacts, now: Millis): Verdict
   const start = judgeStart(peer, heard !== null, false, allow(""));
   if (!start.ok) return start;
   if (left.ok) return refuse(`${peer} has shut down in order, and is not shot for that`);
-  if (facts.maintained) return refuse("the cluster is under maintenance, so no node is fenced");
+  if (facts.maintained)
+    return refuse(
+      "the cluster is under maintenance, so no node is fenced; " +
+        `once ${peer} is off, run: leasehold fence confirm ${peer}`,
+    );
   if (heard?.report?.farewell === true && patient)
     return refuse(`${peer} has shut down in order, and gets time to come back: ${left.reason}`);
   if (returns) return refuse(`${peer} has announced a restart: it gets time to come back`);
