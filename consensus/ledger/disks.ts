@@ -127,12 +127,17 @@ const isHard = ({ proofs }: GroupSpec): boolean => proofs === "hard";
 /** The words before a command's own program. */
 const WRAPS = /^-|=|(^|\/)(env|setpriv|nice|sudo|runuser|(ba|da)?sh|python[\d.]*|perl|node|java)$/;
 
+/** What follows it tells instances apart, and is not shown: parameters may be secret. */
+const DETAIL = "\0";
+
 /** With `broadly`, a service is also the same with other arguments, or as an instance of its template. */
 const servicesIn = (spec: GroupSpec | null, broadly: boolean): string[] =>
   (spec?.members ?? []).flatMap((member) => {
     if (member.type === "address") return [];
     if (member.type === "resource")
-      return footprintOf(member) === "storage" ? [] : `service ${member.subject}`;
+      return footprintOf(member) === "storage"
+        ? []
+        : ["", `${DETAIL}${shapeOf(member)}`].map((end) => `service ${member.subject}${end}`);
     const names =
       member.type === "unit"
         ? [`unit ${member.unit}`, `unit ${member.unit.replace(/@.*\./, ".")}`]
@@ -157,7 +162,7 @@ export function movedService(ledger: Ledger, lease: Lease, next: ClusterDocument
     const to = next.groups.find(
       (spec) => namesIn(spec).includes(service) && !namesIn(groupSpecOf(ledger, spec.name)).includes(service),
     );
-    if (to !== undefined) return { disk: service, to: to.name };
+    if (to !== undefined) return { disk: service.split(DETAIL)[0]!, to: to.name };
   }
   return null;
 }

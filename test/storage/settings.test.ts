@@ -190,3 +190,13 @@ test("X8: a unit or a command goes to another group only after a release", () =>
   report.state = "restarting";
   assert.equal(movedTo("any", "vault", "other"), "db");
 });
+
+test("X8: one of two instances of a script waits for the release too", () => {
+  const [one, two] = ["one", "two"].map((name) => `{name: ${name}, lsb: worker, args: [${name}]}`);
+  const ledger = { revisions: [], document: documentOf(yamlWith(`${one}, ${two}`)) } as unknown as Ledger;
+  const next = documentOf(`${yamlWith(one!)}  - {name: db, members: [${two}]}`);
+  assert.deepEqual(movedService(ledger, { group: "web" } as Lease, next), {
+    disk: "service worker",
+    to: "db",
+  });
+});
