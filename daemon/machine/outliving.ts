@@ -46,6 +46,8 @@ export const describeMountStep = (step: string): string =>
 async function mountStepAnywhere(group: GroupSpec, member: MemberSpec, states: readonly UnitStates[]) {
   if (member.type === "unit") return states.map((each) => each.get(member.unit)?.mountStep).find(Boolean);
   if (member.type === "command") return await mountStepOf([member.command]);
+  if (member.type === "resource" && member.subject === "heartbeat:anything")
+    return await mountStepOf([[member.parameters.binfile ?? "", member.parameters.cmdline_options ?? ""]]);
   const isScript = member.type === "resource" && member.kind === "lsb" && group.proofs !== "hard";
   return isScript ? await mountStepOf([[lsbProgram(member.subject)]]) : undefined;
 }
@@ -157,7 +159,7 @@ export async function withOutlivingChecks(
       if (step !== undefined) {
         const text = `${member.name}: ${describeMountStep(step)}`;
         if (force) warnings.push(`group ${group.name}: ${text}`);
-        else refuse(`${text}, or add --force if the disk is not shared`);
+        else refuse(`${text}, or add --force if that is no shared disk`);
       }
       const fault = anyFault(group, member);
       if (fault === null) continue;

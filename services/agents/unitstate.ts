@@ -18,8 +18,9 @@ export interface UnitState {
   readonly hasBrokenStop?: boolean;
   /** How its last run has left the ExecStopPost= commands whose failure matters. Undefined if it has none. */
   readonly cleanup?: "done" | "undone" | undefined;
-  /** The words of all its start commands. */
+  /** The words of all its start and stop commands. */
   readonly starts?: readonly (readonly string[])[];
+  readonly stops?: readonly (readonly string[])[];
   /** The active targets between it and its parts. A start would skip what those bring up. */
   readonly activeTargets?: readonly string[];
   /** systemd has started this run by Restart=. */
@@ -163,6 +164,11 @@ export function allPartsOf(unit: string, outputs: ReadonlyMap<string, string>): 
   }
 }
 
+const commandsIn = (output: string, prefix: string): string[][] =>
+  [...output.matchAll(/^(Exec\w+)=.*? argv\[\]=(.*) ; ignore_errors=/gm)].flatMap(([, name, line]) =>
+    name!.startsWith(prefix) ? [line!.split(" ")] : [],
+  );
+
 /** These end nothing that a successor could meet. */
 const TIDIES = /^\S+ path=(\S*\/)?(rm|rmdir|unlink|touch|echo|logger|sleep|true) /;
 /** systemd could not set the process up, as for a missing user, or has not got that far. */
@@ -211,9 +217,8 @@ export function stateOf(
         : undefined,
     hasBrokenStop: BROKEN_STOP.test(output),
     cleanup: cleanupOf(output),
-    starts: [...output.matchAll(/^ExecStart\w*=.*? argv\[\]=(.*) ; ignore_errors=/gm)].map(([, line]) =>
-      line!.split(" "),
-    ),
+    starts: commandsIn(output, "ExecStart"),
+    stops: commandsIn(output, "ExecStop"),
     wasRestarted: Number(value("NRestarts")) > 0,
     mainPid: Number(value("MainPID")),
     result: value("Result"),

@@ -40,7 +40,7 @@ import {
   stillRuns,
 } from "./launchers.ts";
 import type { LeftWork } from "./leftwork.ts";
-import { certainStepsOf, scriptOf, stepsOf, textWithin } from "./texts.ts";
+import { certainStepsOf, isShell, stepsOf, textsOfCommands } from "./texts.ts";
 
 const SYSTEMCTL = fileURLToPath(new URL("./systemctl.sh", import.meta.url));
 const FIRST_LOOK_MS: Millis = 100;
@@ -179,30 +179,13 @@ async function refuseLaunched(asked: Map<Launcher, Millis>, watched: Watched): P
   return refusal;
 }
 
-/** The member's command lines, and the scripts that they run. It may also run the scripts that they name. */
-async function textsOf({ spec, execStart }: Watched): Promise<{ run: string[]; named: string[] }> {
+function textsOf({ spec, execStart }: Watched): Promise<{ run: string[]; named: string[] }> {
   const ofUnit = [...execStart.matchAll(/argv\[\]=(.*?) ; ignore_errors=/g)].map(([, line]) =>
     line!.split(" "),
   );
   const [commands, path] = spec.type === "command" ? [[spec.command], spec.environment.PATH] : [ofUnit];
-  // As in `su - app -c /opt/start`.
-  const paths = commands.flatMap(
-    (each) =>
-      each
-        .slice(1)
-        .join(" ")
-        .match(/(?<=^|[\s"'])\/[^\s"';&|]+/g) ?? [],
-  );
-  const inner = Promise.all(paths.map((each) => textWithin(scriptOf([each], ""))));
-  const scripts = Promise.all(commands.map((each) => textWithin(scriptOf(each, path ?? ownPath()))));
-  const lines = commands.map((each) => each.join(" ").replace(/^\S*sh -\w*c /, ""));
-  return {
-    run: [...lines, ...(await scripts)],
-    named: (await inner).filter((text) => /^#!.*sh\b/.test(text)),
-  };
+  return textsOfCommands(commands, path ?? ownPath());
 }
-
-const isShell = (text: string): boolean => !/^#!(?!.*sh\b)/.test(text);
 
 /** The user whose default tmux server the member would reach. Empty if it has sockets of its own. */
 async function userOf({ spec }: Watched): Promise<string> {

@@ -37,3 +37,24 @@ export async function scriptOf([program = "", first = ""]: readonly string[], pa
   const text = buffer.toString("utf8", 0, bytesRead);
   return text.includes("\0") ? "" : text;
 }
+
+/** The command lines, and the scripts that they run. They may also run the scripts that they name. */
+export async function textsOfCommands(commands: readonly (readonly string[])[], path: string) {
+  // As in `su - app -c /opt/start`.
+  const paths = commands.flatMap(
+    (each) =>
+      each
+        .slice(1)
+        .join(" ")
+        .match(/(?<=^|[\s"'])\/[^\s"';&|]+/g) ?? [],
+  );
+  const inner = Promise.all(paths.map((each) => textWithin(scriptOf(["sh", each], ""))));
+  const scripts = Promise.all(commands.map((each) => textWithin(scriptOf(each, path))));
+  const lines = commands.map((each) => each.join(" ").replace(/^\S*sh -\w*c /, ""));
+  return {
+    run: [...lines, ...(await scripts)],
+    named: (await inner).filter((text) => /^#!.*sh\b/.test(text)),
+  };
+}
+
+export const isShell = (text: string): boolean => !/^#!(?!.*sh\b)/.test(text);

@@ -1,22 +1,47 @@
 /** Finds a service that mounts a disk by itself. No probe knows that disk, and no stop tests it (X5). */
-import { scriptOf, stepsOf, textWithin } from "../delegation/texts.ts";
+import { isShell, stepsOf, textsOfCommands } from "../delegation/texts.ts";
 
-const LEADS = /^\s*((if|then|else|elif|do|until|while|exec|sudo|!|\{|\S*sh -\w*c)\s+)*(\S*\/)?/;
-const MOUNTS = /^((systemd-)?mount(\.\w+)?\s.*[/$=]|mount -a|zpool import\s|zfs mount\s)/;
+type Commands = readonly (readonly string[])[];
+
+const MOUNT = /^(.*\/)?((systemd-)?mount(\.\w+)?|\$\{?(\w+_)?MOUNT(_?(CMD|BIN))?\}?)$/i;
+const KEYWORD = /^(if|then|else|elif|do|until|while|!|\{|\w+=.*)$/;
+/** After other programs, the word may be a subcommand or part of a message. */
+const WRAPPER =
+  /(^|\/)(exec|eval|command|sudo|su|runuser|env|timeout|nice|ionice|flock|nsenter|action|(ba|da)?sh)$/;
+const NAMES_DISK = /^(\/dev\/(?!null|shm|pts|huge|mqueue)|(PART)?(LABEL|UUID)=|-[LU]$)/;
+const DISK_TYPE = /^(auto|ext\d|xfs|btrfs|zfs|f2fs|jfs|vfat|exfat|ntfs.*|\$.*)$/;
 /** These leave no disk mounted that was not mounted before. */
-const HARMLESS =
-  /[\s,](--)?(r?bind|remount|make-\w+|tmpfs|proc|sysfs|devpts|configfs|nfsd|rpc_pipefs|nfs4?|cifs)[\s,]/;
+const NO_DISK = /(^-[BRM]$|(^|--|,)(r?bind|remount|move|make-\w+)(,|$)|^[^/]+:\/|^\/\/)/;
 
-export const mountStepIn = (text: string): string | undefined =>
-  stepsOf(text)
-    .map((step) => step.replace(LEADS, "").trim())
-    .find((step) => MOUNTS.test(step) && !HARMLESS.test(`${step} `));
+/** The words of the step's call of `mount`, or none. */
+function mountCallIn(step: string): string[] {
+  const words = step.replace(/\d?>+ *\S*/g, "").match(/\S+/g) ?? [];
+  const first = words.findIndex((word) => !KEYWORD.test(word));
+  const at = words.findIndex((word, i) => first >= 0 && i >= first && MOUNT.test(word));
+  if (at < 0) return [];
+  const call = words.slice(at);
+  return at === first || WRAPPER.test(words[first]!) || call.some((word) => NAMES_DISK.test(word))
+    ? call
+    : [];
+}
 
-/** In these command lines, or in the shell scripts that they run. */
-export async function mountStepOf(commands: readonly (readonly string[])[]): Promise<string | undefined> {
-  const scripts = await Promise.all(
-    commands.map((each) => textWithin(scriptOf(each, process.env.PATH ?? ""))),
+function mountsDisk([, ...words]: readonly string[]): boolean {
+  const type = /(?:^| )(?:-t|--types)[ =]?(\S+)/.exec(words.join(" "))?.[1] ?? "auto";
+  const hasOperand = words.some((word) => /[/$]|^-\w*a$|^--all$/.test(word) || NAMES_DISK.test(word));
+  return hasOperand && DISK_TYPE.test(type) && !words.some((word) => NO_DISK.test(word));
+}
+
+/** In these command lines, or in the shell scripts that they name. */
+export async function mountStepOf(starts: Commands, stops: Commands = []): Promise<string | undefined> {
+  const { run, named } = await textsOfCommands(starts, process.env.PATH ?? "");
+  const steps = [...run.filter(isShell), ...named].flatMap((text) => stepsOf(text.replaceAll("`", ";")));
+  const calls = steps.map(mountCallIn).filter((call) => call.length > 1);
+  // An unmount gives away a mount that lies deeper.
+  const unmounts =
+    calls.length > 0 ? [] : stops.map((each) => each.join(" ")).filter((line) => /\bumount /.test(line));
+  return (
+    calls.find(mountsDisk)?.join(" ") ??
+    steps.find((step) => /\bzpool import /.test(step))?.trim() ??
+    unmounts[0]
   );
-  const ofShells = scripts.filter((text) => !/^#!(?!.*sh\b)/.test(text));
-  return mountStepIn([...commands.map((each) => each.join(" ")), ...ofShells].join("\n"));
 }

@@ -14,8 +14,9 @@ export async function unitStatesWithMounts(units: readonly string[]): Promise<Ma
     const pulled = (state.onlyStarts ?? [])
       .flatMap((each) => others?.get(each) ?? [])
       .filter(({ file }) => file !== "enabled");
-    const commands = [state, ...state.parts.values(), ...pulled].flatMap(({ starts = [] }) => starts);
-    states.set(unit, { ...state, mountStep: await mountStepOf(commands) });
+    const all = [state, ...state.parts.values(), ...pulled];
+    const commands = (kind: "starts" | "stops") => all.flatMap((each) => each[kind] ?? []);
+    states.set(unit, { ...state, mountStep: await mountStepOf(commands("starts"), commands("stops")) });
   }
   if (onDemand.length === 0) return states;
   for (const [unit, state] of states) {

@@ -1,0 +1,55 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { mountStepOf } from "../../services/agents/storage/selfmounts.ts";
+
+const stepIn = (script: string) => mountStepOf([["sh", "-c", script]]);
+
+test("X5: a mount of a disk is found in its usual spellings", async () => {
+  for (const script of [
+    "mountpoint /a || /bin/mount LABEL=a /a",
+    "if ! mount $DISK; then :; fi",
+    "timeout 30 mount /a",
+    "LC_ALL=C env mount /a",
+    "$MOUNT $DISK /a",
+    "said=`mount /a 2>&1`",
+    "retry 3 mount /dev/sdb /a",
+    "mount -L nfs /a",
+    "mount -va",
+    "mount -t xfs -o noatime $1 /a",
+    "zpool import tank",
+  ])
+    assert.ok(await stepIn(script), script);
+  assert.equal(await mountStepOf([["appctl", "up"]], [["umount", "/a"]]), "umount /a");
+});
+
+test("X5: a query, a message and a mount without a disk are not", async () => {
+  for (const script of [
+    "mount 2>/dev/null | grep /a",
+    "MOUNT=/bin/mount",
+    "die Cannot mount /a",
+    "rclone mount a /b",
+    "mount -B /a /b",
+    "mount -o ro,bind /a /b",
+    "mount -t hugetlbfs none /dev/hugepages",
+    "mount nas:/a /a",
+    "mount -o remount,rw /a",
+  ])
+    assert.equal(await stepIn(script), undefined, script);
+  assert.equal(await mountStepOf([["mount", "--bind", "/a", "/b"]], [["umount", "/b"]]), undefined);
+});
+
+test("X5: a script is read wherever the command line names it", async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "leasehold-mounts-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const script = join(folder, "start");
+  writeFileSync(script, "#!/bin/sh\nmount /a\n", { mode: 0o644 });
+  for (const command of [
+    ["bash", "-e", script],
+    ["bash", "-c", `${script} >>/var/log/a`],
+    ["flock", "/a", script],
+  ])
+    assert.equal(await mountStepOf([command]), "mount /a");
+});
