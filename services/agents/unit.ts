@@ -8,7 +8,7 @@ import { LeaseholdError, messageOf } from "../../errors.ts";
 import { UNIT_STOP_FACTOR } from "../port.ts";
 import { cgroupMount } from "./cgroup.ts";
 import { HeldBackJobs } from "./heldback.ts";
-import { pidIn, processOf } from "./resources/strays.ts";
+import { ownerOfPidFile } from "./resources/strays.ts";
 import { hasSystemd, systemctl } from "./systemctl.ts";
 import { type AskUnits, sharedPoll } from "./unitpoll.ts";
 import {
@@ -57,8 +57,10 @@ export async function unitStates(units: readonly string[]): Promise<Map<string, 
   }
   const mount = cgroupMount();
   const root = property("ControlGroup", output.get(ROOT_SLICE) ?? "");
-  const state = (unit: string, text: string, own: ReadonlyMap<string, UnitState>): UnitState =>
-    stateOf(unit, text, mount, root, own);
+  const state = (unit: string, text: string, own: ReadonlyMap<string, UnitState>): UnitState => {
+    const shown = stateOf(unit, text, mount, root, own);
+    return isOver(shown) ? { ...shown, strayPid: ownerOfPidFile(property("PIDFile", text)) } : shown;
+  };
   output.delete(ROOT_SLICE);
   return new Map(
     [...output].map(([unit, text]) => {
@@ -70,16 +72,9 @@ export async function unitStates(units: readonly string[]): Promise<Map<string, 
       const own = state(unit, text, services);
       const started = [own, ...all.map(([, each]) => each)].flatMap((each) => each.onlyStarts ?? []);
       const onlyStarts = started.filter((other) => !services.has(other) && !own.names.includes(other));
-      return [unit, { ...own, activeTargets, onlyStarts, strayPid: strayOf(own, property("PIDFile", text)) }];
+      return [unit, { ...own, activeTargets, onlyStarts }];
     }),
   );
-}
-
-/** A file elsewhere may be on a disk that hangs, or be of an earlier boot. */
-function strayOf(state: UnitState, pidFile: string): number | undefined {
-  const pid = isOver(state) && pidFile.startsWith("/run/") ? pidIn(pidFile) : 0;
-  const program = /path=\S*\/([^\s/]+) /.exec(state.command)?.[1];
-  return pid > 1 && program !== undefined && processOf(pid)?.program === program ? pid : undefined;
 }
 
 const askUnits = sharedPoll(unitStates, 0);
@@ -204,8 +199,9 @@ export function foreignUnit(unit: string, state: UnitState, ours: boolean): stri
       `run: systemctl disable ${unit}`
     );
   }
-  if (state.strayPid !== undefined)
-    return `the server of ${unit} runs outside its unit, without a lease; run: kill ${state.strayPid}`;
+  const stray = [state, ...state.parts.values()].find(({ strayPid }) => strayPid)?.strayPid;
+  if (stray !== undefined)
+    return `the server of ${unit} runs outside its unit, without a lease; run: kill ${stray}`;
   const [running] = [[unit, state] as const, ...state.parts].filter(([, each]) => runs(each));
   return running === undefined || ours
     ? null

@@ -1,5 +1,7 @@
 /** Notices a resource that was restarted by hand between two monitors. It runs, but outside its guard (G14). */
-import { closeSync, constants, openSync, readdirSync, readFileSync, readSync } from "node:fs";
+
+import { closeSync, constants, fstatSync, openSync, readdirSync, readFileSync, readSync } from "node:fs";
+import { bootNow } from "../../../network/kernel/clock.ts";
 import { processesIn } from "../cgroup.ts";
 
 export interface Process {
@@ -25,15 +27,25 @@ export function processOf(pid: number | string): Process | null {
   }
 }
 
-/** 0 if it has none. The service's user may have put a pipe or a link there. */
-export function pidIn(file: string): number {
+const TICK_MS = 10;
+/** For the coarse clocks of files and processes. */
+const SLACK_MS = 100;
+
+/** The process that has written it, if that still runs. Outside /run, a file may hang or be of an earlier boot. */
+export function ownerOfPidFile(file: string): number | undefined {
+  if (!file.startsWith("/run/")) return undefined;
   let descriptor: number | undefined;
   try {
+    // The service's user may have put a pipe or a link there.
     descriptor = openSync(file, constants.O_NONBLOCK | constants.O_NOFOLLOW);
     const head = Buffer.alloc(16);
-    return Number.parseInt(head.toString("utf8", 0, readSync(descriptor, head)), 10) || 0;
+    const pid = Number.parseInt(head.toString("utf8", 0, readSync(descriptor, head)), 10);
+    const found = pid > 1 ? processOf(pid) : null;
+    const writtenAt = bootNow() - (Date.now() - fstatSync(descriptor).mtimeMs);
+    // A younger process has only got the same number.
+    return found !== null && found.startedAt * TICK_MS < writtenAt + SLACK_MS ? pid : undefined;
   } catch {
-    return 0;
+    return undefined;
   } finally {
     if (descriptor !== undefined) closeSync(descriptor);
   }

@@ -342,7 +342,7 @@ test("X3: a unit whose stop by hand has failed counts as active until it is rese
 test("R15: a server that runs outside its unit is found by its pid file", async () => {
   await machine.write(
     "/etc/systemd/system/web.service",
-    "[Service]\nPIDFile=/run/web.pid\nExecStart=/bin/sleep 9\n",
+    "[Service]\nPIDFile=/run/web.pid\nExecStart=/bin/webctl\n",
   );
   await machine.run([
     "sh",
@@ -352,6 +352,7 @@ test("R15: a server that runs outside its unit is found by its pid file", async 
   const driver = newDriver();
   const found = async () => String((await driver.ask("findings", { unit: "web.service" })).value);
   assert.match(await found(), /runs outside its unit/);
+  await machine.run(["touch", "-d", "1 hour ago", "/run/web.pid"]);
+  assert.equal(await found(), "ours", "the number was used again");
   await machine.run(["systemctl", "stop", "stray"]);
-  assert.equal(await found(), "ours");
 });
