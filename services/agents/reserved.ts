@@ -19,7 +19,7 @@ import {
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
-import { bootMarkIn, filesOf, groupOf } from "./files.ts";
+import { bootMarkIn, filesOf, groupOf, MAY_FAIL } from "./files.ts";
 import { hasSystemd, RUNTIME_UNITS } from "./systemctl.ts";
 import { tagOf } from "./tags.ts";
 import { reloadSystemd, type UnitState, unitStates } from "./unit.ts";
@@ -158,8 +158,8 @@ export class Reservations {
     if (wanted === undefined) return;
     const { cleansUp } = filesOf(this.#runtimeDirectory, wanted.name);
     const all = state === undefined ? [] : [state, ...state.parts.values()];
-    if (wanted.hasHardProofs && !wanted.hasStorage && all.some(({ cleanup }) => cleanup))
-      writeFileSync(cleansUp, "");
+    if (wanted.hasHardProofs && all.some(({ cleanup }) => cleanup))
+      writeFileSync(cleansUp, wanted.hasStorage ? MAY_FAIL : "");
     else rmSync(cleansUp, { force: true });
   }
 
