@@ -227,6 +227,10 @@ const fileIn = (folder: string, unit: string): string => join(folder, `${unit}.d
 export const isReserved = (unit: string): boolean =>
   FOLDERS.some((folder) => existsSync(fileIn(folder, unit)));
 
+/** A drop-in that only blocks a unit does not make it a member. */
+export const hasOwnGuard = (unit: string): boolean =>
+  FOLDERS.some((folder) => readText(fileIn(folder, unit))?.includes("\nEnvironmentFile="));
+
 /** `mark` names a runtime folder, so that each of several daemons finds only its own. */
 export function dropInsWith(
   mark: string,

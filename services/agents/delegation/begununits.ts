@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readlinkSync } from "node:fs";
 import { join } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
-import { isReserved } from "../reserved.ts";
+import { hasOwnGuard } from "../reserved.ts";
 import { systemctl } from "../systemctl.ts";
 import { runs as isRunning, type UnitState, unitStates } from "../unit.ts";
 import { ITSELF } from "./launchers.ts";
@@ -55,7 +55,7 @@ const isTransient = (unit: string): boolean => existsSync(join(TRANSIENT, unit))
  */
 export async function unitsBegunSince(before: UnitRuns, asked: readonly string[] = []): Promise<BegunUnit[]> {
   const begun = [...unitRuns()]
-    .filter(([unit, run]) => before.get(unit) !== run && !isLogin(unit) && !isReserved(unit))
+    .filter(([unit, run]) => before.get(unit) !== run && !isLogin(unit) && !hasOwnGuard(unit))
     .map(([unit]) => ({ unit, isRestart: before.has(unit), isTransient: isTransient(unit) }));
   if (begun.length === 0) return [];
   const states = await unitStates(begun.map(({ unit }) => unit)).catch(() => null);
@@ -66,7 +66,7 @@ export async function unitsBegunSince(before: UnitRuns, asked: readonly string[]
 
 /** Those of the units that run or are about to, and are no members of groups. */
 export async function unitsAtWork(units: readonly string[], before: UnitRuns): Promise<BegunUnit[]> {
-  const others = units.filter((unit) => !isReserved(unit));
+  const others = units.filter((unit) => !hasOwnGuard(unit));
   if (others.length === 0) return [];
   return [...(await unitStates(others))]
     .filter(([, state]) => isRunning(state) || (state.busy && state.active !== "deactivating"))

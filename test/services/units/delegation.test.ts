@@ -372,3 +372,17 @@ test("a command may ask systemd, and restart a unit that the machine runs anyway
   assert.match(driver.exits[0]!.why, /status 9/);
   assert.equal(await property("ActiveState"), "active");
 });
+
+test("G14: a script is also refused for the unit of its own name, which its probe has reserved", async () => {
+  await machine.write("/etc/systemd/system/thing.service", "[Service]\nExecStart=sleep 3456\n");
+  const spec = await script(
+    `${SYSTEMCTL} start thing`,
+    `${SYSTEMCTL} stop thing`,
+    `${SYSTEMCTL} is-active thing`,
+  );
+  const driver = newDriver();
+  await driver.ask("probe", spec);
+  await machine.run(["systemctl", "daemon-reload"]);
+  assert.match(String((await driver.ask("start", spec)).value), /write \{unit: thing\.service\}/);
+  assert.equal(await isRunning("sleep 3456"), false);
+});
