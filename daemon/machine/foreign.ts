@@ -189,7 +189,7 @@ export interface PatrolOptions {
   readonly onChange: (listener: () => void) => () => void;
   /** Called with each new document, to reserve its units. */
   readonly reserve: (document: ClusterDocument) => void;
-  /** Changes when systemd has read its units anew. A unit may then be enabled, or have another part. */
+  /** Changes when systemd has read its units anew, or a unit has a new pid file. */
   readonly lastReload?: () => number;
   /** Called at each scan with the addresses that must not answer. Returns an error or null. */
   readonly bar: (addresses: readonly string[]) => string | null;

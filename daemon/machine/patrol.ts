@@ -15,7 +15,7 @@ import { allInterfaceNames } from "../../network/port.ts";
 import { DiskChoices } from "../../services/agents/resources/diskchoices.ts";
 import { Sightings } from "../../services/agents/resources/sightings.ts";
 import { bootId } from "../../services/agents/storage/kernelfiles.ts";
-import { hasSystemd, lastReload } from "../../services/agents/systemctl.ts";
+import { hasSystemd } from "../../services/agents/systemctl.ts";
 import { describeOrderingCycle } from "../../services/agents/unitorder.ts";
 import { WITHDRAWN } from "../../services/externalchanges.ts";
 import { resourcesIn } from "../../services/resources.ts";
@@ -33,6 +33,7 @@ import type { OwnAddresses } from "./ownedaddresses.ts";
 import { findings, missingChecks, missingPrograms } from "./programs.ts";
 import type { MachineThread } from "./thread/handle.ts";
 import { delegatingCommands, describeDelegation, watchUnguarded } from "./unguarded.ts";
+import { UnitChanges } from "./unitchanges.ts";
 
 /**
  * The floating addresses that an earlier incarnation left. All interfaces count, because the node file may
@@ -141,11 +142,16 @@ export async function patrol(
       });
   };
   thread.onRestart(() => reserve(document()));
+  const unitChanges = new UnitChanges();
   const patrolling = await startPatrol({
     document,
     ...(inherited?.findings && { known: inherited.findings }),
     sources: {
-      unitStates: (units) => thread.call("unitStates", units),
+      async unitStates(units) {
+        const states = await thread.call("unitStates", units);
+        unitChanges.follow(states);
+        return states;
+      },
       ourUnits: () => thread.call("units"),
       starters: async (unit, state, ours) => {
         const more = [describeDelegation(unit, state.command), describeOrderingCycle(unit, state)];
@@ -165,7 +171,7 @@ export async function patrol(
     },
     onChange: (listener) => loop.onChange(listener),
     reserve,
-    ...(hasSystemd() && { lastReload }),
+    ...(hasSystemd() && { lastReload: () => unitChanges.version() }),
     bar: (addresses) => {
       // Even an empty change of the tables holds the engine up.
       if (addresses.length === 0 && !mayBlock) return null;

@@ -307,7 +307,8 @@ export class ResourceProbes {
       .map(({ name, unit }) => {
         const text =
           `${name} ${PHRASES["found-active"]}; run: systemctl disable ${unit}; systemctl stop ${unit}. ` +
-          `If its stop has failed, clean up, and run: systemctl reset-failed ${unit}`;
+          `If its stop has failed, clean up, and run: systemctl reset-failed ${unit}. ` +
+          "If it runs outside systemd, `leasehold doctor` there names the process";
         return { group, text, cause: "found-active" };
       });
   }

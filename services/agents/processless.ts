@@ -8,7 +8,8 @@ import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { isPopulated, processesIn } from "./cgroup.ts";
 import { HAD_PROCESS, type ServiceFiles } from "./files.ts";
-import { runs, stateWithin, type UnitState } from "./unit.ts";
+import { systemctl } from "./systemctl.ts";
+import { describeStray, runs, stateWithin, type UnitState } from "./unit.ts";
 import type { UnitCgroup } from "./unitcgroups.ts";
 
 /** What one start of a unit has left. */
@@ -160,8 +161,20 @@ function mayHaveLeftWork(state: UnitState): boolean {
 /** Of a unit that somebody else has started. Its stop may have failed (X3). */
 export const mayBeActive = (state: UnitState): boolean =>
   [state, ...state.parts.values()].some(
-    (own) => runs(own) || own.active === "deactivating" || mayHaveLeftWork(own),
+    (own) => runs(own) || own.active === "deactivating" || own.strayPid !== undefined || mayHaveLeftWork(own),
   );
+
+/** Ends a stop under hard proofs. A later probe could not tell a crash from a failed stop, so this resets it (X3). */
+export async function leaveInactive(unit: string, patience: Millis): Promise<void> {
+  const state = await stateWithin(unit, patience);
+  const stray = describeStray(unit, state);
+  if (stray !== null) throw new LeaseholdError("service", stray);
+  const failed = [[unit, state] as const, ...state.parts].flatMap(([name, own]) =>
+    own.active === "failed" ? name : [],
+  );
+  // An operator may have reset it meanwhile.
+  if (failed.length > 0) await systemctl(["reset-failed", "--", ...failed]).catch(() => {});
+}
 
 /** Throws LeaseholdError "service" until the operator has reset each unit whose stop has failed. */
 export async function verifyStops(units: readonly string[], patience: Millis): Promise<void> {

@@ -59,7 +59,7 @@ export async function unitStates(units: readonly string[]): Promise<Map<string, 
   const root = property("ControlGroup", output.get(ROOT_SLICE) ?? "");
   const state = (unit: string, text: string, own: ReadonlyMap<string, UnitState>): UnitState => {
     const shown = stateOf(unit, text, mount, root, own);
-    return isOver(shown) ? { ...shown, strayPid: ownerOfPidFile(property("PIDFile", text)) } : shown;
+    return isOver(shown) && shown.pidFile ? { ...shown, strayPid: ownerOfPidFile(shown.pidFile) } : shown;
   };
   output.delete(ROOT_SLICE);
   return new Map(
@@ -187,6 +187,11 @@ export function missingUnit(
   return `the unit ${unit} is masked; run: systemctl unmask ${until}${unit}`;
 }
 
+export function describeStray(unit: string, state: UnitState): string | null {
+  const pid = [state, ...state.parts.values()].find(({ strayPid }) => strayPid)?.strayPid;
+  return pid ? `the server of ${unit} runs outside its unit, without a lease; run: kill ${pid}` : null;
+}
+
 /** What would start or keep the unit without Leasehold (R15); null when nothing does. */
 export function foreignUnit(unit: string, state: UnitState, ours: boolean): string | null {
   const missing = missingUnit(unit, state);
@@ -199,9 +204,8 @@ export function foreignUnit(unit: string, state: UnitState, ours: boolean): stri
       `run: systemctl disable ${unit}`
     );
   }
-  const stray = [state, ...state.parts.values()].find(({ strayPid }) => strayPid)?.strayPid;
-  if (stray !== undefined)
-    return `the server of ${unit} runs outside its unit, without a lease; run: kill ${stray}`;
+  const stray = describeStray(unit, state);
+  if (stray !== null) return stray;
   const [running] = [[unit, state] as const, ...state.parts].filter(([, each]) => runs(each));
   return running === undefined || ours
     ? null

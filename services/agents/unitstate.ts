@@ -60,6 +60,8 @@ export interface UnitState {
   readonly command: string;
   /** Services that it brings up, and that stop with it: Debian's postgresql.service runs nothing itself. */
   readonly parts: ReadonlyMap<string, UnitState>;
+  /** Only one in /run. Another may be on a disk that hangs, or be of an earlier boot. */
+  readonly pidFile?: string | undefined;
   /** Its server runs by its PIDFile= although the unit is down, as certbot leaves nginx. */
   readonly strayPid?: number | undefined;
   /** It has no program of its own. */
@@ -219,6 +221,7 @@ export function stateOf(
     cleanup: cleanupOf(output),
     starts: commandsIn(output, "ExecStart"),
     stops: commandsIn(output, "ExecStop"),
+    pidFile: /^\/run\/.*/.exec(value("PIDFile"))?.[0],
     wasRestarted: Number(value("NRestarts")) > 0,
     mainPid: Number(value("MainPID")),
     result: value("Result"),

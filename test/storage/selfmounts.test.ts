@@ -30,6 +30,7 @@ test("X5: a query, a message and a mount without a disk are not", async () => {
     "mount 2>/dev/null | grep /a",
     "MOUNT=/bin/mount",
     "die Cannot mount /a",
+    'logger "no data; mount /a first"',
     "rclone mount a /b",
     "mount -B /a /b",
     "mount -o ro,bind /a /b",

@@ -17,7 +17,7 @@ import { isAlive, type MainProcess, recallMain } from "../exec.ts";
 import { groupOf, marksOf } from "../files.ts";
 import { endOtherGuards, type ServiceGuard, startGuard } from "../guard.ts";
 import type { Output, ServiceOutputs } from "../output.ts";
-import { type Runs, runsOf, verifyStops } from "../processless.ts";
+import { leaveInactive, type Runs, runsOf, verifyStops } from "../processless.ts";
 import { type Reservation, Reservations } from "../reserved.ts";
 import { processOf } from "../resources/strays.ts";
 import { ownTurn, Queues } from "../spawnqueue.ts";
@@ -571,9 +571,7 @@ export class CgroupRunner implements ServiceRunner {
       await stopUnit(place.unit, KILL_MS, processless);
       await empty();
       await verifyStops([...processless, ...(await this.#endings.brokenStops(name, KILL_MS))], KILL_MS);
-      // A later probe could not tell a crash from a failed stop (X3).
-      if (this.#reservations.hasHardProofs(place.unit))
-        await systemctl(["reset-failed", "--", ...unitsIn(place)]).catch(() => {});
+      if (this.#reservations.hasHardProofs(place.unit)) await leaveInactive(place.unit, KILL_MS);
     }
     this.#places.leftWork.verifyEnded(name);
     await this.#services.get(name)?.guard.end();

@@ -31,9 +31,8 @@ const TICK_MS = 10;
 /** For the coarse clocks of files and processes. */
 const SLACK_MS = 100;
 
-/** The process that has written it, if that still runs. Outside /run, a file may hang or be of an earlier boot. */
+/** The process that has written it, if that still runs. */
 export function ownerOfPidFile(file: string): number | undefined {
-  if (!file.startsWith("/run/")) return undefined;
   let descriptor: number | undefined;
   try {
     // The service's user may have put a pipe or a link there.

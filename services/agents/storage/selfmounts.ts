@@ -8,6 +8,7 @@ const KEYWORD = /^(if|then|else|elif|do|until|while|!|\{|\w+=.*)$/;
 /** After other programs, the word may be a subcommand or part of a message. */
 const WRAPPER =
   /(^|\/)(exec|eval|command|sudo|su|runuser|env|timeout|nice|ionice|flock|nsenter|action|(ba|da)?sh)$/;
+const MESSAGES = /\b(die|fail|warn|error|log\w*) [^\n";]*"[^"\n]*"/g;
 const NAMES_DISK = /^(\/dev\/(?!null|shm|pts|huge|mqueue)|(PART)?(LABEL|UUID)=|-[LU]$)/;
 const DISK_TYPE = /^(auto|ext\d|xfs|btrfs|zfs|f2fs|jfs|vfat|exfat|ntfs.*|\$.*)$/;
 /** These leave no disk mounted that was not mounted before. */
@@ -34,7 +35,9 @@ function mountsDisk([, ...words]: readonly string[]): boolean {
 /** In these command lines, or in the shell scripts that they name. */
 export async function mountStepOf(starts: Commands, stops: Commands = []): Promise<string | undefined> {
   const { run, named } = await textsOfCommands(starts, process.env.PATH ?? "");
-  const steps = [...run.filter(isShell), ...named].flatMap((text) => stepsOf(text.replaceAll("`", ";")));
+  const steps = [...run.filter(isShell), ...named].flatMap((text) =>
+    stepsOf(text.replace(MESSAGES, ":").replaceAll("`", ";")),
+  );
   const calls = steps.map(mountCallIn).filter((call) => call.length > 1);
   // An unmount gives away a mount that lies deeper.
   const unmounts =

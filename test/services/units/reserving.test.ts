@@ -352,7 +352,27 @@ test("R15: a server that runs outside its unit is found by its pid file", async 
   const driver = newDriver();
   const found = async () => String((await driver.ask("findings", { unit: "web.service" })).value);
   assert.match(await found(), /runs outside its unit/);
+  assert.deepEqual((await driver.ask("foreign", { unit: "web.service" })).value, ["web.service"]);
   await machine.run(["touch", "-d", "1 hour ago", "/run/web.pid"]);
   assert.equal(await found(), "ours", "the number was used again");
   await machine.run(["systemctl", "stop", "stray"]);
+});
+
+test("X3: with hard proofs, a stop fails while the server runs outside its unit", async () => {
+  const [driver, unit] = [newDriver(), "own.service"];
+  await machine.write(
+    `/etc/systemd/system/${unit}`,
+    "[Service]\nPIDFile=/run/own.pid\nExecStart=sleep 999\n",
+  );
+  await driver.ask("reserve", { unit, hard: true });
+  await driver.ask("start", { unit });
+  await machine.run(["systemctl", "stop", unit]);
+  await machine.run([
+    "sh",
+    "-c",
+    "systemd-run -qu hand sleep 999; systemctl show -PMainPID hand >/run/own.pid",
+  ]);
+  assert.match(String((await driver.ask("stop")).value), /runs outside its unit/);
+  await machine.run(["systemctl", "stop", "hand"]);
+  assert.equal((await driver.ask("stop")).value, null);
 });
