@@ -59,7 +59,10 @@ export async function unitStates(units: readonly string[]): Promise<Map<string, 
   const root = property("ControlGroup", output.get(ROOT_SLICE) ?? "");
   const state = (unit: string, text: string, own: ReadonlyMap<string, UnitState>): UnitState => {
     const shown = stateOf(unit, text, mount, root, own);
-    return isOver(shown) && shown.pidFile ? { ...shown, strayPid: ownerOfPidFile(shown.pidFile) } : shown;
+    // A start job may be waiting, which the reservation will skip.
+    return isOver({ ...shown, busy: false }) && shown.pidFile
+      ? { ...shown, strayPid: ownerOfPidFile(shown.pidFile) }
+      : shown;
   };
   output.delete(ROOT_SLICE);
   return new Map(
