@@ -40,7 +40,7 @@ export function stopCommandFault(group: GroupSpec, unit: string, state: UnitStat
 }
 
 export const describeMountStep = (step: string): string =>
-  `it runs "${step}", and nothing shows that this disk is free at a takeover; write a filesystem member for it`;
+  `it runs "${step}", and no takeover waits for that disk; remove the command, and let a filesystem member mount it`;
 
 /** A script with hard proofs answers for its storage as an agent does (X1). */
 async function mountStepAnywhere(group: GroupSpec, member: MemberSpec, states: readonly UnitStates[]) {

@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { test } from "node:test";
+import { configuredMounts } from "../../services/agents/storage/bootmounts.ts";
 import { mountStepOf } from "../../services/agents/storage/selfmounts.ts";
 
 const stepIn = (script: string) => mountStepOf([["sh", "-c", script]]);
@@ -53,4 +54,29 @@ test("X5: a script is read wherever the command line names it", async (t) => {
     ["flock", "/a", script],
   ])
     assert.equal(await mountStepOf([command]), "mount /a");
+});
+
+test("X5: a command that mounts a member's disk or place at boot is found", async (t) => {
+  const etc = mkdtempSync(join(tmpdir(), "leasehold-mounts-"));
+  t.after(() => rmSync(etc, { recursive: true }));
+  const files = {
+    "systemd/system/multi-user.target.wants/san.service": "[Service]\nExecStart=-mount LABEL=san /mnt\n",
+    "cron.d/san": "@reboot root mount /vault/\n",
+    "rc3.d/S01san": "mount -t xfs /dev/none /vault\n",
+    "rc.local": "mount LABEL=other /other\n# mount /vault\nmount LABEL=san /vault\n",
+  };
+  for (const [name, text] of Object.entries({ ...files, "rc3.d/K01san": "mount /vault" })) {
+    mkdirSync(dirname(join(etc, name)), { recursive: true });
+    writeFileSync(join(etc, name), text);
+  }
+  const found = await configuredMounts(
+    "LABEL=san",
+    { at: "/vault", disk: null, image: null },
+    () => assert.fail(),
+    etc,
+  );
+  assert.deepEqual(
+    found.map(({ remedy }) => remedy?.split(" mounts ")[0]),
+    Object.keys(files).map((name) => join(etc, name)),
+  );
 });

@@ -5,6 +5,7 @@ import type { Resource, ResourceSpec } from "../../port.ts";
 import { block, unblockAllBut } from "../blockedunits.ts";
 import { isReserved } from "../reserved.ts";
 import type { Operation, RunProgram } from "../resources/agent.ts";
+import { mountsOfBootJobs } from "./bootjobs.ts";
 import { asTag, knownDisk, linkOf, mountPointOf, namesDisk, type Source } from "./disks.ts";
 import { enabledUnits, namesIn, textOf } from "./kernelfiles.ts";
 import { devicesWithin, extentOf, extentOfFile, extentOfMedium, fileOf, overlap } from "./media.ts";
@@ -20,6 +21,8 @@ interface BootMount {
   /** Null if it is mounted only on demand. */
   readonly remedy: string | null;
   readonly isGenerated?: boolean;
+  /** A command mounts it, so no drop-in can prevent that. */
+  readonly isJob?: boolean;
 }
 
 type Sought = Pick<ResourceSpec, "sought">;
@@ -61,7 +64,7 @@ async function blockMounts(
   const { sought = [] } = resource;
   const atBoot = mounts.length === 0 ? [] : allMounts("/etc").filter(({ remedy }) => remedy !== null);
   const units: string[] = [];
-  for (const { what, where } of mounts) {
+  for (const { what, where } of mounts.filter(({ isJob }) => !isJob)) {
     // systemd names the unit after the real path.
     const at = await mountPointOf(where, operation.run);
     // The check runs before systemd looks at the mount's drop-in, and would replay the holder's journal.
@@ -92,7 +95,7 @@ export async function configuredMounts(
   etc = "/etc",
 ): Promise<BootMount[]> {
   const found: BootMount[] = [];
-  for (const mount of allMounts(etc)) {
+  for (const mount of [...allMounts(etc), ...inBootJobs(etc)]) {
     const isNamed = namesDisk(mount.what) && mount.what === asTag(source);
     const usesPlace = mount.where === place.at || isWithin(mount.what, place.at);
     const isSought = place.sought?.some((each) => hasUuid(mount.what, each) || hasMedium(mount.what, each));
@@ -147,6 +150,12 @@ function allMounts(etc: string): BootMount[] {
     isGenerated && lines.some((each) => each.where === where);
   return [...lines, ...inUnits(etc).filter((unit) => !isReplaced(unit))];
 }
+
+const inBootJobs = (etc: string): BootMount[] =>
+  mountsOfBootJobs(etc).map(({ file, what, where }) => {
+    const remedy = `${resolve(file)} mounts ${what} at boot, without a lease; remove that command`;
+    return { what, where: resolve("/", where), options: [], remedy, isJob: true };
+  });
 
 function inFstab(etc: string): BootMount[] {
   return textOf(`${etc}/fstab`)

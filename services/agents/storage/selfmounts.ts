@@ -32,12 +32,16 @@ function mountsDisk([, ...words]: readonly string[]): boolean {
   return hasOperand && DISK_TYPE.test(type) && !words.some((word) => NO_DISK.test(word));
 }
 
+const shellStepsOf = (text: string): string[] => stepsOf(text.replace(MESSAGES, ":").replaceAll("`", ";"));
+
+/** The words of each call in a shell script. */
+export const diskMountsIn = (text: string): string[][] =>
+  shellStepsOf(text).map(mountCallIn).filter(mountsDisk);
+
 /** In these command lines, or in the shell scripts that they name. */
 export async function mountStepOf(starts: Commands, stops: Commands = []): Promise<string | undefined> {
   const { run, named } = await textsOfCommands(starts, process.env.PATH ?? "");
-  const steps = [...run.filter(isShell), ...named].flatMap((text) =>
-    stepsOf(text.replace(MESSAGES, ":").replaceAll("`", ";")),
-  );
+  const steps = [...run.filter(isShell), ...named].flatMap(shellStepsOf);
   const calls = steps.map(mountCallIn).filter((call) => call.length > 1);
   // An unmount gives away a mount that lies deeper.
   const unmounts =
