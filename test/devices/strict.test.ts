@@ -155,6 +155,17 @@ test("proxmox: a host that is offline is named, and not asked", async (t) => {
   assert.match(await answerOf(await served(t, "proxmox", answer)), /has the machine 1 \(offline: far\)/);
 });
 
+test("proxmox: another host, which may hang, is not asked", async (t) => {
+  const asked: string[] = [];
+  const answer = (path: string) => {
+    asked.push(path);
+    if (path.includes("/cluster/resources")) return { data: [{ vmid: 1, node: "host" }] };
+    return path.endsWith("/nodes") ? { data: [{ node: "other" }, { node: "host" }] } : proxmox({})(path);
+  };
+  assert.equal(await answerOf(await served(t, "proxmox", answer)), "off");
+  assert.doesNotMatch(asked.join(), /other/);
+});
+
 test("redfish and proxmox take an IPv6 address", async (t) => {
   assert.equal(await answerOf(await served(t, "redfish", systems(["Host"]), "", "::1")), "on");
   assert.equal(await answerOf(await served(t, "proxmox", proxmox({}), "", "::1")), "off");

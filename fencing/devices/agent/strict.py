@@ -166,6 +166,10 @@ def pve(agent):
             # Each of them would cost a timeout.
             seen["offline"] = [each["node"] for each in result["data"] if each.get("status") == "offline"]
             result["data"] = [each for each in result["data"] if each["node"] not in seen["offline"]]
+            if len(result["data"]) > 1:
+                # So would one that hangs. The machine's own host is asked first.
+                home = home_of(options)
+                result["data"].sort(key=lambda each: each["node"] != home)
             # The agent crashes on an empty list.
             result["data"] = result["data"] or None
         if command.endswith("/status/current"):
@@ -179,6 +183,17 @@ def pve(agent):
             if not settings or "vmstate" in settings:
                 refuse("the machine may have a saved state (vmstate), and go on where it was; resume it, or discard that")
         return result
+
+    def home_of(options):
+        try:
+            answer = send(options, "cluster/resources?type=vm")
+        except (ValueError, agent.pycurl.error):
+            return None  # The search finds it too.
+        machines = answer.get("data") if isinstance(answer, dict) else None
+        for each in machines if isinstance(machines, list) else []:
+            if str(each.get("vmid")) == options.get("--plug"):
+                return each.get("node")
+        return None
 
     def status(conn, options):
         searches = options.get("--pve-node", options.get("--nodename")) is None
