@@ -135,9 +135,7 @@ const servicesIn = (spec: GroupSpec | null, broadly: boolean): string[] =>
   (spec?.members ?? []).flatMap((member) => {
     if (member.type === "address") return [];
     if (member.type === "resource")
-      return footprintOf(member) === "storage"
-        ? []
-        : ["", `${DETAIL}${shapeOf(member)}`].map((end) => `service ${member.subject}${end}`);
+      return footprintOf(member) === "storage" ? [] : `service ${member.subject}${DETAIL}${shapeOf(member)}`;
     const names =
       member.type === "unit"
         ? [`unit ${member.unit}`, `unit ${member.unit.replace(/@.*\./, ".")}`]
