@@ -200,3 +200,22 @@ test("X8: one of two instances of a script waits for the release too", () => {
     to: "db",
   });
 });
+
+test("X5: a drop-in can point a mount unit at the disk", async (t) => {
+  const etc = mkdtempSync(join(tmpdir(), "leasehold-etc-"));
+  t.after(() => rmSync(etc, { recursive: true }));
+  const unit = `${etc}/systemd/system/old.mount`;
+  mkdirSync(`${unit}.d`, { recursive: true });
+  writeFileSync(unit, "[Mount]\nWhat=LABEL=old\nWhere=/old\n");
+  writeFileSync(`${unit}.d/override.conf`, "[Mount]\nWhat=LABEL=san\n");
+  const found = await configuredMounts(
+    "LABEL=san",
+    { at: "/a", disk: null, image: null },
+    () => assert.fail(),
+    etc,
+  );
+  assert.deepEqual(
+    found.map(({ where }) => where),
+    ["/old"],
+  );
+});

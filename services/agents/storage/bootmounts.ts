@@ -185,9 +185,14 @@ function inUnits(etc: string): BootMount[] {
     .map((unit) => {
       // An automount unit has only the place. The mount unit of its name has the source.
       const mountUnit = `${etc}/systemd/system/${basename(unit).replace(/automount$/, "mount")}`;
-      const text = `${textOf(unit)}\n${textOf(mountUnit)}`;
+      const dropIns = namesIn(`${mountUnit}.d`)
+        .filter((name) => name.endsWith(".conf"))
+        .sort();
+      const text = [unit, mountUnit, ...dropIns.map((name) => `${mountUnit}.d/${name}`)]
+        .map(textOf)
+        .join("\n");
       const [what = "", where = "", list = ""] = ["What", "Where", "Options"].map((key) =>
-        new RegExp(`^\\s*${key}\\s*=(.*)`, "m").exec(text)?.[1]?.trim(),
+        [...text.matchAll(new RegExp(`^\\s*${key}\\s*=(.*)`, "gm"))].at(-1)?.[1]?.trim(),
       );
       const remedy = `a unit mounts ${where} without a lease; run: systemctl disable --now '${basename(unit)}'`;
       return {
