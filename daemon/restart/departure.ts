@@ -2,7 +2,6 @@
 import type { Logger } from "pino";
 import type { NodeFile } from "../../configuration/node.ts";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
-import { timingsInUse } from "../../consensus/ledger/query.ts";
 import { type GroupName, groupName, type Ledger } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
 import { heardByMajority } from "../../consensus/sessions/suspicion.ts";
@@ -143,8 +142,8 @@ async function awaitSwitching({ loop, switching }: DepartureDeps, { say, ending 
 
 /** The next process could not adopt until the timers of a longer TTL have run out (N1). */
 async function awaitShorterTtl({ loop, replica }: DepartureDeps, say: Departure["say"]): Promise<void> {
-  const longest = (): Millis =>
-    Math.max(...timingsInUse(replica.ledger, replica.session).map(({ ttl }) => ttl));
+  // A new session goes by all timings that the ledger remembers, also for another node.
+  const longest = (): Millis => Math.max(...replica.ledger.timings.map(({ ttl }) => ttl));
   const isInForce = (): boolean => longest() <= replica.timing.ttl;
   if (isInForce()) return;
   say(going("wanted", "waiting for the shorter TTL to come into force"));

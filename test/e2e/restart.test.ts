@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, afterEach, before, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { StatusReply } from "../../api/messages.ts";
 import { Cluster } from "../lab/cluster.ts";
 import { revise } from "../lab/macmoves.ts";
@@ -254,7 +255,11 @@ story("H4: a restart waits for a shorter TTL, and none is applied during a resta
   );
   await assert.rejects(shorten(), /gamma restarts; shorten the TTL afterwards/);
   await reload;
-  await shorten();
+  // It applies the revision late, and is ready for it after alpha.
+  cluster.freeze("gamma");
+  await shorten()
+    .then(() => sleep(1000))
+    .finally(() => cluster.thaw("gamma"));
   assert.equal((await reloadAndRead(cluster, "alpha")).text, "alpha has restarted and keeps web");
   assert.deepEqual(await web(), held);
   await revise(cluster, () => longer);
