@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { switchesOn } from "../../consensus/ledger/fencepolicy.ts";
+import { findingOf } from "../../consensus/ledger/outlets.ts";
 import { nodeSpecOf } from "../../consensus/ledger/query.ts";
 import { reachOf, SHOTS_FROM } from "../../consensus/ledger/shots.ts";
 import type { Outlet } from "../../consensus/ledger/types.ts";
@@ -13,14 +14,15 @@ const LAST_SHARE = 0.5;
 
 /** The level of this node that reads as off although it runs, or null. */
 async function findOwnLevelOff(parts: NodeParts): Promise<readonly Outlet[] | null> {
-  const { replica, fencing, self, now } = parts;
+  const { replica, self, now } = parts;
   const { ledger, arbitration } = replica;
   if (ledger.level < SHOTS_FROM || arbitration.phase !== "apart" || arbitration.peer === null) return null;
   const turn = replica.turnAgainst(arbitration.peer, now());
   if (turn?.mine !== false || turn.at - now() > LAST_SHARE * reachOf(ledger, self)) return null;
+  // The peer knows only the ledger, and not what a routine query has found during this split.
   // A device with `settle` reads as off before it acts.
   const isUntested = (outlet: Outlet): boolean =>
-    fencing.findings.of(self, outlet) === null &&
+    findingOf(ledger.outlets, ledger.document, self, outlet) === null &&
     !ledger.document?.devices?.some((spec) => spec.name === outlet.device && "settle" in spec && spec.settle);
   for (const level of nodeSpecOf(ledger, self)?.power?.filter((all) => all.every(isUntested)) ?? []) {
     const read = await Promise.all(level.map((outlet) => inspectHere(parts, outlet)));

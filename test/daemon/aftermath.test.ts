@@ -217,6 +217,9 @@ test("R8: a node that runs while its own outlet is off in a split gives up, and 
   parts.fencing = boot().fencing;
   parts.fencing.keepOff(beta, () => true);
   assert.deepEqual(await after(false), [2, "wrong", false], "an operator wants the peer off");
+  parts.fencing = boot().fencing;
+  await parts.fencing.findings.note(alpha, [outlet], "off");
+  assert.deepEqual(await after(false), [3, "wrong", true], "a routine query has seen it first");
 });
 
 test("F10: --really is refused while a watchdog could give the node its new boot", async (t) => {
