@@ -98,3 +98,12 @@ test("proxmox also fits an agent from before pve_node_auto", async () => {
     ["ip"],
   );
 });
+
+test("proxmox asks the host that the document names", async () => {
+  const spec = specWith("type: proxmox, address: pve.example, options: {pve_node: p}");
+  const agent = await metadataWith("fence_pve", ["ip", "plug", "pve_node", "pve_node_auto"]);
+  assert.deepEqual(
+    settingsOf(spec, agent).map(({ name }) => name),
+    ["ip", "pve_node"],
+  );
+});

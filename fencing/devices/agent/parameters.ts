@@ -62,7 +62,10 @@ export interface Objection {
 }
 
 export function settingsOf(spec: RemoteDeviceSpec, { name: agent, parameters }: Metadata): Setting[] {
-  const preset = Object.entries(presetOf(spec).options ?? {}).filter(([name]) => parameters.has(name));
+  const namesHost = (spec.options?.pve_node ?? spec.options?.nodename) !== undefined;
+  const preset = Object.entries(presetOf(spec).options ?? {}).filter(
+    ([name]) => parameters.has(name) && !(namesHost && name === "pve_node_auto"),
+  );
   const isInUrl = BUILD_URLS.includes(agent) && spec.address?.includes(":") === true;
   const short = (field: keyof typeof FIELDS, value: string | number | undefined): Setting[] => {
     const name = FIELDS[field].find((each) => parameters.has(each)) ?? FIELDS[field][0];
