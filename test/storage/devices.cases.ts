@@ -65,6 +65,19 @@ test("X6: a disk is not stopped while it is mounted by another device, here or i
   await stopped;
 });
 
+test("X9: a disk is in use while a program writes to it, and not while one reads it", async (t) => {
+  const device = await newDisk("restored");
+  await outsider(t, `exec 7<${device}`);
+  for (const source of [device, `${folder}/restored.img`]) {
+    const member = memberOn("restored.data", source);
+    assert.equal(await runner.probe(member), null);
+    const writer = await outsider(t, `exec 7<>${source}`);
+    assert.match((await runner.probe(member))?.why ?? "", /which writes to it/);
+    writer.kill();
+    await once(writer, "exit");
+  }
+});
+
 test("X8: a partition is part of its disk, and apart from the next one", async (t) => {
   await sh("truncate -s 8M parted.img");
   const whole = await attach("-P parted.img");

@@ -4,7 +4,7 @@ import type { Operation } from "../resources/agent.ts";
 import { type Disk, isClaimed, loopsOn } from "./disks.ts";
 import { devicesWithin, type Extent, extentOf, extentOfFile, fileOf, isInFile } from "./media.ts";
 import { isSharedInGroup, type Place } from "./ownmount.ts";
-import { mountsOver, type User, usersOf } from "./users.ts";
+import { mountsOver, type User, usersOf, writersOf } from "./users.ts";
 
 const UNSEEN = "a lazy unmount, a program or a driver such as multipath";
 
@@ -41,9 +41,11 @@ export async function usersOfBlocks(
   // Containers on one kernel share a file by a loop device for each, and see those of the others.
   const all = isInFile(blocks) && !isImage && isContainer() ? [] : extents.flatMap(devicesWithin);
   const others = all.filter(({ number }) => number !== own?.number);
-  for (const each of own === undefined ? others : [own, ...others])
+  const devices = own === undefined ? others : [own, ...others];
+  for (const each of devices)
     if (await isClaimed(each, operation.run)) return usersOfClaimed(each, at, operation);
-  return [];
+  const image = isImage ? fileOf(blocks) : null;
+  return writersOf([...devices.map(({ path }) => path), ...(image === null ? [] : [image])], operation);
 }
 
 async function usersOfClaimed({ number }: Disk, at: string, operation: Operation): Promise<User[]> {

@@ -99,6 +99,32 @@ export async function mountsOver(extent: Extent, operation: Operation): Promise<
   return here.length > 0 ? here : (await mountsApart(operation)).filter(reaches);
 }
 
+/** Prints "PID NAME". It reads only the first descriptors, because a takeover waits and a server has thousands. */
+const WRITERS = String.raw`
+my %sought = map { $_ => 1 } @ARGV;
+opendir(my $proc, "/proc") or die "$!$/";
+for my $pid (grep { /^\d+$/ } readdir $proc) {
+  opendir(my $folder, "/proc/$pid/fd") or next;
+  for (1 .. 64) {
+    my $link = "/proc/$pid/fd/" . (readdir($folder) // last);
+    next unless $sought{readlink $link} && (lstat $link)[2] & 0200 && open(my $name, "<", "/proc/$pid/comm");
+    print "$pid ", <$name>;
+    last;
+  }
+}`;
+
+/** These open a disk for writing in order to send it commands. */
+const WATCHES_DISKS = /^(multipathd?|smartd|smartctl|udisksd|sg_\w+|mpathpersist)$/;
+
+/** Programs such as dd write to a device without claiming it. */
+export async function writersOf(paths: readonly string[], { run }: Operation): Promise<User[]> {
+  if (paths.length === 0) return [];
+  const output = await succeed("the search for writers", run(["perl", "-e", WRITERS, ...paths]));
+  return [...output.matchAll(/^(\d+) (.*)/gm)].flatMap(([, pid, program = ""]) =>
+    WATCHES_DISKS.test(program) ? [] : { text: `${plain(program)} (pid ${pid}), which writes to it` },
+  );
+}
+
 function kernelUsersOf(at: string): string[] {
   const listedIn = (table: string): string[] =>
     [...new Set(textOf(table).match(/^\/\S*/gm))].map(unescaped).filter((path) => isWithin(path, at));
