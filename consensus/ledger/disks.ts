@@ -130,12 +130,20 @@ const WRAPS = /^-|=|(^|\/)(env|setpriv|nice|sudo|runuser|(ba|da)?sh|python[\d.]*
 /** What follows it tells instances apart, and is not shown: parameters may be secret. */
 const DETAIL = "\0";
 
+/** The units by which packages run the server of an agent or a script. */
+type UnitsOf = (resource: Resource) => readonly string[];
+
 /** With `broadly`, a service is also the same with other arguments, or as an instance of its template. */
-const servicesIn = (spec: GroupSpec | null, broadly: boolean): string[] =>
+const servicesIn = (spec: GroupSpec | null, broadly: boolean, unitsOf: UnitsOf): string[] =>
   (spec?.members ?? []).flatMap((member) => {
     if (member.type === "address") return [];
     if (member.type === "resource")
-      return footprintOf(member) === "storage" ? [] : `service ${member.subject}${DETAIL}${shapeOf(member)}`;
+      return footprintOf(member) === "storage"
+        ? []
+        : [
+            `service ${member.subject}${DETAIL}${shapeOf(member)}`,
+            ...unitsOf(member).map((unit) => `unit ${unit}.service`),
+          ];
     const names =
       member.type === "unit"
         ? [`unit ${member.unit}`, `unit ${member.unit.replace(/@.*\./, ".")}`]
@@ -147,13 +155,18 @@ const servicesIn = (spec: GroupSpec | null, broadly: boolean): string[] =>
   });
 
 /** The same for any service. Without hard proofs, a lost one counts only until the group runs again. */
-export function movedService(ledger: Ledger, lease: Lease, next: ClusterDocument) {
+export function movedService(
+  ledger: Ledger,
+  lease: Lease,
+  next: ClusterDocument,
+  unitsOf: UnitsOf = () => [],
+) {
   const hasDropped = lease.report?.state === "running" && maintainedBy(ledger, lease.group) === null;
   const specs = specsSinceGrant(ledger, lease).filter((spec) => isHard(spec) || !hasDropped);
-  const namesIn = (spec: GroupSpec | null): string[] => servicesIn(spec, specs.some(isHard));
+  const namesIn = (spec: GroupSpec | null): string[] => servicesIn(spec, specs.some(isHard), unitsOf);
   const had = [
     ...namesIn(groupSpecOf(ledger, lease.group)),
-    ...specs.flatMap((spec) => servicesIn(spec, false)),
+    ...specs.flatMap((spec) => servicesIn(spec, false, unitsOf)),
   ];
   const kept = had.length === 0 ? [] : namesIn(groupSpecOf({ document: next }, lease.group));
   for (const service of had.filter((each) => !kept.includes(each))) {

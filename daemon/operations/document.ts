@@ -29,6 +29,7 @@ import type {
 import { addressesOf, type Lease } from "../../consensus/ledger/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { prepareDocument } from "../../proto/prepare.ts";
+import { unitsToReserve } from "../../services/agents/resources/packageunit.ts";
 import { hasFaultElsewhere, type PeerUnits, unitsOf } from "../machine/outliving.ts";
 import { inSlices } from "../slices.ts";
 import { type AskOwners, describeConflicts, newAddresses } from "./addressconflicts.ts";
@@ -362,7 +363,7 @@ function* stillHeld(ledger: Ledger, document: ClusterDocument): Steps<string[]> 
     const moved =
       movedDisk(lease, ledger.document, document, true) ??
       movedUnnamed(ledger, lease, document) ??
-      movedService(ledger, lease, document);
+      movedService(ledger, lease, document, unitsToReserve);
     if (moved !== null) return [describeMovedDisk(lease, node, moved.disk, moved.to)];
     return lease.mayAnswer.flatMap((ip) => {
       const owner = owners.get(sameAddressKey(ip)) ?? lease.group;

@@ -10,6 +10,7 @@ import { movedService, movedUnnamed } from "../../consensus/ledger/disks.ts";
 import { tokenOf } from "../../consensus/ledger/query.ts";
 import type { Lease, Ledger } from "../../consensus/ledger/types.ts";
 import type { ResourceAgent, StartOperation } from "../../services/agents/resources/agent.ts";
+import { unitsToReserve } from "../../services/agents/resources/packageunit.ts";
 import { activeVolume } from "../../services/agents/storage/activevolumes.ts";
 import { configuredMounts, disksOnDemand } from "../../services/agents/storage/bootmounts.ts";
 import { linkOf } from "../../services/agents/storage/disks.ts";
@@ -199,6 +200,14 @@ test("X8: one of two instances of a script waits for the release too", () => {
     disk: "service worker",
     to: "db",
   });
+});
+
+test("X8: an agent's server waits for the release also as its package's unit", () => {
+  const ledger = { revisions: [], document: documentOf(yamlWith("{ocf: apache}")) } as unknown as Ledger;
+  const next = documentOf(
+    `${yamlWith("{unit: a.service}")}  - {name: db, members: [{unit: apache2.service}]}`,
+  );
+  assert.equal(movedService(ledger, { group: "web" } as Lease, next, unitsToReserve)?.to, "db");
 });
 
 test("X5: a drop-in can point a mount unit at the disk", async (t) => {

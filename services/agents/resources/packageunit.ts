@@ -60,7 +60,7 @@ export function mayBeAnotherInstance({ parameters }: Resource): boolean {
   return paths.length > 0 && !paths.some((path) => USUAL_PATHS.some((usual) => usual.test(path)));
 }
 
-function unitsToReserve(resource: Resource): string[] {
+export function unitsToReserve(resource: Resource): string[] {
   if (mayBeAnotherInstance(resource)) return [];
   const { config = "", pgdata = "" } = resource.parameters;
   const [, version, cluster] = POSTGRESQL.exec(config) ?? POSTGRESQL.exec(pgdata) ?? [];
