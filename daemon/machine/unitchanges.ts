@@ -18,7 +18,7 @@ export class UnitChanges {
   /** Call it with the result of each look. */
   follow(states: UnitStates): void {
     const all = [...states.values()].flatMap((state) => [state, ...state.parts.values()]);
-    const files = all.flatMap(({ pidFile }) => pidFile ?? []);
+    const files = all.flatMap(({ pidFiles }) => pidFiles ?? []);
     this.#written = new Map(files.map((file) => [file, this.#written.get(file) ?? writtenAt(file)]));
   }
 

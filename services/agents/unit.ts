@@ -60,8 +60,8 @@ export async function unitStates(units: readonly string[]): Promise<Map<string, 
   const state = (unit: string, text: string, own: ReadonlyMap<string, UnitState>): UnitState => {
     const shown = stateOf(unit, text, mount, root, own);
     // A start job may be waiting, which the reservation will skip.
-    return isOver({ ...shown, busy: false }) && shown.pidFile
-      ? { ...shown, strayPid: ownerOfPidFile(shown.pidFile) }
+    return isOver({ ...shown, busy: false })
+      ? { ...shown, strayPid: shown.pidFiles?.map(ownerOfPidFile).find(Boolean) }
       : shown;
   };
   output.delete(ROOT_SLICE);

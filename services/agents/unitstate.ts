@@ -60,9 +60,9 @@ export interface UnitState {
   readonly command: string;
   /** Services that it brings up, and that stop with it: Debian's postgresql.service runs nothing itself. */
   readonly parts: ReadonlyMap<string, UnitState>;
-  /** Only one in /run. Another may be on a disk that hangs, or be of an earlier boot. */
-  readonly pidFile?: string | undefined;
-  /** Its server runs by its PIDFile= although the unit is down, as certbot leaves nginx. */
+  /** Only those in /run. Another may be on a disk that hangs, or be of an earlier boot. */
+  readonly pidFiles?: readonly string[];
+  /** Its server runs by its pid file although the unit is down, as certbot leaves nginx. */
   readonly strayPid?: number | undefined;
   /** It has no program of its own. */
   readonly isUmbrella?: boolean;
@@ -192,6 +192,13 @@ function cleanupOf(output: string): UnitState["cleanup"] {
   return commands.every((line) => / code=exited ; status=0\b/.test(line)) ? "done" : "undone";
 }
 
+/** Debian's apache2 and haproxy write theirs at the usual places, and name none. */
+function pidFilesOf(unit: string, named: string): string[] {
+  const name = unit.replace(/\.service$/, "");
+  const files = named === "" ? [`/run/${name}.pid`, `/run/${name}/${name}.pid`] : [named];
+  return files.filter((file) => file.startsWith("/run/"));
+}
+
 /** The ExecStart= of a unit that only brings up others. */
 const DOES_NOTHING = /^ExecStart=\{ path=(\S*\/)?true ;/;
 
@@ -221,7 +228,7 @@ export function stateOf(
     cleanup: cleanupOf(output),
     starts: commandsIn(output, "ExecStart"),
     stops: commandsIn(output, "ExecStop"),
-    pidFile: /^\/run\/.*/.exec(value("PIDFile"))?.[0],
+    pidFiles: pidFilesOf(value("Id") || unit, value("PIDFile")),
     wasRestarted: Number(value("NRestarts")) > 0,
     mainPid: Number(value("MainPID")),
     result: value("Result"),
