@@ -4,7 +4,6 @@
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
 import {
   addressesOf,
   type ClusterDocument,
@@ -167,10 +166,7 @@ export function reservationsOf({ nodes, groups }: ClusterDocument, self: string)
             unit: member.unit,
             name: `${group.name}.${member.name}`,
             times,
-            ...(group.proofs === "hard" && {
-              hasHardProofs: true,
-              hasStorage: group.members.some(impliesHardProofs),
-            }),
+            ...(group.proofs === "hard" && { hasHardProofs: true }),
           },
         ];
       }),

@@ -39,6 +39,15 @@ export function stopCommandFault(group: GroupSpec, unit: string, state: UnitStat
   return null;
 }
 
+/** Only its author knows whether a server's ExecStopPost= ends something that a successor would meet. */
+function describeCleanup({ proofs }: GroupSpec, unit: string, state: UnitState): string | null {
+  if (state.endsBy !== undefined || ![state, ...state.parts.values()].some(({ cleanup }) => cleanup))
+    return null;
+  return proofs === "hard"
+    ? `it cannot move while the ExecStopPost= of ${unit} fails; if that does not matter, write ExecStopPost=-COMMAND`
+    : `a takeover does not wait for the ExecStopPost= of ${unit}; if it must, write proofs: hard`;
+}
+
 export const describeMountStep = (step: string): string =>
   `it runs "${step}", and no takeover waits for that disk; remove the command, and let a filesystem member mount it`;
 
@@ -153,6 +162,8 @@ export async function withOutlivingChecks(
       const isInForce =
         was?.members.some((old) => workOf(old) === workOf(member)) &&
         (reliesOnGuard(was) || !reliesOnGuard(group));
+      const cleanup = state && !isInForce && describeCleanup(group, workOf(member)!, state);
+      if (cleanup) warnings.push(`group ${group.name}: ${cleanup}`);
       const step = isInForce
         ? undefined
         : await mountStepAnywhere(group, member, [states, ...peers.values()]);

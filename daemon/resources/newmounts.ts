@@ -1,7 +1,9 @@
-/** Notices a new mount, line in fstab or mount unit within seconds, because this daemon may end soon (X3, X5). */
+/** Notices a new mount, or a setting for one, within seconds, because this daemon may end soon (X3, X5). */
 import { readdir, readFile } from "node:fs/promises";
 
 const LOOK_MS = 2000;
+const BOOT_FILES = ["/etc/fstab", "/etc/rc.local", "/etc/crontab", "/var/spool/cron/crontabs/root"];
+const BOOT_FOLDERS = ["/etc/systemd/system/multi-user.target.wants", "/etc/rc3.d", "/etc/cron.d"];
 
 async function mountedDevices(): Promise<string[]> {
   const table = await readFile("/proc/self/mounts", "utf8");
@@ -9,12 +11,13 @@ async function mountedDevices(): Promise<string[]> {
   const live = await Promise.all(
     ["/proc/fs/ext4", "/sys/fs/xfs", "/sys/fs/btrfs"].map((folder) => readdir(folder).catch(() => [])),
   );
-  const fstab = await readFile("/etc/fstab", "utf8").catch(() => "");
+  const settings = await Promise.all(BOOT_FILES.map((file) => readFile(file, "utf8").catch(() => "")));
   const units = await Promise.all(
     ["/etc", "/run"].map((top) => readdir(`${top}/systemd/system`).catch(() => [])),
   );
+  const jobs = await Promise.all(BOOT_FOLDERS.map((folder) => readdir(folder).catch(() => [])));
   const mountUnits = units.flat().filter((name) => name.endsWith("mount"));
-  return [fstab, ...mountUnits, ...(table.match(/^\/\S+ \S+/gm) ?? []), ...live.flat()];
+  return [...settings, ...jobs.flat(), ...mountUnits, ...(table.match(/^\/\S+ \S+/gm) ?? []), ...live.flat()];
 }
 
 /**

@@ -4,8 +4,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { mountOf } from "../disknames.ts";
 import type { Resource, ResourceSpec } from "../port.ts";
 import { bootMarkIn, filesOf } from "./files.ts";
-import { dropInsWith, isReserved, keepSpare, removeDropIn, writeDropIn } from "./reserved.ts";
+import { dropInsWith, keepSpare, needsPermit, removeDropIn, writeDropIn } from "./reserved.ts";
 import type { Operation } from "./resources/agent.ts";
+import type { BootJob } from "./storage/bootjobs.ts";
 import { namesIn } from "./storage/kernelfiles.ts";
 import { hasSystemd, systemctl } from "./systemctl.ts";
 import { reloadSystemd } from "./unit.ts";
@@ -38,7 +39,11 @@ export function block(
   restrict(unit, `${by}PathExists=!/`, keyOf(resource), operation);
 }
 
-/** Lets the unit start only on the holder, where a script may call it. A unit that has a drop-in keeps it. */
+export function blockJob({ units, rule }: BootJob, resource: Resource, operation: Operation): void {
+  for (const unit of units) restrict(unit, rule, keyOf(resource), operation);
+}
+
+/** Lets the unit start only on the holder, where a script may call it. One that needs a permit keeps it. */
 export function tieToPermit(unit: string, resource: Omit<Named, "name">, operation: Operation): void {
   const { runtimeDirectory, name } = operation;
   const { permit, starting } = filesOf(runtimeDirectory, name);
@@ -48,7 +53,7 @@ export function tieToPermit(unit: string, resource: Omit<Named, "name">, operati
   const conditions = paths.map((path) => `ConditionPathExistsGlob=${path}\n`).join("");
   // A restart by systemd tests no condition.
   const rule = `${conditions}[Service]\nRestart=no`;
-  if (!isReserved(unit) || dropInsWith(rule).some((each) => each.unit === unit))
+  if (!needsPermit(unit) || dropInsWith(rule).some((each) => each.unit === unit))
     restrict(unit, rule, serverKeyOf({ ...resource, name }), operation);
 }
 
@@ -78,9 +83,13 @@ ${ownerOf(operation.runtimeDirectory)}${key}
 }
 
 /** A place that now has another disk must not stay blocked. */
-export function unblockAllBut(units: readonly string[], resource: Resource, operation: Operation): void {
+export function unblockAllBut(
+  stays: (unit: string) => boolean,
+  resource: Resource,
+  operation: Operation,
+): void {
   const own = hasSystemd() ? dropInsWith(ownerOf(operation.runtimeDirectory) + keyOf(resource)) : [];
-  for (const { file } of own.filter(({ unit }) => !units.includes(unit))) {
+  for (const { file } of own.filter(({ unit }) => !stays(unit))) {
     removeDropIn(file);
     reloadSoon(operation);
   }

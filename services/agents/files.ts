@@ -31,9 +31,6 @@ export const LAPSED = ".lapsed";
 /** In that file, precedes a cgroup that is not spared and had a process before the deadline. */
 export const HAD_PROCESS = "had ";
 
-/** The text of the file `cleansUp` if the result of that command does not count. */
-export const MAY_FAIL = "may fail";
-
 /** Throws LeaseholdError "invalid-argument" for a name that is unsafe in a path. */
 export function filesOf(folder: string, name: string): ServiceFiles {
   const path = join(folder, checkedName(name));

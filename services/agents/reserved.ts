@@ -19,7 +19,7 @@ import {
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
-import { bootMarkIn, filesOf, groupOf, MAY_FAIL } from "./files.ts";
+import { bootMarkIn, filesOf, groupOf } from "./files.ts";
 import { hasSystemd, RUNTIME_UNITS } from "./systemctl.ts";
 import { tagOf } from "./tags.ts";
 import { reloadSystemd, type UnitState, unitStates } from "./unit.ts";
@@ -33,8 +33,6 @@ export interface Reservation {
   readonly times: { readonly start: Millis; readonly stop: Millis } | null;
   /** No takeover relies on its guard. */
   readonly hasHardProofs?: boolean;
-  /** Its group has a resource, whose stop shows that the storage is free. */
-  readonly hasStorage?: boolean;
 }
 
 /** The drop-in should survive a boot, when units start before the daemon. /run is for a read-only /etc. */
@@ -158,8 +156,7 @@ export class Reservations {
     if (wanted === undefined) return;
     const { cleansUp } = filesOf(this.#runtimeDirectory, wanted.name);
     const all = state === undefined ? [] : [state, ...state.parts.values()];
-    if (wanted.hasHardProofs && all.some(({ cleanup }) => cleanup))
-      writeFileSync(cleansUp, wanted.hasStorage ? MAY_FAIL : "");
+    if (wanted.hasHardProofs && all.some(({ cleanup }) => cleanup)) writeFileSync(cleansUp, "");
     else rmSync(cleansUp, { force: true });
   }
 
@@ -230,6 +227,9 @@ export const isReserved = (unit: string): boolean =>
 /** A drop-in that only blocks a unit does not make it a member. */
 export const hasOwnGuard = (unit: string): boolean =>
   FOLDERS.some((folder) => readText(fileIn(folder, unit))?.includes("\nEnvironmentFile="));
+
+export const needsPermit = (unit: string): boolean =>
+  FOLDERS.some((folder) => /^ConditionPathExists\w*=\//m.test(readText(fileIn(folder, unit)) ?? ""));
 
 /** `mark` names a runtime folder, so that each of several daemons finds only its own. */
 export function dropInsWith(

@@ -252,18 +252,15 @@ test("R15: a node is unfit for an agent while the unit of its package is enabled
   );
 });
 
-test("G8: a unit answers for its cleanup only where hard proofs were written for its sake", () => {
+test("G8: a unit answers for its cleanup with hard proofs, also beside storage", () => {
   const termsOf = (members: string, more = "") => {
     const revised = documentOf(yamlWith(members, more));
-    const [{ hasHardProofs = false, hasStorage = false } = {}] = reservationsOf(
-      revised,
-      revised.nodes[0]!.name,
-    );
-    return hasHardProofs && !hasStorage;
+    const [{ hasHardProofs = false } = {}] = reservationsOf(revised, revised.nodes[0]!.name);
+    return hasHardProofs;
   };
   const unit = "{unit: a.service}";
   assert.deepEqual(
     [termsOf(unit), termsOf(unit, "proofs: hard"), termsOf(`{filesystem: /dev/a, at: /a}, ${unit}`)],
-    [false, true, false],
+    [false, true, true],
   );
 });

@@ -62,7 +62,7 @@ test("X5: a command that mounts a member's disk or place at boot is found", asyn
   const files = {
     "systemd/system/multi-user.target.wants/san.service": "[Service]\nExecStart=-mount LABEL=san /mnt\n",
     "cron.d/san": "@reboot root mount /vault/\n",
-    "rc3.d/S01san": "mount -t xfs /dev/none /vault\n",
+    "rc3.d/S01san": 'AT=/vault\nmount -t xfs /dev/none "$AT"\n',
     "rc.local": "mount LABEL=other /other\n# mount /vault\nmount LABEL=san /vault\n",
   };
   for (const [name, text] of Object.entries({ ...files, "rc3.d/K01san": "mount /vault" })) {

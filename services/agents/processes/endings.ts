@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { isPopulated } from "../cgroup.ts";
-import { forbidStart, MAY_FAIL, permitStart, type ServiceFiles, writeEnvironment } from "../files.ts";
+import { forbidStart, permitStart, type ServiceFiles, writeEnvironment } from "../files.ts";
 import {
   brokenStops,
   failedCleanups,
@@ -14,7 +14,6 @@ import {
   recallRuns,
   recordRuns,
 } from "../processless.ts";
-import { textOf } from "../storage/kernelfiles.ts";
 import { pollUnits, stateWithin, type UnitState } from "../unit.ts";
 import type { UnitCgroup } from "../unitcgroups.ts";
 
@@ -136,8 +135,7 @@ export class Endings {
 
   brokenIn(name: string, unit: string, state: UnitState): string[] {
     const isUnseen = (each: string) => this.#cleaned.get(each) !== (state.parts.get(each) ?? state).startedAt;
-    const counts = this.cleansUp(name) && textOf(this.#places.files(name).cleansUp) !== MAY_FAIL;
-    const unclean = counts ? failedCleanups(unit, state).filter(isUnseen) : [];
+    const unclean = this.cleansUp(name) ? failedCleanups(unit, state).filter(isUnseen) : [];
     return [...brokenStops(unit, state, recallRuns(this.#places.files(name))), ...unclean];
   }
 

@@ -2,10 +2,10 @@
 import { basename, join, resolve } from "node:path";
 import { type DiskIdentity, mountedNameOf, mountOf } from "../../disknames.ts";
 import type { Resource, ResourceSpec } from "../../port.ts";
-import { block, unblockAllBut } from "../blockedunits.ts";
+import { block, blockJob, unblockAllBut } from "../blockedunits.ts";
 import { isReserved } from "../reserved.ts";
 import type { Operation, RunProgram } from "../resources/agent.ts";
-import { mountsOfBootJobs } from "./bootjobs.ts";
+import { type BootJob, mountsOfBootJobs } from "./bootjobs.ts";
 import { asTag, knownDisk, linkOf, mountPointOf, namesDisk, type Source } from "./disks.ts";
 import { enabledUnits, namesIn, textOf } from "./kernelfiles.ts";
 import { devicesWithin, extentOf, extentOfFile, extentOfMedium, fileOf, overlap } from "./media.ts";
@@ -21,8 +21,8 @@ interface BootMount {
   /** Null if it is mounted only on demand. */
   readonly remedy: string | null;
   readonly isGenerated?: boolean;
-  /** A command mounts it, so no drop-in can prevent that. */
-  readonly isJob?: boolean;
+  /** A command mounts it, and not systemd. */
+  readonly job?: BootJob;
 }
 
 type Sought = Pick<ResourceSpec, "sought">;
@@ -37,9 +37,8 @@ export async function ruleOutOtherMounts(
   const { sought = [] } = resource;
   const mounts = await configuredMounts(mountOf(resource)!.source, { ...place, sought }, operation.run);
   const units = await blockMounts(mounts, resource, operation);
-  // Without the disk, its other names are not recognised.
   const isAbsent = mountedNameOf(resource) !== "" && place.disk === null && place.image === null;
-  if (!isAbsent) unblockAllBut(units, resource, operation);
+  unblockAllBut(isAbsent ? mayMount : (unit) => units.includes(unit), resource, operation);
   return mounts.find(({ remedy }) => remedy !== null)?.remedy ?? whySandboxed();
 }
 
@@ -48,12 +47,18 @@ export async function ruleOutMountsById(resource: Resource & Sought, operation: 
   const shared = resource.sought?.filter(({ medium }) => !medium.startsWith("mapped ")) ?? [];
   const disks = shared.flatMap(({ medium }) => devicesWithin(extentOfMedium(medium)));
   const mounts: BootMount[] = [];
-  for (const mount of allMounts("/etc"))
+  for (const mount of disks.length === 0 ? [] : [...allMounts("/etc"), ...inBootJobs("/etc")])
     for (const disk of disks)
       if (!mounts.includes(mount) && (await reaches(mount, { disk, image: null }, operation.run)))
         mounts.push(mount);
-  await blockMounts(mounts, resource, operation);
+  const units = await blockMounts(mounts, resource, operation);
+  unblockAllBut(disks.length === 0 ? mayMount : (unit) => units.includes(unit), resource, operation);
 }
+
+/** Without the disk, its other names are not recognised. */
+const mayMount = (unit: string): boolean =>
+  /\.mount$|^systemd-fsck@/.test(unit) ||
+  mountsOfBootJobs("/etc").some(({ job }) => job.units.includes(unit));
 
 /** Returns the units of those mounts. */
 async function blockMounts(
@@ -64,12 +69,12 @@ async function blockMounts(
   const { sought = [] } = resource;
   const atBoot = mounts.length === 0 ? [] : allMounts("/etc").filter(({ remedy }) => remedy !== null);
   const units: string[] = [];
-  for (const { what, where } of mounts.filter(({ isJob }) => !isJob)) {
+  for (const { what, where, job } of mounts) {
     // systemd names the unit after the real path.
     const at = await mountPointOf(where, operation.run);
     // The check runs before systemd looks at the mount's drop-in, and would replay the holder's journal.
     const [unit, check] = [mountUnitOf(at), `systemd-fsck@${escapedPath(linkOf(what))}.service`];
-    units.push(unit, check);
+    units.push(unit, check, ...(job?.units ?? []));
     // A member that does not run here may name a local disk by mistake, which the boot needs.
     const mounted = listMounts().find((each) => each.at === at)?.source;
     // Clones of one machine share the UUIDs of their volumes, so those prove nothing.
@@ -78,6 +83,7 @@ async function blockMounts(
     );
     const mayBeLocal = !isShared && mounted !== undefined && !isReserved(unit);
     if (mayBeLocal && notedMount(operation) === undefined) continue;
+    if (job !== undefined) blockJob(job, resource, operation);
     const isNeededAtBoot = atBoot.some((each) =>
       [each.what, each.where].some((path) => isWithin(path, where) || isWithin(path, at)),
     );
@@ -152,9 +158,11 @@ function allMounts(etc: string): BootMount[] {
 }
 
 const inBootJobs = (etc: string): BootMount[] =>
-  mountsOfBootJobs(etc).map(({ file, what, where }) => {
-    const remedy = `${resolve(file)} mounts ${what} at boot, without a lease; remove that command`;
-    return { what, where: resolve("/", where), options: [], remedy, isJob: true };
+  mountsOfBootJobs(etc).map(({ job, what, where }) => {
+    const remedy =
+      `${resolve(job.file)} mounts ${what} at boot, without a lease; ` +
+      `remove that command (until then, ${job.cost})`;
+    return { what, where: resolve("/", where), options: [], remedy, job };
   });
 
 function inFstab(etc: string): BootMount[] {

@@ -276,6 +276,31 @@ test("X5: a place is free again when its line names another disk", async () => {
   }
 });
 
+test("X5: a boot job cannot mount while it names a member's disk, and does its other work", async () => {
+  const group = groupWith("{filesystem: LABEL=vault, at: /srv/vault}");
+  assert.ok(group.members[0]?.type === "resource");
+  const [driver, spec] = [newDriver(), resourceSpecOf(group, group.members[0], 0)];
+  const unit = "[Service]\nType=oneshot\nExecStart=sh /etc/attach\n[Install]\nWantedBy=multi-user.target\n";
+  await machine.write("/etc/systemd/system/attach.service", unit);
+  await machine.run(["systemctl", "enable", "attach"]);
+  const rest =
+    "mkdir -p /run/spot; mount -t tmpfs none /run/spot; (umount /run/spot && echo yes || echo no) >/run/did";
+  for (const [line, mounts] of [
+    ["mount LABEL=vault /mnt", "no"],
+    ["", "yes"],
+  ]) {
+    await machine.write("/etc/attach", `#!/bin/sh\n${line}\n${rest}\n`);
+    // The second probe must not take the drop-in for a member's.
+    for (const _ of [1, 2]) await driver.ask("probe", { spec });
+    const did = await machine.run([
+      "sh",
+      "-ec",
+      "systemctl daemon-reload; systemctl start attach; cat /run/did",
+    ]);
+    assert.equal(did.trim(), mounts);
+  }
+});
+
 test("a reservation outlasts systemctl revert, and is restored for the next boot (R15)", async () => {
   await newDriver().ask("reserve", { unit: "demo.service" });
   await machine.run(["sh", "-ec", "systemctl revert demo.service; systemctl start demo.service"]);
@@ -339,11 +364,8 @@ test("X3: a unit whose stop by hand has failed counts as active until it is rese
   assert.deepEqual((await driver.ask("foreign", { unit })).value, []);
 });
 
-test("R15: a server that runs outside its unit is found by its pid file", async () => {
-  await machine.write(
-    "/etc/systemd/system/web.service",
-    "[Service]\nPIDFile=/run/web.pid\nExecStart=/bin/webctl\n",
-  );
+test("R15: a server that runs outside its unit is found by a pid file at the usual place", async () => {
+  await machine.write("/etc/systemd/system/web.service", "[Service]\nExecStart=/bin/webctl\n");
   await machine.run([
     "sh",
     "-c",

@@ -43,7 +43,6 @@ interface Order {
   readonly spec?: ServiceSpec;
   readonly deadline?: number;
   readonly timeout?: number;
-  readonly storage?: boolean;
   readonly hard?: boolean;
   readonly adopt?: boolean;
   /** The process stalls until this file exists, after it has begun the operation and before it starts a guard. */
@@ -84,7 +83,6 @@ async function obey(order: Order): Promise<unknown> {
           name,
           times: { start: 20_000, stop: 10_000 },
           hasHardProofs: order.hard === true,
-          hasStorage: order.storage === true,
         },
       ]);
     case "findings": {

@@ -260,14 +260,16 @@ test("G8: neither a reload after a cleanup nor a server that cannot be spawned i
   await driver.ask("reserve", { unit });
 });
 
-test("G8: beside storage, the guard lets the cleanup run, and its failure holds nothing back", async () => {
+test("G8: with hard proofs, the guard lets the cleanup run, and its failure is a failed stop", async () => {
   await prepare("rm -f cleaned");
   await rewrite("[Service]\nExecStart=sleep 1000\nExecStopPost=sh -c 'sleep 1; : >/run/cleaned; false'\n");
   const [driver, unit] = [newDriver(), "other.service"];
-  await driver.ask("reserve", { unit, hard: true, storage: true });
+  await driver.ask("reserve", { unit, hard: true });
   await driver.ask("start", { unit, deadline: 3000, renewed: true });
   await driver.ask("running");
   await until("the cleanup", () => has("/run/cleaned"));
+  assert.match(String((await driver.ask("kill")).value), /reset-failed/);
+  await machine.run(["systemctl", "reset-failed", unit]);
   assert.equal((await driver.ask("kill")).value, null);
   assert.deepEqual((await driver.ask("foreign", { unit })).value, []);
   await driver.ask("reserve", { unit });
