@@ -27,7 +27,7 @@ const noBtrfs = !existsSync("/sbin/mkfs.btrfs") && "needs btrfs-progs";
 const noAgents = !existsSync("/usr/lib/ocf/resource.d/heartbeat") && "needs resource-agents";
 const isContainer = readlinkSync("/proc/self/ns/pid") !== "pid:[4026531836]";
 const loops: string[] = [];
-after(() => sh(`losetup -d ${loops.reverse().join(" ")}`));
+after(() => loops.length > 0 && sh(`losetup -d ${loops.reverse().join(" ")}`));
 
 async function attach(file: string): Promise<string> {
   loops.push((await sh(`losetup -f --show ${file}`)).trim());
@@ -522,6 +522,17 @@ test("a full disk passes the monitor that writes", async () => {
   );
   await start({ ...member, monitor: { ...member.monitor, depth: 20 } });
   await stop(member);
+});
+
+test("a file that is bound for reading may be replaced", async () => {
+  await sh("echo old >edited.conf");
+  const parameters = { at: `${folder}/shown.conf`, options: "bind,ro" };
+  const member = resource("shown.conf", "filesystem", `${folder}/edited.conf`, parameters, 100);
+  await start(member);
+  await sh("sed -i s/old/new/ edited.conf");
+  await warning(/former one until the group starts again/);
+  await stop(member);
+  assert.ok(!isMounted(parameters.at));
 });
 
 test("a bind mount can put one file over another", async () => {

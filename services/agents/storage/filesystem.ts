@@ -182,8 +182,12 @@ async function examine(resource: Resource, place: Place, operation: Operation): 
     return failed(
       `${subject} is mounted at ${mount.at}, but ${at} leads to ${found?.source} at ${found?.at}`,
     );
-  if (isBind(resource) && isRenamed(mount, operation) && !(await showsFolder(resource, operation))(mount))
-    return failed(`${subject} has been renamed or replaced, and ${at} still shows the former one`);
+  if (isBind(resource) && isRenamed(mount, operation) && !(await showsFolder(resource, operation))(mount)) {
+    const text = `${subject} has been renamed or replaced, and ${at} still shows the former one`;
+    // What the service writes there would be lost.
+    if (!isForReading(resource)) return failed(text);
+    operation.warn(`${text} until the group starts again`);
+  }
   const home = isBind(resource) && operation.recurs ? await homeOf(resource, operation) : undefined;
   if (home !== undefined && home.number !== mount.number && home.type !== "autofs")
     return failed(`${subject} now lies on ${home.source}, which ${at} does not show; mount ${home.at} first`);
