@@ -111,3 +111,7 @@ test("R15: an instance that a generator has linked into its umbrella is not enab
   assert.equal(said("postgresql.service"), null);
   assert.match(said("multi-user.target") ?? "", /is enabled/);
 });
+
+test("a service that a unit upholds and stops is its part", () => {
+  assert.deepEqual(partsOf("Upholds=a.service b.service\nConsistsOf=a.service"), ["a.service"]);
+});

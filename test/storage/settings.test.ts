@@ -210,6 +210,17 @@ test("X8: an agent's server waits for the release also as its package's unit", (
   assert.equal(movedService(ledger, { group: "web" } as Lease, next, unitsToReserve)?.to, "db");
 });
 
+test("X8: a command behind setpriv is known by its own program", () => {
+  const memberOf = (words: string) => `{command: [/usr/bin/setpriv, --reuid=1, ${words}]}`;
+  const document = documentOf(yamlWith(memberOf("/bin/sleep, 1h"), "proofs: hard"));
+  const ledger = { revisions: [{ index: 1, document }], epoch: 0, document } as unknown as Ledger;
+  const movedTo = (words: string) => {
+    const next = documentOf(`${yamlWith("{unit: a.service}")}  - {name: db, members: [${memberOf(words)}]}`);
+    return movedService(ledger, { group: "web", token: tokenOf(0, logIndex(5)) } as Lease, next)?.to;
+  };
+  assert.deepEqual(["/bin/sleep, 2h", "/bin/cat"].map(movedTo), ["db", undefined]);
+});
+
 test("X5: a drop-in can point a mount unit at the disk", async (t) => {
   const etc = mkdtempSync(join(tmpdir(), "leasehold-etc-"));
   t.after(() => rmSync(etc, { recursive: true }));
