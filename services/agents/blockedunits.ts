@@ -46,9 +46,9 @@ export function blockJob({ units, rule }: BootJob, resource: Resource, operation
 /** Lets the unit start only on the holder, where a script may call it. One that needs a permit keeps it. */
 export function tieToPermit(unit: string, resource: Omit<Named, "name">, operation: Operation): void {
   const { runtimeDirectory, name } = operation;
-  const { permit, starting } = filesOf(runtimeDirectory, name);
+  const { permit, starting, direct } = filesOf(runtimeDirectory, name);
   // No guard ends the unit. During the member's start, G14 finds it and says what to write instead.
-  const paths = [bootMarkIn(runtimeDirectory), ...(resource.reliesOnGuard ? [starting] : []), permit];
+  const paths = [bootMarkIn(runtimeDirectory), resource.reliesOnGuard ? starting : `!${direct}`, permit];
   // `Reservations` takes a plain ConditionPathExists= for its own.
   const conditions = paths.map((path) => `ConditionPathExistsGlob=${path}\n`).join("");
   // A restart by systemd tests no condition.
@@ -57,11 +57,13 @@ export function tieToPermit(unit: string, resource: Omit<Named, "name">, operati
     restrict(unit, rule, serverKeyOf({ ...resource, name }), operation);
 }
 
+export const startedUnits = (): string[] =>
+  namesIn("/run/systemd/units").flatMap((file) => /^invocation:(.*)/.exec(file)?.[1] ?? []);
+
 /** Somebody may have started such a unit beside the member, while it had the permit. */
 export async function stopTiedUnits({ runtimeDirectory, name, timeout }: Operation): Promise<void> {
   const tied = hasSystemd() ? dropInsWith(`Glob=${filesOf(runtimeDirectory, name).permit}\n`) : [];
-  const started = namesIn("/run/systemd/units").flatMap((file) => /^invocation:(.*)/.exec(file)?.[1] ?? []);
-  const units = started.filter((each) => tied.some(({ unit }) => unit === each));
+  const units = startedUnits().filter((each) => tied.some(({ unit }) => unit === each));
   if (units.length > 0) await systemctl(["stop", "--job-mode=ignore-dependencies", "--", ...units], timeout);
 }
 

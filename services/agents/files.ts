@@ -17,6 +17,8 @@ export interface ServiceFiles {
   readonly environment: string;
   /** Exists while a unit's start job may be running. */
   readonly starting: string;
+  /** Exists once an agent or a script has started its server without the package's unit. */
+  readonly direct: string;
   /** Says which of a unit and its parts are active without a process. */
   readonly runs: string;
   /** The identity of the main process. */
@@ -40,6 +42,7 @@ export function filesOf(folder: string, name: string): ServiceFiles {
     cleansUp: `${path}.env${CLEANS_UP}`,
     environment: `${path}.environment`,
     starting: `${path}.starting`,
+    direct: `${path}.direct`,
     runs: `${path}.runs`,
     main: `${path}.main`,
     output: `${path}.output`,

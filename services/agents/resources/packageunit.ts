@@ -3,7 +3,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import type { Resource } from "../../port.ts";
 import { footprintOf } from "../../resources.ts";
-import { stopTiedUnits, tieToPermit } from "../blockedunits.ts";
+import { startedUnits, stopTiedUnits, tieToPermit } from "../blockedunits.ts";
 import { filesOf } from "../files.ts";
 import { enabledUnits, namesIn } from "../storage/kernelfiles.ts";
 import type { ResourceAgent } from "./agent.ts";
@@ -73,6 +73,8 @@ export function unitsToReserve(resource: Resource): string[] {
 export function withPackageUnits(resource: Resource, agent: ResourceAgent): ResourceAgent {
   const units = unitsToReserve(resource);
   if (units.length === 0) return agent;
+  const isOwn = (started: string): boolean =>
+    units.some((unit) => started.startsWith(unit.endsWith("@") ? unit : `${unit}.service`));
   return {
     ...agent,
     async objection(operation) {
@@ -80,9 +82,12 @@ export function withPackageUnits(resource: Resource, agent: ResourceAgent): Reso
       return (await agent.objection?.(operation)) ?? null;
     },
     async start(operation) {
-      const { starting } = filesOf(operation.runtimeDirectory, operation.name);
+      const { starting, direct } = filesOf(operation.runtimeDirectory, operation.name);
+      rmSync(direct, { force: true });
       writeFileSync(starting, "", { mode: 0o600 });
       await agent.start(operation).finally(() => rmSync(starting, { force: true }));
+      // The unit's start would fail beside that server, and its cleanup would stop it.
+      if (!startedUnits().some(isOwn)) writeFileSync(direct, "", { mode: 0o600 });
     },
     stop: (operation) => agent.stop(operation).finally(() => stopTiedUnits(operation)),
   };

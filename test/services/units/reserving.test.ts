@@ -320,24 +320,29 @@ test("X5: a daemon in a sandbox names the setting", async () => {
     assert.match(await machine.run(["systemd-run", "-qPp", setting, process.execPath, "-e", script]), said);
 });
 
-test("R15: systemd runs the unit of an agent's server only on a holder with hard proofs", async () => {
+test("R15: systemd runs the unit of an agent's server only if the holder's agent uses it", async () => {
   const group = groupWith("{ocf: nginx, params: {configfile: /etc/nginx/nginx.conf}}");
   assert.ok(group.members[0]?.type === "resource");
   const [driver, spec] = [newDriver(), resourceSpecOf(group, group.members[0], 0)];
   const agent =
-    "#!/bin/sh\ncase $1 in start) : >/run/up;; stop) rm -f /run/up;; *) [ -e /run/up ] || exit 7;; esac\n";
+    "#!/bin/sh\ncase $1 in start) . /run/step; : >/run/up;; stop) rm -f /run/up;; *) [ -e /run/up ] || exit 7;; esac\n";
   await machine.write("/run/agent", agent);
   await machine.run(["install", "-D", "/run/agent", "/usr/lib/ocf/resource.d/heartbeat/nginx"]);
   await machine.write("/etc/systemd/system/nginx.service", "[Service]\nExecStart=sleep 1000\n");
   const runs = async () =>
-    (await machine.tryRun(["sh", "-c", "systemctl start nginx; systemctl is-active nginx"])).status === 0;
-  for (const reliesOnGuard of [true, false]) {
+    (await machine.tryRun(["sh", "-c", "systemctl restart nginx; systemctl is-active nginx"])).status === 0;
+  for (const [reliesOnGuard, step] of [
+    [true, ""],
+    [false, ""],
+    [false, "systemctl start nginx"],
+  ] as const) {
+    await machine.write("/run/step", step);
     await driver.ask("reserve", { unit: "demo.service" });
     await driver.ask("probe", { spec: { ...spec, reliesOnGuard } });
     await machine.run(["systemctl", "daemon-reload"]);
     assert.equal(await runs(), false);
-    assert.equal((await driver.ask("start", { spec })).value, null);
-    assert.equal(await runs(), !reliesOnGuard);
+    assert.equal((await driver.ask("start", { spec: { ...spec, reliesOnGuard } })).value, null);
+    assert.equal(await runs(), step !== "");
     await driver.ask("stop", { name: spec.name });
     assert.equal(await runs(), false);
   }
