@@ -376,8 +376,9 @@ export function onAnswer(state: Succession, answer: PowerAnswer, facts: Successi
   else if (step.type === "fire") {
     note(open, underway, answer);
     const { askedAt } = answer;
-    const isMended = underway.action === "status" && forgetRepaired(state, answer);
-    const { levels } = targetOf(open, facts) ?? open.target;
+    const target = targetOf(open, facts) ?? open.target;
+    const { levels } = target;
+    const isMended = underway.action === "status" && forgetRepaired(state, target, answer);
     if (askedAt !== null)
       enter(
         open,
@@ -407,9 +408,11 @@ export function onAnswer(state: Succession, answer: PowerAnswer, facts: Successi
   }
 }
 
-function forgetRepaired(state: Succession, { attempts }: PowerAnswer): boolean {
+function forgetRepaired(state: Succession, target: Target, { attempts }: PowerAnswer): boolean {
+  const isReplaced = ({ node, unreached = [] }: Succession["failures"][number]): boolean =>
+    node === target.node && unreached.some((outlet) => !includes(target.levels.flat(), outlet));
   const before = state.failures.length;
-  state.failures = state.failures.filter((failure) => !isRepaired(failure, attempts));
+  state.failures = state.failures.filter((failure) => !isRepaired(failure, attempts) && !isReplaced(failure));
   return state.failures.length < before;
 }
 

@@ -196,6 +196,19 @@ test("F4: shots that no device has answered stop counting when it answers again"
   assert.equal(node.next(0), "off");
 });
 
+test("F4: such shots also stop counting when the document names another device", () => {
+  const node = new Successor();
+  for (let shots = 0; shots < 3; shots++) {
+    node.next(2000);
+    node.answer(false);
+    node.next(0);
+  }
+  const targets = [{ ...TARGET, levels: [[{ device: "bmc", outlet: "1" }]] }];
+  assert.equal(node.next(2000, { targets }), "status");
+  node.answer(false, "on");
+  assert.equal(node.next(0), "off");
+});
+
 test("F4: a machine stays off with switchOn: false, or after an operator's proof", () => {
   for (const [switchOn, other, expected] of [
     [true, {}, "on"],
