@@ -166,6 +166,11 @@ test("proxmox: another host, which may hang, is not asked", async (t) => {
   assert.doesNotMatch(asked.join(), /other/);
 });
 
+test("proxmox: a machine is found after it has left the host that the document names", async (t) => {
+  const answer = (path: string) => (path.includes("/former/") ? { data: null } : proxmox({})(path));
+  assert.equal(await answerOf(await served(t, "proxmox", answer, ", pve_node: former")), "off");
+});
+
 test("redfish and proxmox take an IPv6 address", async (t) => {
   assert.equal(await answerOf(await served(t, "redfish", systems(["Host"]), "", "::1")), "on");
   assert.equal(await answerOf(await served(t, "proxmox", proxmox({}), "", "::1")), "off");

@@ -198,6 +198,10 @@ def pve(agent):
     def status(conn, options):
         searches = options.get("--pve-node", options.get("--nodename")) is None
         state = read(conn, options)
+        if state is None and not searches:
+            # The machine may have migrated from the host that the document names.
+            options["--pve-node"] = options["--nodename"] = None
+            return status(conn, options)
         if state is None and searches:
             offline = " (offline: %s)" % ", ".join(seen["offline"]) if seen.get("offline") else ""
             refuse("no host that answers has the machine %s%s; the outlet is its number, and a container needs "
