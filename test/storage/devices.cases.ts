@@ -78,6 +78,22 @@ test("X9: a disk is in use while a program writes to it, and not while one reads
   }
 });
 
+test("X9: the agent Filesystem mounts no disk that a program here writes to", {
+  skip: noAgents,
+}, async (t) => {
+  const device = await newDisk("written");
+  const member = resource("written.data", "ocf", "heartbeat:Filesystem", {
+    device,
+    directory: `${folder}/written`,
+    fstype: "ext4",
+  });
+  const writer = await outsider(t, `exec 7<>${device}`);
+  await assert.rejects(start(member), /which writes to it/);
+  writer.kill();
+  await once(writer, "exit");
+  await stop(member);
+});
+
 test("X8: a partition is part of its disk, and apart from the next one", async (t) => {
   await sh("truncate -s 8M parted.img");
   const whole = await attach("-P parted.img");

@@ -2,6 +2,7 @@
 
 import { mountedNameOf, mountOf } from "../../disknames.ts";
 import type { Resource } from "../../port.ts";
+import { PHRASES, ResourceError } from "../../resources.ts";
 import { groupOf } from "../files.ts";
 import { type Health, type Operation, type ResourceAgent, works } from "../resources/agent.ts";
 import { ResourceRecords } from "../resources/records.ts";
@@ -52,8 +53,17 @@ export function withMountsElsewhere(resource: Resource, agent: ResourceAgent): R
       const refusal = await objection(resource, seen, operation);
       if (refusal !== null) throw new Error(refusal);
       await requireClearedDisk(resource, seen.place, operation);
-      if (mountAt(seen.place.at) === undefined)
+      if (mountAt(seen.place.at) === undefined) {
+        const users = isSharedInGroup(mount.source, operation)
+          ? []
+          : await usersOfDisks(seen.place, operation);
+        if (users.length > 0)
+          throw new ResourceError(
+            `it ${PHRASES["found-active"]}: ${mount.source} is in use by ${nameUsers(users)}; free it`,
+            "found-active",
+          );
         await requireUnusedByGroup(resource, seen.place.at, operation);
+      }
       await findBtrfsDevices(resource, seen.place, operation);
       await agent.start(operation);
       const made = mountAt(seen.place.at);

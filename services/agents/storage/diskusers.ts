@@ -48,8 +48,8 @@ export async function usersOfBlocks(
   return writersOf([...devices.map(({ path }) => path), ...(image === null ? [] : [image])], operation);
 }
 
-async function usersOfClaimed({ number }: Disk, at: string, operation: Operation): Promise<User[]> {
-  const found = await usersOf(at, number, operation);
+async function usersOfClaimed({ number, path }: Disk, at: string, operation: Operation): Promise<User[]> {
+  const found = [...(await usersOf(at, number, operation)), ...(await writersOf([path], operation))];
   return found.length > 0 ? found : [{ text: UNSEEN }];
 }
 
