@@ -16,7 +16,13 @@ import type { Reservation } from "../../services/agents/reserved.ts";
 import { hasSystemd } from "../../services/agents/systemctl.ts";
 import { foreignUnit, type UnitState } from "../../services/agents/unit.ts";
 import type { Finding } from "../../services/types.ts";
-import { describeFalseParts, describeMountStep, mountFault, stopCommandFault } from "./outliving.ts";
+import {
+  describeCleanup,
+  describeFalseParts,
+  describeMountStep,
+  mountFault,
+  stopCommandFault,
+} from "./outliving.ts";
 
 export interface ForeignSources {
   /** State of each unit, by its name. */
@@ -119,7 +125,10 @@ async function foreignUnits(document: ClusterDocument, sources: ForeignSources):
             text: `${unit}: ${describeMountStep(state.mountStep)}`,
             advice: true,
           });
-        const fault = stopCommandFault(spec, unit, state) ?? describeFalseParts(unit, state);
+        const fault =
+          stopCommandFault(spec, unit, state) ??
+          describeFalseParts(unit, state) ??
+          (spec.proofs === "hard" ? describeCleanup(spec, unit, state) : null);
         if (fault !== null) found.push({ group, address: null, text: fault, advice: true });
       }
       for (const starter of await sources.starters(unit, state, ours.has(unit)))

@@ -40,11 +40,11 @@ export function stopCommandFault(group: GroupSpec, unit: string, state: UnitStat
 }
 
 /** Only its author knows whether a server's ExecStopPost= ends something that a successor would meet. */
-function describeCleanup({ proofs }: GroupSpec, unit: string, state: UnitState): string | null {
+export function describeCleanup({ proofs }: GroupSpec, unit: string, state: UnitState): string | null {
   if (state.endsBy !== undefined || ![state, ...state.parts.values()].some(({ cleanup }) => cleanup))
     return null;
   return proofs === "hard"
-    ? `it cannot move while the ExecStopPost= of ${unit} fails; if that does not matter, write ExecStopPost=-COMMAND`
+    ? `a failed ExecStopPost= of ${unit} keeps its group down; if it need not, write ExecStopPost=-COMMAND`
     : `a takeover does not wait for the ExecStopPost= of ${unit}; if it must, write proofs: hard`;
 }
 
@@ -162,7 +162,10 @@ export async function withOutlivingChecks(
       const isInForce =
         was?.members.some((old) => workOf(old) === workOf(member)) &&
         (reliesOnGuard(was) || !reliesOnGuard(group));
-      const cleanup = state && !isInForce && describeCleanup(group, workOf(member)!, state);
+      const cleanup =
+        state &&
+        (!isInForce || was?.proofs !== group.proofs) &&
+        describeCleanup(group, workOf(member)!, state);
       if (cleanup) warnings.push(`group ${group.name}: ${cleanup}`);
       const step = isInForce
         ? undefined
