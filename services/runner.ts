@@ -25,7 +25,7 @@ export interface Runner extends ServiceRunner, Pick<ResourceRunner, "probe" | "r
   /** Units that Leasehold has started, or is about to, and that it has not seen stopped. */
   units(): ReadonlySet<string>;
   /** Those of these units that have not stopped, and that Leasehold has not started. */
-  readonly foreignUnits: (units: readonly string[]) => Promise<string[]>;
+  readonly foreignUnits: (units: readonly string[], hasDisk?: boolean) => Promise<string[]>;
   /** Processes that services, even stopped ones, have started outside the guarded cgroups. */
   outsiders(): Promise<UnguardedProcess[]>;
   /** Calls back when a unit whose exit was reported runs again under the same guard. */
@@ -57,12 +57,12 @@ export function createRunner(options: RunnerOptions): Runner {
       ]);
     },
     units: () => places.units(),
-    async foreignUnits(units) {
+    async foreignUnits(units, hasDisk) {
       // Before and after the question, because a start or a stop may end meanwhile.
       const others = hasSystemd() ? units.filter((unit) => !places.units().has(unit)) : [];
       if (others.length === 0) return [];
       return [...(await unitStates(others))].flatMap(([unit, state]) =>
-        mayBeActive(state) && !places.units().has(unit) ? unit : [],
+        mayBeActive(state, hasDisk) && !places.units().has(unit) ? unit : [],
       );
     },
     outsiders: () => places.outsiders(),

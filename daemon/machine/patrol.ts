@@ -103,7 +103,7 @@ export async function patrol(
   const probes = new ResourceProbes({
     self: file.node,
     probe: (...asked) => thread.call("probe", ...asked),
-    foreignUnits: (units) => thread.call("foreignUnits", units),
+    foreignUnits: (...asked) => thread.call("foreignUnits", ...asked),
     takenFrom: (group) => disksTakenFrom(ledger, group),
     disks: watchDisks(
       ledger,

@@ -1,11 +1,12 @@
 /** Tells without a question to systemd when the units need another look: after a reload, or a new pid file (R15). */
 import { lstatSync } from "node:fs";
+import { readablePidFile } from "../../services/agents/pidfiles.ts";
 import { lastReload } from "../../services/agents/systemctl.ts";
 import type { UnitStates } from "./outliving.ts";
 
 function writtenAt(file: string): number {
   try {
-    return lstatSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+    return lstatSync(readablePidFile(file) ?? "", { throwIfNoEntry: false })?.mtimeMs ?? 0;
   } catch {
     return 0;
   }

@@ -16,7 +16,7 @@ async function mountedDevices(): Promise<string[]> {
     ["/etc", "/run"].map((top) => readdir(`${top}/systemd/system`).catch(() => [])),
   );
   const jobs = await Promise.all(BOOT_FOLDERS.map((folder) => readdir(folder).catch(() => [])));
-  const mountUnits = units.flat().filter((name) => name.endsWith("mount"));
+  const mountUnits = units.flat().filter((name) => /(mount|\.service)$/.test(name));
   return [...settings, ...jobs.flat(), ...mountUnits, ...(table.match(/^\/\S+ \S+/gm) ?? []), ...live.flat()];
 }
 

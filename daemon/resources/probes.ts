@@ -13,6 +13,7 @@ import type {
 import { messageOf } from "../../errors.ts";
 import type { ProbeFinding, Surroundings } from "../../services/agents/resources/probe.ts";
 import type { Sightings } from "../../services/agents/resources/sightings.ts";
+import { mountedNameOf } from "../../services/disknames.ts";
 import type { ResourceSpec } from "../../services/port.ts";
 import { type GroupResources, resourcesIn } from "../../services/resources.ts";
 import type { Finding } from "../../services/types.ts";
@@ -28,7 +29,7 @@ export interface ProbeDeps {
   /** Null unless the group's starts wait for rounds of probes (X9). */
   readonly takenFrom?: (group: GroupName) => Surroundings["taken"] | null;
   /** Those of the units that run here, and that Leasehold has not started. */
-  readonly foreignUnits?: (units: readonly string[]) => Promise<readonly string[]>;
+  readonly foreignUnits?: (units: readonly string[], hasDisk: boolean) => Promise<readonly string[]>;
   readonly disks?: DiskWatch;
   readonly incarnation: number;
   /** Whether an earlier daemon has run since the boot. */
@@ -290,7 +291,8 @@ export class ResourceProbes {
     const { group, units } = watched;
     if (units.length === 0 || this.#isWitness || watched.areUnitsStopped) return [];
     const names = units.map(({ unit }) => unit);
-    const foreign = (await this.#deps.foreignUnits?.(names).catch(messageOf)) ?? [];
+    const hasDisk = watched.specs.some((spec) => mountedNameOf(spec) !== "");
+    const foreign = (await this.#deps.foreignUnits?.(names, hasDisk).catch(messageOf)) ?? [];
     if (typeof foreign === "string") {
       // Without rounds, only a probe that has not ended holds the group back.
       if (!this.#deps.takenFrom?.(group)) throw new Error(foreign);

@@ -1,5 +1,6 @@
 /** Keeps systemd from doing a resource's work: its mount, whatever `noauto` says (X5), or its server's start (R15). */
 import { createHash } from "node:crypto";
+import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { mountOf } from "../disknames.ts";
 import type { Resource, ResourceSpec } from "../port.ts";
@@ -39,8 +40,21 @@ export function block(
   restrict(unit, `${by}PathExists=!/`, keyOf(resource), operation);
 }
 
-export function blockJob({ units, rule }: BootJob, resource: Resource, operation: Operation): void {
-  for (const unit of units) restrict(unit, rule, keyOf(resource), operation);
+/** cron takes this for a restart, and skips `@reboot`. */
+const NO_REBOOT_JOBS = "[Service]\nExecStartPre=touch /run/crond.reboot /run/cron.reboot";
+
+export const unitsOfJob = ({ unit }: BootJob): string[] =>
+  unit === null ? ["cron.service", "crond.service"] : [unit];
+
+/** No step of the job may run: it may check the disk first, or format it when its mount fails. */
+export function blockJob(job: BootJob, resource: Resource, operation: Operation): void {
+  // A backup that makes sure of the mount still runs on the holder. A second disk may be another group's.
+  const hasOneDisk = !job.mountsAll && new Set(job.mounts.map(({ what }) => what)).size === 1;
+  const at = mountOf(resource)!.at.replaceAll("%", "%%");
+  const isAtHome = hasOneDisk && job.mounts.every(({ where }) => resolve("/", where) === resolve(at));
+  const rule = isAtHome ? `ConditionPathIsMountPoint=${at}` : "ConditionPathExists=!/";
+  for (const unit of unitsOfJob(job))
+    restrict(unit, job.unit === null ? NO_REBOOT_JOBS : rule, keyOf(resource), operation);
 }
 
 /** Lets the unit start only on the holder, where a script may call it. One that needs a permit keeps it. */

@@ -158,10 +158,17 @@ function mayHaveLeftWork(state: UnitState): boolean {
   return needsItsStop && hasFailedStop(state) && (state.hasBrokenStop || state.stoppedAt > state.startedAt);
 }
 
-/** Of a unit that somebody else has started. Its stop may have failed (X3). */
-export const mayBeActive = (state: UnitState): boolean =>
+/**
+ * Of a unit that somebody else has started. Its stop may have failed (X3). If its group `hasDisk`, that disk's probe
+ * shows whether a server outside the unit has the data.
+ */
+export const mayBeActive = (state: UnitState, hasDisk = false): boolean =>
   [state, ...state.parts.values()].some(
-    (own) => runs(own) || own.active === "deactivating" || own.strayPid !== undefined || mayHaveLeftWork(own),
+    (own) =>
+      runs(own) ||
+      own.active === "deactivating" ||
+      (!hasDisk && own.strayPid !== undefined) ||
+      mayHaveLeftWork(own),
   );
 
 /** Ends a stop under hard proofs. A later probe could not tell a crash from a failed stop, so this resets it (X3). */

@@ -8,7 +8,7 @@ import { LeaseholdError, messageOf } from "../../errors.ts";
 import { UNIT_STOP_FACTOR } from "../port.ts";
 import { cgroupMount } from "./cgroup.ts";
 import { HeldBackJobs } from "./heldback.ts";
-import { ownerOfPidFile } from "./resources/strays.ts";
+import { strayServerOf } from "./pidfiles.ts";
 import { hasSystemd, systemctl } from "./systemctl.ts";
 import { type AskUnits, sharedPoll } from "./unitpoll.ts";
 import {
@@ -60,9 +60,7 @@ export async function unitStates(units: readonly string[]): Promise<Map<string, 
   const state = (unit: string, text: string, own: ReadonlyMap<string, UnitState>): UnitState => {
     const shown = stateOf(unit, text, mount, root, own);
     // A start job may be waiting, which the reservation will skip.
-    return isOver({ ...shown, busy: false })
-      ? { ...shown, strayPid: shown.pidFiles?.map(ownerOfPidFile).find(Boolean) }
-      : shown;
+    return isOver({ ...shown, busy: false }) ? { ...shown, strayPid: strayServerOf(unit, shown) } : shown;
   };
   output.delete(ROOT_SLICE);
   return new Map(

@@ -60,7 +60,7 @@ export interface UnitState {
   readonly command: string;
   /** Services that it brings up, and that stop with it: Debian's postgresql.service runs nothing itself. */
   readonly parts: ReadonlyMap<string, UnitState>;
-  /** Only those in /run. Another may be on a disk that hangs, or be of an earlier boot. */
+
   readonly pidFiles?: readonly string[];
   /** Its server runs by its pid file although the unit is down, as certbot leaves nginx. */
   readonly strayPid?: number | undefined;
@@ -195,8 +195,7 @@ function cleanupOf(output: string): UnitState["cleanup"] {
 /** Debian's apache2 and haproxy write theirs at the usual places, and name none. */
 function pidFilesOf(unit: string, named: string): string[] {
   const name = unit.replace(/\.service$/, "");
-  const files = named === "" ? [`/run/${name}.pid`, `/run/${name}/${name}.pid`] : [named];
-  return files.filter((file) => file.startsWith("/run/"));
+  return named === "" ? [`/run/${name}.pid`, `/run/${name}/${name}.pid`] : [named];
 }
 
 /** The ExecStart= of a unit that only brings up others. */

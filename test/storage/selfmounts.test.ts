@@ -65,9 +65,15 @@ test("X5: a command that mounts a member's disk or place at boot is found", asyn
     "rc3.d/S01san": 'AT=/vault\nmount -t xfs /dev/none "$AT"\n',
     "rc.local": "mount LABEL=other /other\n# mount /vault\nmount LABEL=san /vault\n",
   };
-  for (const [name, text] of Object.entries({ ...files, "rc3.d/K01san": "mount /vault" })) {
+  for (const [name, text] of Object.entries({
+    ...files,
+    "rc3.d/K01san": "mount /vault",
+    "rc3.d/S01off": "mount /vault",
+    "rc3.d/S01late": "exit 0\nmount /vault",
+    "cron.d/san.bak": files["cron.d/san"],
+  })) {
     mkdirSync(dirname(join(etc, name)), { recursive: true });
-    writeFileSync(join(etc, name), text);
+    writeFileSync(join(etc, name), text, { mode: name.endsWith("off") ? 0o644 : 0o755 });
   }
   const found = await configuredMounts(
     "LABEL=san",

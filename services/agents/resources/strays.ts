@@ -1,7 +1,6 @@
 /** Notices a resource that was restarted by hand between two monitors. It runs, but outside its guard (G14). */
 
-import { closeSync, constants, fstatSync, openSync, readdirSync, readFileSync, readSync } from "node:fs";
-import { bootNow } from "../../../network/kernel/clock.ts";
+import { readdirSync, readFileSync } from "node:fs";
 import { processesIn } from "../cgroup.ts";
 
 export interface Process {
@@ -10,7 +9,10 @@ export interface Process {
   readonly parent: number;
   /** Ticks since boot. */
   readonly startedAt: number;
+  readonly isKernel?: boolean;
 }
+
+const PF_KTHREAD = 0x200000;
 
 /** What a resource's cgroup has held: when each program's oldest process began. */
 export type Programs = Readonly<Record<string, number>>;
@@ -21,32 +23,12 @@ export function processOf(pid: number | string): Process | null {
     const [, program = "", rest = ""] =
       /\((.*)\) (.*)/s.exec(readFileSync(`/proc/${pid}/stat`, "utf8")) ?? [];
     const fields = rest.split(" ");
-    return fields[0] === "Z" ? null : { program, parent: Number(fields[1]), startedAt: Number(fields[19]) };
+    const isKernel = (Number(fields[6]) & PF_KTHREAD) !== 0;
+    return fields[0] === "Z"
+      ? null
+      : { program, parent: Number(fields[1]), startedAt: Number(fields[19]), isKernel };
   } catch {
     return null;
-  }
-}
-
-const TICK_MS = 10;
-/** For the coarse clocks of files and processes. */
-const SLACK_MS = 100;
-
-/** The process that has written it, if that still runs. */
-export function ownerOfPidFile(file: string): number | undefined {
-  let descriptor: number | undefined;
-  try {
-    // The service's user may have put a pipe or a link there.
-    descriptor = openSync(file, constants.O_NONBLOCK | constants.O_NOFOLLOW);
-    const head = Buffer.alloc(16);
-    const pid = Number.parseInt(head.toString("utf8", 0, readSync(descriptor, head)), 10);
-    const found = pid > 1 ? processOf(pid) : null;
-    const writtenAt = bootNow() - (Date.now() - fstatSync(descriptor).mtimeMs);
-    // A younger process has only got the same number.
-    return found !== null && found.startedAt * TICK_MS < writtenAt + SLACK_MS ? pid : undefined;
-  } catch {
-    return undefined;
-  } finally {
-    if (descriptor !== undefined) closeSync(descriptor);
   }
 }
 

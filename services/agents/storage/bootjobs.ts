@@ -1,102 +1,124 @@
-/** Finds the `mount` commands that this machine runs at boot: in enabled units and scripts, rc.local and cron (X5). */
-import { readFileSync, statSync } from "node:fs";
+/** Finds the `mount` commands that this machine runs by itself: in units and init scripts, rc.local and cron (X5). */
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { basename } from "node:path";
 import { needsPermit } from "../reserved.ts";
 import { enabledUnits, namesIn } from "./kernelfiles.ts";
-import { diskMountsIn } from "./selfmounts.ts";
+import { localPathOf } from "./localfiles.ts";
+import { listMounts } from "./mounts.ts";
+import { diskMountsIn, MOUNTS_ALL } from "./selfmounts.ts";
+
+export interface BootJob {
+  readonly file: string;
+  /** The unit that runs it. Null for cron's `@reboot`. */
+  readonly unit: string | null;
+  /** Otherwise a timer or another unit may start it. */
+  readonly isEnabled: boolean;
+  readonly mounts: readonly { readonly what: string; readonly where: string }[];
+  /** It runs `mount -a`. */
+  readonly mountsAll: boolean;
+}
+
+type Written = Pick<BootJob, "file" | "unit" | "isEnabled"> & { readonly text: string };
 
 const TEXT_MAX = 1 << 16;
-/** Other folders may be on a disk that hangs, and packages mount no shared disk. */
-const OWN_SCRIPTS = /(?<=^|[\s=+"'-])\/(etc|root|usr\/local)\/[\w./-]+/gm;
+const PATHS = /(?<=^|[\s=+"'-])\/[\w./-]+/gm;
+/** cron passes over other names, such as `san.bak`. */
+const CRON_TABLE = /\/[\w-]+$/;
+const AFTER_EXIT = /^exit 0\s*$(?![\s\S]*^\s*(fi|esac|done|\})\s*$)[\s\S]*/m;
 
-function textIn(file: string): string {
+/** Nothing unless the file has a bit of `mode`. */
+function textIn(file: string, mode = 0o777): string {
   try {
     const found = statSync(file, { throwIfNoEntry: false });
-    return found?.isFile() && found.size <= TEXT_MAX ? readFileSync(file, "utf8") : "";
+    return found?.isFile() && found.mode & mode && found.size <= TEXT_MAX ? readFileSync(file, "utf8") : "";
   } catch {
     return "";
   }
 }
 
+const programIn = (file: string): string => textIn(file, 0o111).replace(AFTER_EXIT, "");
 const filesIn = (folder: string): string[] => namesIn(folder).map((name) => `${folder}/${name}`);
 
-function withScripts(lines: readonly string[] | null): string {
-  const text = (lines ?? []).join("\n");
-  const scripts = (text.match(OWN_SCRIPTS) ?? []).map(textIn).filter((each) => /^#!.*sh\b/.test(each));
-  return [text, ...scripts].join("\n");
-}
-
-/** The rest of the job still runs, because it may bring up the network. */
-const NO_MOUNTS = "[Service]\nSystemCallFilter=~mount:EPERM fsopen:EPERM";
-/** No filter applies to a command that begins with `+`. */
-const NO_START = `AssertPathExists=!/\n${NO_MOUNTS}`;
-/** cron takes this for a restart, and skips `@reboot`. A filter would reach all its jobs until the next boot. */
-const NO_REBOOT_JOBS = "[Service]\nExecStartPre=touch /run/crond.reboot /run/cron.reboot";
-
-export interface BootJob {
-  readonly file: string;
-  /** The units that run it, and the drop-in that keeps them from mounting. */
-  readonly units: readonly string[];
-  readonly rule: string;
-  /** What else that drop-in prevents. */
-  readonly cost: string;
-}
-
-function jobOf(file: string, unit: string, text: string) {
-  return { file, text, units: [unit], rule: NO_MOUNTS, cost: "all its mounts fail" };
-}
-
-function unitJob(file: string, etc: string) {
-  const dropIns = filesIn(`${etc}/systemd/system/${basename(file)}.d`).filter((each) =>
-    each.endsWith(".conf"),
-  );
-  const text = [file, ...dropIns.sort()].map(textIn).join("\n").replaceAll("\\\n", " ");
-  const lines = [...text.matchAll(/^\s*(ExecStart\w*) *= *([-+!:]*)(.*)/gm)];
+function startsIn(files: readonly string[]): string {
+  const text = files
+    .map((file) => textIn(file))
+    .join("\n")
+    .replaceAll("\\\n", " ");
+  const lines = [...text.matchAll(/^\s*(ExecStart\w*) *= *[-+!:]*(.*)/gm)];
   // An empty value resets the list.
   const inForce = lines.filter(
-    ([, key], i) => !lines.slice(i).some((later) => later[1] === key && later[3] === ""),
+    ([, key], i) => !lines.slice(i).some((later) => later[1] === key && later[2] === ""),
   );
-  const job = jobOf(file, basename(file), withScripts(inForce.map((line) => line[3]!)));
-  return inForce.some((line) => line[2]!.includes("+"))
-    ? { ...job, rule: NO_START, cost: "it cannot start" }
-    : job;
+  return [...(text.match(/(?<=^Environment="?)\w[^"\n]*/gm) ?? []), ...inForce.map((line) => line[2])].join(
+    "\n",
+  );
 }
 
-function cronJob(file: string) {
-  const text = withScripts(textIn(file).match(/(?<=^@reboot\s+(root\s+)?)(?!root\s)\S.*/gm));
-  return {
-    file,
-    text,
-    units: ["cron.service", "crond.service"],
-    rule: NO_REBOOT_JOBS,
-    cost: "no @reboot job runs",
-  };
+/** Those that are enabled, and those that somebody has written or changed here. */
+function unitJobs(etc: string): Written[] {
+  const own = `${etc}/systemd/system`;
+  const enabled = new Map(enabledUnits(etc).map((link) => [basename(link), link]));
+  const names = new Set([...enabled.keys(), ...namesIn(own).map((name) => name.replace(/\.d$/, ""))]);
+  return [...names]
+    .filter((unit) => unit.endsWith(".service"))
+    .map((unit) => {
+      const packaged = enabled.get(unit) ?? `${etc}/../lib/systemd/system/${unit}`;
+      const file = existsSync(`${own}/${unit}`) ? `${own}/${unit}` : packaged;
+      const dropIns = filesIn(`${own}/${unit}.d`).filter((each) => each.endsWith(".conf"));
+      return { file, unit, isEnabled: enabled.has(unit), text: startsIn([file, ...dropIns.sort()]) };
+    })
+    .filter(({ unit }) => unit !== "rc-local.service");
 }
 
-function bootJobs(etc: string): (BootJob & { readonly text: string })[] {
-  const units = enabledUnits(etc).filter((file) => file.endsWith(".service"));
+function writtenJobs(etc: string): Written[] {
   const scripts = ["S", "3", "5"]
     .flatMap((level) => filesIn(`${etc}/rc${level}.d`))
     .filter((file) => /\/S\d\d[^/]*$/.test(file));
   const tables = [`${etc}/crontab`, ...filesIn(`${etc}/cron.d`), `${etc}/../var/spool/cron/crontabs/root`];
+  const atReboot = (file: string) => textIn(file).match(/(?<=^@reboot\s+(root\s+)?)(?!root\s)\S.*/gm) ?? [];
+  const job = (file: string, unit: string | null, text = programIn(file)) => ({
+    file,
+    unit,
+    text,
+    isEnabled: true,
+  });
   return [
-    ...units.map((file) => unitJob(file, etc)),
-    ...tables.map(cronJob),
-    ...scripts.map((file) => jobOf(file, `${basename(file, ".sh").slice(3)}.service`, textIn(file))),
-    jobOf(`${etc}/rc.local`, "rc-local.service", withScripts([textIn(`${etc}/rc.local`)])),
+    ...unitJobs(etc),
+    ...tables
+      .filter((file) => CRON_TABLE.test(file))
+      .map((file) => job(file, null, atReboot(file).join("\n"))),
+    ...scripts.map((file) => job(file, `${basename(file, ".sh").slice(3)}.service`)),
+    job(`${etc}/rc.local`, "rc-local.service"),
   ];
 }
 
-/** Members are left out, because they start only under a lease. */
-export function mountsOfBootJobs(etc: string): { job: BootJob; what: string; where: string }[] {
-  return bootJobs(etc).flatMap(({ text, ...job }) =>
-    (/mount/i.test(text) && !job.units.some(needsPermit) ? diskMountsIn(withValues(text)) : []).flatMap(
-      (call) => {
-        const [what, where = what] = call.slice(1).filter((word) => /^(\/|(PART)?(LABEL|UUID)=)/.test(word));
-        return what === undefined || where === undefined ? [] : { job, what, where };
-      },
-    ),
-  );
+/** The jobs that mount a disk. Members are left out, because they start only under a lease. */
+export function bootJobs(etc: string): BootJob[] {
+  const [table, scripts] = [listMounts(), new Map<string, string>()];
+  const scriptAt = (path: string): string => {
+    const text = scripts.get(path) ?? textIn(localPathOf(path, table) ?? "");
+    scripts.set(path, /^#!.*sh\b/.test(text) || path.endsWith(".sh") ? text : "");
+    return scripts.get(path)!;
+  };
+  return writtenJobs(etc).flatMap(({ text, ...job }) => {
+    // Init scripts name hundreds of files.
+    const named = /\/rc.\.d\//.test(job.file) ? [] : (text.replace(/^\s*#.*/gm, "").match(PATHS) ?? []);
+    const whole = [text, ...named.map(scriptAt)].join("\n");
+    if (!/mount/i.test(whole) || (job.unit !== null && needsPermit(job.unit))) return [];
+    const calls = diskMountsIn(withValues(whole));
+    const mounts = calls.flatMap((call) => {
+      const words = call
+        .slice(1)
+        .join(" ")
+        .replace(/(^| )-L /, " LABEL=")
+        .replace(/(^| )-U /, " UUID=")
+        .split(" ");
+      const [what, where = what] = words.filter((word) => /^(\/|(PART)?(LABEL|UUID)=)/.test(word));
+      return what === undefined || where === undefined ? [] : { what, where };
+    });
+    const mountsAll = calls.flat().some((word) => MOUNTS_ALL.test(word));
+    return mountsAll || mounts.length > 0 ? { ...job, mounts, mountsAll } : [];
+  });
 }
 
 /** Scripts often name the disk once, in a variable. */

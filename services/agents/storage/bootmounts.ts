@@ -2,10 +2,10 @@
 import { basename, join, resolve } from "node:path";
 import { type DiskIdentity, mountedNameOf, mountOf } from "../../disknames.ts";
 import type { Resource, ResourceSpec } from "../../port.ts";
-import { block, blockJob, unblockAllBut } from "../blockedunits.ts";
+import { block, blockJob, unblockAllBut, unitsOfJob } from "../blockedunits.ts";
 import { isReserved } from "../reserved.ts";
 import type { Operation, RunProgram } from "../resources/agent.ts";
-import { type BootJob, mountsOfBootJobs } from "./bootjobs.ts";
+import { type BootJob, bootJobs } from "./bootjobs.ts";
 import { asTag, knownDisk, linkOf, mountPointOf, namesDisk, type Source } from "./disks.ts";
 import { enabledUnits, namesIn, textOf } from "./kernelfiles.ts";
 import { devicesWithin, extentOf, extentOfFile, extentOfMedium, fileOf, overlap } from "./media.ts";
@@ -57,8 +57,7 @@ export async function ruleOutMountsById(resource: Resource & Sought, operation: 
 
 /** Without the disk, its other names are not recognised. */
 const mayMount = (unit: string): boolean =>
-  /\.mount$|^systemd-fsck@/.test(unit) ||
-  mountsOfBootJobs("/etc").some(({ job }) => job.units.includes(unit));
+  /\.mount$|^systemd-fsck@/.test(unit) || bootJobs("/etc").some((job) => unitsOfJob(job).includes(unit));
 
 /** Returns the units of those mounts. */
 async function blockMounts(
@@ -74,7 +73,7 @@ async function blockMounts(
     const at = await mountPointOf(where, operation.run);
     // The check runs before systemd looks at the mount's drop-in, and would replay the holder's journal.
     const [unit, check] = [mountUnitOf(at), `systemd-fsck@${escapedPath(linkOf(what))}.service`];
-    units.push(unit, check, ...(job?.units ?? []));
+    units.push(...(job ? unitsOfJob(job) : [unit, check]));
     // A member that does not run here may name a local disk by mistake, which the boot needs.
     const mounted = listMounts().find((each) => each.at === at)?.source;
     // Clones of one machine share the UUIDs of their volumes, so those prove nothing.
@@ -83,7 +82,12 @@ async function blockMounts(
     );
     const mayBeLocal = !isShared && mounted !== undefined && !isReserved(unit);
     if (mayBeLocal && notedMount(operation) === undefined) continue;
-    if (job !== undefined) blockJob(job, resource, operation);
+    if (job?.unit && !job.isEnabled && !isReserved(job.unit))
+      operation.warn(`${job.unit} mounts ${what} without a lease, so systemd skips it; remove that command`);
+    if (job !== undefined) {
+      blockJob(job, resource, operation);
+      continue;
+    }
     const isNeededAtBoot = atBoot.some((each) =>
       [each.what, each.where].some((path) => isWithin(path, where) || isWithin(path, at)),
     );
@@ -103,7 +107,7 @@ export async function configuredMounts(
   const found: BootMount[] = [];
   for (const mount of [...allMounts(etc), ...inBootJobs(etc)]) {
     const isNamed = namesDisk(mount.what) && mount.what === asTag(source);
-    const usesPlace = mount.where === place.at || isWithin(mount.what, place.at);
+    const usesPlace = mount.where === place.at || (mount.job === undefined && isWithin(mount.what, place.at));
     const isSought = place.sought?.some((each) => hasUuid(mount.what, each) || hasMedium(mount.what, each));
     if (isNamed || usesPlace || isSought || (await reaches(mount, place, run))) found.push(mount);
   }
@@ -157,13 +161,24 @@ function allMounts(etc: string): BootMount[] {
   return [...lines, ...inUnits(etc).filter((unit) => !isReplaced(unit))];
 }
 
-const inBootJobs = (etc: string): BootMount[] =>
-  mountsOfBootJobs(etc).map(({ job, what, where }) => {
-    const remedy =
-      `${resolve(job.file)} mounts ${what} at boot, without a lease; ` +
-      `remove that command (until then, ${job.cost})`;
-    return { what, where: resolve("/", where), options: [], remedy, job };
+function inBootJobs(etc: string): BootMount[] {
+  const lines = inFstab(etc);
+  return bootJobs(etc).flatMap((job) => {
+    const cost = job.unit === null ? "no @reboot job runs" : "systemd skips it";
+    const named = job.mounts.map((mount) => {
+      // With one operand, mount takes the other from fstab.
+      const isItsLine = (line: BootMount) =>
+        line.what === mount.what || line.where === resolve("/", mount.where);
+      const { what, where } = (mount.what === mount.where && lines.find(isItsLine)) || mount;
+      const remedy =
+        `${resolve(job.file)} mounts ${what} at boot, without a lease; ` +
+        `remove that command (until then, ${cost})`;
+      return { what, where: resolve("/", where), options: [], remedy: job.isEnabled ? remedy : null, job };
+    });
+    const automatic = job.mountsAll ? lines.filter(({ remedy }) => remedy !== null) : [];
+    return [...named, ...automatic.map((line) => ({ ...line, job }))];
   });
+}
 
 function inFstab(etc: string): BootMount[] {
   return textOf(`${etc}/fstab`)

@@ -10,6 +10,7 @@ const WRAPPER =
   /(^|\/)(exec|eval|command|sudo|su|runuser|env|timeout|nice|ionice|flock|nsenter|action|(ba|da)?sh)$/;
 const MESSAGES = /\b(die|fail|warn|error|log\w*) [^\n";]*"[^"\n]*"/g;
 const NAMES_DISK = /^(\/dev\/(?!null|shm|pts|huge|mqueue)|(PART)?(LABEL|UUID)=|-[LU]$)/;
+export const MOUNTS_ALL = /^(-[Fnrvw]*a[FnOrtvw]*|--all)$/;
 const DISK_TYPE = /^(auto|ext\d|xfs|btrfs|zfs|f2fs|jfs|vfat|exfat|ntfs.*|\$.*)$/;
 /** These leave no disk mounted that was not mounted before. */
 const NO_DISK = /(^-[BRM]$|(^|--|,)(r?bind|remount|move|make-\w+)(,|$)|^[^/]+:\/|^\/\/)/;
@@ -28,7 +29,9 @@ function mountCallIn(step: string): string[] {
 
 function mountsDisk([, ...words]: readonly string[]): boolean {
   const type = /(?:^| )(?:-t|--types)[ =]?(\S+)/.exec(words.join(" "))?.[1] ?? "auto";
-  const hasOperand = words.some((word) => /[/$]|^-\w*a$|^--all$/.test(word) || NAMES_DISK.test(word));
+  const hasOperand = words.some(
+    (word) => /[/$]/.test(word) || MOUNTS_ALL.test(word) || NAMES_DISK.test(word),
+  );
   return hasOperand && DISK_TYPE.test(type) && !words.some((word) => NO_DISK.test(word));
 }
 

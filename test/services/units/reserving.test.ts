@@ -276,28 +276,22 @@ test("X5: a place is free again when its line names another disk", async () => {
   }
 });
 
-test("X5: a boot job cannot mount while it names a member's disk, and does its other work", async () => {
-  const group = groupWith("{filesystem: LABEL=vault, at: /srv/vault}");
+test("X5: no step of a service runs while it would mount a member's disk, enabled or not", async () => {
+  const group = groupWith("{filesystem: /run/vault.img, at: /srv/vault}");
   assert.ok(group.members[0]?.type === "resource");
   const [driver, spec] = [newDriver(), resourceSpecOf(group, group.members[0], 0)];
-  const unit = "[Service]\nType=oneshot\nExecStart=sh /etc/attach\n[Install]\nWantedBy=multi-user.target\n";
-  await machine.write("/etc/systemd/system/attach.service", unit);
-  await machine.run(["systemctl", "enable", "attach"]);
-  const rest =
-    "mkdir -p /run/spot; mount -t tmpfs none /run/spot; (umount /run/spot && echo yes || echo no) >/run/did";
-  for (const [line, mounts] of [
-    ["mount LABEL=vault /mnt", "no"],
-    ["", "yes"],
-  ]) {
-    await machine.write("/etc/attach", `#!/bin/sh\n${line}\n${rest}\n`);
+  await machine.write("/run/vault.img", "");
+  await machine.write("/etc/fstab", "/run/vault.img /mnt/old ext4 nofail\n");
+  await machine.write(
+    "/etc/systemd/system/attach.service",
+    "[Service]\nType=oneshot\nExecStart=-sh /run/attach\n",
+  );
+  for (const line of ["mount /run/vault.img /srv/vault", "mount -av", "mount /mnt/old", ""]) {
+    await machine.write("/run/attach", `#!/bin/sh\n: >/run/checked\n${line}\n`);
     // The second probe must not take the drop-in for a member's.
     for (const _ of [1, 2]) await driver.ask("probe", { spec });
-    const did = await machine.run([
-      "sh",
-      "-ec",
-      "systemctl daemon-reload; systemctl start attach; cat /run/did",
-    ]);
-    assert.equal(did.trim(), mounts);
+    await machine.run(["sh", "-ec", "systemctl daemon-reload; systemctl start attach"]);
+    assert.equal(await has("/run/checked"), line === "", line);
   }
 });
 
@@ -380,16 +374,23 @@ test("R15: a server that runs outside its unit is found by a pid file at the usu
   const found = async () => String((await driver.ask("findings", { unit: "web.service" })).value);
   assert.match(await found(), /runs outside its unit/);
   assert.deepEqual((await driver.ask("foreign", { unit: "web.service" })).value, ["web.service"]);
-  await machine.run(["touch", "-d", "1 hour ago", "/run/web.pid"]);
-  assert.equal(await found(), "ours", "the number was used again");
+  assert.deepEqual((await driver.ask("foreign", { unit: "web.service", besideDisk: true })).value, []);
+  for (const written of ["1 hour ago", "1 hour"]) {
+    await machine.run(["touch", "-d", written, "/run/web.pid"]);
+    const { value } = await newDriver().ask("findings", { unit: "web.service" });
+    assert.equal(String(value), "ours", "the number is another process's");
+  }
+  await machine.run(["rm", "/run/web.pid"]);
+  assert.match(await found(), /runs outside its unit/);
   await machine.run(["systemctl", "stop", "stray"]);
+  assert.equal(await found(), "ours");
 });
 
 test("X3: with hard proofs, a stop fails while the server runs outside its unit", async () => {
   const [driver, unit] = [newDriver(), "own.service"];
   await machine.write(
     `/etc/systemd/system/${unit}`,
-    "[Service]\nPIDFile=/run/own.pid\nExecStart=sleep 999\n",
+    "[Service]\nPIDFile=/etc/own.pid\nExecStart=sleep 999\n",
   );
   await driver.ask("reserve", { unit, hard: true });
   await driver.ask("start", { unit });
@@ -397,7 +398,8 @@ test("X3: with hard proofs, a stop fails while the server runs outside its unit"
   await machine.run([
     "sh",
     "-c",
-    "systemd-run -qu hand sleep 999; systemctl show -PMainPID hand >/run/own.pid",
+    "systemd-run -qu hand -pType=exec sleep 999; systemctl show -PMainPID hand >/etc/own.pid; " +
+      "touch -d -5sec /etc/own.pid",
   ]);
   assert.match(String((await driver.ask("stop")).value), /runs outside its unit/);
   await machine.run(["systemctl", "stop", "hand"]);

@@ -43,6 +43,7 @@ interface Order {
   readonly spec?: ServiceSpec;
   readonly deadline?: number;
   readonly timeout?: number;
+  readonly besideDisk?: boolean;
   readonly hard?: boolean;
   readonly adopt?: boolean;
   /** The process stalls until this file exists, after it has begun the operation and before it starts a guard. */
@@ -91,7 +92,7 @@ async function obey(order: Order): Promise<unknown> {
       return [...(await activatorsOf(unit, state, ours)), foreignUnit(unit, state, ours) ?? "ours"];
     }
     case "foreign":
-      return runner.foreignUnits([order.unit ?? ""]);
+      return runner.foreignUnits([order.unit ?? ""], order.besideDisk);
     case "mounts":
       return [...(await unitStatesWithMounts([order.unit ?? ""])).values()].flatMap(
         ({ mounts = [], mountStep }) => [...mounts, mountStep],
