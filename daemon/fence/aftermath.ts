@@ -1,12 +1,11 @@
 /** What follows a shot when its order has long ended: a target that runs on (F10), or that was left off (F9). */
 import { isDeepStrictEqual } from "node:util";
-import type { NodeId } from "../../consensus/core/types.ts";
 import { switchesOn } from "../../consensus/ledger/fencepolicy.ts";
 import type { FenceAttempt, NodeSpec } from "../../consensus/ledger/types.ts";
 import { newestOf } from "../../consensus/sessions/liveness.ts";
 import { COMMIT_PATIENCE_MS } from "../../fencing/succession.ts";
 import type { NodeParts } from "../parts.ts";
-import { readJournal, unfinishedShots } from "./journal.ts";
+import { leftOff, unfinishedShots } from "./journal.ts";
 import { isHeard, keepsRunning } from "./outlets.ts";
 import { checkOwnOutlets } from "./ownoutlets.ts";
 
@@ -61,17 +60,18 @@ export async function noteFatalShots({ replica, fencing, log, wallClock }: NodeP
 
 /** Switches on what this node has shot. Resolves with whether nothing is left to do. */
 export async function recallByJournal(parts: NodeParts): Promise<boolean> {
-  const { replica, fencing, self } = parts;
+  const { replica, fencing } = parts;
   const { document } = replica.ledger;
   if (!switchesOn(document) || document?.arbitration?.switchOn === false) return true;
-  const orders = await readJournal(fencing.journal, self);
-  const isLeftOff = (node: NodeId): boolean => {
-    const last = orders.findLast((order) => order.node === node && (order.action === "off" || order.ok));
-    return last?.action === "off" && last.by === "" && parts.wallClock() - last.at < RECALL_MS;
-  };
+  const shot = await leftOff(fencing.journal, parts.wallClock() - RECALL_MS);
   let isDone = true;
   for (const { name: node, voter, power = [] } of document?.nodes ?? []) {
-    if (!voter || isHeard(parts, node) || !isLeftOff(node)) continue;
+    if (!voter || isHeard(parts, node) || !shot.has(node)) continue;
+    // A request that is under way does it itself.
+    if (fencing.requested.has(node)) {
+      isDone = false;
+      continue;
+    }
     const on = { node, action: "on", outlets: power.flat(), until: Number.MAX_SAFE_INTEGER } as const;
     isDone = (await fencing.power(on)).attempts.every(({ accepted }) => accepted) && isDone;
   }

@@ -11,6 +11,8 @@ interface Line {
   readonly action: FenceAttempt["action"];
   readonly by?: string;
   readonly reason?: string;
+  /** The operator wants the machine on again. */
+  readonly returns?: boolean;
   readonly outlets?: readonly Outlet[];
   readonly outcome?: readonly FenceAttempt[];
   readonly off?: boolean;
@@ -44,6 +46,17 @@ export async function readJournal(path: string, from: string): Promise<FenceReco
     begun.delete(key);
   }
   return records.slice(-RECORDS_MAX);
+}
+
+/** The nodes that this node has shot since `since`, and was to switch on again (F9). */
+export async function leftOff(path: string, since: number): Promise<Set<string>> {
+  const nodes = new Set<string>();
+  for (const { at, node, action, by = "", returns = by === "", outcome } of await linesOf(path)) {
+    const isOrder = action === "off" && outcome === undefined;
+    if (isOrder && returns && at > since) nodes.add(node);
+    else if (isOrder || (action === "on" && outcome?.every(({ accepted }) => accepted))) nodes.delete(node);
+  }
+  return nodes;
 }
 
 /** For each node, the off orders since `since` that no result has followed, as when this machine lost power. */

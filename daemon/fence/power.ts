@@ -35,7 +35,7 @@ export interface Power {
   /** Never rejects. An operator's order has a `cause`. `trouble` is empty unless a device failed. */
   power(
     order: PowerOrder & { readonly isTest?: boolean },
-    cause?: { readonly by: string; readonly reason: string },
+    cause?: { readonly by: string; readonly reason: string; readonly returns?: boolean },
   ): Promise<PowerOutcome & { readonly trouble: string }>;
   /** While `holds`, only an operator switches the node on. */
   keepOff(node: NodeId, holds: () => boolean): void;

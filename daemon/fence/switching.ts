@@ -44,7 +44,10 @@ async function fire(switching: Switching, outlets: readonly Outlet[]) {
     const until = await clearShot(switching, outlets);
     if (tries === 1) void recordLate(switching);
     const firedAt = parts.now();
-    const outcome = await parts.fencing.power({ node, action: "off", outlets, until, isTest }, cause);
+    const outcome = await parts.fencing.power(
+      { node, action: "off", outlets, until, isTest },
+      { ...cause, returns: !switching.staysOff },
+    );
     // The window may have closed while the journal was written.
     if (outcome.attempts.length > 0 || tries === OFF_TRIES) return { ...outcome, firedAt };
   }

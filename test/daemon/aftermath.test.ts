@@ -118,6 +118,13 @@ test("F9: a daemon switches on what the one before has shot, but not after an op
   assert.equal(await recalled(), false);
 });
 
+test("F9: the next daemon completes an operator's reboot", async (t) => {
+  const { state, boot } = await rack(t);
+  await boot().fencing.power(order, { by: "root", reason: "hangs", returns: true });
+  await recallByJournal(boot());
+  assert.equal(state.isOn, true);
+});
+
 test("F8: a test sees a device act after its timeout, and says which one to set", async (t) => {
   const { pdu, boot } = await rack(t);
   await pdu.behave({ type: "late", delay: 3 * TIMEOUT_MS });
