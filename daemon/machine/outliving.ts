@@ -18,6 +18,13 @@ const CONTAINERS = /^(docker|podman|nerdctl)(-compose)?$/;
 const OR_ANY = "proofs: any if it may be active on two nodes";
 const reliesOnGuard = ({ accepts }: GroupSpec): boolean => accepts.includes("guard");
 
+/** A third voter ends a pair's default, and no line of the document shows that. */
+const losesProofsOfPair = (was: GroupSpec | undefined, group: GroupSpec): boolean =>
+  was !== undefined && was.proofs !== "hard" && !reliesOnGuard(was) && reliesOnGuard(group);
+const NEEDS_CHOICE =
+  "the group would lose the hard proofs of a pair, and a script that calls systemd would then fail (G14); " +
+  "write proofs: hard or proofs: any for the group";
+
 /** Why a takeover of the group may come before the unit, or a part of it, has ended. Null if it cannot. Pure. */
 export function stopCommandFault(group: GroupSpec, unit: string, state: UnitState): string | null {
   const isHollow = state.isUmbrella && state.parts.size === 0 && state.endsBy === undefined;
@@ -175,6 +182,8 @@ export async function withOutlivingChecks(
         if (force) warnings.push(`group ${group.name}: ${text}`);
         else refuse(`${text}, or add --force if that is no shared disk`);
       }
+      if (!force && losesProofsOfPair(was, group) && member.type === "resource" && member.kind === "lsb")
+        refuse(`${member.name}: ${NEEDS_CHOICE}`);
       const fault = anyFault(group, member);
       if (fault === null) continue;
       const text = `${member.name}: ${fault}${group.proofs !== "hard" ? `, or ${OR_ANY}` : ""}`;

@@ -121,3 +121,29 @@ test("X3: in a fenced pair too, a unit without a process needs proofs: hard", ()
   const state = stateOf("a.service", EXPORT.replace("ExecStop", "ExecStopPost"), "/", "", new Map());
   assert.match(stopCommandFault(group, "a.service", state) ?? "", /write proofs: hard/);
 });
+
+test("G8: apply says what a server's cleanup means, also when its group gets hard proofs", async () => {
+  const server = "ExecStopPost={ path=/bin/mv ; argv[]=mv a b ; ignore_errors=no ; status=0/0 }\n";
+  assert.match(await said(server), /does not wait for the ExecStopPost=/);
+  assert.match(await said(server, "hard", ""), /keeps its group down/);
+  assert.equal(await said(server, "hard", "hard"), "");
+});
+
+test("G14: a script does not lose the hard proofs of a pair unasked", async () => {
+  const yamlFor = (more = "") => yamlWith("{lsb: apache2}", more);
+  const plain = documentOf(yamlFor());
+  const ofPair = {
+    ...plain,
+    groups: plain.groups.map((group) => ({ ...group, accepts: ["fenced" as const] })),
+  };
+  for (const more of ["", "proofs: any", "proofs: hard"]) {
+    const yaml = yamlFor(more);
+    const { ok } = await withOutlivingChecks(
+      verdictOf(yaml),
+      parseYaml("c.yaml", yaml),
+      ofPair,
+      async () => new Map(),
+    );
+    assert.equal(ok, more !== "");
+  }
+});
