@@ -17,7 +17,7 @@ const node = `storage-test-${process.pid}`;
 /** Below the folder that the caller provides and removes. */
 export const folder = mkdtempSync(join(process.env.STORAGE_FOLDER!, "cases-"));
 export const troubles: string[] = [];
-const exits: string[] = [];
+export const exits: string[] = [];
 
 export const runner = createRunner({
   node,

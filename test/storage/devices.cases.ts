@@ -10,6 +10,7 @@ import { until } from "../lab/shell.ts";
 import { installAgents } from "../services/resources/agents.ts";
 import { documentOf, yamlWith } from "../services/resources/documents.ts";
 import {
+  exits,
   folder,
   isMounted,
   outsider,
@@ -549,6 +550,21 @@ test("a file that is bound for reading may be replaced", async () => {
   await warning(/former one until the group starts again/);
   await stop(member);
   assert.ok(!isMounted(parameters.at));
+});
+
+test("a folder that is bound for reading fails when it is replaced", async () => {
+  await sh("mkdir release");
+  const member = resource(
+    "release.data",
+    "filesystem",
+    `${folder}/release`,
+    { at: `${folder}/served`, options: "bind,ro" },
+    100,
+  );
+  await start(member);
+  await sh("mkdir next; mv -T next release");
+  assert.match(await until("its failure", PATIENCE_MS, 50, () => exits[0] ?? null), /renamed or replaced/);
+  await stop(member);
 });
 
 test("a bind mount can put one file over another", async () => {

@@ -184,8 +184,9 @@ async function examine(resource: Resource, place: Place, operation: Operation): 
     );
   if (isBind(resource) && isRenamed(mount, operation) && !(await showsFolder(resource, operation))(mount)) {
     const text = `${subject} has been renamed or replaced, and ${at} still shows the former one`;
-    // What the service writes there would be lost.
-    if (!isForReading(resource)) return failed(text);
+    // What the service writes there would be lost, and a folder that was deleted is empty.
+    if (!isForReading(resource) || (await operation.run(["test", "-f", at])).status !== 0)
+      return failed(text);
     operation.warn(`${text} until the group starts again`);
   }
   const home = isBind(resource) && operation.recurs ? await homeOf(resource, operation) : undefined;
