@@ -23,7 +23,7 @@ import type { Finding, FoundAddress } from "../../services/types.ts";
 import type { EventLoop } from "../loop.ts";
 import { watchDisks } from "../resources/diskwatch.ts";
 import { watchNewMounts } from "../resources/newmounts.ts";
-import { enabledPackageUnits } from "../resources/packageunits.ts";
+import { blockedJobs, enabledPackageUnits } from "../resources/packageunits.ts";
 import { ResourceProbes } from "../resources/probes.ts";
 import { disksTakenFrom } from "../resources/takendisks.ts";
 import type { Inheritance } from "../restart/nextprocess.ts";
@@ -166,7 +166,7 @@ export async function patrol(
       lacking: (of) => [
         ...findings([...missingPrograms(of), ...missingChecks(of)]),
         ...delegatingCommands(of),
-        ...(hasSystemd() ? enabledPackageUnits(of) : []),
+        ...(hasSystemd() ? [...enabledPackageUnits(of), ...blockedJobs(of)] : []),
       ],
     },
     onChange: (listener) => loop.onChange(listener),

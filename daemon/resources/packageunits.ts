@@ -1,6 +1,7 @@
-/** Reports the agents whose server has an enabled unit too (R15). */
+/** Reports the units that would do a resource's work: an agent's server (R15), or a mount (X5). */
 
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
+import { describeBlockedJobs } from "../../services/agents/blockedunits.ts";
 import {
   enabledUnitOf,
   mayBeAnotherInstance,
@@ -24,4 +25,13 @@ export function enabledPackageUnits(document: ClusterDocument, enabled = started
       `without a lease; ${mayDiffer ? "unless that is another instance, " : ""}run: systemctl disable --now ${unit}`;
     return { group, address: null, text, ...(mayDiffer && { advice: true }) };
   });
+}
+
+/** Nothing else tells a person why a backup no longer runs (X5). */
+export function blockedJobs(document: ClusterDocument): Foreign[] {
+  const groups = resourcesIn(document);
+  if (describeBlockedJobs(groups.flatMap(({ specs }) => specs)).length === 0) return [];
+  return groups.flatMap(({ group, specs }) =>
+    describeBlockedJobs(specs).map((text) => ({ group, address: null, text, advice: true }) as const),
+  );
 }

@@ -1,6 +1,6 @@
 /** Keeps systemd from doing a resource's work: its mount, whatever `noauto` says (X5), or its server's start (R15). */
 import { createHash } from "node:crypto";
-import { resolve } from "node:path";
+import { basename } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { mountOf } from "../disknames.ts";
 import type { Resource, ResourceSpec } from "../port.ts";
@@ -46,15 +46,35 @@ const NO_REBOOT_JOBS = "[Service]\nExecStartPre=touch /run/crond.reboot /run/cro
 export const unitsOfJob = ({ unit }: BootJob): string[] =>
   unit === null ? ["cron.service", "crond.service"] : [unit];
 
-/** No step of the job may run: it may check the disk first, or format it when its mount fails. */
-export function blockJob(job: BootJob, resource: Resource, operation: Operation): void {
-  // A backup that makes sure of the mount still runs on the holder. A second disk may be another group's.
-  const hasOneDisk = !job.mountsAll && new Set(job.mounts.map(({ what }) => what)).size === 1;
-  const at = mountOf(resource)!.at.replaceAll("%", "%%");
-  const isAtHome = hasOneDisk && job.mounts.every(({ where }) => resolve("/", where) === resolve(at));
-  const rule = isAtHome ? `ConditionPathIsMountPoint=${at}` : "ConditionPathExists=!/";
-  for (const unit of unitsOfJob(job))
-    restrict(unit, job.unit === null ? NO_REBOOT_JOBS : rule, keyOf(resource), operation);
+/**
+ * No step may run: the job may check the disk first, or format it when its mount fails. An assertion also fails the
+ * units that need the job. A restart by systemd would not test it.
+ */
+const NO_START = "AssertPathExists=!/\n[Service]\nRestart=no";
+const JOB_REASON = "# Held back because ";
+
+export const reasonOfJob = ({ file }: BootJob, what: string): string =>
+  `${basename(file)} would mount ${what} without a lease`;
+
+export function blockJob(job: BootJob, what: string, resource: Resource, operation: Operation): void {
+  const [rule, note] = [
+    job.unit === null ? NO_REBOOT_JOBS : NO_START,
+    `${JOB_REASON}${reasonOfJob(job, what)}\n`,
+  ];
+  for (const unit of unitsOfJob(job)) restrict(unit, rule, keyOf(resource), operation, note);
+}
+
+/** Says which jobs are blocked for the sake of these resources. */
+export function describeBlockedJobs(resources: readonly Resource[]): string[] {
+  const keys = resources.filter(mountOf).map(keyOf);
+  const blocks = keys.length > 0 && hasSystemd() ? dropInsWith(JOB_REASON) : [];
+  const texts = blocks
+    .filter(({ text }) => keys.some((key) => text.includes(key)))
+    .map(({ unit, text }) => {
+      const effect = text.includes(NO_START) ? `${unit} cannot start` : "no @reboot job of cron runs";
+      return `${effect}, because ${text.split(JOB_REASON)[1]?.split("\n")[0]}; remove that command`;
+    });
+  return [...new Set(texts)];
 }
 
 /** Lets the unit start only on the holder, where a script may call it. One that needs a permit keeps it. */
@@ -81,7 +101,7 @@ export async function stopTiedUnits({ runtimeDirectory, name, timeout }: Operati
   if (units.length > 0) await systemctl(["stop", "--job-mode=ignore-dependencies", "--", ...units], timeout);
 }
 
-function restrict(unit: string, rule: string, key: string, operation: Operation): void {
+function restrict(unit: string, rule: string, key: string, operation: Operation, note = ""): void {
   if (!hasSystemd()) return;
   const known = dropInsWith(rule).find((each) => each.unit === unit);
   if (known !== undefined) {
@@ -90,7 +110,7 @@ function restrict(unit: string, rule: string, key: string, operation: Operation)
   }
   const text = `# Written by Leasehold. Only the member ${operation.name} of its cluster may do this.
 # This file goes when the cluster's document has that member no more.
-[Unit]
+${note}[Unit]
 ${rule}
 ${ownerOf(operation.runtimeDirectory)}${key}
 `;
@@ -100,12 +120,12 @@ ${ownerOf(operation.runtimeDirectory)}${key}
 
 /** A place that now has another disk must not stay blocked. */
 export function unblockAllBut(
-  stays: (unit: string) => boolean,
+  stays: (unit: string, text: string) => boolean,
   resource: Resource,
   operation: Operation,
 ): void {
   const own = hasSystemd() ? dropInsWith(ownerOf(operation.runtimeDirectory) + keyOf(resource)) : [];
-  for (const { file } of own.filter(({ unit }) => !stays(unit))) {
+  for (const { file } of own.filter(({ unit, text }) => !stays(unit, text))) {
     removeDropIn(file);
     reloadSoon(operation);
   }

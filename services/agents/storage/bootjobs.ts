@@ -14,7 +14,7 @@ export interface BootJob {
   /** Otherwise a timer or another unit may start it. */
   readonly isEnabled: boolean;
   readonly mounts: readonly { readonly what: string; readonly where: string }[];
-  /** It runs `mount -a`. */
+  /** It runs `mount -a`, and is no package's. */
   readonly mountsAll: boolean;
 }
 
@@ -37,6 +37,7 @@ function textIn(file: string, mode = 0o777): string {
 }
 
 const programIn = (file: string): string => textIn(file, 0o111).replace(AFTER_EXIT, "");
+const isAlias = (file: string): boolean => basename(localPathOf(file) ?? file) !== basename(file);
 const filesIn = (folder: string): string[] => namesIn(folder).map((name) => `${folder}/${name}`);
 
 function startsIn(files: readonly string[]): string {
@@ -60,14 +61,14 @@ function unitJobs(etc: string): Written[] {
   const enabled = new Map(enabledUnits(etc).map((link) => [basename(link), link]));
   const names = new Set([...enabled.keys(), ...namesIn(own).map((name) => name.replace(/\.d$/, ""))]);
   return [...names]
-    .filter((unit) => unit.endsWith(".service"))
+    .filter((unit) => unit.endsWith(".service") && (enabled.has(unit) || !isAlias(`${own}/${unit}`)))
     .map((unit) => {
       const packaged = enabled.get(unit) ?? `${etc}/../lib/systemd/system/${unit}`;
       const file = existsSync(`${own}/${unit}`) ? `${own}/${unit}` : packaged;
       const dropIns = filesIn(`${own}/${unit}.d`).filter((each) => each.endsWith(".conf"));
       return { file, unit, isEnabled: enabled.has(unit), text: startsIn([file, ...dropIns.sort()]) };
     })
-    .filter(({ unit }) => unit !== "rc-local.service");
+    .filter(({ unit }) => !["rc-local.service", "leaseholdd.service"].includes(unit));
 }
 
 function writtenJobs(etc: string): Written[] {
@@ -91,6 +92,11 @@ function writtenJobs(etc: string): Written[] {
     job(`${etc}/rc.local`, "rc-local.service"),
   ];
 }
+
+const isHandWritten = ({ file, unit }: Omit<Written, "text">, etc: string): boolean =>
+  unit === null ||
+  unit === "rc-local.service" ||
+  (file === `${etc}/systemd/system/${unit}` && !existsSync(`${etc}/../lib/systemd/system/${unit}`));
 
 /** The jobs that mount a disk. Members are left out, because they start only under a lease. */
 export function bootJobs(etc: string): BootJob[] {
@@ -116,7 +122,8 @@ export function bootJobs(etc: string): BootJob[] {
       const [what, where = what] = words.filter((word) => /^(\/|(PART)?(LABEL|UUID)=)/.test(word));
       return what === undefined || where === undefined ? [] : { what, where };
     });
-    const mountsAll = calls.flat().some((word) => MOUNTS_ALL.test(word));
+    // open-iscsi has it in a branch for another init, and attaches the disks.
+    const mountsAll = isHandWritten(job, etc) && calls.flat().some((word) => MOUNTS_ALL.test(word));
     return mountsAll || mounts.length > 0 ? { ...job, mounts, mountsAll } : [];
   });
 }

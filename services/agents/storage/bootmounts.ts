@@ -2,7 +2,7 @@
 import { basename, join, resolve } from "node:path";
 import { type DiskIdentity, mountedNameOf, mountOf } from "../../disknames.ts";
 import type { Resource, ResourceSpec } from "../../port.ts";
-import { block, blockJob, unblockAllBut, unitsOfJob } from "../blockedunits.ts";
+import { block, blockJob, reasonOfJob, unblockAllBut, unitsOfJob } from "../blockedunits.ts";
 import { isReserved } from "../reserved.ts";
 import type { Operation, RunProgram } from "../resources/agent.ts";
 import { type BootJob, bootJobs } from "./bootjobs.ts";
@@ -38,7 +38,7 @@ export async function ruleOutOtherMounts(
   const mounts = await configuredMounts(mountOf(resource)!.source, { ...place, sought }, operation.run);
   const units = await blockMounts(mounts, resource, operation);
   const isAbsent = mountedNameOf(resource) !== "" && place.disk === null && place.image === null;
-  unblockAllBut(isAbsent ? mayMount : (unit) => units.includes(unit), resource, operation);
+  unblockAllBut(blocksToKeep(units, isAbsent), resource, operation);
   return mounts.find(({ remedy }) => remedy !== null)?.remedy ?? whySandboxed();
 }
 
@@ -52,12 +52,16 @@ export async function ruleOutMountsById(resource: Resource & Sought, operation: 
       if (!mounts.includes(mount) && (await reaches(mount, { disk, image: null }, operation.run)))
         mounts.push(mount);
   const units = await blockMounts(mounts, resource, operation);
-  unblockAllBut(disks.length === 0 ? mayMount : (unit) => units.includes(unit), resource, operation);
+  unblockAllBut(blocksToKeep(units, disks.length === 0), resource, operation);
 }
 
-/** Without the disk, its other names are not recognised. */
-const mayMount = (unit: string): boolean =>
-  /\.mount$|^systemd-fsck@/.test(unit) || bootJobs("/etc").some((job) => unitsOfJob(job).includes(unit));
+/** Without the disk, its other names are not recognised. A job stays blocked only while its reason lasts. */
+function blocksToKeep(units: readonly string[], isAbsent: boolean) {
+  const mayMount = (unit: string, text: string): boolean =>
+    /\.mount$|^systemd-fsck@/.test(unit) ||
+    inBootJobs("/etc").some(({ job, what }) => text.includes(reasonOfJob(job!, what)));
+  return (unit: string, text: string): boolean => units.includes(unit) || (isAbsent && mayMount(unit, text));
+}
 
 /** Returns the units of those mounts. */
 async function blockMounts(
@@ -82,10 +86,8 @@ async function blockMounts(
     );
     const mayBeLocal = !isShared && mounted !== undefined && !isReserved(unit);
     if (mayBeLocal && notedMount(operation) === undefined) continue;
-    if (job?.unit && !job.isEnabled && !isReserved(job.unit))
-      operation.warn(`${job.unit} mounts ${what} without a lease, so systemd skips it; remove that command`);
     if (job !== undefined) {
-      blockJob(job, resource, operation);
+      blockJob(job, what, resource, operation);
       continue;
     }
     const isNeededAtBoot = atBoot.some((each) =>
@@ -164,7 +166,7 @@ function allMounts(etc: string): BootMount[] {
 function inBootJobs(etc: string): BootMount[] {
   const lines = inFstab(etc);
   return bootJobs(etc).flatMap((job) => {
-    const cost = job.unit === null ? "no @reboot job runs" : "systemd skips it";
+    const cost = job.unit === null ? "no @reboot job runs" : "it cannot start";
     const named = job.mounts.map((mount) => {
       // With one operand, mount takes the other from fstab.
       const isItsLine = (line: BootMount) =>

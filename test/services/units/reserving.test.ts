@@ -290,8 +290,35 @@ test("X5: no step of a service runs while it would mount a member's disk, enable
     await machine.write("/run/attach", `#!/bin/sh\n: >/run/checked\n${line}\n`);
     // The second probe must not take the drop-in for a member's.
     for (const _ of [1, 2]) await driver.ask("probe", { spec });
-    await machine.run(["sh", "-ec", "systemctl daemon-reload; systemctl start attach"]);
-    assert.equal(await has("/run/checked"), line === "", line);
+    const backup = "systemd-run --wait -p Requires=attach.service -p After=attach.service true";
+    const { status } = await machine.tryRun(["sh", "-ec", `systemctl daemon-reload; ${backup}`]);
+    assert.deepEqual([await has("/run/checked"), status === 0], [line === "", line === ""], line);
+    assert.match(
+      String((await driver.ask("jobs", { spec })).value),
+      line ? /^attach.service cannot start/ : /^$/,
+    );
+  }
+});
+
+test("X5: mount -a blocks no package's unit, and another only while the line lasts", async () => {
+  const group = groupWith("{filesystem: LABEL=absent, at: /srv/absent}");
+  assert.ok(group.members[0]?.type === "resource");
+  const [driver, spec] = [newDriver(), resourceSpecOf(group, group.members[0], 0)];
+  const text = "[Service]\nExecStart=mount -a\n[Install]\nWantedBy=multi-user.target\n";
+  await machine.write("/etc/systemd/system/late.service", text);
+  await machine.write("/run/systemd/system/login.service", `${text}Alias=san.service\n`);
+  await machine.run(["systemctl", "enable", "login"]);
+  for (const [line, blocked] of [
+    ["LABEL=absent /srv/absent ext4 nofail", ["late.service"]],
+    ["", []],
+  ] as const) {
+    await machine.write("/etc/fstab", `LABEL=other /other ext4 nofail\n${line}\n`);
+    await driver.ask("probe", { spec });
+    const texts = (await driver.ask("jobs", { spec })).value as string[];
+    assert.deepEqual(
+      texts.map((each) => each.split(" ")[0]),
+      blocked,
+    );
   }
 });
 

@@ -6,6 +6,7 @@ import { existsSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { activatorsOf } from "../../../services/agents/activators.ts";
+import { describeBlockedJobs } from "../../../services/agents/blockedunits.ts";
 import { unitStatesWithMounts } from "../../../services/agents/storage/unitmounts.ts";
 import { foreignUnit, unitState } from "../../../services/agents/unit.ts";
 import type { ServiceSpec } from "../../../services/port.ts";
@@ -35,6 +36,7 @@ interface Order {
     | "reserve"
     | "findings"
     | "probe"
+    | "jobs"
     | "mounts"
     | "foreign";
   readonly name?: string;
@@ -97,6 +99,8 @@ async function obey(order: Order): Promise<unknown> {
       return [...(await unitStatesWithMounts([order.unit ?? ""])).values()].flatMap(
         ({ mounts = [], mountStep }) => [...mounts, mountStep],
       );
+    case "jobs":
+      return order.spec?.type === "resource" && describeBlockedJobs([order.spec]);
     case "probe":
       return order.spec?.type === "resource" && runner.probe(order.spec, false);
     case "running":
