@@ -12,6 +12,7 @@ import {
 } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
 import type { Cidr } from "../../network/port.ts";
+import { failingJobs } from "../../services/agents/blockedunits.ts";
 import type { Reservation } from "../../services/agents/reserved.ts";
 import { hasSystemd } from "../../services/agents/systemctl.ts";
 import { foreignUnit, type UnitState } from "../../services/agents/unit.ts";
@@ -20,6 +21,7 @@ import {
   describeCleanup,
   describeFalseParts,
   describeMountStep,
+  jobFault,
   mountFault,
   stopCommandFault,
 } from "./outliving.ts";
@@ -109,8 +111,10 @@ async function foreignUnits(document: ClusterDocument, sources: ForeignSources):
     const found: Foreign[] = [];
     const ours = await sources.ourUnits();
     const groups = new Map(document.groups.map((group) => [group.name, group]));
+    const failing = failingJobs();
     for (const [unit, state] of await sources.unitStates([...units.keys()])) {
-      const text = foreignUnit(unit, state, ours.has(unit));
+      const text =
+        foreignUnit(unit, state, ours.has(unit)) ?? (ours.has(unit) ? null : jobFault(unit, state, failing));
       if (text !== null) found.push(...of(unit, text));
       for (const group of units.get(unit) ?? []) {
         const spec = groups.get(group)!;

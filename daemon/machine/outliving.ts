@@ -98,6 +98,16 @@ export function mountFault(
         "mount a local disk at boot, and for a shared one write a filesystem member";
 }
 
+/** `failing` are the jobs that cannot start, because they mount a member's disk (X5). */
+export function jobFault(unit: string, state: UnitState, failing: readonly string[]): string | null {
+  const job = [state, ...state.parts.values()]
+    .flatMap(({ requires = [] }) => requires)
+    .find((each) => failing.includes(each));
+  return job === undefined
+    ? null
+    : `${unit} requires ${job}, which cannot start because it mounts a member's disk; remove that requirement`;
+}
+
 function containerFault(group: GroupSpec, command: string): string | null {
   const program = delegationOf(command) ?? "";
   // Such a group is not released until its storage has stopped.

@@ -51,14 +51,21 @@ export const unitsOfJob = ({ unit }: BootJob): string[] =>
  * units that need the job. A restart by systemd would not test it.
  */
 const NO_START = "AssertPathExists=!/\n[Service]\nRestart=no";
+/** The boot would end in emergency mode if such a job failed. */
+const SKIP = NO_START.replace("Assert", "Condition");
 const JOB_REASON = "# Held back because ";
+
+/** Without any test, a backup would mirror the empty folder. */
+export const JOB_REMEDY = 'replace that mount by a test, such as "mountpoint -q FOLDER || exit 1"';
+
+export const failingJobs = (): string[] => dropInsWith(NO_START).map(({ unit }) => unit);
 
 export const reasonOfJob = ({ file }: BootJob, what: string): string =>
   `${basename(file)} would mount ${what} without a lease`;
 
 export function blockJob(job: BootJob, what: string, resource: Resource, operation: Operation): void {
   const [rule, note] = [
-    job.unit === null ? NO_REBOOT_JOBS : NO_START,
+    job.unit === null ? NO_REBOOT_JOBS : job.isEarly ? SKIP : NO_START,
     `${JOB_REASON}${reasonOfJob(job, what)}\n`,
   ];
   for (const unit of unitsOfJob(job)) restrict(unit, rule, keyOf(resource), operation, note);
@@ -71,8 +78,11 @@ export function describeBlockedJobs(resources: readonly Resource[]): string[] {
   const texts = blocks
     .filter(({ text }) => keys.some((key) => text.includes(key)))
     .map(({ unit, text }) => {
-      const effect = text.includes(NO_START) ? `${unit} cannot start` : "no @reboot job of cron runs";
-      return `${effect}, because ${text.split(JOB_REASON)[1]?.split("\n")[0]}; remove that command`;
+      const isCron = text.includes(NO_REBOOT_JOBS);
+      const effect = isCron ? "no @reboot job of cron runs" : `${unit} cannot start`;
+      const stop =
+        !isCron && startedUnits().includes(unit) ? ". It has started already, so end it before a move" : "";
+      return `${effect}, because ${text.split(JOB_REASON)[1]?.split("\n")[0]}; ${JOB_REMEDY}${stop}`;
     });
   return [...new Set(texts)];
 }

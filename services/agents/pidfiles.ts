@@ -1,7 +1,8 @@
 /** Finds a unit's server by its pid file, while systemd takes the unit for stopped (R15). */
-import { closeSync, constants, fstatSync, openSync, readSync } from "node:fs";
+import { closeSync, constants, fstatSync, mkdirSync, openSync, readSync, writeFileSync } from "node:fs";
 import { bootNow } from "../../network/kernel/clock.ts";
 import { processOf } from "./resources/strays.ts";
+import { textOf } from "./storage/kernelfiles.ts";
 import { localPathOf } from "./storage/localfiles.ts";
 import type { UnitState } from "./unitstate.ts";
 
@@ -13,20 +14,25 @@ const STARTUP_MS = 60_000;
 /** Shorter names, such as `sh`, are part of too many words. */
 const NAME_MIN = 4;
 
-/** By unit. systemd deletes the pid file after a start that has failed beside that server. */
-const seen = new Map<string, { readonly pid: number; readonly startedAt: number }>();
+/** Has a note for each such unit, because systemd deletes the pid file after a start that has failed beside it. */
+const NOTES = "/run/leasehold-strays";
 
 export const readablePidFile = (file: string): string | null =>
   file.startsWith("/run/") ? file : localPathOf(file);
 
 export function strayServerOf(unit: string, { pidFiles = [], starts = [] }: UnitState): number | undefined {
-  const known = seen.get(unit);
-  if (known !== undefined && processOf(known.pid)?.startedAt === known.startedAt) return known.pid;
+  const [pid = 0, startedAt] = textOf(`${NOTES}/${unit}`).split(" ").map(Number);
+  if (pid > 0 && processOf(pid)?.startedAt === startedAt) return pid;
   const names = [unit, ...pidFiles, ...starts.map(([program]) => program)].join();
   const [found] = pidFiles.flatMap((file) => writerOf(file, names) ?? []);
-  if (found === undefined) seen.delete(unit);
-  else seen.set(unit, found);
-  return found?.pid;
+  if (found === undefined) return undefined;
+  try {
+    mkdirSync(NOTES, { recursive: true });
+    writeFileSync(`${NOTES}/${unit}`, `${found.pid} ${found.startedAt}`);
+  } catch {
+    // /run is full. The pid file still shows it.
+  }
+  return found.pid;
 }
 
 /** The number may have gone to another process, or be from a container. `names` may include the server's. */

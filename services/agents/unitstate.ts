@@ -54,6 +54,8 @@ export interface UnitState {
   readonly triggers: readonly string[];
   /** Units that want or require it. */
   readonly wantedBy: readonly string[];
+  /** Units without which it does not start. */
+  readonly requires?: readonly string[];
   /** Units that it is ordered after. */
   readonly after: readonly string[];
   /** Its ExecStart=, as systemd prints it. */
@@ -245,6 +247,7 @@ export function stateOf(
     names: listProperty(output, "Names"),
     triggers: listProperty(output, "TriggeredBy"),
     wantedBy: listProperty(output, "WantedBy", "RequiredBy"),
+    requires: listProperty(output, "Requires", "BindsTo"),
     after: listProperty(output, "After"),
     command: value("ExecStart"),
     parts,

@@ -4,7 +4,12 @@ import { test } from "node:test";
 import { parseYaml } from "../../configuration/yaml.ts";
 import { nodeId } from "../../consensus/core/types.ts";
 import { PeerCalls } from "../../consensus/transport/calls.ts";
-import { mountFault, stopCommandFault, withOutlivingChecks } from "../../daemon/machine/outliving.ts";
+import {
+  jobFault,
+  mountFault,
+  stopCommandFault,
+  withOutlivingChecks,
+} from "../../daemon/machine/outliving.ts";
 import { exchangeUnits } from "../../daemon/operations/peerunits.ts";
 import { stateOf } from "../../services/agents/unitstate.ts";
 import { documentOf, verdictOf, yamlWith } from "../services/resources/documents.ts";
@@ -146,4 +151,11 @@ test("G14: a script does not lose the hard proofs of a pair unasked", async () =
     );
     assert.equal(ok, more !== "");
   }
+});
+
+test("X5: a unit that requires a blocked job cannot run, and one that only wants it can", () => {
+  const faultBy = (key: string) =>
+    jobFault("a.service", stateOf("a.service", `${key}=san.service`, "/", "", new Map()), ["san.service"]);
+  assert.match(faultBy("Requires") ?? "", /requires san.service/);
+  assert.equal(faultBy("Wants"), null);
 });

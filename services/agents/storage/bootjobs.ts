@@ -13,12 +13,14 @@ export interface BootJob {
   readonly unit: string | null;
   /** Otherwise a timer or another unit may start it. */
   readonly isEnabled: boolean;
+  /** The boot may require it. */
+  readonly isEarly?: boolean;
   readonly mounts: readonly { readonly what: string; readonly where: string }[];
   /** It runs `mount -a`, and is no package's. */
   readonly mountsAll: boolean;
 }
 
-type Written = Pick<BootJob, "file" | "unit" | "isEnabled"> & { readonly text: string };
+type Written = Pick<BootJob, "file" | "unit" | "isEnabled" | "isEarly"> & { readonly text: string };
 
 const TEXT_MAX = 1 << 16;
 const PATHS = /(?<=^|[\s=+"'-])\/[\w./-]+/gm;
@@ -66,7 +68,8 @@ function unitJobs(etc: string): Written[] {
       const packaged = enabled.get(unit) ?? `${etc}/../lib/systemd/system/${unit}`;
       const file = existsSync(`${own}/${unit}`) ? `${own}/${unit}` : packaged;
       const dropIns = filesIn(`${own}/${unit}.d`).filter((each) => each.endsWith(".conf"));
-      return { file, unit, isEnabled: enabled.has(unit), text: startsIn([file, ...dropIns.sort()]) };
+      const isEarly = /^DefaultDependencies *= *(no|false|off|0)/im.test(textIn(file));
+      return { file, unit, isEarly, isEnabled: enabled.has(unit), text: startsIn([file, ...dropIns.sort()]) };
     })
     .filter(({ unit }) => !["rc-local.service", "leaseholdd.service"].includes(unit));
 }

@@ -2,7 +2,7 @@
 import { basename, join, resolve } from "node:path";
 import { type DiskIdentity, mountedNameOf, mountOf } from "../../disknames.ts";
 import type { Resource, ResourceSpec } from "../../port.ts";
-import { block, blockJob, reasonOfJob, unblockAllBut, unitsOfJob } from "../blockedunits.ts";
+import { block, blockJob, JOB_REMEDY, reasonOfJob, unblockAllBut, unitsOfJob } from "../blockedunits.ts";
 import { isReserved } from "../reserved.ts";
 import type { Operation, RunProgram } from "../resources/agent.ts";
 import { type BootJob, bootJobs } from "./bootjobs.ts";
@@ -174,7 +174,7 @@ function inBootJobs(etc: string): BootMount[] {
       const { what, where } = (mount.what === mount.where && lines.find(isItsLine)) || mount;
       const remedy =
         `${resolve(job.file)} mounts ${what} at boot, without a lease; ` +
-        `remove that command (until then, ${cost})`;
+        `${JOB_REMEDY} (until then, ${cost})`;
       return { what, where: resolve("/", where), options: [], remedy: job.isEnabled ? remedy : null, job };
     });
     const automatic = job.mountsAll ? lines.filter(({ remedy }) => remedy !== null) : [];

@@ -300,6 +300,16 @@ test("X5: no step of a service runs while it would mount a member's disk, enable
   }
 });
 
+test("X5: a job that the boot may require is only skipped", async () => {
+  const group = groupWith("{filesystem: LABEL=early, at: /srv/early}");
+  assert.ok(group.members[0]?.type === "resource");
+  const text = "[Unit]\nDefaultDependencies=no\n[Service]\nType=oneshot\nExecStart=mount LABEL=early /mnt\n";
+  await machine.write("/etc/systemd/system/early.service", text);
+  await newDriver().ask("probe", { spec: resourceSpecOf(group, group.members[0], 0) });
+  const { status } = await machine.tryRun(["sh", "-ec", "systemctl daemon-reload; systemctl start early"]);
+  assert.equal(status, 0);
+});
+
 test("X5: mount -a blocks no package's unit, and another only while the line lasts", async () => {
   const group = groupWith("{filesystem: LABEL=absent, at: /srv/absent}");
   assert.ok(group.members[0]?.type === "resource");
@@ -398,15 +408,15 @@ test("R15: a server that runs outside its unit is found by a pid file at the usu
     "systemd-run -qu stray -pType=exec sleep 999; systemctl show -PMainPID stray >/run/web.pid",
   ]);
   const driver = newDriver();
-  const found = async () => String((await driver.ask("findings", { unit: "web.service" })).value);
+  const found = async () => String((await newDriver().ask("findings", { unit: "web.service" })).value);
+  for (const written of ["1 hour ago", "1 hour"]) {
+    await machine.run(["touch", "-d", written, "/run/web.pid"]);
+    assert.equal(await found(), "ours", "the number is another process's");
+  }
+  await machine.run(["touch", "/run/web.pid"]);
   assert.match(await found(), /runs outside its unit/);
   assert.deepEqual((await driver.ask("foreign", { unit: "web.service" })).value, ["web.service"]);
   assert.deepEqual((await driver.ask("foreign", { unit: "web.service", besideDisk: true })).value, []);
-  for (const written of ["1 hour ago", "1 hour"]) {
-    await machine.run(["touch", "-d", written, "/run/web.pid"]);
-    const { value } = await newDriver().ask("findings", { unit: "web.service" });
-    assert.equal(String(value), "ours", "the number is another process's");
-  }
   await machine.run(["rm", "/run/web.pid"]);
   assert.match(await found(), /runs outside its unit/);
   await machine.run(["systemctl", "stop", "stray"]);
