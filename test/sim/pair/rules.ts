@@ -326,7 +326,12 @@ export function createPairRules(
     const { phase, pingQuorum, eligible } = arbitration;
     const since = Math.max(view.contactAt, eligibility.stoodStillUntil(process));
     const silent = timeline.now - process.machine.trueTime(since) >= timing.ttl;
-    const may = silent && phase === "apart" && pingQuorum.ok && eligible.ok;
+    const may =
+      isOfTheTwo(process.replica.configurations.at(-1)) &&
+      silent &&
+      phase === "apart" &&
+      pingQuorum.ok &&
+      eligible.ok;
     if (view.told && !view.asking && may)
       broken(
         "hesitates",
