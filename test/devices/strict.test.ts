@@ -171,6 +171,19 @@ test("proxmox: a machine is found after it has left the host that the document n
   assert.equal(await answerOf(await served(t, "proxmox", answer, ", pve_node: former")), "off");
 });
 
+test("proxmox: the search goes on after a host that lacks the machine, and ends", async (t) => {
+  for (const [lacking, said] of [
+    ["/former/", /^off$/],
+    ["/qemu/", /has the machine 1/],
+  ] as const) {
+    const answer = (path: string) => {
+      if (path.endsWith("/nodes")) return { data: [{ node: "former" }, { node: "host" }] };
+      return path.includes(lacking) ? { data: null } : proxmox({})(path);
+    };
+    assert.match(await answerOf(await served(t, "proxmox", answer)), said);
+  }
+});
+
 test("redfish and proxmox take an IPv6 address", async (t) => {
   assert.equal(await answerOf(await served(t, "redfish", systems(["Host"]), "", "::1")), "on");
   assert.equal(await answerOf(await served(t, "proxmox", proxmox({}), "", "::1")), "off");

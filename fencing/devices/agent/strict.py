@@ -197,8 +197,10 @@ def pve(agent):
 
     def status(conn, options):
         searches = options.get("--pve-node", options.get("--nodename")) is None
+        # The agent's search calls this again for each host.
+        seen["searched"] = searches or seen.get("searched")
         state = read(conn, options)
-        if state is None and not searches:
+        if state is None and not seen["searched"]:
             # The machine may have migrated from the host that the document names.
             options["--pve-node"] = options["--nodename"] = None
             return status(conn, options)
