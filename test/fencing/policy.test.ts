@@ -61,7 +61,7 @@ test("shot: a node that was shot, verified off and has not been back is not shot
 
 test("shot: so many within the window, then shooting stops", () => {
   const three = [shot(100, false), shot(200, false), shot(300, false)];
-  refusedShot({ shots: three }, /check the node and its fence device/);
+  refusedShot({ shots: three }, /check the node and its fence device.*fence confirm/);
   assert.ok(judgeShot(facts({ shots: three }), 60_100).ok, "the first has left the window");
 });
 
