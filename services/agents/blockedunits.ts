@@ -55,8 +55,9 @@ const NO_START = "AssertPathExists=!/\n[Service]\nRestart=no";
 const SKIP = NO_START.replace("Assert", "Condition");
 const JOB_REASON = "# Held back because ";
 
-/** Without any test, a backup would mirror the empty folder. */
-export const JOB_REMEDY = 'replace that mount by a test, such as "mountpoint -q FOLDER || exit 1"';
+/** The block ends with the mount, so an fsck would run again. A backup would mirror the empty folder. */
+export const JOB_REMEDY =
+  'remove that mount and any fsck or mkfs, and begin a backup with "mountpoint -q FOLDER || exit 1"';
 
 export const failingJobs = (): string[] => dropInsWith(NO_START).map(({ unit }) => unit);
 
