@@ -13,21 +13,35 @@ const { values } = parseArgs({
     config: { type: "string", short: "c" },
     withdraw: { type: "boolean" },
     stop: { type: "boolean" },
+    "reserve-disks": { type: "boolean" },
+    "free-disks": { type: "boolean" },
     help: { type: "boolean", short: "h" },
   },
   allowPositionals: true,
   strict: false,
 });
-if (values.withdraw === true && typeof values.config === "string" && values.help !== true) {
-  const { runtimeFilesIn, withdraw } = await import("./machine/withdraw.ts");
-  const problems = withdraw(runtimeFilesIn(values.config));
+const config = typeof values.config === "string" && values.help !== true ? values.config : null;
+
+function report(problems: readonly string[]): void {
   for (const problem of problems) process.stderr.write(`leaseholdd: ${problem}\n`);
   process.exitCode = problems.length === 0 ? 0 : 1;
-} else if (values.stop === true && typeof values.config === "string" && values.help !== true) {
+}
+
+if (values.withdraw === true && config !== null) {
+  const { runtimeFilesIn, withdraw } = await import("./machine/withdraw.ts");
+  const files = runtimeFilesIn(config);
+  report(withdraw(files));
+  // systemd sets this. After a crash, the next start must not wait for a question to systemd.
+  if (process.env.SERVICE_RESULT === "success")
+    await (await import("./machine/reserveddisks.ts")).freeDisksAtShutdown(files);
+} else if (values.stop === true && config !== null) {
   const { runtimeFilesIn, stopDaemon } = await import("./machine/withdraw.ts");
-  const problem = await stopDaemon(runtimeFilesIn(values.config));
-  if (problem !== null) process.stderr.write(`leaseholdd: ${problem}\n`);
-  process.exitCode = problem === null ? 0 : 1;
+  const problem = await stopDaemon(runtimeFilesIn(config));
+  report(problem === null ? [] : [problem]);
+} else if ((values["reserve-disks"] === true || values["free-disks"] === true) && config !== null) {
+  const { freeDisks, reserveDisks } = await import("./machine/reserveddisks.ts");
+  const done = values["free-disks"] === true ? freeDisks(config) : reserveDisks(config);
+  report(await done.catch((error: Error) => [error.message]));
 } else {
   const { compileAtOnce } = await import("./process/v8flags.ts");
   await compileAtOnce(async () => {

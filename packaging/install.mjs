@@ -50,16 +50,19 @@ const unit = join(root, "etc/systemd/system/leaseholdd.service");
 const bootUnit = join(dirname(unit), "leasehold-mac.service");
 // Another node may use this machine's MAC address while its daemon is disabled (E5).
 const bootLink = join(dirname(unit), "multi-user.target.wants/leasehold-mac.service");
+const disksUnit = join(dirname(unit), "leasehold-disks.service");
 const manual = join(root, "usr/share/doc/leasehold");
 const commands = { leasehold: "cli/main.js", leaseholdd: "daemon/main.js" };
 
 function remove() {
+  if (root === "/") spawnSync("leaseholdd", ["--free-disks", "--config", "/etc/leasehold/node.yaml"]);
   rmSync(program, { recursive: true, force: true });
   rmSync(manual, { recursive: true, force: true });
   for (const name of Object.keys(commands)) rmSync(join(root, "usr/bin", name), { force: true });
   rmSync(unit, { force: true });
   rmSync(bootLink, { force: true });
   rmSync(bootUnit, { force: true });
+  rmSync(disksUnit, { force: true });
   // Remove the drop-ins that keep a group's units from starting without a lease (docs/services.md).
   for (const units of [
     dirname(unit),
@@ -144,6 +147,7 @@ function install() {
   mkdirSync(dirname(unit), { recursive: true });
   cpSync(join(source, "packaging/systemd/leaseholdd.service"), unit);
   cpSync(join(source, "packaging/systemd/leasehold-mac.service"), bootUnit);
+  cpSync(join(source, "packaging/systemd/leasehold-disks.service"), disksUnit);
   mkdirSync(dirname(bootLink), { recursive: true });
   rmSync(bootLink, { force: true });
   symlinkSync("../leasehold-mac.service", bootLink);

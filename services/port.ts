@@ -3,7 +3,7 @@
 import type { Millis } from "../consensus/core/types.ts";
 import type { Cause } from "../consensus/ledger/causes.ts";
 import type { NfsExport, Resource } from "../consensus/ledger/resources.ts";
-import type { Check, DiskIdentity } from "../consensus/ledger/types.ts";
+import type { Check, DiskIdentity, KnownDisk } from "../consensus/ledger/types.ts";
 
 export type { CheckMethod, CodeRange } from "../consensus/ledger/types.ts";
 
@@ -94,3 +94,10 @@ export interface CheckAnswer {
 }
 
 export { UNIT_STOP_FACTOR } from "../consensus/ledger/spec.ts";
+
+/** A disk that only its group's holder may mount (X11). */
+export interface DiskReservation extends KnownDisk {
+  readonly group: string;
+  /** This node holds the group, or no node does. */
+  readonly isFree?: boolean;
+}

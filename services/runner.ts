@@ -1,12 +1,14 @@
 /** Joins the runners of processes and of resources into the one that the daemon uses. */
 import type { Millis } from "../consensus/core/types.ts";
 import { keepBlocksOf } from "./agents/blockedunits.ts";
+import { groupOf } from "./agents/files.ts";
 import { ServiceOutputs } from "./agents/output.ts";
 import { CgroupRunner, type RunnerOptions } from "./agents/processes/cgrouprunner.ts";
 import { ServicePlaces } from "./agents/processes/places.ts";
 import { mayBeActive } from "./agents/processless.ts";
 import type { Reservation } from "./agents/reserved.ts";
 import { ResourceRunner } from "./agents/resources/resourcerunner.ts";
+import type { ReservedDisks } from "./agents/storage/reserveddisks.ts";
 import { createSurveyor } from "./agents/storage/survey.ts";
 import { hasSystemd } from "./agents/systemctl.ts";
 import type { UnguardedProcess } from "./agents/unguarded.ts";
@@ -16,6 +18,8 @@ import type { ResourceSpec, ServiceRunner } from "./port.ts";
 export interface Runner extends ServiceRunner, Pick<ResourceRunner, "probe" | "retune"> {
   /** Looks at a member's disk beside its probe (X10). */
   readonly survey: ReturnType<typeof createSurveyor>;
+  /** Keeps the disks of other holders from being mounted here (X11). */
+  readonly reserveDisks: ReservedDisks["set"];
   /** Reserves the document's units, so only Leasehold starts them (R15). Throws LeaseholdError "service". */
   reserve(
     units: readonly Reservation[],
@@ -39,6 +43,7 @@ export function createRunner(options: RunnerOptions): Runner {
   const outputs = new ServiceOutputs(options.runtimeDirectory, options.onOutput);
   const processes = new CgroupRunner(options, places, outputs);
   const services = new ResourceRunner(processes, { ...options, home: places.home, outputs });
+  const survey = createSurveyor({ ...options, home: places.home, outputs });
   return {
     start: (...start) => services.start(...start),
     extend: (name, deadline) => services.extend(name, deadline),
@@ -48,7 +53,9 @@ export function createRunner(options: RunnerOptions): Runner {
     running: () => services.running(),
     onExit: (listener) => services.onExit(listener),
     probe: (...asked) => services.probe(...asked),
-    survey: createSurveyor({ ...options, home: places.home, outputs }),
+    // A disk that is found free after its reservation stays free until the holder has mounted it.
+    survey: (spec, request) => services.disks.follow(groupOf(spec.name)).then(() => survey(spec, request)),
+    reserveDisks: (disks) => services.disks.set(disks),
     retune: (specs) => services.retune(specs),
     reserve: async (units, reloadAfter, resources = []) => {
       await Promise.all([

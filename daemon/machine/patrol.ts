@@ -21,6 +21,7 @@ import { WITHDRAWN } from "../../services/externalchanges.ts";
 import { resourcesIn } from "../../services/resources.ts";
 import type { Finding, FoundAddress } from "../../services/types.ts";
 import type { EventLoop } from "../loop.ts";
+import { diskReservationsOf, followReservations } from "../resources/diskreservations.ts";
 import { watchDisks } from "../resources/diskwatch.ts";
 import { watchNewMounts } from "../resources/newmounts.ts";
 import { blockedJobs, enabledPackageUnits } from "../resources/packageunits.ts";
@@ -70,10 +71,17 @@ interface Origin {
   readonly incarnation: number;
 }
 
+interface View {
+  readonly document: () => ClusterDocument;
+  readonly ledger: Ledger;
+  /** Whether this node's session is valid now. */
+  readonly hasSession: () => boolean;
+}
+
 /** Starts the scans, and gives their findings to the holder. */
 export async function patrol(
   file: NodeFile,
-  { document, ledger }: { readonly document: () => ClusterDocument; readonly ledger: Ledger },
+  { document, ledger, hasSession }: View,
   thread: Pick<MachineThread, "call" | "onRestart">,
   ours: OwnAddresses,
   watched: () => Iterable<string>,
@@ -119,7 +127,14 @@ export async function patrol(
     retune: (specs) => void thread.call("retune", specs).catch(() => {}),
     changed: report,
   });
+  const reserved = followReservations(
+    () => (hasSession() ? diskReservationsOf(ledger, file.node) : null),
+    (disks) => thread.call("reserveDisks", disks),
+  );
+  thread.onRestart(reserved.repeat);
   const stopFollowing = loop.onChange(() => {
+    // Before the probes, which wait for it.
+    reserved.look();
     probes.followStarts(ledger);
     probes.followReports();
     probes.followRounds(ledger);
@@ -219,6 +234,7 @@ export async function patrol(
       patrolling.close();
       stopFollowing();
       stopWatching();
+      reserved.close();
       probes.close();
       outsiders.close();
       block.close();

@@ -21,6 +21,11 @@ export const daemonProgram = (): Command =>
     .option("--withdraw", "remove the addresses that an exited daemon of this node has left, and exit")
     .option("--stop", "stop this node's daemon in order, and wait for its exit (for its unit)")
     .option("--set-aside", "take floating factory MAC addresses off their interfaces, and exit (at boot)")
+    .option(
+      "--reserve-disks",
+      "keep the groups' disks from being mounted on this machine, and exit (at boot)",
+    )
+    .option("--free-disks", "end that reservation while the daemon is stopped, and exit")
     .option("--survey", "print a summary of this node's store as JSON, and exit")
     .option("--recover", "write a forced recovery, and exit (used by `leasehold recover`)")
     .option("--lost <name...>", "with --recover: the nodes that are given up")

@@ -479,7 +479,7 @@ async function startWatchers(deps: StartDeps, opened: Opened, parts: NodeParts) 
   const stopPolling = startPolling(deps, opened);
   const foreign = await patrol(
     file,
-    { document, ledger: replica.ledger },
+    { document, ledger: replica.ledger, hasSession: () => replica.confirmedUntil > bootNow() },
     thread,
     ours,
     watch.addresses,

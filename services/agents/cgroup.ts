@@ -16,6 +16,9 @@ export function cgroupMount(mounts = readFileSync("/proc/self/mounts", "utf8")):
   );
 }
 
+/** The cgroup above those of a node's commands, resources and guards. */
+export const homeOf = (node: string): string => join(cgroupMount(), "leasehold", node);
+
 export function createCgroup(path: string): void {
   try {
     mkdirSync(path, { recursive: true });

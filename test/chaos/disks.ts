@@ -91,13 +91,23 @@ const ACTS: Record<string, (scene: Scene) => Promise<unknown>> = {
     await cluster.order(holder, ["stop", GROUP]);
     const node = random.pick(cluster.names);
     await link(node, random.pick(["usual", "second"] as const));
-    await shell(node, "mount links/data hand");
+    await until("the disk to be free", 10_000, 100, () =>
+      shell(node, "mount links/data hand").catch(() => null),
+    );
     await link(node, "usual");
     const started = order(holder, "start", GROUP);
     await pause(2000).then(() => (random.chance(0.5) ? cluster.reload(node) : undefined));
     await pause(4000);
     await shell(node, "umount hand");
     await started;
+  },
+  async "mounts by hand on the standbys, also during a move"({ holder, others, order, shell, pause }) {
+    const moved = pause(500).then(() => order(holder, "move", GROUP, others[0]));
+    // A mount that succeeds stays long enough for the judge.
+    const tries =
+      "for i in 1 2 3 4 5 6 7 8; do ! mount links/data hand || { sleep 1; umount hand; }; sleep 0.1; done";
+    await shell(others[1], tries);
+    await moved;
   },
   "reloads during a move": ({ cluster, holder, others, random, order, pause }) =>
     Promise.all([

@@ -19,7 +19,7 @@ test("X6, X8: a disk is known by what it is, and not by its name", async (t) => 
   assert.equal(ran.status, 0, ran.stdout + ran.stderr);
 });
 
-test("X8 to X10: neither a mount by hand nor a name leads to two mounts, or to another disk", async (t) => {
+test("X8 to X11: neither a mount by hand nor a name leads to two mounts, or to another disk", async (t) => {
   const root = mkdtempSync(join(tmpdir(), "lhre-"));
   const cluster = await Cluster.raise({ profile: "default", patient: true, device: "lab" });
   const loops: Loop[] = [];
@@ -62,7 +62,33 @@ test("X8 to X10: neither a mount by hand nor a name leads to two mounts, or to a
   await add("one", "data", "beta");
   await shows(/^\s*one +beta +running/m);
 
+  const isFree = (node: string) =>
+    on(node, `perl -e 'sysopen(my $disk, "links/data", 0200) or exit 1'`).then(
+      () => true,
+      () => false,
+    );
+  const isReserved = (node: string) =>
+    until(`the reservation on ${node}`, 60_000, 50, async () => !(await isFree(node)) || null);
+  const isRefused = async (node: string) => {
+    await assert.rejects(
+      on(node, "mkdir -p hand; mount links/data hand"),
+      /already mounted or mount point busy/,
+    );
+    await assert.rejects(on(node, "mkfs.ext4 -F links/data"), /in use by the system/);
+  };
+  await isReserved("alpha");
+  await isRefused("alpha");
+  await order("move", "one", "alpha");
+  await shows(/^\s*one +alpha +running/m);
+  await isRefused("beta");
+  await cluster.end("gamma");
+  await isRefused("gamma");
+  await cluster.start("gamma");
+  await until("the move", 60_000, 1000, () => order("move", "one", "beta").catch(() => null));
+  await shows(/^\s*one +beta +running/m);
+
   await order("stop", "one");
+  await until("the disk to be free", 60_000, 50, async () => (await isFree("gamma")) || null);
   await on("beta", "mount links/data at-one");
   const starting = order("start", "one").catch(() => {});
   await shows(/beta: not for one: one.* is active without Leasehold/);

@@ -5,6 +5,7 @@ import { test } from "node:test";
 import type { NodeId } from "../../consensus/core/types.ts";
 import { openRound } from "../../consensus/ledger/rounds.ts";
 import type { DiskIdentity, FoundDisk, KnownDisk } from "../../consensus/ledger/types.ts";
+import { diskReservationsOf } from "../../daemon/resources/diskreservations.ts";
 import { graverOf } from "../../daemon/resources/diskwatch.ts";
 import { judgeDisk, surroundingsOf } from "../../daemon/resources/rightdisk.ts";
 import { decodeLedger, encodeLedger } from "../../proto/codec.ts";
@@ -183,4 +184,24 @@ test("X5: an active volume makes a node unfit, unless an earlier member may have
     world.grant();
     assert.deepEqual([on(), on(SELF)], ["unfit", before ? undefined : "unclear"]);
   }
+});
+
+test("X11: a disk is reserved once it is known, except on its holder and while its group is vacant", () => {
+  const { world, group, there } = withDisk();
+  const freeOn = (node: string) =>
+    diskReservationsOf(world.ledger, node as NodeId).map(({ isFree }) => isFree);
+  assert.deepEqual(freeOn("standby"), []);
+  there(DATA, true);
+  assert.deepEqual(freeOn("standby"), [true]);
+  world.grant();
+  assert.deepEqual(freeOn(SELF), [true]);
+  assert.deepEqual(diskReservationsOf(world.ledger, "standby" as NodeId), [
+    { group, name, ...DATA, isFree: false },
+  ]);
+});
+
+test("X11: a disk that an earlier member may bring up is not reserved", () => {
+  const { world, there } = withDisk("{ocf: my:volume}, ");
+  there(DATA, true);
+  assert.deepEqual(diskReservationsOf(world.ledger, SELF), []);
 });

@@ -12,7 +12,7 @@ import { createRunner } from "../../services/runner.ts";
 import { run, until } from "../lab/shell.ts";
 
 export const PATIENCE_MS = 180_000;
-const node = `storage-test-${process.pid}`;
+export const node = `storage-test-${process.pid}`;
 
 /** Below the folder that the caller provides and removes. */
 export const folder = mkdtempSync(join(process.env.STORAGE_FOLDER!, "cases-"));

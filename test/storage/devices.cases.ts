@@ -5,6 +5,9 @@ import { existsSync, mkdirSync, readlinkSync, writeFileSync } from "node:fs";
 import { after, test } from "node:test";
 import { parseYaml } from "../../configuration/yaml.ts";
 import { disksNamedTwice } from "../../daemon/resources/twonames.ts";
+import { homeOf } from "../../services/agents/cgroup.ts";
+import { isKept, keepersIn } from "../../services/agents/storage/keeper.ts";
+import { endKeepers, ReservedDisks } from "../../services/agents/storage/reserveddisks.ts";
 import type { ResourceSpec } from "../../services/port.ts";
 import { until } from "../lab/shell.ts";
 import { installAgents } from "../services/resources/agents.ts";
@@ -13,6 +16,7 @@ import {
   exits,
   folder,
   isMounted,
+  node,
   outsider,
   PATIENCE_MS,
   resource,
@@ -582,4 +586,77 @@ test("a bind mount can put one file over another", async () => {
   await start(member);
   assert.equal(await sh("cat one.conf"), "shared\n");
   await stop(member);
+});
+
+async function reservationOf(group: string, name: string) {
+  const fileSystem = `ext4 ${(await sh(`blkid -p -s UUID -o value ${name}`)).trim()}`;
+  return { group, name, fileSystem, medium: "" };
+}
+
+const isFree = (device: string): Promise<boolean> =>
+  sh(`perl -e 'sysopen(my $disk, "${device}", 0200) or exit 1'`).then(
+    () => true,
+    () => false,
+  );
+const untilFree = (device: string, wanted: boolean) =>
+  until(
+    `${device} to be free: ${wanted}`,
+    PATIENCE_MS,
+    50,
+    async () => (await isFree(device)) === wanted || null,
+  );
+
+test("X11: a reserved disk takes no mount, check or format, and is free for its member", async (t) => {
+  const device = await newDisk("kept");
+  const [member, disk] = [memberOn("kept.data", device), await reservationOf("kept", device)];
+  t.after(() => runner.reserveDisks([]));
+  await runner.reserveDisks([disk]);
+  await assert.rejects(sh(`mkdir -p byhand; mount -o ro ${device} byhand`), /busy/);
+  await assert.rejects(sh(`e2fsck -fy ${device} >&2`), /in use/);
+  await assert.rejects(sh(`mkfs.ext4 -F ${device}`), /in use/);
+  assert.equal(await runner.probe(member, false, ALONE), null);
+  await start(member);
+  assert.ok(isMounted(`${folder}/kept.data`));
+  await stop(member);
+  await untilFree(device, false);
+  await runner.reserveDisks([{ ...disk, isFree: true }]);
+  assert.ok(await isFree(device));
+  await runner.reserveDisks(null);
+  assert.ok(!(await isFree(device)));
+  await sh("pkill -KILL -f '^leasehold-disk .* group kept '");
+  await untilFree(device, false);
+  await runner.reserveDisks([]);
+  assert.ok(await isFree(device));
+});
+
+test("X11: a mount that came before the reservation is reported, and is the last", async (t) => {
+  const device = await newDisk("early");
+  t.after(() => runner.reserveDisks([]));
+  await sh(`mkdir -p byhand; mount ${device} byhand`);
+  await runner.reserveDisks([await reservationOf("early", device)]);
+  const busy = await outsider(t, `cd ${folder}/byhand`);
+  await sh("umount -l byhand");
+  assert.equal((await runner.probe(memberOn("early.data", device), false, ALONE))?.type, "active");
+  busy.kill();
+  await until("the keeper", PATIENCE_MS, 50, () => isKept(device, homeOf(node)) || null);
+});
+
+test("X11: a reservation follows the disk and not its name, and returns at boot", async (t) => {
+  const [device, local] = [await newDisk("booted"), await newDisk("local")];
+  const link = `${folder}/booted-link`;
+  await sh(`ln -s ${device} ${link}`);
+  const home = homeOf(`${node}/booted`);
+  const deps = { home, dataDirectory: folder, isInUse: () => false, warn: assert.fail };
+  t.after(() => endKeepers(keepersIn(home)));
+  const holder = new ReservedDisks(deps);
+  await holder.set([{ ...(await reservationOf("booted", link)), isFree: true }]);
+  holder.close();
+  await endKeepers(keepersIn(home));
+  await sh(`ln -sfn ${local} ${link}`);
+  const boot = new ReservedDisks(deps);
+  await boot.set(null);
+  boot.close();
+  assert.ok(await isFree(local));
+  await sh(`ln -sfn ${device} ${link}`);
+  await untilFree(device, false);
 });

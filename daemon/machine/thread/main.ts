@@ -122,6 +122,7 @@ function open(
   const calls: MachineCalls = {
     running: () => runner.running(),
     reserve: (...wanted) => runner.reserve(...wanted),
+    reserveDisks: runner.reserveDisks,
     units: () => runner.units(),
     foreignUnits: runner.foreignUnits,
     outsiders: () => runner.outsiders(),

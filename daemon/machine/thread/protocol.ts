@@ -23,7 +23,15 @@ export interface MachineSettings {
 export interface MachineCalls
   extends Pick<
     Runner,
-    "running" | "reserve" | "units" | "foreignUnits" | "outsiders" | "probe" | "survey" | "retune"
+    | "running"
+    | "reserve"
+    | "reserveDisks"
+    | "units"
+    | "foreignUnits"
+    | "outsiders"
+    | "probe"
+    | "survey"
+    | "retune"
   > {
   readonly poll: PolledInterfaces["poll"];
   readonly unitStates: typeof unitStates;

@@ -1,7 +1,7 @@
 /** Where the services of a node are: their cgroups and their files. */
 import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { cgroupMount, isPopulated, removeCgroup } from "../cgroup.ts";
+import { homeOf, isPopulated, removeCgroup } from "../cgroup.ts";
 import { LeftWork } from "../delegation/leftwork.ts";
 import { forgetMain } from "../exec.ts";
 import { checkedName, filesOf, forgetStart, markBoot, type ServiceFiles } from "../files.ts";
@@ -37,7 +37,7 @@ export class ServicePlaces {
   constructor(node: string, runtimeDirectory: string) {
     this.#node = node;
     this.#runtimeDirectory = runtimeDirectory;
-    this.home = join(cgroupMount(), "leasehold", checkedName(node));
+    this.home = homeOf(checkedName(node));
     this.guards = join(this.home, GUARDS);
     this.endings = new Endings(this);
     mkdirSync(runtimeDirectory, { recursive: true, mode: 0o700 });

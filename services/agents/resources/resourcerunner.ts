@@ -6,11 +6,13 @@
 import { existsSync } from "node:fs";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
+import { mountedNameOf } from "../../disknames.ts";
 import type { ResourceSpec, ServiceRunner, ServiceSpec } from "../../port.ts";
 import { type Cause, NotAdopted } from "../../resources.ts";
 import { isPopulated, watchEvents } from "../cgroup.ts";
 import { filesOf, groupOf, marksOf } from "../files.ts";
 import { Queues } from "../spawnqueue.ts";
+import { ReservedDisks } from "../storage/reserveddisks.ts";
 import { works } from "./agent.ts";
 import { agentOf } from "./kinds.ts";
 import { type OperationDeps, operate } from "./operations.ts";
@@ -47,6 +49,7 @@ interface Wanted extends Marked {
 }
 
 export class ResourceRunner implements ServiceRunner {
+  readonly disks: ReservedDisks;
   readonly #processes: ServiceRunner;
   readonly #deps: StepDeps;
   readonly #records: ResourceRecords;
@@ -66,6 +69,12 @@ export class ResourceRunner implements ServiceRunner {
     this.#processes = processes;
     this.#records = new ResourceRecords(deps.runtimeDirectory);
     this.#deps = { ...deps, records: this.#records, unstopped: new UnstoppedResources(deps.dataDirectory) };
+    this.disks = new ReservedDisks({
+      ...deps,
+      isInUse: (group) =>
+        [...this.#wanted.values(), ...this.#records.all()].some(({ spec }) => groupOf(spec.name) === group),
+      warn: deps.onTrouble,
+    });
     processes.onExit((name, why, byGuard, cause) => {
       if (this.#wanted.get(name)?.guarded !== false) this.#ended(name, why, byGuard, cause);
     });
@@ -96,6 +105,7 @@ export class ResourceRunner implements ServiceRunner {
       const earlier = this.#lastPrograms.get(name);
       if (!adopt) await stopResource(this.#deps, name, 0);
       else if (!(await this.#isAdoptable(wanted))) throw new NotAdopted();
+      if (!adopt && mountedNameOf(spec) !== "") await this.disks.follow(groupOf(name));
       control.signal.throwIfAborted();
       await this.#processes.start(spec, token, deadline, adopt);
       wanted.guarded = true;
@@ -276,6 +286,7 @@ export class ResourceRunner implements ServiceRunner {
 
   /** Ends the monitoring. The resources stay as they are. */
   close(): void {
+    this.disks.close();
     for (const name of [...this.#wanted.keys(), ...this.#probes.keys()]) this.#cancel(name);
   }
 

@@ -1,6 +1,8 @@
 /** Finds the block device behind a source, and whether anything in this machine has claimed it. */
 import { statSync } from "node:fs";
-import { type RunProgram, succeed } from "../resources/agent.ts";
+import { dirname } from "node:path";
+import { type Operation, type RunProgram, succeed } from "../resources/agent.ts";
+import { isKept } from "./keeper.ts";
 import { namesIn, realPathOf, textOf } from "./kernelfiles.ts";
 import { listMounts, type Mount } from "./mounts.ts";
 
@@ -103,8 +105,10 @@ my ($O_EXCL, $EBUSY) = (0200, 16);
 exit(!sysopen(my $disk, $ARGV[0], $O_EXCL) && $! == $EBUSY ? ${CLAIMED} : ${FREE})`;
 
 /** True also for a mount that no table shows: in a container, unmounted lazily, or still being written out. */
-export async function isClaimed({ path }: Disk, run: RunProgram): Promise<boolean> {
+export async function isClaimed({ path }: Disk, { run, cgroup }: Operation): Promise<boolean> {
+  // Before and after the test, because a keeper may end or begin meanwhile.
+  if (isKept(path, dirname(cgroup))) return false;
   const { status, summary } = await run(["perl", "-e", CLAIM, path]);
   if (status !== FREE && status !== CLAIMED) throw new Error(`the test of ${path} ${summary}`);
-  return status === CLAIMED;
+  return status === CLAIMED && !isKept(path, dirname(cgroup));
 }

@@ -43,7 +43,7 @@ export async function usersOfBlocks(
   const others = all.filter(({ number }) => number !== own?.number);
   const devices = own === undefined ? others : [own, ...others];
   for (const each of devices)
-    if (await isClaimed(each, operation.run)) return usersOfClaimed(each, at, operation);
+    if (await isClaimed(each, operation)) return usersOfClaimed(each, at, operation);
   const image = isImage ? fileOf(blocks) : null;
   return writersOf([...devices.map(({ path }) => path), ...(image === null ? [] : [image])], operation);
 }

@@ -39,7 +39,7 @@ async function isInUse(disk: Disk, current: Disk | null, at: string, operation: 
   for (const each of above) if (await isInUse(diskNumbered(each), current, at, operation)) return true;
   if (above.length > 0) return false;
   const node = [path, diskNumbered(number).path].map(knownDisk).find((each) => each?.number === number);
-  if (node) return isClaimed(node, operation.run);
+  if (node) return isClaimed(node, operation);
   return (await usersOf(at, number, operation)).some(({ isNamespace }) => isNamespace);
 }
 
