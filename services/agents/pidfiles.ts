@@ -1,7 +1,16 @@
 /** Finds a unit's server by its pid file, while systemd takes the unit for stopped (R15). */
-import { closeSync, constants, fstatSync, mkdirSync, openSync, readSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  constants,
+  existsSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  readSync,
+  writeFileSync,
+} from "node:fs";
 import { bootNow } from "../../network/kernel/clock.ts";
-import { processOf } from "./resources/strays.ts";
+import { cgroupOf, processOf } from "./resources/strays.ts";
 import { textOf } from "./storage/kernelfiles.ts";
 import { localPathOf } from "./storage/localfiles.ts";
 import type { UnitState } from "./unitstate.ts";
@@ -16,19 +25,22 @@ const NAME_MIN = 4;
 
 /** Has a note for each such unit, because systemd deletes the pid file after a start that has failed beside it. */
 const NOTES = "/run/leasehold-strays";
+const TRANSIENT_UNITS = "/run/systemd/transient";
+
+export const strayNoteOf = (unit: string): string => `${NOTES}/${unit}`;
 
 export const readablePidFile = (file: string): string | null =>
   file.startsWith("/run/") ? file : localPathOf(file);
 
 export function strayServerOf(unit: string, { pidFiles = [], starts = [] }: UnitState): number | undefined {
-  const [pid = 0, startedAt] = textOf(`${NOTES}/${unit}`).split(" ").map(Number);
+  const [pid = 0, startedAt] = textOf(strayNoteOf(unit)).split(" ").map(Number);
   if (pid > 0 && processOf(pid)?.startedAt === startedAt) return pid;
   const names = [unit, ...pidFiles, ...starts.map(([program]) => program)].join();
   const [found] = pidFiles.flatMap((file) => writerOf(file, names) ?? []);
   if (found === undefined) return undefined;
   try {
     mkdirSync(NOTES, { recursive: true });
-    writeFileSync(`${NOTES}/${unit}`, `${found.pid} ${found.startedAt}`);
+    writeFileSync(strayNoteOf(unit), `${found.pid} ${found.startedAt}`);
   } catch {
     // /run is full. The pid file still shows it.
   }
@@ -45,14 +57,31 @@ function writerOf(file: string, names: string) {
     const pid = Number.parseInt(head.toString("utf8", 0, readSync(descriptor, head)), 10);
     const found = pid > 1 ? processOf(pid) : null;
     if (found === null || found.isKernel) return null;
-    const writtenAt = bootNow() - (Date.now() - fstatSync(descriptor).mtimeMs);
-    const age = writtenAt - found.startedAt * TICK_MS;
-    // A step of the wall clock falsifies the age, and a reload may write the file again.
-    const isNamed = writtenAt > 0 && found.program.length >= NAME_MIN && names.includes(found.program);
-    return isNamed || (age > -SLACK_MS && age < STARTUP_MS) ? { pid, startedAt: found.startedAt } : null;
+    const isNamed = found.program.length >= NAME_MIN && names.includes(found.program);
+    // A step of the wall clock falsifies the file's date, so that is asked last and clears none of these (T1).
+    const isServer =
+      file.startsWith("/run/") ||
+      isNamed ||
+      isStartedByHand(pid) ||
+      isWrittenAtStart(descriptor, found.startedAt);
+    return isServer ? { pid, startedAt: found.startedAt } : null;
   } catch {
     return null;
   } finally {
     if (descriptor !== undefined) closeSync(descriptor);
   }
+}
+
+function isStartedByHand(pid: number): boolean {
+  const isTransient = (name: string): boolean =>
+    name.endsWith(".service") && existsSync(`${TRANSIENT_UNITS}/${name}`);
+  return cgroupOf(pid)
+    .split("/")
+    .some((name) => name === "user.slice" || isTransient(name));
+}
+
+function isWrittenAtStart(descriptor: number, startedAt: number): boolean {
+  const writtenAt = bootNow() - (Date.now() - fstatSync(descriptor).mtimeMs);
+  const age = writtenAt - startedAt * TICK_MS;
+  return age > -SLACK_MS && age < STARTUP_MS;
 }

@@ -8,7 +8,7 @@ import { LeaseholdError, messageOf } from "../../errors.ts";
 import { UNIT_STOP_FACTOR } from "../port.ts";
 import { cgroupMount } from "./cgroup.ts";
 import { HeldBackJobs } from "./heldback.ts";
-import { strayServerOf } from "./pidfiles.ts";
+import { strayNoteOf, strayServerOf } from "./pidfiles.ts";
 import { hasSystemd, systemctl } from "./systemctl.ts";
 import { type AskUnits, sharedPoll } from "./unitpoll.ts";
 import {
@@ -189,8 +189,13 @@ export function missingUnit(
 }
 
 export function describeStray(unit: string, state: UnitState): string | null {
-  const pid = [state, ...state.parts.values()].find(({ strayPid }) => strayPid)?.strayPid;
-  return pid ? `the server of ${unit} runs outside its unit, without a lease; run: kill ${pid}` : null;
+  const found = [[unit, state] as const, ...state.parts].find(([, { strayPid }]) => strayPid);
+  if (found === undefined) return null;
+  const [name, { strayPid }] = found;
+  return (
+    `the server of ${unit} runs outside its unit, without a lease. If process ${strayPid} is another ` +
+    `program, remove its stale pid file and ${strayNoteOf(name)}. Otherwise run: kill ${strayPid}`
+  );
 }
 
 /** What would start or keep the unit without Leasehold (R15); null when nothing does. */

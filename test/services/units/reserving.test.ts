@@ -409,18 +409,37 @@ test("R15: a server that runs outside its unit is found by a pid file at the usu
   ]);
   const driver = newDriver();
   const found = async () => String((await newDriver().ask("findings", { unit: "web.service" })).value);
-  for (const written of ["1 hour ago", "1 hour"]) {
+  for (const written of ["1 hour ago", "1 hour", "now"]) {
+    await machine.run(["rm", "-f", "/run/leasehold-strays/web.service"]);
     await machine.run(["touch", "-d", written, "/run/web.pid"]);
-    assert.equal(await found(), "ours", "the number is another process's");
+    assert.match(await found(), /runs outside its unit/, "the wall clock may have been stepped (T1)");
   }
-  await machine.run(["touch", "/run/web.pid"]);
-  assert.match(await found(), /runs outside its unit/);
   assert.deepEqual((await driver.ask("foreign", { unit: "web.service" })).value, ["web.service"]);
   assert.deepEqual((await driver.ask("foreign", { unit: "web.service", besideDisk: true })).value, []);
   await machine.run(["rm", "/run/web.pid"]);
   assert.match(await found(), /runs outside its unit/);
   await machine.run(["systemctl", "stop", "stray"]);
   assert.equal(await found(), "ours");
+});
+
+test("R15: an old pid file on a disk shows a server that was started by hand, and spares another service", async () => {
+  await machine.write(
+    "/etc/systemd/system/db.service",
+    "[Service]\nPIDFile=/etc/db.pid\nExecStart=/bin/dbctl\n",
+  );
+  await machine.write("/etc/systemd/system/other.service", "[Service]\nType=exec\nExecStart=sleep 999\n");
+  await machine.run(["sh", "-c", "systemctl start other; systemd-run -qu typed -pType=exec sleep 999"]);
+  const foundWith = async (unit: string): Promise<string> => {
+    await machine.run([
+      "sh",
+      "-c",
+      `systemctl show -PMainPID ${unit} >/etc/db.pid; touch -d -1year /etc/db.pid`,
+    ]);
+    return String((await newDriver().ask("findings", { unit: "db.service" })).value);
+  };
+  assert.equal(await foundWith("other"), "ours");
+  assert.match(await foundWith("typed"), /runs outside its unit.*leasehold-strays\/db.service/);
+  await machine.run(["systemctl", "stop", "other", "typed"]);
 });
 
 test("X3: with hard proofs, a stop fails while the server runs outside its unit", async () => {
