@@ -26,6 +26,8 @@ export interface FenceRecord {
   readonly reason: string;
   readonly ok: boolean;
   readonly text: string;
+  /** The devices have not answered yet, so `ok` is false. */
+  readonly underWay?: boolean;
 }
 export interface FenceHistoryReply {
   readonly records: readonly FenceRecord[];

@@ -102,11 +102,11 @@ function addHistory(program: Command, fence: Command): void {
     );
 }
 
-function renderHistory({ records, missing }: FenceHistoryReply): string {
-  const rows = records.map(({ at, node, action, from, by, reason, ok, text }) => [
+export function renderHistory({ records, missing }: FenceHistoryReply): string {
+  const rows = records.map(({ at, node, action, from, by, reason, ok, text, underWay }) => [
     new Date(at).toISOString(),
     node,
-    ok ? action : `${action} FAILED`,
+    ok ? action : `${action} ${underWay ? "under way" : "FAILED"}`,
     from,
     `${text}${by && `; by ${by}`}${reason && `: ${reason}`}`,
   ]);

@@ -23,18 +23,26 @@ interface Line {
 const TAIL_BYTES = 256 * 1024;
 const RECORDS_MAX = 100;
 
-/** The newest orders to switch, oldest first. `from`: this node. */
-export async function readJournal(path: string, from: string): Promise<FenceRecord[]> {
+export const keyOfOrder = (node: string, action: Line["action"], by = ""): string =>
+  `${node} ${action} ${by}`;
+
+/** The newest orders to switch, oldest first. `from`: this node. `underWay`: as `Power` keeps it up to date. */
+export async function readJournal(
+  path: string,
+  from: string,
+  underWay: readonly string[] = [],
+): Promise<FenceRecord[]> {
   const records: FenceRecord[] = [];
   const begun = new Map<string, number>();
+  const atFirst = [...underWay];
   for (const line of await linesOf(path)) {
     const { at, node, action, by = "", reason = "", outlets = [], outcome, off, trouble } = line;
     if (action !== "off" && action !== "on") continue;
-    const key = `${node} ${action} ${by}`;
+    const key = keyOfOrder(node, action, by);
     const order = { at, node, action, from, by, reason };
     if (outcome === undefined) {
       begun.set(key, records.length);
-      const text = `${outlets.map(describeOutlet).join(", ")}: no result; it is under way, or its daemon has ended`;
+      const text = `${outlets.map(describeOutlet).join(", ")}: no result`;
       records.push({ ...order, ok: false, text });
       continue;
     }
@@ -45,6 +53,10 @@ export async function readJournal(path: string, from: string): Promise<FenceReco
     records[place] = { ...order, at: records[place]?.at ?? at, ok, text };
     begun.delete(key);
   }
+  // An order may have begun or ended while the file was read.
+  for (const [key, place] of begun)
+    if (atFirst.includes(key) || underWay.includes(key))
+      records[place] = { ...records[place]!, underWay: true };
   return records.slice(-RECORDS_MAX);
 }
 

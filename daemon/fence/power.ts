@@ -11,6 +11,7 @@ import { carryOut, type PowerOrder, type PowerOutcome } from "../../fencing/edge
 import type { FenceDevice } from "../../fencing/port.ts";
 import { bootId } from "../../services/agents/storage/kernelfiles.ts";
 import { describeDoubt, Findings, type FindingsDeps } from "./findings.ts";
+import { keyOfOrder } from "./journal.ts";
 
 export interface PowerDeps extends FindingsDeps {
   /** The file in which every shot is written down, and synced, before it is fired. */
@@ -32,6 +33,8 @@ export interface Power {
   readonly readAsOff: ReadonlyMap<NodeId, Reading>;
   /** The nodes that an operator's request is switching from here, each with that operator. */
   readonly requested: Map<NodeId, string>;
+  /** The orders that this process is carrying out, each as its `keyOfOrder`. */
+  readonly underWay: readonly string[];
   /** Never rejects. An operator's order has a `cause`. `trouble` is empty unless a device failed. */
   power(
     order: PowerOrder & { readonly isTest?: boolean },
@@ -49,6 +52,7 @@ export function createPower(deps: PowerDeps): Power {
   const { document, journal, log, now } = deps;
   const unanswered = new Map<NodeId, { devices: string; at: Millis }>();
   const readAsOff = new Map<NodeId, Reading>();
+  const underWay: string[] = [];
   const keptOff = new Map<NodeId, () => boolean>();
   const isKeptOff = (node: NodeId): boolean => keptOff.get(node)?.() === true;
   const device = (name: string) => {
@@ -101,6 +105,7 @@ export function createPower(deps: PowerDeps): Power {
     unanswered,
     readAsOff,
     requested: new Map(),
+    underWay,
     isKeptOff,
     keepOff: (node, holds) => void keptOff.set(node, holds),
     async power(order, cause) {
@@ -128,6 +133,8 @@ export function createPower(deps: PowerDeps): Power {
           )
           .join("; ");
       const incarnation = deps.incarnationOf?.(node);
+      const key = keyOfOrder(node, action, cause?.by);
+      underWay.push(key);
       const { attempts, askedAt } = await carryOut(
         {
           device: against(node, order.isTest === true, doubts),
@@ -141,6 +148,7 @@ export function createPower(deps: PowerDeps): Power {
         },
         { ...order, outlets },
       );
+      underWay.splice(underWay.indexOf(key), 1);
       if (action === "off" && askedAt !== null && incarnation !== undefined)
         readAsOff.set(node, { node, incarnation, attempts });
       const trouble = troubleOf(attempts);

@@ -51,7 +51,7 @@ export class FenceRequests {
     this.#parts = parts;
     const { calls, fencing, replica, self } = parts;
     calls?.serve(INSPECT, (_from, outlet) => inspectHere(parts, outlet as Outlet));
-    calls?.serve(JOURNAL, () => readJournal(fencing.journal, self));
+    calls?.serve(JOURNAL, () => readJournal(fencing.journal, self, fencing.underWay));
     calls?.serve(KEEP_OFF, (from, body) => {
       const { node, keep, returns } = body as { node: NodeId; keep: boolean; returns?: boolean };
       const [target, asker] = [node, from].map((name) => newestOf(replica.liveness, name));

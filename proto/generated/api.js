@@ -14,7 +14,7 @@ export const api = {
   RollbackRequest: [[1,"revision","uint64"], [2,"by","string"], [3,"dryRun","bool"], [4,"baseRevision","uint64"], [5,"force","bool"]],
   FenceRequest: [[1,"node","string"], [2,"action","string"], [3,"reason","string"], [4,"requestId","string"], [5,"by","string"], [6,"force","bool"]],
   FenceHistoryRequest: [],
-  FenceRecord: [[1,"at","double"], [2,"node","string"], [3,"action","string"], [4,"from","string"], [5,"by","string"], [6,"reason","string"], [7,"ok","bool"], [8,"text","string"]],
+  FenceRecord: [[1,"at","double"], [2,"node","string"], [3,"action","string"], [4,"from","string"], [5,"by","string"], [6,"reason","string"], [7,"ok","bool"], [8,"text","string"], [9,"underWay","bool"]],
   FenceHistoryReply: [[1,"records","FenceRecord",1], [2,"missing","string",1]],
   ConfirmStopRequest: [[1,"node","string"], [2,"typed","string"], [3,"requestId","string"], [4,"by","string"]],
   RotateKeysRequest: [[1,"requestId","string"], [2,"by","string"]],

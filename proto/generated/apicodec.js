@@ -1638,6 +1638,7 @@ export const leasehold = $root.leasehold = (() => {
             FenceRecord.prototype.reason = "";
             FenceRecord.prototype.ok = false;
             FenceRecord.prototype.text = "";
+            FenceRecord.prototype.underWay = false;
 
             FenceRecord.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -1662,6 +1663,8 @@ export const leasehold = $root.leasehold = (() => {
                     writer.uint32(56).bool(message.ok);
                 if (message.text != null && $Object.hasOwnProperty.call(message, "text") && message.text !== "")
                     writer.uint32(66).string(message.text);
+                if (message.underWay != null && $Object.hasOwnProperty.call(message, "underWay") && message.underWay !== false)
+                    writer.uint32(72).bool(message.underWay);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -1765,6 +1768,15 @@ export const leasehold = $root.leasehold = (() => {
                                 message.text = value;
                             else
                                 delete message.text;
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.underWay = value;
+                            else
+                                delete message.underWay;
                             continue;
                         }
                     }

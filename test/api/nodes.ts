@@ -129,6 +129,7 @@ function open(
     tickGapMax: 20,
     fencing: {
       requested: new Map(),
+      underWay: [],
       perform: () => {},
       journal: "",
       unanswered: new Map(),

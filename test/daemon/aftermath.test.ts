@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { pino } from "pino";
+import { renderHistory } from "../../cli/fence.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
 import { createLedger } from "../../consensus/ledger/apply.ts";
 import { incarnation, type StopRecord } from "../../consensus/ledger/types.ts";
@@ -167,6 +168,22 @@ test("the history says why a command has failed, also if the queries after it we
     (await readJournal(fencing.journal, beta))[0]!.text,
     /\(pdu: (it still reads as on|no answer)/,
   );
+});
+
+test("the history tells an order that is under way from one whose daemon has ended", async (t) => {
+  const { pdu, boot } = await rack(t);
+  await pdu.behave({ type: "dead" });
+  const { fencing } = boot();
+  appendFileSync(fencing.journal, `${JSON.stringify({ at: 0, ...order })}\n`);
+  const actions = async (): Promise<string[]> => {
+    const records = await readJournal(fencing.journal, beta, fencing.underWay);
+    return renderHistory({ records, missing: [] }).match(/\boff( FAILED| under way)?/g) ?? [];
+  };
+  const shot = fencing.power(order);
+  const during = await until("the order", 30_000, 5, () => actions().then((all) => (all[1] ? all : null)));
+  await shot;
+  assert.deepEqual(during, ["off FAILED", "off under way"]);
+  assert.deepEqual(await actions(), ["off FAILED", "off FAILED"]);
 });
 
 test("F10: --really fails if the node returns without a boot, or if another goes off with it", async (t) => {
