@@ -5,6 +5,7 @@
  */
 
 import { yieldingNode } from "../fencing/jeopardy.ts";
+import { type BeforeShot, beforeShot, type OperatorShot, onOperatorShot } from "../fencing/operatorshot.ts";
 import {
   considerPair,
   judgeShotNow,
@@ -152,6 +153,17 @@ export class PairDriver {
     const phase = phaseOf(this.pair, facts, now);
     if (phase === "off" || phase === "alone") return null;
     return onConfirmation(this.pair, typed, by, facts, now);
+  }
+
+  /** Null unless `target` is the peer. */
+  beforeShotAt(target: NodeId, now: Millis): BeforeShot | null {
+    const facts = this.facts(now);
+    return facts?.peer === target ? beforeShot(facts) : null;
+  }
+
+  takeShotAt(target: NodeId, shot: OperatorShot, now: Millis): void {
+    const facts = this.facts(now);
+    if (facts?.peer === target) onOperatorShot(this.pair, shot, facts, now);
   }
 
   receive(

@@ -6,6 +6,7 @@
  * What the parts have emitted is returned.
  */
 
+import type { BeforeShot, OperatorShot } from "../fencing/operatorshot.ts";
 import type { PairHandover } from "../fencing/pair-handover.ts";
 import { stopByConfirmation, whyCovered } from "./confirmation.ts";
 import { isMember } from "./core/config.ts";
@@ -140,6 +141,14 @@ export class Replica {
   /** For an operator's shot. Null if it needs no turn. */
   turnAgainst(target: NodeId, now: Millis): ReturnType<PairDriver["turnAgainst"]> {
     return this.pairDriver.turnAgainst(target, now);
+  }
+  /** Call it immediately before an operator's shot. Null unless `target` is the peer of a pair. */
+  beforeShotAt(target: NodeId, now: Millis): BeforeShot | null {
+    return this.pairDriver.beforeShotAt(target, now);
+  }
+  /** That shot was read as off. The pair judges it with the next event (R8). */
+  takeShotAt(target: NodeId, shot: OperatorShot, now: Millis): void {
+    this.pairDriver.takeShotAt(target, shot, now);
   }
   /** For an operator's shot, which is announced like the cluster's own (F8). */
   shotFacts(): ReturnType<ShotDriver["shotFacts"]> {

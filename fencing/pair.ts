@@ -62,7 +62,7 @@ export function onContact(pair: Pair, heard: Incarnation): void {
   }
 }
 
-const keyOf = ({ device, outlet }: Outlet): string => JSON.stringify([device, outlet]);
+export const keyOf = ({ device, outlet }: Outlet): string => JSON.stringify([device, outlet]);
 function keysOf(results: Pair["results"]): readonly Outlet[] {
   return [...results].flatMap(([key, result]) => {
     const [device = "", outlet = ""] = JSON.parse(key) as string[];

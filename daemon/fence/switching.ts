@@ -44,12 +44,14 @@ async function fire(switching: Switching, outlets: readonly Outlet[]) {
     const until = await clearShot(switching, outlets);
     if (tries === 1) void recordLate(switching);
     const firedAt = parts.now();
+    // A test also believes outlets that are in doubt, so it proves nothing to a pair (F10).
+    const before = isTest ? null : parts.replica.beforeShotAt(node, firedAt);
     const outcome = await parts.fencing.power(
       { node, action: "off", outlets, until, isTest },
       { ...cause, returns: !switching.staysOff },
     );
     // The window may have closed while the journal was written.
-    if (outcome.attempts.length > 0 || tries === OFF_TRIES) return { ...outcome, firedAt };
+    if (outcome.attempts.length > 0 || tries === OFF_TRIES) return { ...outcome, firedAt, before };
   }
 }
 
@@ -111,7 +113,7 @@ export async function switchOff(switching: Switching, levels = switching.levels)
   for (const outlets of levels) {
     const where = outlets.map(describeOutlet).join(" and ");
     report("wanted", `switching ${node} off by ${where}`);
-    const { attempts, askedAt, trouble, firedAt } = await fire(switching, outlets).catch(
+    const { attempts, askedAt, trouble, firedAt, before } = await fire(switching, outlets).catch(
       async (error: unknown) => {
         await keepOff(switching, false);
         throw error;
@@ -131,6 +133,8 @@ export async function switchOff(switching: Switching, levels = switching.levels)
     if (!isRunning && silenced.length === 0) {
       report("stopped", `${result}, and ${node} is silent`);
       if (switching.isTest) requireInTime(switching, { outlets, firedAt }, askedAt);
+      if (before !== null)
+        parts.replica.takeShotAt(node, { ...before, outlets, attempts, askedAt }, parts.now());
       const evidence = `${where}: ${node} was read as off after an operator's order`;
       return { ...stop, kind: "fenced", evidence, attempts };
     }

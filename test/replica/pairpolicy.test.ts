@@ -59,6 +59,31 @@ for (const attended of [false, true]) {
   });
 }
 
+test("F4: an operator's shot is a proof for a survivor that has used up its shots", async () => {
+  const pair = await new Pair().together();
+  const stop = { type: "prove-stop", node: a, kind: "fenced", by: b, evidence: "", attempts: [] } as const;
+  for (const earlier of [1, 2, 3]) await pair.decide({ ...stop, incarnation: incarnation(earlier) });
+  await pair.live(100);
+  await pair.stop("a");
+  const { replica } = pair.at("b");
+  await pair.until("the turn of b", () => replica.turnAgainst(a, pair.now)?.mine === true);
+  const outlet = { device: "switch-a", outlet: "1" };
+  const attempts = [{ ...outlet, action: "status", duration: 1, accepted: true, status: "off" }];
+  const power = async () => ({ attempts, askedAt: pair.now, trouble: "" });
+  const parts = { self: b, replica, now: () => pair.now, fencing: { power, isKeptOff: () => false } };
+  await switchOff({
+    parts,
+    node: a,
+    levels: [[outlet]],
+    cause: {},
+    report: () => {},
+  } as unknown as Switching);
+  await pair.live(1000);
+  assert.equal(pair.holder("b"), b);
+  assert.equal(leaseOn(pair, "b").grantedOn?.kind, "fenced");
+  assert.ok(!pair.asked.includes("b: off a"));
+});
+
 test("R11: in a split, operators' shots on the two nodes are a turn apart", async () => {
   const pair = await new Pair().together();
   await pair.decide({ type: "maintain", group: null, on: true, by: "root" });
