@@ -368,6 +368,9 @@ function apartActs(pair: Pair, facts: PairFacts, now: Millis): PairAct[] {
     return [{ type: "solo", why: verdict.why }];
   }
   if (pair.underway !== null) return [];
+  // The queries below may follow a shot of an earlier split, which can have hit a further node too (F3).
+  if ((facts.awayAndUntested?.() ?? []).length > 0) return [];
+  if (pair.bystanders.length === 0) pair.bystanders = facts.bystanders?.() ?? [];
   if (pair.recheck !== null) {
     const outlets = pair.recheck;
     pair.recheck = null;

@@ -73,7 +73,7 @@ export interface Pair {
   shots: Shot[];
   /** By the index of the device level. It outlasts its split, as the shot does. */
   readonly overdue: Map<number, Overdue>;
-  /** The further nodes as they were at the last shot of this split (F3). */
+  /** The further nodes as they were at the last shot of this split, or else at its start (F3). */
   bystanders: readonly Bystander[];
   /** This node's own outlets have read as off in this split (R8). */
   readsAsOff: boolean;

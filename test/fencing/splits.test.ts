@@ -2,9 +2,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeId } from "../../consensus/core/types.ts";
+import { incarnation } from "../../consensus/ledger/types.ts";
 import { afterQuery, mayRepeat } from "../../fencing/overdue.ts";
 import { onStall } from "../../fencing/pair.ts";
-import type { PairAct } from "../../fencing/pairfacts.ts";
+import type { PairAct, PairFacts } from "../../fencing/pairfacts.ts";
 import { NO_SPLITS } from "../../fencing/splits.ts";
 import { fc } from "../property.ts";
 import { SEED } from "../seed.ts";
@@ -203,4 +204,23 @@ test("R11: the greater name holds its fire if its peer's counts leave it no whol
 
 test("R8: a pair holds its fire while a further node that the shot may hit is away", () => {
   assert.deepEqual(firesAt(side(a, a).set({ awayAndUntested: () => ["c" as NodeId] })), []);
+});
+
+test("R8: a reading in a later split is no proof while a further node is silent or away", () => {
+  const silent = { node: "c" as NodeId, incarnation: incarnation(1), heardAt: 0 };
+  const goesSolo = (more: Partial<PairFacts>): boolean => {
+    const scene = side(a, a);
+    scene.set({ levels: scene.facts.levels.slice(0, 1) });
+    let shot: PairAct | undefined;
+    for (; shot === undefined; scene.now += STEP) shot = scene.pinged().shoots();
+    scene.answer(shot, "on").heard().consider();
+    for (scene.set(more); scene.now < END; scene.now += STEP) {
+      const [act] = scene.pinged().consider();
+      if (act?.type === "solo") return true;
+      if (act?.type === "power") scene.answer(act, "off");
+    }
+    return false;
+  };
+  const cases = [{}, { bystanders: () => [silent] }, { awayAndUntested: () => [silent.node] }];
+  assert.deepEqual(cases.map(goesSolo), [true, false, false]);
 });
