@@ -5,6 +5,7 @@
  */
 
 import { yieldingNode } from "../fencing/jeopardy.ts";
+import { describeWait, nextShotAt } from "../fencing/nextshot.ts";
 import { type BeforeShot, beforeShot, type OperatorShot, onOperatorShot } from "../fencing/operatorshot.ts";
 import {
   considerPair,
@@ -62,6 +63,7 @@ const OFF: ArbitrationState = {
   ownScore: null,
   peersScore: null,
   mayServeOn: false,
+  nextShotAt: null,
 };
 
 const surrenderVerb = (by: string): string => (by === LET_GO ? "releases its groups" : "surrenders");
@@ -428,7 +430,7 @@ export class PairDriver {
     const facts = this.facts(now);
     this.state = facts === null ? OFF : this.stateOf(facts, now);
     if (this.state.phase === "apart") this.apartAt = now;
-    const { pingQuorum, eligible, pings: _, ...rest } = this.state;
+    const { pingQuorum, eligible, pings: _, nextShotAt: __, ...rest } = this.state;
     const text = JSON.stringify([facts?.peer, rest, pingQuorum.ok, eligible]);
     if (text === this.published) return;
     this.published = text;
@@ -448,6 +450,7 @@ export class PairDriver {
       ownScore: newestScore(this.pair.pings),
       peersScore: facts.heard?.report?.reached.length ?? null,
       mayServeOn: this.extend(Number.NEGATIVE_INFINITY, now).until > now,
+      nextShotAt: phase === "apart" ? nextShotAt(this.pair, facts, now) : null,
     };
   }
 
@@ -471,7 +474,9 @@ export class PairDriver {
 
   private describeTakeover(facts: PairFacts, now: Millis): string {
     const { underway, evidence } = this.pair;
-    if (underway !== null) return `a fence device has not answered yet (${underway.action})`;
+    // The queries after a failed shot go on for minutes, and would hide why this node waits.
+    if (underway !== null && underway.overdue === undefined)
+      return `a fence device has not answered yet (${underway.action})`;
     if (evidence !== null) {
       const verdict = judgeNow(this.pair, facts);
       return verdict.ok ? verdict.why : verdict.reason;
@@ -479,15 +484,6 @@ export class PairDriver {
     const isUnderWatchdog = facts.watchdog?.mustDieOnSilence?.incarnation === facts.peerIncarnation;
     if (isUnderWatchdog && facts.levels.length === 0) return "this node waits for its watchdog";
     const shot = judgeShotNow(this.pair, facts, now);
-    if (!shot.ok) return shot.reason;
-    if (turnOf(this.pair, facts, now).mine) return "this node is fencing it";
-    const { apartSince, shots } = this.pair;
-    if (apartSince === null || !shots.some(({ at, verifiedOff }) => at >= apartSince && !verifiedOff))
-      return `${facts.peer} may shoot first; this node waits for its turn`;
-    const { peer } = facts;
-    return (
-      `no device has shown ${peer} to be off. This node tries again in its next turn. ` +
-      `If you are sure that ${peer} is off, run leasehold fence confirm ${peer}`
-    );
+    return shot.ok ? describeWait(this.pair, facts, now) : shot.reason;
   }
 }

@@ -416,4 +416,6 @@ export interface ArbitrationState {
   readonly peersScore: number | null;
   /** The node may serve beyond its session, because its grants accept only hard proofs (jeopardy). */
   readonly mayServeOn: boolean;
+  /** When this node fires next, if nothing changes. Null if it will not, or cannot tell when. */
+  readonly nextShotAt: Millis | null;
 }

@@ -42,10 +42,13 @@ export function afterQuery(before: Overdue | null, attempts: readonly FenceAttem
 }
 
 /** A second command could land after the first has been seen to, and the peer has been switched on again. */
+export const repeatsFrom = (overdue: Overdue | undefined, turn: Millis): Millis =>
+  overdue?.wasReached !== true || overdue.refusedIn < PROMPT_REFUSAL * turn
+    ? Number.NEGATIVE_INFINITY
+    : overdue.firedAt + REPEAT_AFTER_TURNS * turn;
+
 export const mayRepeat = (overdue: Overdue | undefined, turn: Millis, now: Millis): boolean =>
-  overdue?.wasReached !== true ||
-  overdue.refusedIn < PROMPT_REFUSAL * turn ||
-  now >= overdue.firedAt + REPEAT_AFTER_TURNS * turn;
+  now >= repeatsFrom(overdue, turn);
 
 /** A query must end before this node's next turn, in which it may fire by another device. */
 export const isQueryDue = (

@@ -491,7 +491,7 @@ export function judgeShotNow(pair: Pair, facts: PairFacts, now: Millis): Verdict
   );
 }
 
-const turnFactsOf = (facts: PairFacts): TurnFacts & PairFacts => ({
+export const turnFactsOf = (facts: PairFacts): TurnFacts & PairFacts => ({
   ...facts,
   agreed: facts.heard?.report?.race === facts.race,
   outlets: [...facts.levels, ...facts.ownLevels].flat(),

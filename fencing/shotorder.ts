@@ -135,7 +135,7 @@ const roomAfter = (start: Millis, starts: readonly Millis[], cycle: Millis): Mil
   Math.min(...starts.map((other) => until(start, other, cycle) || cycle));
 
 /** The smaller name always goes by its own count, and the greater makes way for it. */
-const mustMakeWay = ({ isLevel4, self, peer, starts = [] }: TurnFacts): boolean =>
+export const mustMakeWay = ({ isLevel4, self, peer, starts = [] }: TurnFacts): boolean =>
   isLevel4 === true && self > peer && starts.length > 1;
 
 /** Whether this node has a whole turn that is the peer's by none of its counts. */

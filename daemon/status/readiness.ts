@@ -222,10 +222,11 @@ export function pairNow({ replica, now }: NodeParts): Pair | null {
   const { phase, peer, doing, ownScore, peersScore, pings, pingQuorum, eligible } = replica.arbitration;
   if (phase === "off") return null;
   const at = now();
+  const wait = (replica.arbitration.nextShotAt ?? at) - at;
   return {
     phase,
     peer: peer ?? "",
-    doing,
+    doing: wait > 0 ? `${doing}; this node's next shot is in ${Math.ceil(wait / 1000)} s` : doing,
     ownScore: ownScore ?? -1,
     peersScore: peersScore ?? -1,
     targets: pings.targets.map(({ name, answeredProbeSentAt, probes, answers }) => ({
