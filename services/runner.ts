@@ -42,7 +42,12 @@ export function createRunner(options: RunnerOptions): Runner {
   const places = new ServicePlaces(options.node, options.runtimeDirectory);
   const outputs = new ServiceOutputs(options.runtimeDirectory, options.onOutput);
   const processes = new CgroupRunner(options, places, outputs);
-  const services = new ResourceRunner(processes, { ...options, home: places.home, outputs });
+  const services = new ResourceRunner(processes, {
+    ...options,
+    home: places.home,
+    outputs,
+    hasServices: (group) => places.hasServicesOf(group),
+  });
   const survey = createSurveyor({ ...options, home: places.home, outputs });
   return {
     start: (...start) => services.start(...start),

@@ -5,14 +5,14 @@ import { knownDiskOf } from "../../consensus/ledger/knowndisks.ts";
 import { groupSpecOf } from "../../consensus/ledger/query.ts";
 import type { MemberSpec } from "../../consensus/ledger/spec.ts";
 import type { Ledger } from "../../consensus/ledger/types.ts";
-import { isWorldwide, mountedNameOf, mountOf } from "../../services/disknames.ts";
+import { isStorage, isWorldwide, mountedNameOf, mountOf } from "../../services/disknames.ts";
 import type { DiskReservation } from "../../services/port.ts";
 import { resourcesIn } from "../../services/resources.ts";
 import { hasRounds } from "./takendisks.ts";
 
-/** Any other member may attach or activate the disk, and its stop would fail while a keeper has that open. */
+/** Any other may be active on a standby by mistake, and could not be stopped while a keeper has its disk open. */
 const bringsNoDisk = (member: MemberSpec): boolean =>
-  member.type === "address" || (member.type === "resource" && mountOf(member) !== null);
+  member.type !== "resource" || mountOf(member) !== null || !isStorage(member);
 
 /** The ledger must be that of a valid session. */
 export function diskReservationsOf(ledger: Ledger, self: NodeId): DiskReservation[] {

@@ -200,8 +200,13 @@ test("X11: a disk is reserved once it is known, except on its holder and while i
   ]);
 });
 
-test("X11: a disk that an earlier member may bring up is not reserved", () => {
-  const { world, there } = withDisk("{ocf: my:volume}, ");
-  there(DATA, true);
-  assert.deepEqual(diskReservationsOf(world.ledger, SELF), []);
+test("X11: a disk that an earlier agent for storage may bring up is not reserved", () => {
+  for (const [before, count] of [
+    ["{ocf: heartbeat:iscsi}", 0],
+    ["{command: [check]}", 1],
+  ] as const) {
+    const { world, there } = withDisk(`${before}, `);
+    there(DATA, true);
+    assert.equal(diskReservationsOf(world.ledger, SELF).length, count);
+  }
 });

@@ -629,6 +629,29 @@ test("X11: a reserved disk takes no mount, check or format, and is free for its 
   assert.ok(await isFree(device));
 });
 
+test("X11: a command before the mount finds the disk free, until it has stopped", async (t) => {
+  const device = await newDisk("checked");
+  t.after(() => runner.reserveDisks([]));
+  await runner.reserveDisks([await reservationOf("checked", device)]);
+  const command = ["sh", "-c", `e2fsck -fp ${device}; echo $? >${folder}/checked.status; exec sleep 600`];
+  const check = {
+    type: "command",
+    name: "checked.check",
+    command,
+    environment: {},
+    startTimeout: PATIENCE_MS,
+  } as const;
+  await start(check);
+  const status = await until("the check", PATIENCE_MS, 50, () =>
+    sh("grep . checked.status").catch(() => null),
+  );
+  assert.equal(status.trim(), "0");
+  await runner.reserveDisks(null);
+  assert.ok(await isFree(device));
+  await stop(check);
+  await untilFree(device, false);
+});
+
 test("X11: a mount that came before the reservation is reported, and is the last", async (t) => {
   const device = await newDisk("early");
   t.after(() => runner.reserveDisks([]));

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { homeOf, isPopulated, removeCgroup } from "../cgroup.ts";
 import { LeftWork } from "../delegation/leftwork.ts";
 import { forgetMain } from "../exec.ts";
-import { checkedName, filesOf, forgetStart, markBoot, type ServiceFiles } from "../files.ts";
+import { checkedName, filesOf, forgetStart, groupOf, markBoot, type ServiceFiles } from "../files.ts";
 import { guardedCgroups } from "../guard.ts";
 import { hasFailedStop, processlessIn } from "../processless.ts";
 import { ownTurn } from "../spawnqueue.ts";
@@ -171,6 +171,17 @@ export class ServicePlaces {
 
   hasProcesses(name: string): boolean {
     return isPopulated(this.cgroups(name)) || this.scopes(name).length > 0;
+  }
+
+  hasServicesOf(group: string): boolean {
+    const isMember = (name: string): boolean => groupOf(name) === group;
+    const commands = existsSync(this.home) ? readdirSync(this.home, { withFileTypes: true }) : [];
+    return (
+      [...this.#unitCgroups.keys()].some(isMember) ||
+      commands.some(
+        (each) => each.isDirectory() && isMember(each.name) && isPopulated(join(this.home, each.name)),
+      )
+    );
   }
 
   files(name: string): ServiceFiles {

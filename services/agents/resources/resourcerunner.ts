@@ -6,7 +6,6 @@
 import { existsSync } from "node:fs";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
-import { mountedNameOf } from "../../disknames.ts";
 import type { ResourceSpec, ServiceRunner, ServiceSpec } from "../../port.ts";
 import { type Cause, NotAdopted } from "../../resources.ts";
 import { isPopulated, watchEvents } from "../cgroup.ts";
@@ -64,7 +63,12 @@ export class ResourceRunner implements ServiceRunner {
 
   constructor(
     processes: ServiceRunner,
-    deps: OperationDeps & { readonly node: string; readonly dataDirectory?: string | undefined },
+    deps: OperationDeps & {
+      readonly node: string;
+      readonly dataDirectory?: string | undefined;
+      /** Whether a command or unit of the group runs, or has a stop to come. */
+      readonly hasServices: (group: string) => boolean;
+    },
   ) {
     this.#processes = processes;
     this.#records = new ResourceRecords(deps.runtimeDirectory);
@@ -72,7 +76,8 @@ export class ResourceRunner implements ServiceRunner {
     this.disks = new ReservedDisks({
       ...deps,
       isInUse: (group) =>
-        [...this.#wanted.values(), ...this.#records.all()].some(({ spec }) => groupOf(spec.name) === group),
+        [...this.#wanted.values(), ...this.#records.all()].some(({ spec }) => groupOf(spec.name) === group) ||
+        deps.hasServices(group),
       warn: deps.onTrouble,
     });
     processes.onExit((name, why, byGuard, cause) => {
@@ -83,7 +88,12 @@ export class ResourceRunner implements ServiceRunner {
   async start(spec: ServiceSpec, token: bigint, deadline: Millis, adopt: boolean): Promise<void> {
     const { name } = spec;
     if (spec.type !== "resource") {
-      if (!this.#isResource(name)) return this.#processes.start(spec, token, deadline, adopt);
+      if (!this.#isResource(name)) {
+        const started = this.#processes.start(spec, token, deadline, adopt);
+        // It may check the disk before that is mounted.
+        if (!adopt) this.disks.freeDuring(groupOf(name), started);
+        return started;
+      }
       // The member was a resource in an earlier document. The holder starts it again.
       await this.stop(name, 0);
       throw new NotAdopted();
@@ -105,7 +115,7 @@ export class ResourceRunner implements ServiceRunner {
       const earlier = this.#lastPrograms.get(name);
       if (!adopt) await stopResource(this.#deps, name, 0);
       else if (!(await this.#isAdoptable(wanted))) throw new NotAdopted();
-      if (!adopt && mountedNameOf(spec) !== "") await this.disks.follow(groupOf(name));
+      if (!adopt) await this.disks.follow(groupOf(name));
       control.signal.throwIfAborted();
       await this.#processes.start(spec, token, deadline, adopt);
       wanted.guarded = true;

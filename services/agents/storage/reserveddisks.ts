@@ -16,7 +16,7 @@ export interface ReservedDisksDeps {
   /** The cgroup above those of the services. */
   readonly home: string;
   readonly dataDirectory?: string | undefined;
-  /** Whether this node has begun to start a resource of the group, and has not finished its stop. */
+  /** Whether this node has begun to start a member of the group, and has not finished its stop. */
   readonly isInUse: (group: string) => boolean;
   readonly warn: (group: string, text: string) => void;
 }
@@ -54,6 +54,7 @@ export class ReservedDisks {
   readonly #turns = new Queues();
   /** Those that this object has started, by their keys. An earlier daemon or the boot may have started others. */
   readonly #keepers = new Map<string, Keeper>();
+  readonly #starts = new Set<{ readonly group: string }>();
   #disks: readonly DiskReservation[];
   #noted: string;
   #timer: NodeJS.Timeout | undefined;
@@ -99,6 +100,14 @@ export class ReservedDisks {
     });
   }
 
+  /** For a start that must not wait. The keeper has ended long before the start's program runs. */
+  freeDuring(group: string, start: Promise<void>): void {
+    if (!this.#disks.some((each) => each.group === group)) return;
+    const entry = { group };
+    this.#starts.add(entry);
+    void Promise.allSettled([start, this.follow(group)]).then(() => this.#starts.delete(entry));
+  }
+
   close(): void {
     clearInterval(this.#timer);
   }
@@ -112,7 +121,8 @@ export class ReservedDisks {
   /** A disk that is free has a keeper too, which waits for the daemon's end. */
   async #follow(cgroup: string, disk: DiskReservation): Promise<void> {
     const key = basename(cgroup);
-    const isFree = disk.isFree === true || this.#deps.isInUse(disk.group);
+    const isStarting = [...this.#starts].some(({ group }) => group === disk.group);
+    const isFree = disk.isFree === true || isStarting || this.#deps.isInUse(disk.group);
     let keeper = this.#keepers.get(key);
     if (!keeper?.isWaiting()) {
       if (!isFree && keeperProcesses(cgroup).length > 0) return;
