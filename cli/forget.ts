@@ -16,11 +16,12 @@ export function addForget(program: Command): void {
     .description(
       "say that a member which ran on this machine without Leasehold has stopped, or has a new disk",
     )
-    .action((member: string) =>
+    .option("--force", "take a new disk although a node is silent")
+    .action((member: string, { force }: { readonly force?: true }) =>
       withCluster(program.opts(), async (cluster, runtime) => {
         if (runtime === null)
           throw new LeaseholdError("refused", "run this on the machine itself, without --endpoint");
-        const { node, session, groups } = await cluster.status();
+        const { node, session, groups, members } = await cluster.status();
         const choices = new DiskChoices(runtime);
         const disk = choices.get("offered", member);
         // One word has one meaning. A member that may be active comes first, because it holds back all nodes.
@@ -29,6 +30,7 @@ export function addForget(program: Command): void {
             groups.find(({ name }) => member.startsWith(`${name}.`)),
             node,
           );
+          if (!force) refuseWhileSilent(members);
           choices.choose(member);
           return print(
             `${member} has forgotten its former disk. After the next probe of ${node}, within a minute, ` +
@@ -52,6 +54,17 @@ function refuseWhileUsed(group: StatusReply["groups"][number] | undefined, node:
   throw new LeaseholdError(
     "refused",
     `another node may have the former disk of ${group.name} mounted; first: ${first}`,
+  );
+}
+
+/** Such a node boots with a reservation of the former disk (X11). */
+function refuseWhileSilent(members: StatusReply["members"]): void {
+  const silent = members.filter(({ session }) => session !== "open").map(({ name }) => name);
+  if (silent.length === 0) return;
+  throw new LeaseholdError(
+    "refused",
+    `${silent.join(", ")} cannot learn of the new disk, and would not reserve it at boot; start the daemon there, ` +
+      "or make sure that nothing there mounts the disk and add --force",
   );
 }
 

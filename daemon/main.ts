@@ -15,6 +15,7 @@ const { values } = parseArgs({
     stop: { type: "boolean" },
     "reserve-disks": { type: "boolean" },
     "free-disks": { type: "boolean" },
+    force: { type: "boolean" },
     help: { type: "boolean", short: "h" },
   },
   allowPositionals: true,
@@ -40,7 +41,8 @@ if (values.withdraw === true && config !== null) {
   report(problem === null ? [] : [problem]);
 } else if ((values["reserve-disks"] === true || values["free-disks"] === true) && config !== null) {
   const { freeDisks, reserveDisks } = await import("./machine/reserveddisks.ts");
-  const done = values["free-disks"] === true ? freeDisks(config) : reserveDisks(config);
+  const done =
+    values["free-disks"] === true ? freeDisks(config, values.force === true) : reserveDisks(config);
   report(await done.catch((error: Error) => [error.message]));
 } else {
   const { compileAtOnce } = await import("./process/v8flags.ts");

@@ -13,7 +13,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { dirname, isAbsolute, join } from "node:path";
+import { basename, dirname, isAbsolute, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 
@@ -51,17 +51,21 @@ const bootUnit = join(dirname(unit), "leasehold-mac.service");
 // Another node may use this machine's MAC address while its daemon is disabled (E5).
 const bootLink = join(dirname(unit), "multi-user.target.wants/leasehold-mac.service");
 const disksUnit = join(dirname(unit), "leasehold-disks.service");
+// The same holds for a disk (X11).
+const disksLink = join(dirname(unit), "sysinit.target.wants/leasehold-disks.service");
 const manual = join(root, "usr/share/doc/leasehold");
 const commands = { leasehold: "cli/main.js", leaseholdd: "daemon/main.js" };
 
 function remove() {
-  if (root === "/") spawnSync("leaseholdd", ["--free-disks", "--config", "/etc/leasehold/node.yaml"]);
+  if (root === "/")
+    spawnSync("leaseholdd", ["--free-disks", "--force", "--config", "/etc/leasehold/node.yaml"]);
   rmSync(program, { recursive: true, force: true });
   rmSync(manual, { recursive: true, force: true });
   for (const name of Object.keys(commands)) rmSync(join(root, "usr/bin", name), { force: true });
   rmSync(unit, { force: true });
   rmSync(bootLink, { force: true });
   rmSync(bootUnit, { force: true });
+  rmSync(disksLink, { force: true });
   rmSync(disksUnit, { force: true });
   // Remove the drop-ins that keep a group's units from starting without a lease (docs/services.md).
   for (const units of [
@@ -148,9 +152,11 @@ function install() {
   cpSync(join(source, "packaging/systemd/leaseholdd.service"), unit);
   cpSync(join(source, "packaging/systemd/leasehold-mac.service"), bootUnit);
   cpSync(join(source, "packaging/systemd/leasehold-disks.service"), disksUnit);
-  mkdirSync(dirname(bootLink), { recursive: true });
-  rmSync(bootLink, { force: true });
-  symlinkSync("../leasehold-mac.service", bootLink);
+  for (const link of [bootLink, disksLink]) {
+    mkdirSync(dirname(link), { recursive: true });
+    rmSync(link, { force: true });
+    symlinkSync(`../${basename(link)}`, link);
+  }
   rmSync(manual, { recursive: true, force: true });
   for (const part of ["README.md", "docs", "examples"])
     cpSync(join(source, part), join(manual, part), { recursive: true });

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger } from "pino";
 import type { NodeFile } from "../../configuration/node.ts";
-import type { Entry } from "../../consensus/core/types.ts";
+import type { Entry, Millis } from "../../consensus/core/types.ts";
 import { isDisk } from "../../consensus/ledger/disks.ts";
 import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
 import { addressesOf, type Batch } from "../../consensus/ledger/types.ts";
@@ -74,14 +74,14 @@ interface Origin {
 interface View {
   readonly document: () => ClusterDocument;
   readonly ledger: Ledger;
-  /** Whether this node's session is valid now. */
-  readonly hasSession: () => boolean;
+  /** The deadline of this node's session, without jeopardy. */
+  readonly validUntil: () => Millis;
 }
 
 /** Starts the scans, and gives their findings to the holder. */
 export async function patrol(
   file: NodeFile,
-  { document, ledger, hasSession }: View,
+  { document, ledger, validUntil }: View,
   thread: Pick<MachineThread, "call" | "onRestart">,
   ours: OwnAddresses,
   watched: () => Iterable<string>,
@@ -128,8 +128,9 @@ export async function patrol(
     changed: report,
   });
   const reserved = followReservations(
-    () => (hasSession() ? diskReservationsOf(ledger, file.node) : null),
+    () => (validUntil() > bootNow() ? diskReservationsOf(ledger, file.node, validUntil()) : null),
     (disks) => thread.call("reserveDisks", disks),
+    () => document().timing.ttl,
   );
   thread.onRestart(reserved.repeat);
   const stopFollowing = loop.onChange(() => {

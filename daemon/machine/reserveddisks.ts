@@ -1,41 +1,70 @@
 /** Reserves and frees this node's disks while no daemon runs: at boot, at shutdown, and for an operator (X11). */
+import { setTimeout as sleep } from "node:timers/promises";
 import { readSettings } from "../../configuration/node.ts";
+import type { Millis } from "../../consensus/core/types.ts";
+import { bootNow } from "../../network/kernel/clock.ts";
 import { homeOf } from "../../services/agents/cgroup.ts";
-import { keeperProcesses, keepersIn } from "../../services/agents/storage/keeper.ts";
-import { endKeepers, ReservedDisks } from "../../services/agents/storage/reserveddisks.ts";
-import { isShuttingDown } from "../../services/agents/systemctl.ts";
+import { diskNotesOf } from "../../services/agents/storage/disknotes.ts";
+import { endKeepers, keepersIn, keptDevices } from "../../services/agents/storage/keeper.ts";
+import { ReservedDisks } from "../../services/agents/storage/reserveddisks.ts";
+import { isShuttingDown, systemctl } from "../../services/agents/systemctl.ts";
+import { DAEMON } from "../../services/agents/unitorder.ts";
 import { type RuntimeFiles, runningDaemon, runtimeFilesIn } from "./withdraw.ts";
 
 /** Resolves with the problems. */
 export async function reserveDisks(config: string): Promise<string[]> {
   if (process.geteuid?.() !== 0) return ["--reserve-disks needs root"];
-  const { node, data, runtime } = readSettings(config);
-  if (runningDaemon(runtime) !== null) return [];
+  const file = readSettings(config);
+  if (runningDaemon(file.runtime) !== null) return [];
   const problems: string[] = [];
-  const warn = (group: string, text: string) => void problems.push(`${group}: ${text}`);
-  const disks = new ReservedDisks({ home: homeOf(node), dataDirectory: data, isInUse: () => false, warn });
+  const disks = new ReservedDisks({
+    home: homeOf(file.node),
+    diskNotes: diskNotesOf(file),
+    isInUse: () => false,
+    now: bootNow,
+    warn: (group, text) => void problems.push(`${group}: ${text}`),
+  });
   await disks.set(null);
   disks.close();
   return problems;
 }
 
 /** Resolves with the problems. */
-export async function freeDisks(config: string): Promise<string[]> {
-  const { runtime, node } = runtimeFilesIn(config);
+export async function freeDisks(config: string, isForced: boolean): Promise<string[]> {
   if (process.geteuid?.() !== 0) return ["--free-disks needs root"];
+  const { runtime, node } = runtimeFilesIn(config);
   if (runtime !== null && runningDaemon(runtime) !== null)
     return [
       "the daemon would reserve the disks again; stop their group with `leasehold stop GROUP`, " +
         "or the daemon with `systemctl stop leaseholdd`",
     ];
-  if (node === null) return ["the node file cannot be read; check --config, or run: pkill leasehold-disk"];
-  await endKeepers(keepersIn(homeOf(node)));
+  if (node === null) return ["the node file cannot be read; check --config"];
+  const keepers = keepersIn(homeOf(node));
+  const kept = keptDevices(keepers);
+  if (kept.length > 0 && !isForced)
+    return [
+      `another node may have ${kept.join(", ")} mounted, or mount it when it boots, and a second mount destroys ` +
+        "data. Before you mount or repair a disk here, switch all other nodes off, or run on each: " +
+        "systemctl disable --now leaseholdd. To detach a disk needs no such step. Then repeat this with --force",
+    ];
+  await endKeepers(keepers);
   return [];
 }
 
-/** What carries the disks stops after the daemon, and must find them unused. */
+/** What carries these stops after the daemon, and must find them unused. */
+const TAKEN_DOWN = /^\/dev\/(dm-|mapper\/|nbd|rbd)/;
+/** What systemd allows a service for its stop, and less than it allows the daemon. */
+const OTHER_STOPS_MS: Millis = 90_000;
+
+/** Waits until the other services have stopped, because their stop commands may mount. */
 export async function freeDisksAtShutdown({ node }: RuntimeFiles): Promise<void> {
   const keepers = node === null ? null : keepersIn(homeOf(node));
-  if (keepers !== null && keeperProcesses(keepers).length > 0 && (await isShuttingDown()))
-    await endKeepers(keepers);
+  if (keepers === null || !keptDevices(keepers).some((device) => TAKEN_DOWN.test(device))) return;
+  if (!(await isShuttingDown())) return;
+  for (const end = bootNow() + OTHER_STOPS_MS; bootNow() < end; await sleep(200)) {
+    const jobs = await systemctl(["list-jobs", "--plain", "--no-legend"]).catch(() => "");
+    if (!jobs.split("\n").some((job) => /\.(service|scope) .* running/.test(job) && !job.includes(DAEMON)))
+      break;
+  }
+  await endKeepers(keepers);
 }

@@ -26,6 +26,7 @@ export const daemonProgram = (): Command =>
       "keep the groups' disks from being mounted on this machine, and exit (at boot)",
     )
     .option("--free-disks", "end that reservation while the daemon is stopped, and exit")
+    .option("--force", "with --free-disks: no other node can mount a disk that you mount here")
     .option("--survey", "print a summary of this node's store as JSON, and exit")
     .option("--recover", "write a forced recovery, and exit (used by `leasehold recover`)")
     .option("--lost <name...>", "with --recover: the nodes that are given up")

@@ -1,58 +1,99 @@
 /** Decides which disks this node keeps from being mounted (X11). */
 import { isDeepStrictEqual } from "node:util";
-import type { NodeId } from "../../consensus/core/types.ts";
-import { knownDiskOf } from "../../consensus/ledger/knowndisks.ts";
+import type { Millis, NodeId } from "../../consensus/core/types.ts";
+import { isDisk, nameOfDisk } from "../../consensus/ledger/disks.ts";
 import { groupSpecOf } from "../../consensus/ledger/query.ts";
 import type { MemberSpec } from "../../consensus/ledger/spec.ts";
-import type { Ledger } from "../../consensus/ledger/types.ts";
+import type { ClusterDocument, GroupName, Lease, Ledger } from "../../consensus/ledger/types.ts";
 import { isStorage, isWorldwide, mountedNameOf, mountOf } from "../../services/disknames.ts";
 import type { DiskReservation } from "../../services/port.ts";
 import { resourcesIn } from "../../services/resources.ts";
-import { hasRounds } from "./takendisks.ts";
 
-/** Any other may be active on a standby by mistake, and could not be stopped while a keeper has its disk open. */
-const bringsNoDisk = (member: MemberSpec): boolean =>
-  member.type !== "resource" || mountOf(member) !== null || !isStorage(member);
+/** It may be active on a standby by mistake, and could not be stopped while a keeper has its disk open. */
+const mayBringDisk = (member: MemberSpec): boolean =>
+  member.type === "resource" && mountOf(member) === null && isStorage(member);
 
-/** The ledger must be that of a valid session. */
-export function diskReservationsOf(ledger: Ledger, self: NodeId): DiskReservation[] {
-  const { document } = ledger;
+const candidates = new WeakMap<ClusterDocument, readonly GroupName[]>();
+
+/** Cached, because the engine asks at each change of the ledger. Only a group with resources gets a first disk. */
+function groupsWithDisks({ document, leases }: Ledger): readonly GroupName[] {
   if (document === null) return [];
-  return resourcesIn(document).flatMap(({ group, specs }) => {
+  const groups = candidates.get(document) ?? [
+    ...new Set(
+      [...resourcesIn(document), ...[...leases.values()].filter(({ disks }) => disks)].map(
+        ({ group }) => group,
+      ),
+    ),
+  ];
+  candidates.set(document, groups);
+  return groups;
+}
+
+/** A disk that the document has dropped may still be mounted (X8). */
+function namesOf(ledger: Ledger, { group, state, mayAnswer }: Lease): string[] {
+  const members = groupSpecOf(ledger, group)?.members ?? [];
+  const names = members.map((member) => (member.type === "resource" ? mountedNameOf(member) : ""));
+  const used = state === "vacant" ? [] : mayAnswer.filter(isDisk).map(nameOfDisk);
+  const first = members.findIndex(mayBringDisk);
+  return [...(first < 0 ? names : names.slice(0, first)), ...used.filter((name) => !names.includes(name))];
+}
+
+/** `validUntil` is the deadline of this node's session, and has not passed. */
+export function diskReservationsOf(ledger: Ledger, self: NodeId, validUntil: Millis): DiskReservation[] {
+  return groupsWithDisks(ledger).flatMap((group) => {
     const lease = ledger.leases.get(group);
-    if (lease?.disks === undefined || !hasRounds(ledger, group)) return [];
-    const isWitness = document.nodes.some(({ name, role }) => name === self && role === "witness");
-    const isFree = lease.state === "vacant" || (lease.state === "held" && lease.holder?.node === self);
-    const members = groupSpecOf(ledger, group)?.members ?? [];
-    const direct = specs.filter(({ position }) => members.slice(0, position).every(bringsNoDisk));
-    return [...new Set(direct.map(mountedNameOf))].flatMap((name) => {
-      const { fileSystem = "", medium = "" } = knownDiskOf(lease, name) ?? {};
+    if (lease?.disks === undefined) return [];
+    const isWitness = ledger.document?.nodes.some(({ name, role }) => name === self && role === "witness");
+    // No other node gets the group before this one has released it, or is off.
+    const isOwn = lease.state === "held" && lease.holder?.node === self;
+    const freeUntil = isOwn ? Number.POSITIVE_INFINITY : lease.state === "vacant" ? validUntil : 0;
+    const names = namesOf(ledger, lease);
+    return lease.disks.flatMap(({ name, fileSystem, medium }) => {
       // On a witness, the name means nothing.
-      if (fileSystem === "" || (isWitness && !isWorldwide(medium))) return [];
-      return { group, name: isWitness ? "" : name, fileSystem, medium, isFree };
+      if (!names.includes(name) || fileSystem === "" || (isWitness && !isWorldwide(medium))) return [];
+      return { group, name: isWitness ? "" : name, fileSystem, medium, freeUntil };
     });
   });
 }
 
 type Reservations = readonly DiskReservation[] | null;
 
-/** A session runs out without any change of the ledger. */
-const LOOK_MS = 500;
+const IDLE_MS: Millis = 1000;
 
-/** Passes on each change. `wanted` is null while this node has no valid session. */
-export function followReservations(wanted: () => Reservations, send: (disks: Reservations) => Promise<void>) {
+/**
+ * Passes on each change, also of a deadline. `wanted` is null while this node has no valid session. That can begin
+ * without any change of the ledger.
+ */
+export function followReservations(
+  wanted: () => Reservations,
+  send: (disks: Reservations) => Promise<void>,
+  ttl: () => Millis,
+) {
   let sent: Reservations | undefined;
+  let timer: NodeJS.Timeout | undefined;
   const look = (): void => {
     const disks = wanted();
     if (isDeepStrictEqual(disks, sent)) return;
     sent = disks;
     // The call fails only while the machine thread restarts or ends.
     send(disks).catch(() => {});
+    lookAgain();
   };
-  const timer = setInterval(look, LOOK_MS).unref();
+  const lookAgain = (): void => {
+    const hasDeadline = sent?.some(({ freeUntil = 0 }) => freeUntil > 0 && Number.isFinite(freeUntil));
+    clearTimeout(timer);
+    timer = setTimeout(
+      () => {
+        look();
+        lookAgain();
+      },
+      hasDeadline ? ttl() / 5 : IDLE_MS,
+    ).unref();
+  };
   const repeat = (): void => {
     sent = undefined;
     look();
   };
-  return { look, repeat, close: () => clearInterval(timer) };
+  lookAgain();
+  return { look, repeat, close: () => clearTimeout(timer) };
 }

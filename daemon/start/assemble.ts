@@ -479,7 +479,7 @@ async function startWatchers(deps: StartDeps, opened: Opened, parts: NodeParts) 
   const stopPolling = startPolling(deps, opened);
   const foreign = await patrol(
     file,
-    { document, ledger: replica.ledger, hasSession: () => replica.confirmedUntil > bootNow() },
+    { document, ledger: replica.ledger, validUntil: () => replica.confirmedUntil },
     thread,
     ours,
     watch.addresses,

@@ -27,6 +27,7 @@ import { raisePriority, rankSession } from "../../network/kernel/priority.ts";
 import { processBehind } from "../../network/kernel/syscalls.ts";
 import { withGatedIndexes } from "../../network/mac/setaside.ts";
 import { decodeEnvelopes, decodeHeartbeat, encodeHeartbeat } from "../../proto/codec.ts";
+import { diskNotesOf } from "../../services/agents/storage/disknotes.ts";
 import { neighboursOf } from "../../services/neighbours.ts";
 import { createPlanner } from "../../services/placement/planner.ts";
 import type { EngineObjects } from "../api/port.ts";
@@ -160,6 +161,7 @@ export function openMachine(
       node: self,
       runtime: file.runtime,
       data: file.data,
+      diskNotes: diskNotesOf(file),
       bootId,
       cards,
       macTakeover: withGatedIndexes(file.macTakeover ?? []),

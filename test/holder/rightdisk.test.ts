@@ -188,16 +188,16 @@ test("X5: an active volume makes a node unfit, unless an earlier member may have
 
 test("X11: a disk is reserved once it is known, except on its holder and while its group is vacant", () => {
   const { world, group, there } = withDisk();
-  const freeOn = (node: string) =>
-    diskReservationsOf(world.ledger, node as NodeId).map(({ isFree }) => isFree);
-  assert.deepEqual(freeOn("standby"), []);
+  const reservedOn = (node: string) => diskReservationsOf(world.ledger, node as NodeId, 700);
+  const reserved = (freeUntil: number) => [{ group, name, ...DATA, freeUntil }];
+  assert.deepEqual(reservedOn("standby"), []);
   there(DATA, true);
-  assert.deepEqual(freeOn("standby"), [true]);
+  assert.deepEqual(reservedOn("standby"), reserved(700));
   world.grant();
-  assert.deepEqual(freeOn(SELF), [true]);
-  assert.deepEqual(diskReservationsOf(world.ledger, "standby" as NodeId), [
-    { group, name, ...DATA, isFree: false },
-  ]);
+  assert.deepEqual(reservedOn(SELF), reserved(Number.POSITIVE_INFINITY));
+  assert.deepEqual(reservedOn("standby"), reserved(0));
+  world.configure(groupWith("{command: [serve]}"));
+  assert.deepEqual(reservedOn("standby"), reserved(0), "a dropped disk may still be mounted");
 });
 
 test("X11: a disk that an earlier agent for storage may bring up is not reserved", () => {
@@ -207,6 +207,6 @@ test("X11: a disk that an earlier agent for storage may bring up is not reserved
   ] as const) {
     const { world, there } = withDisk(`${before}, `);
     there(DATA, true);
-    assert.equal(diskReservationsOf(world.ledger, SELF).length, count);
+    assert.equal(diskReservationsOf(world.ledger, SELF, 0).length, count);
   }
 });

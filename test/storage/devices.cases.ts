@@ -5,9 +5,10 @@ import { existsSync, mkdirSync, readlinkSync, writeFileSync } from "node:fs";
 import { after, test } from "node:test";
 import { parseYaml } from "../../configuration/yaml.ts";
 import { disksNamedTwice } from "../../daemon/resources/twonames.ts";
+import { bootNow } from "../../network/kernel/clock.ts";
 import { homeOf } from "../../services/agents/cgroup.ts";
-import { isKept, keepersIn } from "../../services/agents/storage/keeper.ts";
-import { endKeepers, ReservedDisks } from "../../services/agents/storage/reserveddisks.ts";
+import { endKeepers, isKept, keepersIn } from "../../services/agents/storage/keeper.ts";
+import { ReservedDisks } from "../../services/agents/storage/reserveddisks.ts";
 import type { ResourceSpec } from "../../services/port.ts";
 import { until } from "../lab/shell.ts";
 import { installAgents } from "../services/resources/agents.ts";
@@ -619,7 +620,7 @@ test("X11: a reserved disk takes no mount, check or format, and is free for its 
   assert.ok(isMounted(`${folder}/kept.data`));
   await stop(member);
   await untilFree(device, false);
-  await runner.reserveDisks([{ ...disk, isFree: true }]);
+  await runner.reserveDisks([{ ...disk, freeUntil: Number.POSITIVE_INFINITY }]);
   assert.ok(await isFree(device));
   await runner.reserveDisks(null);
   assert.ok(!(await isFree(device)));
@@ -669,10 +670,16 @@ test("X11: a reservation follows the disk and not its name, and returns at boot"
   const link = `${folder}/booted-link`;
   await sh(`ln -s ${device} ${link}`);
   const home = homeOf(`${node}/booted`);
-  const deps = { home, dataDirectory: folder, isInUse: () => false, warn: assert.fail };
+  const deps = {
+    home,
+    diskNotes: [`${folder}/lost/note`, `${folder}/note`],
+    isInUse: () => false,
+    now: bootNow,
+    warn: assert.fail,
+  };
   t.after(() => endKeepers(keepersIn(home)));
   const holder = new ReservedDisks(deps);
-  await holder.set([{ ...(await reservationOf("booted", link)), isFree: true }]);
+  await holder.set([{ ...(await reservationOf("booted", link)), freeUntil: Number.POSITIVE_INFINITY }]);
   holder.close();
   await endKeepers(keepersIn(home));
   await sh(`ln -sfn ${local} ${link}`);
@@ -680,6 +687,40 @@ test("X11: a reservation follows the disk and not its name, and returns at boot"
   await boot.set(null);
   boot.close();
   assert.ok(await isFree(local));
-  await sh(`ln -sfn ${device} ${link}`);
+  // A container with the kernel's /dev does not search.
+  if (isContainer) await sh(`ln -sfn ${device} ${link}`);
   await untilFree(device, false);
+  const wiped = new ReservedDisks({ ...deps, diskNotes: [] });
+  await wiped.set(null);
+  assert.ok(!(await isFree(device)));
+});
+
+test("X11: a vacant group's disk is reserved at the deadline, without the daemon", async (t) => {
+  const device = await newDisk("frozen");
+  const home = homeOf(`${node}/frozen`);
+  t.after(() => endKeepers(keepersIn(home)));
+  const disks = new ReservedDisks({ home, isInUse: () => false, now: () => 0, warn: assert.fail });
+  await disks.set([{ ...(await reservationOf("frozen", device)), freeUntil: bootNow() + 300 }]);
+  disks.close();
+  await untilFree(device, false);
+});
+
+test("X11: a program on a standby does not read what it has read before", async (t) => {
+  const device = await newDisk("cached");
+  t.after(() => runner.reserveDisks([]));
+  await runner.reserveDisks([await reservationOf("cached", device)]);
+  const lastBlock = () => sh(`dd if=${device} bs=4096 skip=4095 status=none | tr -d '\\0'`);
+  assert.equal(await lastBlock(), "");
+  await sh("printf holder | dd of=cached.img bs=4096 seek=4095 conv=notrunc status=none");
+  await until("the new block", PATIENCE_MS, 200, async () => (await lastBlock()) === "holder" || null);
+});
+
+test("X11: each device of a Btrfs is reserved", { skip: noBtrfs || isContainer }, async (t) => {
+  await sh("truncate -s 128M leg1.img leg2.img");
+  const legs = [await attach("leg1.img"), await attach("leg2.img")];
+  await sh(`mkfs.btrfs -q ${legs.join(" ")}`);
+  t.after(() => runner.reserveDisks([]));
+  const disk = await reservationOf("legs", legs[0]!);
+  await runner.reserveDisks([{ ...disk, fileSystem: disk.fileSystem.replace("ext4", "btrfs") }]);
+  for (const leg of legs) await untilFree(leg, false);
 });

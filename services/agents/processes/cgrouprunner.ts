@@ -36,6 +36,7 @@ export interface RunnerOptions {
   readonly runtimeDirectory: string;
   /** For what must outlast a boot. */
   readonly dataDirectory?: string | undefined;
+  readonly diskNotes?: readonly string[] | undefined;
   /** A line a service wrote. */
   readonly onOutput: (service: string, line: string) => void;
   /** Reports a problem during a stop that continues regardless, in one sentence. */

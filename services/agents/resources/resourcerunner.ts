@@ -66,6 +66,8 @@ export class ResourceRunner implements ServiceRunner {
     deps: OperationDeps & {
       readonly node: string;
       readonly dataDirectory?: string | undefined;
+      readonly diskNotes?: readonly string[] | undefined;
+      readonly now: () => Millis;
       /** Whether a command or unit of the group runs, or has a stop to come. */
       readonly hasServices: (group: string) => boolean;
     },

@@ -15,7 +15,7 @@ import { requireClearedDisk } from "./identity.ts";
 import { listMounts, type Mount, mountsToward } from "./mounts.ts";
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
 import { forgetMount, hasNote, notedMount, noteMount, ownMount, type Place } from "./ownmount.ts";
-import { findBtrfsDevices, requireUnusedByGroup, thaw } from "./preparations.ts";
+import { learnLayout, requireUnusedByGroup, thaw } from "./preparations.ts";
 import { withShutdownOrder } from "./shutdownorder.ts";
 import { nameUsers } from "./users.ts";
 
@@ -64,7 +64,7 @@ export function withMountsElsewhere(resource: Resource, agent: ResourceAgent): R
           );
         await requireUnusedByGroup(resource, seen.place.at, operation);
       }
-      await findBtrfsDevices(resource, seen.place, operation);
+      await learnLayout(resource, seen.place, operation);
       await agent.start(operation);
       const made = mountAt(seen.place.at);
       if (made === undefined) return;

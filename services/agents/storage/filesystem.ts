@@ -29,7 +29,7 @@ import {
   showsFolder,
   showsWhatIsAsked,
 } from "./ownmount.ts";
-import { findBtrfsDevices, requireUnusedByGroup, thaw } from "./preparations.ts";
+import { learnLayout, requireUnusedByGroup, thaw } from "./preparations.ts";
 import { withShutdownOrder } from "./shutdownorder.ts";
 import { nameUsers, type User, usersOf } from "./users.ts";
 
@@ -125,7 +125,7 @@ async function start(resource: Resource, operation: StartOperation): Promise<voi
     const other = listMounts().find((mount) => isWithin(mount.at, at));
     if (other !== undefined) throw new Error(inTheWay(other));
     await requireUnusedByGroup(resource, at, operation);
-    await findBtrfsDevices(resource, place, operation);
+    await learnLayout(resource, place, operation);
     const { type, options } = parameters;
     const args = [...(type ? ["-t", type] : []), ...(options ? ["-o", options] : []), disk?.path ?? subject];
     const bound = isBind(resource) ? subject : "";

@@ -6,25 +6,37 @@ import { spawn } from "node:child_process";
 import { statSync } from "node:fs";
 import type { Socket } from "node:net";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { keepDescriptorsFromChildren } from "../../../network/kernel/syscalls.ts";
 import type { DiskReservation } from "../../port.ts";
-import { createCgroup, processesIn } from "../cgroup.ts";
-import { PERL_CGROUPS } from "../perl.ts";
-import { namesIn, textOf } from "./kernelfiles.ts";
+import { createCgroup, killAll, processesIn, removeCgroup } from "../cgroup.ts";
+import { CLOCK_CALL, PERL_CGROUPS, PERL_CLOCK } from "../perl.ts";
+import { namesIn, realPathOf, textOf } from "./kernelfiles.ts";
 
 const TITLE = "leasehold-disk";
+const BLKFLSBUF = process.arch === "ppc64" ? 0x20001261 : 0x1261;
+const END_MS: Millis = 5000;
 
-/** It does nothing until its input ends, as it does when the daemon exits. It answers after its first attempt. */
+/**
+ * It waits until the last deadline in its input has passed, or that ends, as it does when the daemon exits. It
+ * answers after its first attempt.
+ */
 const SCRIPT = String.raw`
 use strict;
-my (undef, $cgroup, $group, $name, $tag, $uuid, $wwid) = @ARGV;
+my (undef, $clock_gettime, $cgroup, $group, $name, $tag, $type, $uuid, $wwid, $may_search) = @ARGV;
 $0 = "${TITLE} reserves the disk of the group $group for its holder";
 $SIG{$_} = 'IGNORE' for qw(HUP INT PIPE);
 ${PERL_CGROUPS}
+${PERL_CLOCK}
 put("$cgroup/cgroup.procs", "0\n") or exit 4;
 put('/proc/self/oom_score_adj', "-1000\n");
-1 while sysread(STDIN, my $input, 1);
+for (my ($deadline, $input) = (9e15, ''); ; ) {
+  my $left = ($deadline - clock()) / 100;
+  if (select(my $ready = "\1", undef, undef, $left < 0 ? 0 : $left < 1 ? $left : 1) <= 0) { $left > 0 ? next : last }
+  sysread(STDIN, $input, 4096, length $input) or last;
+  $deadline = $1 while $input =~ s/^(\d+)\n//;
+}
 # The kernel and udev tell of each new device.
 socket(my $news, 16, 2, 15) or exit 4;
 bind($news, pack('S S L L', 16, 0, 0, 3));
@@ -55,35 +67,55 @@ sub may_be_path {
 }
 # The direct read comes first, because a program that is killed in a cached read blocks every later open.
 my $READ = 'dd if="$0" of=/dev/null iflag=direct bs=4096 count=1 status=none && blkid -p -s UUID -o value "$0"';
-my (%kept, %is_ours, $by_tag);
-for (my ($seconds, $is_new, $has_answered) = (0, 1, 0); ; ) {
+my (%kept, %wanted, %is_ours, @found, $is_busy, $has_answered);
+sub take {
+  my ($path) = @_;
+  my $disk = number($path) or return;
+  return if !of($disk, 'size') || is_held($disk) || is_layered($disk) || may_be_path($disk);
+  return if $wwid && grep { $_ ne $wwid } ids($disk);
+  my $key = "$disk " . (of($disk, 'diskseq') || of($disk, '../diskseq'));
+  $is_ours{$key} //= said('sh', '-c', $READ, $path) eq $uuid or return;
+  $wanted{$key} = 1;
+  return if $kept{$key};
+  if (sysopen(my $file, $path, 0200)) { $kept{$key} = $file if number($file) eq $disk } else { $is_busy = 1 }
+}
+# Without an id, a device with the UUID may be a clone, so it counts only while the name leads to none.
+sub search {
+  return $tag && !-e $name ? said('findfs', $tag) : () if !$may_search;
+  return if $wwid || $name =~ /drbd/ || %wanted && $type ne 'btrfs';
+  return split /\n/, said('blkid', '-c', '/dev/null', '-o', 'device', '-t', "UUID=$uuid");
+}
+for (my ($scanned, $is_new) = (0, 1); ; ) {
+  ($is_busy, %wanted) = ();
   if ($is_new) {
     my %all = map { ("/dev/$_" => number("/dev/$_")) } $wwid ? names('/sys/class/block') : ();
     %with_id = map { $_ => $all{$_} } grep { $all{$_} && grep { $_ eq $wwid } ids($all{$_}) } keys %all;
-    $by_tag = $tag && !$wwid && !-e $name ? said('findfs', $tag) : '';
+    # A disk that could not be read may be back.
+    delete @is_ours{grep { !$is_ours{$_} } keys %is_ours};
+    $scanned = clock();
   }
-  my ($is_busy, %wanted);
-  for my $path ($name, $by_tag, sort keys %with_id) {
-    my $disk = number($path) or next;
-    next if !of($disk, 'size') || is_held($disk) || is_layered($disk) || may_be_path($disk);
-    next if $wwid && grep { $_ ne $wwid } ids($disk);
-    my $key = "$disk " . (of($disk, 'diskseq') || of($disk, '../diskseq'));
-    $is_ours{$key} //= said('sh', '-c', $READ, $path) eq $uuid or next;
-    $wanted{$key} = 1;
-    next if $kept{$key};
-    if (sysopen(my $file, $path, 0200)) { $kept{$key} = $file if number($file) eq $disk } else { $is_busy = 1 }
-  }
-  delete @kept{grep { !$wanted{$_} } keys %kept};
+  take($_) for $name, sort keys %with_id;
+  # The search reads every disk of the machine, and any may hang.
+  syswrite(STDOUT, "\n") if %wanted && !$has_answered++;
+  @found = search() if $is_new || !%wanted && %kept && !@found;
+  take($_) for @found;
   syswrite(STDOUT, "\n") unless $has_answered++;
+  delete @kept{grep { !$wanted{$_} } keys %kept};
+  # The kernel keeps what a program has read for as long as the device is open, and the holder changes it.
+  ioctl($_, ${BLKFLSBUF}, 0) for values %kept;
+  # A partition keeps its whole disk open, which has the table.
+  for my $disk (grep { of($_, 'partition') } map { (split)[0] } keys %kept) {
+    my ($whole) = of($disk, '../uevent') =~ /^DEVNAME=(.*)/m or next;
+    if (open(my $file, '<', "/dev/$whole")) { ioctl($file, ${BLKFLSBUF}, 0) }
+  }
   vec(my $ready = '', fileno($news), 1) = 1;
-  my $pause = $is_busy ? 0.1 : 1;
-  $is_new = 0;
-  if (select($ready, undef, undef, $pause) > 0) {
-    $is_new = !defined recv($news, my $event, 1 << 14, 64);
-    $is_new ||= $event =~ /SUBSYSTEM=block/;
-  } elsif (($seconds += $pause) >= 60) { ($seconds, $is_new) = (0, 1) }
-  # A disk that could not be read may be back.
-  delete @is_ours{grep { !$is_ours{$_} } keys %is_ours} if $is_new;
+  select($ready, undef, undef, $is_busy ? 0.1 : 1);
+  $is_new = clock() > $scanned + 6000;
+  for (1 .. 1000) {
+    if (defined recv($news, my $event, 1 << 14, 64)) { $is_new ||= $event =~ /SUBSYSTEM=block/ }
+    elsif ($! == 105) { $is_new = 1 } # ENOBUFS: events were lost
+    else { last }
+  }
 }`;
 
 /** Has a cgroup for each keeper. No service can have this name. */
@@ -92,25 +124,34 @@ export const keepersIn = (home: string): string => join(home, "@keepers");
 export interface Keeper {
   /** It runs, and has not been told to begin. */
   isWaiting(): boolean;
+  /** Makes it begin at this time of the boot-time clock, unless it gets another. Never blocks. */
+  waitUntil(deadline: Millis): void;
   /** Resolves after its first attempt, or after `patience` if a disk hangs. */
   begin(patience: Millis): Promise<void>;
   /** Also works before it has entered its cgroup. */
   kill(): void;
 }
 
-/** The places of the disk that the keeper looks at. Each may be empty. */
 export interface DiskPlaces {
   readonly path: string;
+  /** Such as `LABEL=data`, or empty. */
   readonly tag: string;
+  /** Whether all devices that this node sees are its own. */
+  readonly maySearch: boolean;
 }
 
 /** Throws if the cgroup cannot be made. */
-export function startKeeper(cgroup: string, disk: DiskReservation, { path, tag }: DiskPlaces): Keeper {
-  const uuid = disk.fileSystem.split(" ")[1] ?? "";
+export function startKeeper(
+  cgroup: string,
+  disk: DiskReservation,
+  { path, tag, maySearch }: DiskPlaces,
+): Keeper {
+  const [type = "", uuid = ""] = disk.fileSystem.split(" ");
   const wwid = /^wwid ([^,]+)/.exec(disk.medium)?.[1] ?? "";
+  const args = [CLOCK_CALL, cgroup, disk.group, path, tag, type, uuid, wwid, maySearch ? "1" : ""];
   createCgroup(cgroup);
   keepDescriptorsFromChildren();
-  const child = spawn("perl", ["-e", SCRIPT, TITLE, cgroup, disk.group, path, tag, uuid, wwid], {
+  const child = spawn("perl", ["-e", SCRIPT, TITLE, ...args], {
     detached: true,
     stdio: ["pipe", "pipe", "ignore"],
     env: { PATH: `${process.env.PATH ?? ""}:/usr/sbin:/usr/bin:/sbin:/bin`, LC_ALL: "C" },
@@ -129,6 +170,10 @@ export function startKeeper(cgroup: string, disk: DiskReservation, { path, tag }
   return {
     isWaiting: () => isWaiting,
     kill: () => void child.kill("SIGKILL"),
+    waitUntil(deadline) {
+      if (child.stdin.writableLength === 0)
+        child.stdin.write(`${Math.floor(Math.min(deadline / 10, 9e15))}\n`);
+    },
     begin(patience) {
       isWaiting = false;
       child.stdin.end();
@@ -144,21 +189,33 @@ export function startKeeper(cgroup: string, disk: DiskReservation, { path, tag }
 export const keeperProcesses = (cgroup: string): number[] =>
   processesIn(cgroup).filter((pid) => textOf(`/proc/${pid}/comm`) === TITLE);
 
+/** Resolves once the kernel has closed their disks, or after five seconds. */
+export async function endKeepers(cgroup: string): Promise<void> {
+  const end = performance.now() + END_MS;
+  killAll(cgroup);
+  while (keeperProcesses(cgroup).length > 0 && performance.now() < end) await sleep(1);
+  removeCgroup(cgroup);
+}
+
+function deviceAt(path: string): number | null {
+  try {
+    const found = statSync(path);
+    return found.isBlockDevice() ? found.rdev : null;
+  } catch {
+    return null; // The keeper has ended, or closed it.
+  }
+}
+
+const devicesIn = (cgroup: string): string[] =>
+  keeperProcesses(cgroup)
+    .flatMap((pid) => namesIn(`/proc/${pid}/fd`).map((file) => `/proc/${pid}/fd/${file}`))
+    .filter((file) => deviceAt(file) !== null);
+
+export const keptDevices = (cgroup: string): string[] =>
+  devicesIn(cgroup).flatMap((file) => realPathOf(file) ?? []);
+
 /** Whether a keeper has claimed the device, so that nothing else has. */
 export function isKept(device: string, home: string): boolean {
-  const deviceAt = (path: string) => {
-    try {
-      const found = statSync(path);
-      return found.isBlockDevice() ? found.rdev : null;
-    } catch {
-      return null; // The keeper has ended, or closed it.
-    }
-  };
   const sought = deviceAt(device);
-  return (
-    sought !== null &&
-    keeperProcesses(keepersIn(home)).some((pid) =>
-      namesIn(`/proc/${pid}/fd`).some((file) => deviceAt(`/proc/${pid}/fd/${file}`) === sought),
-    )
-  );
+  return sought !== null && devicesIn(keepersIn(home)).some((file) => deviceAt(file) === sought);
 }

@@ -6,19 +6,30 @@ import { groupOf } from "../files.ts";
 import type { Operation } from "../resources/agent.ts";
 import { ResourceRecords } from "../resources/records.ts";
 import { realPathBy, type Source } from "./disks.ts";
+import { textOf } from "./kernelfiles.ts";
 import { isWithin } from "./mounts.ts";
 import { nameUsers, usersOf } from "./users.ts";
 
 /** A scan reads every disk of the machine, and any may hang, so a Btrfs on one device goes without. */
 const SCAN = `btrfs inspect-internal dump-super "$0" | grep -q '^num_devices[[:space:]]*1$' || btrfs device scan`;
 
-/** udev does not tell the kernel of a device that another machine has added. The mount reports a failure. */
-export async function findBtrfsDevices(
+/** While the partition is open, partx resizes it in place. Otherwise its device would vanish for a moment. */
+const RESIZE = 'blockdev --flushbufs "/dev/$1"; exec partx --update "$0" 9<"$0"';
+
+/**
+ * Nothing tells the kernel of a partition that another machine has grown, or of a device that it has added to a
+ * Btrfs. The mount reports a failure.
+ */
+export async function learnLayout(
   { clearedDisk }: Resource & Pick<ResourceSpec, "clearedDisk">,
   { disk }: Source,
   { run }: Operation,
 ): Promise<void> {
-  if (disk !== null && clearedDisk?.fileSystem.startsWith("btrfs ")) await run(["sh", "-c", SCAN, disk.path]);
+  if (disk === null) return;
+  const folder = `/sys/dev/block/${disk.number}`;
+  const whole = textOf(`${folder}/partition`) && /^DEVNAME=(.*)/m.exec(textOf(`${folder}/../uevent`))?.[1];
+  if (whole) await run(["sh", "-c", RESIZE, disk.path, whole]);
+  if (clearedDisk?.fileSystem.startsWith("btrfs ")) await run(["sh", "-c", SCAN, disk.path]);
 }
 
 /** A frozen file system keeps its disk after the unmount, and has no path left to thaw it by (X6). */

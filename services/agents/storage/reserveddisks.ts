@@ -1,53 +1,40 @@
-/** Runs a keeper for each disk that this machine must leave to its holder, also after the next boot (X11). */
+/** Runs a keeper for each disk that this machine must leave to its holder (X11). */
 import { createHash } from "node:crypto";
-import { rename, rm, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import type { DiskReservation } from "../../port.ts";
-import { killAll, removeCgroup } from "../cgroup.ts";
 import { Queues } from "../spawnqueue.ts";
+import { lasting, noteDisks, notedDisks } from "./disknotes.ts";
 import { asTag, linkOf } from "./disks.ts";
-import { type Keeper, keeperProcesses, keepersIn, startKeeper } from "./keeper.ts";
-import { namesIn, textOf } from "./kernelfiles.ts";
+import { isContainer } from "./diskusers.ts";
+import { endKeepers, type Keeper, keeperProcesses, keepersIn, startKeeper } from "./keeper.ts";
+import { namesIn } from "./kernelfiles.ts";
+import { listMounts } from "./mounts.ts";
 
 export interface ReservedDisksDeps {
   /** The cgroup above those of the services. */
   readonly home: string;
-  readonly dataDirectory?: string | undefined;
+  /** The files that name the disks for the next boot. */
+  readonly diskNotes?: readonly string[] | undefined;
   /** Whether this node has begun to start a member of the group, and has not finished its stop. */
   readonly isInUse: (group: string) => boolean;
+  readonly now: () => Millis;
   readonly warn: (group: string, text: string) => void;
 }
 
 /** A disk that hangs must not hold up a takeover by another node, or a boot. */
 const ATTEMPT_MS: Millis = 1000;
-const END_MS: Millis = 5000;
 const LOOK_MS: Millis = 1000;
 
-const noteIn = (dataDirectory: string): string => join(dataDirectory, "reserved-disks");
+const keyOf = (disk: DiskReservation): string => {
+  const hash = createHash("sha256").update(JSON.stringify(lasting(disk)));
+  return `${disk.group}@${hash.digest("hex").slice(0, 16)}`;
+};
 
-function notedIn(dataDirectory: string | undefined): DiskReservation[] {
-  try {
-    return dataDirectory === undefined ? [] : JSON.parse(textOf(noteIn(dataDirectory)) || "[]");
-  } catch {
-    return []; // The daemon writes it anew when it has a session.
-  }
-}
-
-const lasting = ({ group, name, fileSystem, medium }: DiskReservation) => ({
-  group,
-  name,
-  fileSystem,
-  medium,
-});
-
-const keyOf = (disk: DiskReservation): string =>
-  `${disk.group}@${createHash("sha256")
-    .update(JSON.stringify(lasting(disk)))
-    .digest("hex")
-    .slice(0, 16)}`;
+/** Such a container sees the devices of other nodes on its kernel. */
+const seesAllDevices = (): boolean =>
+  isContainer() && listMounts().findLast(({ at }) => at === "/dev")?.type === "devtmpfs";
 
 export class ReservedDisks {
   readonly #deps: ReservedDisksDeps;
@@ -56,48 +43,32 @@ export class ReservedDisks {
   readonly #keepers = new Map<string, Keeper>();
   readonly #starts = new Set<{ readonly group: string }>();
   #disks: readonly DiskReservation[];
-  #noted: string;
+  /** Until the ledger has named the disks, the notes may lack one that has a keeper. */
+  #isComplete = false;
+  #noted: string | null = null;
   #timer: NodeJS.Timeout | undefined;
   #trouble = "";
 
   constructor(deps: ReservedDisksDeps) {
     this.#deps = deps;
-    this.#disks = notedIn(deps.dataDirectory);
-    this.#noted = JSON.stringify(this.#disks);
+    this.#disks = notedDisks(deps.diskNotes ?? []);
   }
 
   /** Null reserves all disks that were known last, because this node's ledger may be out of date. */
   async set(disks: readonly DiskReservation[] | null): Promise<void> {
     this.#disks = disks ?? this.#disks.map(lasting);
+    this.#isComplete ||= disks !== null;
     clearInterval(this.#timer);
     // A keeper may be killed, and a stop may end without a change of the ledger.
     if (this.#disks.length > 0) this.#timer = setInterval(() => this.#followAll(), LOOK_MS).unref();
-    await Promise.all([this.#followAll(), this.#turns.inTurn("@note", () => this.#note())]);
+    await this.#followAll();
   }
 
   /** Resolves once the group's disks are free if this node may use them, and otherwise reserved. Never rejects. */
   follow(group: string): Promise<void> {
-    return this.#turns.inTurn(group, async () => {
-      const folder = keepersIn(this.#deps.home);
-      const disks = new Map(
-        this.#disks.filter((each) => each.group === group).map((each) => [keyOf(each), each]),
-      );
-      try {
-        for (const key of namesIn(folder).filter(
-          (each) => each.startsWith(`${group}@`) && !disks.has(each),
-        )) {
-          this.#keepers.get(key)?.kill();
-          await endKeepers(join(folder, key));
-          this.#keepers.delete(key);
-        }
-        await Promise.all([...disks].map(([key, disk]) => this.#follow(join(folder, key), disk)));
-      } catch (error) {
-        this.#warn(
-          group,
-          `its disk is not reserved, so nothing keeps it from a second mount: ${messageOf(error)}`,
-        );
-      }
-    });
+    return this.#turns
+      .inTurn(group, () => this.#followGroup(group))
+      .catch((error) => this.#warn(group, `nothing keeps its disk from a second mount: ${messageOf(error)}`));
   }
 
   /** For a start that must not wait. The keeper has ended long before the start's program runs. */
@@ -115,45 +86,67 @@ export class ReservedDisks {
   async #followAll(): Promise<void> {
     const running = namesIn(keepersIn(this.#deps.home)).flatMap((key) => /^(.*)@/.exec(key)?.[1] ?? []);
     const groups = new Set([...this.#disks.map(({ group }) => group), ...running]);
-    await Promise.all([...groups].map((group) => this.follow(group)));
+    await Promise.all([
+      ...[...groups].map((group) => this.follow(group)),
+      this.#turns.inTurn("@note", () => this.#note()),
+    ]);
   }
 
-  /** A disk that is free has a keeper too, which waits for the daemon's end. */
-  async #follow(cgroup: string, disk: DiskReservation): Promise<void> {
+  async #followGroup(group: string): Promise<void> {
+    const folder = keepersIn(this.#deps.home);
+    const own = this.#disks.filter((each) => each.group === group);
+    const disks = new Map(own.map((each) => [keyOf(each), each]));
+    const isInUse =
+      own.length > 0 && ([...this.#starts].some((each) => each.group === group) || this.#deps.isInUse(group));
+    // A disk may have a new name, so its next keeper waits for it before the former one ends.
+    await Promise.all([...disks].map(([key, disk]) => this.#follow(join(folder, key), disk, isInUse)));
+    for (const key of this.#isComplete ? namesIn(folder) : []) {
+      if (!key.startsWith(`${group}@`) || disks.has(key)) continue;
+      this.#keepers.get(key)?.kill();
+      await endKeepers(join(folder, key));
+      this.#keepers.delete(key);
+    }
+  }
+
+  /** A disk that is free has a keeper too, which waits for the deadline or the daemon's end. */
+  async #follow(cgroup: string, disk: DiskReservation, isInUse: boolean): Promise<void> {
     const key = basename(cgroup);
-    const isStarting = [...this.#starts].some(({ group }) => group === disk.group);
-    const isFree = disk.isFree === true || isStarting || this.#deps.isInUse(disk.group);
+    const freeUntil = isInUse ? Number.POSITIVE_INFINITY : (disk.freeUntil ?? 0);
+    const isFree = freeUntil > this.#deps.now();
     let keeper = this.#keepers.get(key);
     if (!keeper?.isWaiting()) {
       if (!isFree && keeperProcesses(cgroup).length > 0) return;
+      if (!isFree && keeper !== undefined)
+        this.#warn(
+          disk.group,
+          `the process that reserves ${disk.name} was killed, and starts again; ` +
+            `to work on the disk, run: leasehold stop ${disk.group}`,
+        );
       keeper?.kill();
       await endKeepers(cgroup);
       const tag = asTag(disk.name);
       const path = linkOf(tag);
-      keeper = startKeeper(cgroup, disk, { path, tag: path === tag ? "" : tag });
+      keeper = startKeeper(cgroup, disk, {
+        path,
+        tag: path === tag ? "" : tag,
+        maySearch: !seesAllDevices(),
+      });
       this.#keepers.set(key, keeper);
     }
-    if (isFree) return;
+    if (isFree) return keeper.waitUntil(freeUntil);
     await keeper.begin(ATTEMPT_MS);
-    if (keeperProcesses(cgroup).length === 0) throw new Error("the process leasehold-disk has not started");
   }
 
   async #note(): Promise<void> {
-    const { dataDirectory } = this.#deps;
-    const [first] = this.#disks;
-    const text = JSON.stringify(this.#disks.map(lasting));
-    if (dataDirectory === undefined || text === this.#noted) return;
-    const file = noteIn(dataDirectory);
+    const disks = this.#disks;
+    const keys = disks.map(keyOf).join();
+    if (!this.#isComplete || keys === this.#noted) return;
     try {
-      if (first === undefined) await rm(file, { force: true });
-      else
-        await writeFile(`${file}.new`, text, { mode: 0o600, flush: true }).then(() =>
-          rename(`${file}.new`, file),
-        );
-      this.#noted = text;
+      await noteDisks(this.#deps.diskNotes ?? [], disks);
+      this.#noted = keys;
     } catch (error) {
-      if (first !== undefined)
-        this.#warn(first.group, `its disk will not be reserved at the next boot: ${messageOf(error)}`);
+      for (const { group } of disks.slice(0, 1))
+        this.#warn(group, `its disk will not be reserved at the next boot: ${messageOf(error)}`);
     }
   }
 
@@ -161,12 +154,4 @@ export class ReservedDisks {
     if (text !== this.#trouble) this.#deps.warn(group, text);
     this.#trouble = text;
   }
-}
-
-/** Resolves once the kernel has closed their disks, or after five seconds. */
-export async function endKeepers(cgroup: string): Promise<void> {
-  const end = performance.now() + END_MS;
-  killAll(cgroup);
-  while (keeperProcesses(cgroup).length > 0 && performance.now() < end) await sleep(1);
-  removeCgroup(cgroup);
 }
