@@ -7,8 +7,10 @@ import {
   mkdirSync,
   openSync,
   readSync,
+  statSync,
   writeFileSync,
 } from "node:fs";
+import type { Millis } from "../../consensus/core/types.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
 import { cgroupOf, processOf } from "./resources/strays.ts";
 import { textOf } from "./storage/kernelfiles.ts";
@@ -25,6 +27,8 @@ const NAME_MIN = 4;
 
 /** Has a note for each such unit, because systemd deletes the pid file after a start that has failed beside it. */
 const NOTES = "/run/leasehold-strays";
+/** systemd makes it at its start, and never changes it. */
+const MADE_AT_BOOT = "/run/systemd/notify";
 const TRANSIENT_UNITS = "/run/systemd/transient";
 
 export const strayNoteOf = (unit: string): string => `${NOTES}/${unit}`;
@@ -57,13 +61,12 @@ function writerOf(file: string, names: string) {
     const pid = Number.parseInt(head.toString("utf8", 0, readSync(descriptor, head)), 10);
     const found = pid > 1 ? processOf(pid) : null;
     if (found === null || found.isKernel) return null;
+    // /proc also answers for the id of a thread.
+    if (!textOf(`/proc/${pid}/status`).includes(`\nTgid:\t${pid}\n`)) return null;
     const isNamed = found.program.length >= NAME_MIN && names.includes(found.program);
-    // A step of the wall clock falsifies the file's date, so that is asked last and clears none of these (T1).
-    const isServer =
-      file.startsWith("/run/") ||
-      isNamed ||
-      isStartedByHand(pid) ||
-      isWrittenAtStart(descriptor, found.startedAt);
+    // Any other file may be from an earlier boot, whose numbers are in use again.
+    const doubt = file.startsWith("/run/") || isStartedByHand(pid) ? clockStepSinceBoot() : 0;
+    const isServer = isNamed || isWrittenAtStart(descriptor, found.startedAt, doubt);
     return isServer ? { pid, startedAt: found.startedAt } : null;
   } catch {
     return null;
@@ -80,8 +83,15 @@ function isStartedByHand(pid: number): boolean {
     .some((name) => name === "user.slice" || isTransient(name));
 }
 
-function isWrittenAtStart(descriptor: number, startedAt: number): boolean {
+/** At most. A step falsifies a file's date by as much (T1). */
+function clockStepSinceBoot(): Millis {
+  const [mark, systemd] = [statSync(MADE_AT_BOOT, { throwIfNoEntry: false }), processOf(1)];
+  if (mark === undefined || systemd === null) return Number.POSITIVE_INFINITY;
+  return Math.abs(bootNow() - (Date.now() - mark.mtimeMs) - systemd.startedAt * TICK_MS);
+}
+
+function isWrittenAtStart(descriptor: number, startedAt: number, doubt: Millis): boolean {
   const writtenAt = bootNow() - (Date.now() - fstatSync(descriptor).mtimeMs);
   const age = writtenAt - startedAt * TICK_MS;
-  return age > -SLACK_MS && age < STARTUP_MS;
+  return age > -SLACK_MS - doubt && age < STARTUP_MS + doubt;
 }

@@ -400,6 +400,13 @@ test("X3: a unit whose stop by hand has failed counts as active until it is rese
   assert.deepEqual((await driver.ask("foreign", { unit })).value, []);
 });
 
+/** As if the boot had been dated by a clock that was this wrong. */
+async function whileStepped(by: string, work: () => Promise<void>): Promise<void> {
+  const mark = "/run/systemd/notify";
+  await machine.run(["sh", "-ec", `touch -r ${mark} /run/boot-date; touch -r ${mark} -d ${by} ${mark}`]);
+  await work().finally(() => machine.run(["touch", "-r", "/run/boot-date", mark]));
+}
+
 test("R15: a server that runs outside its unit is found by a pid file at the usual place", async () => {
   await machine.write("/etc/systemd/system/web.service", "[Service]\nExecStart=/bin/webctl\n");
   await machine.run([
@@ -409,11 +416,16 @@ test("R15: a server that runs outside its unit is found by a pid file at the usu
   ]);
   const driver = newDriver();
   const found = async () => String((await newDriver().ask("findings", { unit: "web.service" })).value);
-  for (const written of ["1 hour ago", "1 hour", "now"]) {
-    await machine.run(["rm", "-f", "/run/leasehold-strays/web.service"]);
+  for (const written of ["1 hour ago", "1 hour"]) {
     await machine.run(["touch", "-d", written, "/run/web.pid"]);
-    assert.match(await found(), /runs outside its unit/, "the wall clock may have been stepped (T1)");
+    assert.equal(await found(), "ours", "the number is another process's");
   }
+  await whileStepped("-2hours", async () => {
+    await machine.run(["touch", "-d", "-2hours", "/run/web.pid"]);
+    assert.match(await found(), /runs outside its unit/, "the wall clock has been stepped (T1)");
+  });
+  await machine.run(["sh", "-c", "rm /run/leasehold-strays/web.service; touch /run/web.pid"]);
+  assert.match(await found(), /runs outside its unit/);
   assert.deepEqual((await driver.ask("foreign", { unit: "web.service" })).value, ["web.service"]);
   assert.deepEqual((await driver.ask("foreign", { unit: "web.service", besideDisk: true })).value, []);
   await machine.run(["rm", "/run/web.pid"]);
@@ -422,7 +434,7 @@ test("R15: a server that runs outside its unit is found by a pid file at the usu
   assert.equal(await found(), "ours");
 });
 
-test("R15: an old pid file on a disk shows a server that was started by hand, and spares another service", async () => {
+test("R15: an old pid file on a disk shows a server that was started by hand before a clock step, and spares another service", async () => {
   await machine.write(
     "/etc/systemd/system/db.service",
     "[Service]\nPIDFile=/etc/db.pid\nExecStart=/bin/dbctl\n",
@@ -437,8 +449,11 @@ test("R15: an old pid file on a disk shows a server that was started by hand, an
     ]);
     return String((await newDriver().ask("findings", { unit: "db.service" })).value);
   };
-  assert.equal(await foundWith("other"), "ours");
-  assert.match(await foundWith("typed"), /runs outside its unit.*leasehold-strays\/db.service/);
+  assert.equal(await foundWith("typed"), "ours");
+  await whileStepped("-2years", async () => {
+    assert.equal(await foundWith("other"), "ours");
+    assert.match(await foundWith("typed"), /runs outside its unit.*leasehold-strays\/db.service/);
+  });
   await machine.run(["systemctl", "stop", "other", "typed"]);
 });
 
