@@ -97,12 +97,12 @@ function addHistory(program: Command, fence: Command): void {
           records: records.filter((each) => node === undefined || each.node === node),
           missing,
         };
-        print(options.json ? JSON.stringify(history) : renderHistory(history));
+        print(options.json ? JSON.stringify(history) : renderHistory(history, node));
       }),
     );
 }
 
-export function renderHistory({ records, missing }: FenceHistoryReply): string {
+export function renderHistory({ records, missing }: FenceHistoryReply, about?: string): string {
   const rows = records.map(({ at, node, action, from, by, reason, ok, text, underWay }) => [
     new Date(at).toISOString(),
     node,
@@ -112,7 +112,7 @@ export function renderHistory({ records, missing }: FenceHistoryReply): string {
   ]);
   return [
     ...(rows.length === 0
-      ? ["no fencing is on record"]
+      ? [`no fencing is on record${about === undefined ? "" : ` for a node named ${about}`}`]
       : table(["WHEN", "NODE", "ACTION", "FROM", "RESULT"], rows)),
     ...missing.map((node) => `${node} does not answer, so the orders that it gave are missing`),
   ].join("\n");

@@ -36,13 +36,22 @@ function describeWait(ledger: Ledger, node: NodeId, wallClock: number): string {
       `If that lasts, switch it off and run leasehold fence confirm ${node}`
     );
   const reset = mustDieOnSilence(ledger, node) ? "; the cluster waits for its watchdog" : "";
-  return (
-    `${node} is not proven to be off: ${describeShot(ledger, node, wallClock)}${reset}. ` +
-    `If you are sure that ${node} is off, run leasehold fence confirm ${node}`
+  const confirm = `you are sure that ${node} is off, run leasehold fence confirm ${node}`;
+  const hindrance = hindranceOf(ledger, node, wallClock);
+  const executor = executorOf(
+    ledger,
+    neededShots(ledger).filter(({ target }) => target === node),
   );
+  if (hindrance === null && executor !== null)
+    return (
+      `${node} is not proven to be off yet: ${executor.node}, its successor, switches it off${reset}. ` +
+      `leasehold fence history shows the result. If that has failed, and ${confirm}`
+    );
+  const why = hindrance ?? "no node is to take its groups now, so it is not shot";
+  return `${node} is not proven to be off: ${why}${reset}. If ${confirm}`;
 }
 
-function describeShot(ledger: Ledger, node: NodeId, wallClock: number): string {
+function hindranceOf(ledger: Ledger, node: NodeId, wallClock: number): string | null {
   if (nodeSpecOf(ledger, node)?.power === undefined) return "it has no fence device";
   if (recentProofs(ledger, node, wallClock).length >= SHOT_LIMITS.shots)
     return "it was switched off three times in ten minutes, and is not shot again";
@@ -53,11 +62,5 @@ function describeShot(ledger: Ledger, node: NodeId, wallClock: number): string {
   );
   if (silent.length > 0)
     return `${silent.join(" and ")} fell silent too, so the shot may have hit the wrong machine`;
-  const executor = executorOf(
-    ledger,
-    neededShots(ledger).filter(({ target }) => target === node),
-  );
-  return executor === null
-    ? "no node is to take its groups now, so it is not shot"
-    : `no fence device has shown ${executor.node}, its successor, that it is`;
+  return null;
 }
