@@ -46,7 +46,9 @@ export function diskReservationsOf(ledger: Ledger, self: NodeId, validUntil: Mil
     const isWitness = ledger.document?.nodes.some(({ name, role }) => name === self && role === "witness");
     // No other node gets the group before this one has released it, or is off.
     const isOwn = lease.state === "held" && lease.holder?.node === self;
-    const freeUntil = isOwn ? Number.POSITIVE_INFINITY : lease.state === "vacant" ? validUntil : 0;
+    const active = ledger.active.filter((each) => each.group === group).map(({ node }) => node);
+    const isUnused = lease.state === "vacant" && (active.length === 0 || active.includes(self));
+    const freeUntil = isOwn ? Number.POSITIVE_INFINITY : isUnused ? validUntil : 0;
     const names = namesOf(ledger, lease);
     return lease.disks.flatMap(({ name, fileSystem, medium }) => {
       // On a witness, the name means nothing.

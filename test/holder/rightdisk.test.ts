@@ -193,6 +193,12 @@ test("X11: a disk is reserved once it is known, except on its holder and while i
   assert.deepEqual(reservedOn("standby"), []);
   there(DATA, true);
   assert.deepEqual(reservedOn("standby"), reserved(700));
+  const byHand = {
+    ...world.ledger,
+    active: [{ group, node: SELF, member: "data", incarnation: 1 }],
+  } as never;
+  assert.deepEqual(diskReservationsOf(byHand, SELF, 700), reserved(700));
+  assert.deepEqual(diskReservationsOf(byHand, "standby" as NodeId, 700), reserved(0));
   world.grant();
   assert.deepEqual(reservedOn(SELF), reserved(Number.POSITIVE_INFINITY));
   assert.deepEqual(reservedOn("standby"), reserved(0));

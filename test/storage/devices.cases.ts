@@ -1,7 +1,7 @@
 /** Disks under several names, on loop devices. test/e2e/shareddisk.test.ts runs this in a mount namespace. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { existsSync, mkdirSync, readlinkSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, readlinkSync, writeFileSync } from "node:fs";
 import { after, test } from "node:test";
 import { parseYaml } from "../../configuration/yaml.ts";
 import { disksNamedTwice } from "../../daemon/resources/twonames.ts";
@@ -703,6 +703,18 @@ test("X11: a vacant group's disk is reserved at the deadline, without the daemon
   await disks.set([{ ...(await reservationOf("frozen", device)), freeUntil: bootNow() + 300 }]);
   disks.close();
   await untilFree(device, false);
+});
+
+test("X11: udev's rule returns when a new device is reserved", async (t) => {
+  const device = await newDisk("late");
+  const disk = { ...(await reservationOf("late", device)), name: `${folder}/late-link` };
+  await sh(`cp late.img late-copy.img; wipefs -qa ${device}`);
+  t.after(() => runner.reserveDisks([]));
+  await runner.reserveDisks([disk]);
+  const rule = readFileSync(new URL("../../../packaging/udev/99-leasehold.rules", import.meta.url), "utf8");
+  const command = /RUN\+="(.*)"/.exec(rule)![1]!.replace("$env{ID_FS_UUID}", disk.fileSystem.split(" ")[1]!);
+  await sh(`dd if=late-copy.img of=late.img conv=notrunc status=none; ln -s ${device} late-link; ${command}`);
+  assert.ok(isKept(device, homeOf(node)));
 });
 
 test("X11: a program on a standby does not read what it has read before", async (t) => {

@@ -16,6 +16,8 @@ import { namesIn, realPathOf, textOf } from "./kernelfiles.ts";
 
 const TITLE = "leasehold-disk";
 const BLKFLSBUF = process.arch === "ppc64" ? 0x20001261 : 0x1261;
+/** One for each UUID. packaging/udev/99-leasehold.rules names it too. */
+const SOCKETS = "/run/leasehold-disks";
 const END_MS: Millis = 5000;
 
 /**
@@ -40,6 +42,11 @@ for (my ($deadline, $input) = (9e15, ''); ; ) {
 # The kernel and udev tell of each new device.
 socket(my $news, 16, 2, 15) or exit 4;
 bind($news, pack('S S L L', 16, 0, 0, 3));
+# A rule of udev connects, and waits for the answer before it reports a device as ready.
+mkdir('${SOCKETS}', 0700);
+unlink("${SOCKETS}/$uuid");
+socket(my $door, 1, 1, 0) or exit 4;
+my $has_door = bind($door, pack('S Z*', 1, "${SOCKETS}/$uuid")) && listen($door, 64);
 sub names { opendir(my $folder, $_[0]) or return; grep { !/^\./ } readdir $folder }
 sub of { get("/sys/dev/block/$_[0]/$_[1]") =~ s/\s+$//r }
 sub said { open(my $output, '-|', @_) or return ''; local $/; <$output> =~ s/\s+$//r }
@@ -59,15 +66,18 @@ sub is_held { my @holders = map { names("/sys/dev/block/$_[0]/$_") } 'holders', 
 # A standby must be able to deactivate a volume or an array. To open DRBD would keep its peer from being promoted.
 sub is_layered { grep { of($_, 'uevent') =~ /^DEVNAME=(drbd|md)/m || of($_, 'dm/uuid') =~ /^LVM-/ } stack(@_) }
 my %with_id;
-# multipathd cannot claim a path that is reserved.
+my %first_seen;
+# multipathd cannot claim a path that is reserved, so it gets 30 s for new paths that it may want.
 sub may_be_path {
   return 0 if !-e '/sbin/multipathd' && !-e '/usr/sbin/multipathd' || !ids(@_) || grep { of($_, 'dm/uuid') } stack(@_);
-  my %paths = map { $_ => 1 } paths(@_, values %with_id);
-  return keys %paths > 1 || grep { get("/run/udev/data/b$_") =~ /\A\z|^E:DM_MULTIPATH_DEVICE_PATH=[12]/m } keys %paths;
+  my %paths = map { $_ => of($_, 'diskseq') } paths(@_, values %with_id);
+  return 0 if clock() > ($first_seen{"@paths{sort keys %paths}"} //= clock()) + 3000;
+  return 1 if keys %paths > 1 && -e '/run/multipathd.pid';
+  return grep { get("/run/udev/data/b$_") =~ /\A\z|^E:DM_MULTIPATH_DEVICE_PATH=[12]/m } paths(@_);
 }
 # The direct read comes first, because a program that is killed in a cached read blocks every later open.
 my $READ = 'dd if="$0" of=/dev/null iflag=direct bs=4096 count=1 status=none && blkid -p -s UUID -o value "$0"';
-my (%kept, %wanted, %is_ours, @found, $is_busy, $has_answered);
+my (%kept, %wanted, %is_ours, @found, @callers, $is_busy, $has_answered);
 sub take {
   my ($path) = @_;
   my $disk = number($path) or return;
@@ -100,6 +110,7 @@ for (my ($scanned, $is_new) = (0, 1); ; ) {
   @found = search() if $is_new || !%wanted && %kept && !@found;
   take($_) for @found;
   syswrite(STDOUT, "\n") unless $has_answered++;
+  close($_) for splice @callers;
   delete @kept{grep { !$wanted{$_} } keys %kept};
   # The kernel keeps what a program has read for as long as the device is open, and the holder changes it.
   ioctl($_, ${BLKFLSBUF}, 0) for values %kept;
@@ -109,8 +120,11 @@ for (my ($scanned, $is_new) = (0, 1); ; ) {
     if (open(my $file, '<', "/dev/$whole")) { ioctl($file, ${BLKFLSBUF}, 0) }
   }
   vec(my $ready = '', fileno($news), 1) = 1;
-  select($ready, undef, undef, $is_busy ? 0.1 : 1);
-  $is_new = clock() > $scanned + 6000;
+  vec($ready, fileno($door), 1) = 1 if $has_door;
+  if (select($ready, undef, undef, $is_busy ? 0.1 : 1) > 0 && vec($ready, fileno($door), 1)) {
+    accept($callers[0], $door) or @callers = ();
+  }
+  $is_new = @callers || clock() > $scanned + 6000;
   for (1 .. 1000) {
     if (defined recv($news, my $event, 1 << 14, 64)) { $is_new ||= $event =~ /SUBSYSTEM=block/ }
     elsif ($! == 105) { $is_new = 1 } # ENOBUFS: events were lost
