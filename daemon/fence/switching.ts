@@ -161,7 +161,8 @@ export async function switchOff(switching: Switching, levels = switching.levels)
   if (unanswered !== null && switching.isTest) await awaitLateShot(switching, unanswered);
   await keepOff(switching, false);
   throw new Error(
-    `no device has shown ${node} to be off. If you have seen that it is, run: leasehold fence confirm ${node}`,
+    `no device has shown ${node} to be off. An order that was accepted may still act, and the cluster may then ` +
+      `switch it on again. If you have seen that it is off, run: leasehold fence confirm ${node}`,
   );
 }
 

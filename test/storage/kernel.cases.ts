@@ -1,15 +1,19 @@
 /** Disks, the kernel's NFS server and LVM. They change the machine, so only test/vm/disks.scene.ts runs them. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { isDeepStrictEqual } from "node:util";
+import { homeOf } from "../../services/agents/cgroup.ts";
 import type { Operation } from "../../services/agents/resources/agent.ts";
 import { ocfAgent } from "../../services/agents/resources/ocf.ts";
+import { keepersIn, keptDevices } from "../../services/agents/storage/keeper.ts";
 import { sendRestartNotice } from "../../services/agents/storage/restartnotice.ts";
 import { withVolumeGroupRules } from "../../services/agents/storage/volumegroup.ts";
-import { tryRun } from "../lab/shell.ts";
+import { tryRun, until } from "../lab/shell.ts";
 import {
   failure,
   folder,
   isMounted,
+  node,
   outsider,
   PATIENCE_MS,
   resource,
@@ -205,4 +209,31 @@ lvcreate -qy --type raid1 -m 2 --nosync -L 8M -n data shared; mkfs.ext4 -q /dev/
   await sh(`losetup -d ${disks[1]}`);
   await assert.rejects(start(group), /lacks 2 of its 3 disks, and needs a majority/);
   assert.doesNotMatch(await sh("dmsetup ls"), /shared/);
+});
+
+test("X11: all paths to a disk are reserved by its WWID, and on its holder all but the mounted one", async (t) => {
+  await sh("modprobe sd_mod; modprobe scsi_debug add_host=2 vpd_use_hostno=0 dev_size_mb=16");
+  await until("two paths", PATIENCE_MS, 200, () => sh("test -b /dev/sda -a -b /dev/sdb").catch(() => null));
+  await sh("mkfs.ext4 -qF /dev/sda");
+  const member = resource("paths.data", "filesystem", "/dev/sda", { at: `${folder}/paths` });
+  const { found } = await runner.survey(member, { sought: [], isKnown: false });
+  assert.match(found?.medium ?? "", /^wwid naa\./);
+  const disk = { group: "paths", name: "/dev/sda", ...found! };
+  const areKept = (...paths: string[]) =>
+    until(`${paths} alone to be kept`, PATIENCE_MS, 100, () =>
+      isDeepStrictEqual(keptDevices(keepersIn(homeOf(node))).sort(), paths) ? true : null,
+    );
+  t.after(() => runner.reserveDisks([]));
+  for (const each of [disk, { ...disk, name: "" }, { ...disk, medium: "" }]) {
+    await runner.reserveDisks([]);
+    await runner.reserveDisks([each]);
+    await areKept("/dev/sda", "/dev/sdb");
+  }
+  await runner.reserveDisks([{ ...disk, medium: "wwid naa.1" }]);
+  await areKept();
+  await runner.reserveDisks([{ ...disk, freeUntil: Number.POSITIVE_INFINITY }]);
+  await start(member);
+  await areKept("/dev/sdb");
+  await stop(member);
+  await areKept();
 });

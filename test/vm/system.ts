@@ -49,7 +49,7 @@ const AGENTS = "resource-agents";
 const MODULES = new RegExp(
   "^kernel/(lib|crypto|arch/x86/crypto|fs/(ext4|overlayfs|xfs|nfs|nfsd)|net/(8021q|bridge|netfilter|ipv4|ipv6)|" +
     "drivers/(virtio|watchdog/(softdog|i6300esb)|net/(bonding|dummy|virtio_net|veth|macvlan)|" +
-    "md|block/(virtio_blk|loop)|char/virtio_console))[/.]",
+    "md|scsi/(sd_mod|scsi_debug)|block/(virtio_blk|loop)|char/virtio_console))[/.]",
 );
 /** What the first program needs before it sees a disk. */
 const FIRST_MODULES = ["virtio_pci", "virtio_blk", "ext4", "overlay", "virtio_console", "virtio_net"];

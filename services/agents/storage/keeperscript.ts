@@ -1,0 +1,140 @@
+/** The program of the disk keeper (X11). It is written in Perl, like the guards. */
+import { PERL_CGROUPS, PERL_CLOCK } from "../perl.ts";
+
+export const TITLE = "leasehold-disk";
+const BLKFLSBUF = process.arch === "ppc64" ? 0x20001261 : 0x1261;
+/** One for each UUID. packaging/udev/99-leasehold.rules names it too. */
+const SOCKETS = "/run/leasehold-disks";
+
+/**
+ * It waits until the last deadline in its input has passed, or that ends, as it does when the daemon exits. It
+ * answers after its first attempt.
+ */
+export const KEEPER = String.raw`
+use strict;
+my (undef, $clock_gettime, $cgroup, $group, $name, $tag, $type, $uuid, $wwid, $may_search) = @ARGV;
+$0 = "${TITLE} reserves the disk of the group $group for its holder";
+$SIG{$_} = 'IGNORE' for qw(HUP INT PIPE);
+${PERL_CGROUPS}
+${PERL_CLOCK}
+put("$cgroup/cgroup.procs", "0\n") or exit 4;
+put('/proc/self/oom_score_adj', "-1000\n");
+sub names { opendir(my $folder, $_[0]) or return; grep { !/^\./ } readdir $folder }
+sub of { get("/sys/dev/block/$_[0]/$_[1]") =~ s/\s+$//r }
+sub said { open(my $output, '-|', @_) or return ''; local $/; <$output> =~ s/\s+$//r }
+sub number {
+  my $device = (stat $_[0])[6];
+  return -b _ ? ($device >> 8 & 0xfff) . ':' . ($device & 0xff | $device >> 12 & 0xfff00) : '';
+}
+sub below {
+  my ($disk) = @_;
+  return of($disk, '../dev') if of($disk, 'partition');
+  return map { of($disk, "slaves/$_/dev") } names("/sys/dev/block/$disk/slaves");
+}
+sub stack { map { $_, stack(below($_)) } @_ }
+sub paths { grep { !(my @below = below($_)) } stack(@_) }
+sub ids { grep { /^(naa|eui|uuid)\./ } map { of($_, 'wwid') || of($_, 'device/wwid') } paths(@_) }
+sub is_held { my @holders = map { names("/sys/dev/block/$_[0]/$_") } 'holders', '../holders' }
+# A standby must be able to deactivate a volume or an array. To open DRBD would keep its peer from being promoted.
+sub is_layered { grep { of($_, 'uevent') =~ /^DEVNAME=(drbd|md)/m || of($_, 'dm/uuid') =~ /^LVM-/ } stack(@_) }
+my %with_id;
+my %first_seen;
+# multipathd cannot claim a path that is reserved, so it gets 30 s for new paths that it may want.
+sub may_be_path {
+  return 0 if !-e '/sbin/multipathd' && !-e '/usr/sbin/multipathd' || !ids(@_) || grep { of($_, 'dm/uuid') } stack(@_);
+  my %paths = map { $_ => of($_, 'diskseq') } paths(@_, values %with_id);
+  return 0 if clock() > ($first_seen{"@paths{sort keys %paths}"} //= clock()) + 3000;
+  return 1 if keys %paths > 1 && -e '/run/multipathd.pid';
+  return grep { get("/run/udev/data/b$_") =~ /\A\z|^E:DM_MULTIPATH_DEVICE_PATH=[12]/m } paths(@_);
+}
+# The direct read comes first, because a program that is killed in a cached read blocks every later open.
+my $READ = 'dd if="$0" of=/dev/null iflag=direct bs=4096 count=1 status=none && blkid -p -s UUID -o value "$0"';
+my (%kept, %wanted, %is_ours, @found, @callers, $is_busy, $has_answered);
+sub key_of { "$_[0] " . (of($_[0], 'diskseq') || of($_[0], '../diskseq')) }
+sub is_ours { $is_ours{key_of(number($_[0]))} //= said('sh', '-c', $READ, $_[0]) eq $uuid }
+sub take {
+  my ($path) = @_;
+  my $disk = number($path) or return;
+  return if !of($disk, 'size') || is_held($disk) || is_layered($disk) || may_be_path($disk);
+  return if $wwid && grep({ $_ ne $wwid } ids($disk)) || !is_ours($path);
+  my $key = key_of($disk);
+  $wanted{$key} = 1;
+  return if $kept{$key};
+  if (sysopen(my $file, $path, 0200)) { $kept{$key} = $file if number($file) eq $disk } else { $is_busy = 1 }
+}
+# Without an id, a device with the UUID may be a clone, so it counts only while the name leads to none.
+sub search {
+  return $tag && !-e $name ? said('findfs', $tag) : () if !$may_search;
+  return if $wwid || $name =~ /drbd/ || %wanted && $type ne 'btrfs';
+  return split /\n/, said('blkid', '-c', '/dev/null', '-o', 'device', '-t', "UUID=$uuid");
+}
+my $scanned = -9e15;
+sub scan {
+  # The record lacks the id if the node that first mounted the disk saw none.
+  my ($id) = $wwid || $type eq 'btrfs' ? () : ids(number($name) || ());
+  $wwid = $id if $id && !is_layered(number($name)) && is_ours($name);
+  my %all = map { ("/dev/$_" => number("/dev/$_")) } $wwid ? names('/sys/class/block') : ();
+  %with_id = map { $_ => $all{$_} } grep { $all{$_} && grep { $_ eq $wwid } ids($all{$_}) } keys %all;
+  # A disk that could not be read may be back.
+  delete @is_ours{grep { !$is_ours{$_} } keys %is_ours};
+  $scanned = clock();
+}
+sub drop_unwanted { delete @kept{grep { !$wanted{$_} } keys %kept} }
+open(my $mounts, '<', '/proc/self/mountinfo') or exit 4;
+# The kernel would take a second path to the holder's mount for another disk.
+sub take_other_paths {
+  scan() if clock() > $scanned + 6000;
+  seek($mounts, 0, 0);
+  my %mounted = map { (split)[2] => 1 } keys %with_id > 1 ? <$mounts> : ();
+  return if !grep { $mounted{$with_id{$_}} && is_ours($_) } keys %with_id;
+  take($_) for grep { !$mounted{$with_id{$_}} } keys %with_id;
+}
+for (my ($deadline, $input) = (undef, ''); ; ) {
+  %wanted = ();
+  take_other_paths() if $deadline >= 9e15;
+  drop_unwanted();
+  my $left = defined $deadline ? ($deadline - clock()) / 100 : 1;
+  vec(my $changed = '', fileno($mounts), 1) = 1;
+  select(my $ready = "\1", undef, $changed, $left < 0 ? 0 : $left < 1 ? $left : 1);
+  if (!vec($ready, 0, 1)) { $left > 0 ? next : last }
+  sysread(STDIN, $input, 4096, length $input) or last;
+  $deadline = $1 while $input =~ s/^(\d+)\n//;
+}
+# The kernel and udev tell of each new device.
+socket(my $news, 16, 2, 15) or exit 4;
+bind($news, pack('S S L L', 16, 0, 0, 3));
+# A rule of udev connects, and waits for the answer before it reports a device as ready.
+mkdir('${SOCKETS}', 0700);
+unlink("${SOCKETS}/$uuid");
+socket(my $door, 1, 1, 0) or exit 4;
+my $has_door = bind($door, pack('S Z*', 1, "${SOCKETS}/$uuid")) && listen($door, 64);
+for (my $is_new = 1; ; ) {
+  ($is_busy, %wanted) = ();
+  scan() if $is_new;
+  take($_) for $name, sort keys %with_id;
+  # The search reads every disk of the machine, and any may hang.
+  syswrite(STDOUT, "\n") if %wanted && !$has_answered++;
+  @found = search() if $is_new || !%wanted && %kept && !@found;
+  take($_) for @found;
+  syswrite(STDOUT, "\n") unless $has_answered++;
+  close($_) for splice @callers;
+  drop_unwanted();
+  # The kernel keeps what a program has read for as long as the device is open, and the holder changes it.
+  ioctl($_, ${BLKFLSBUF}, 0) for values %kept;
+  # A partition keeps its whole disk open, which has the table.
+  for my $disk (grep { of($_, 'partition') } map { (split)[0] } keys %kept) {
+    my ($whole) = of($disk, '../uevent') =~ /^DEVNAME=(.*)/m or next;
+    if (open(my $file, '<', "/dev/$whole")) { ioctl($file, ${BLKFLSBUF}, 0) }
+  }
+  vec(my $ready = '', fileno($news), 1) = 1;
+  vec($ready, fileno($door), 1) = 1 if $has_door;
+  if (select($ready, undef, undef, $is_busy ? 0.1 : 1) > 0 && vec($ready, fileno($door), 1)) {
+    accept($callers[0], $door) or @callers = ();
+  }
+  $is_new = @callers || clock() > $scanned + 6000;
+  for (1 .. 1000) {
+    if (defined recv($news, my $event, 1 << 14, 64)) { $is_new ||= $event =~ /SUBSYSTEM=block/ }
+    elsif ($! == 105) { $is_new = 1 } # ENOBUFS: events were lost
+    else { last }
+  }
+}`;
