@@ -30,6 +30,7 @@ export async function noteOutlivedShots(parts: NodeParts): Promise<void> {
   const { findings, requested } = parts.fencing;
   for (const spec of parts.replica.ledger.document?.nodes ?? []) {
     const { name } = spec;
+    parts.fencing.noteIfRanOn(name);
     if (name === parts.self || requested.has(name) || !isHeard(parts, name)) continue;
     const unnoted = () =>
       outlivedLevels(parts, spec)

@@ -2,7 +2,12 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { nodeSpecOf } from "../../consensus/ledger/query.ts";
-import { describeInTheWay, SHOTS_FROM } from "../../consensus/ledger/shots.ts";
+import {
+  describeInTheWay,
+  describeUntested,
+  lostBesidePair,
+  SHOTS_FROM,
+} from "../../consensus/ledger/shots.ts";
 import type { Outlet } from "../../consensus/ledger/types.ts";
 import { type Announcement, announce, isOnRecord } from "../../fencing/announcement.ts";
 import { strictMajority } from "../../fencing/arbitration.ts";
@@ -77,6 +82,9 @@ async function awaitRecord(switching: Switching): Promise<Millis | string> {
   if (!isSpared && replica.arbitration.peer === node && !isHeard(parts, node)) return now() + JOURNAL_MS;
   const needed = `the cluster could decide nothing without ${node}, or cannot decide now`;
   if (!isSpared && !force) return needed;
+  // The survivor would take no proof from the shot (F3).
+  const away = replica.arbitration.peer === node && !switching.isTest ? lostBesidePair(ledger, node) : [];
+  if (away.length > 0 && !force) return describeUntested(node, away);
   if (ledger.level < SHOTS_FROM) return now() + JOURNAL_MS;
   const facts = replica.shotFacts();
   const inTheWay = (): string | null => {

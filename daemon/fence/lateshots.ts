@@ -15,17 +15,24 @@ export interface Fired {
   readonly firedAt: Millis;
 }
 
-/** Distrusts the outlets, and throws, if they went off later than their devices' times allow. */
-export function requireInTime({ parts, node }: Switching, { outlets, firedAt }: Fired, offAt: Millis): void {
+/** Null unless the outlets went off later than their devices' times allow. */
+export function describeLateness({ parts, node }: Switching, { outlets, firedAt }: Fired, offAt: Millis) {
   const reach = reachOf(parts.replica.ledger, node);
-  if (offAt - firedAt <= reach) return;
-  void parts.fencing.findings.note(node, outlets, "wrong");
+  if (offAt - firedAt <= reach) return null;
   const seconds = Math.ceil((offAt - firedAt) / 1000);
-  throw new Error(
+  return (
     `${outlets.map(describeOutlet).join(" and ")} went off ${seconds} s after the order, and the document ` +
-      `allows ${reach / 1000} s. Two such shots could cross, and leave both machines off. Give the device ` +
-      `timeout: ${2 * seconds}s and no shorter bound. It is not used until this test has passed`,
+    `allows ${reach / 1000} s. Two such shots could cross, and leave both machines off. Give the device ` +
+    `timeout: ${2 * seconds}s and no shorter bound`
   );
+}
+
+/** Distrusts outlets that were late, and throws. */
+export function requireInTime(switching: Switching, fired: Fired, offAt: Millis): void {
+  const lateness = describeLateness(switching, fired, offAt);
+  if (lateness === null) return;
+  void switching.parts.fencing.findings.note(switching.node, fired.outlets, "wrong");
+  throw new Error(`${lateness}. It is not used until this test has passed`);
 }
 
 /** A device that still read as on may act yet, and nobody would switch the machine on again. Throws if it does. */

@@ -2,12 +2,14 @@
 
 import { appendFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
 import type { Logger } from "pino";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import type { FenceAttempt, Incarnation, Outlet, StopRecord } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
 import { openDevice } from "../../fencing/devices/open.ts";
 import { carryOut, type PowerOrder, type PowerOutcome } from "../../fencing/edges/executor.ts";
+import { includes } from "../../fencing/policy.ts";
 import type { FenceDevice } from "../../fencing/port.ts";
 import { bootId } from "../../services/agents/storage/kernelfiles.ts";
 import { describeDoubt, Findings, type FindingsDeps } from "./findings.ts";
@@ -20,6 +22,8 @@ export interface PowerDeps extends FindingsDeps {
   readonly now: () => Millis;
   readonly wallClock: () => number;
   readonly incarnationOf?: (node: NodeId) => Incarnation | undefined;
+  /** When this node last received a heartbeat of that incarnation. */
+  readonly heardAt?: (node: NodeId) => Millis | undefined;
 }
 
 type Reading = Pick<StopRecord, "node" | "incarnation" | "attempts">;
@@ -31,6 +35,8 @@ export interface Power {
   readonly unanswered: ReadonlyMap<NodeId, { readonly devices: string; readonly at: Millis }>;
   /** For each node, the newest shot from here that was read as off, with its incarnation before that. */
   readonly readAsOff: ReadonlyMap<NodeId, Reading>;
+  /** Returns the outlets that read as off well before their node was last heard. They count as wrong from now on. */
+  noteIfRanOn(node: NodeId): readonly Outlet[];
   /** The nodes that an operator's request is switching from here, each with that operator. */
   readonly requested: Map<NodeId, string>;
   /** The orders that this process is carrying out, each as its `keyOfOrder`. */
@@ -47,11 +53,15 @@ export interface Power {
 
 /** A timer may fire a little early by another clock. */
 const TIMER_SLACK_MS = 20;
+/** No heartbeat is on its way for longer, also on a serial line. */
+const LATE_MS = 2000;
 
 export function createPower(deps: PowerDeps): Power {
   const { document, journal, log, now } = deps;
   const unanswered = new Map<NodeId, { devices: string; at: Millis }>();
   const readAsOff = new Map<NodeId, Reading>();
+  /** For each node, when each set of outlets first read as off in its newest incarnation. */
+  const offSince = new Map<NodeId, { incarnation: Incarnation; outlets: readonly Outlet[]; at: Millis }[]>();
   const underWay: string[] = [];
   const keptOff = new Map<NodeId, () => boolean>();
   const isKeptOff = (node: NodeId): boolean => keptOff.get(node)?.() === true;
@@ -60,6 +70,24 @@ export function createPower(deps: PowerDeps): Power {
     return spec === undefined ? null : { device: openDevice(spec), timeout: spec.timeout };
   };
   const findings = new Findings(deps);
+  /** One of two supplies may be off while the node runs. */
+  const isLevel = (node: NodeId, outlets: readonly Outlet[]): boolean =>
+    (document()?.nodes.find(({ name }) => name === node)?.power ?? []).some((level) =>
+      level.every((each) => includes(outlets, each)),
+    );
+  const readingsOf = (node: NodeId) =>
+    (offSince.get(node) ?? []).filter(({ incarnation }) => incarnation === deps.incarnationOf?.(node));
+  /** One heartbeat is enough, because the next split may follow at once (F10). */
+  const noteIfRanOn = (node: NodeId): readonly Outlet[] => {
+    const heardAt = deps.heardAt?.(node) ?? 0;
+    const outlets = readingsOf(node).flatMap(({ outlets, at }) =>
+      heardAt > at + LATE_MS && isLevel(node, outlets) ? outlets : [],
+    );
+    if (outlets.every((outlet) => findings.of(node, outlet) === "wrong")) return outlets;
+    log.warn({ node }, `${node} has outlived a shot that was read as off, so its outlets are wrong`);
+    void findings.note(node, outlets, "wrong");
+    return outlets;
+  };
   /** The devices as they may be used for one node. `doubts` gets why each has failed, or is not believed (F10). */
   const against = (node: NodeId, isTest: boolean, doubts: Map<string, string>) => (name: string) => {
     const known = device(name);
@@ -104,12 +132,14 @@ export function createPower(deps: PowerDeps): Power {
     findings,
     unanswered,
     readAsOff,
+    noteIfRanOn,
     requested: new Map(),
     underWay,
     isKeptOff,
     keepOff: (node, holds) => void keptOff.set(node, holds),
     async power(order, cause) {
       const { node, action } = order;
+      noteIfRanOn(node);
       // Only an operator's "on" may end the doubt about an outlet (F10).
       const isLeftOff = (outlet: Outlet): boolean =>
         action === "on" && cause === undefined && findings.of(node, outlet) === "off";
@@ -151,6 +181,10 @@ export function createPower(deps: PowerDeps): Power {
       underWay.splice(underWay.indexOf(key), 1);
       if (action === "off" && askedAt !== null && incarnation !== undefined)
         readAsOff.set(node, { node, incarnation, attempts });
+      const before = readingsOf(node);
+      const isNew = !before.some((each) => isDeepStrictEqual(each.outlets, outlets));
+      if (action !== "on" && askedAt !== null && incarnation !== undefined && isNew)
+        offSince.set(node, [...before, { incarnation, outlets, at: now() }]);
       const trouble = troubleOf(attempts);
       if (attempts.some(({ accepted }) => accepted)) unanswered.delete(node);
       else if (attempts.length > 0) unanswered.set(node, { devices: trouble, at: now() });

@@ -12,7 +12,7 @@ import { NEVER_SEEN } from "../../fencing/types.ts";
 import { propose, proposeAndWait } from "../operations/proposal.ts";
 import { clearShot, recordLate } from "./clearance.ts";
 import { describeAttempts } from "./journal.ts";
-import { awaitLateShot, type Fired, requireInTime } from "./lateshots.ts";
+import { awaitLateShot, describeLateness, type Fired, requireInTime } from "./lateshots.ts";
 import { type Switching, within } from "./operator.ts";
 import { describeOutlet, inspectHere, isHeard, keepsRunning, namesOf } from "./outlets.ts";
 import { isAwaited } from "./unanswered.ts";
@@ -92,6 +92,24 @@ function describeMiss(node: NodeId, where: string, isRunning: boolean, hit: stri
   );
 }
 
+/** Switches outlets on again that are not the node's, and throws. */
+async function takeBack(
+  switching: Switching,
+  outlets: readonly Outlet[],
+  why: string,
+  noted?: Promise<unknown>,
+) {
+  const { node, report } = switching;
+  await switchOn({ ...switching, levels: [outlets] }).catch(({ message }: Error) =>
+    report("wanted", message),
+  );
+  await noted;
+  throw new Error(
+    `${why}. Correct its power in the document now. The outlet is not used until ` +
+      `leasehold fence test ${node} --really has passed`,
+  );
+}
+
 /**
  * Tries the levels in order, until one reads as off and the node has fallen silent. Resolves with the proof that
  * this amounts to. It is about an incarnation from before the order (F3).
@@ -133,6 +151,8 @@ export async function switchOff(switching: Switching, levels = switching.levels)
     if (!isRunning && silenced.length === 0) {
       report("stopped", `${result}, and ${node} is silent`);
       if (switching.isTest) requireInTime(switching, { outlets, firedAt }, askedAt);
+      const lateness = describeLateness(switching, { outlets, firedAt }, askedAt);
+      if (lateness !== null) report("wanted", lateness);
       if (before !== null)
         parts.replica.takeShotAt(node, { ...before, outlets, attempts, askedAt }, parts.now());
       const evidence = `${where}: ${node} was read as off after an operator's order`;
@@ -148,15 +168,7 @@ export async function switchOff(switching: Switching, levels = switching.levels)
         document,
       );
     const noted = parts.fencing.findings.note(node, outlets, "wrong", document);
-    await switchOn({ ...switching, levels: [outlets] }).catch(({ message }: Error) =>
-      report("wanted", message),
-    );
-    await noted;
-    throw new Error(
-      describeMiss(node, where, isRunning, silenced.join(" and ")) +
-        ". Correct its power in the document now. The outlet is not used until " +
-        `leasehold fence test ${node} --really has passed`,
-    );
+    await takeBack(switching, outlets, describeMiss(node, where, isRunning, silenced.join(" and ")), noted);
   }
   if (unanswered !== null && switching.isTest) await awaitLateShot(switching, unanswered);
   await keepOff(switching, false);
@@ -167,12 +179,21 @@ export async function switchOff(switching: Switching, levels = switching.levels)
 }
 
 /** A machine that boots before the cluster has its proof would be switched off again. */
-export async function awaitTakeover({ parts, node, report }: Switching): Promise<void> {
+export async function awaitTakeover(switching: Switching): Promise<void> {
+  const { parts, node, report } = switching;
   const { ledger, timing } = parts.replica;
   const shot = Math.max(0, ...(ledger.document?.devices ?? []).map(({ bound }) => bound));
   // The survivor of a pair may have the last of four turns (R11).
   const ms = TAKEOVER_MS + 4 * (shot + 2 * timing.ttl);
-  if (!(await within(parts, ms, () => !isAwaited(parts, node))))
+  const wrong = () => parts.fencing.noteIfRanOn(node);
+  const isOver = await within(parts, ms, () => !isAwaited(parts, node) || wrong().length > 0);
+  if (wrong().length > 0)
+    await takeBack(
+      switching,
+      wrong(),
+      describeMiss(node, wrong().map(describeOutlet).join(" and "), true, ""),
+    );
+  if (!isOver)
     report("wanted", `the cluster has not taken over from ${node} yet; \`leasehold status\` says why`);
 }
 

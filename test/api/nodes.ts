@@ -137,6 +137,7 @@ function open(
       keepOff: () => {},
       isKeptOff: () => false,
       readAsOff: new Map(),
+      noteIfRanOn: () => [],
       power: async () => ({ attempts: [], askedAt: null, trouble: "" }),
     },
     createAlarm: (ring) => {

@@ -35,7 +35,7 @@ const TIMEOUT_MS = 500;
 /** The daemon of beta, with a switch that feeds alpha by the document. */
 async function rack(t: TestContext) {
   const folder = mkdtempSync(join(tmpdir(), "leasehold-aftermath-"));
-  const state = { isOn: true, heard: null as number | null, wallClock: 0 };
+  const state = { isOn: true, heard: null as number | null, heardAt: 0, wallClock: 0 };
   const socket = join(folder, "s");
   const turn = (isOn: boolean) => async () => void Object.assign(state, { isOn });
   const pdu = await startSwitch(
@@ -69,6 +69,7 @@ async function rack(t: TestContext) {
       journal,
       document: () => ledger.document,
       incarnationOf: () => incarnation(5),
+      heardAt: () => state.heardAt,
     });
     return { ...deps, self: beta, replica, fencing } as unknown as NodeParts;
   };
@@ -91,6 +92,21 @@ test("F10: an outlet is wrong once its node has outlived the cluster's shot, als
   );
   ledger.stops.pop();
   assert.equal(await found(shooter, 5), "wrong", "without a proof in the ledger");
+});
+
+test("F10: one heartbeat well after a shot keeps the next reading from being a proof", async (t) => {
+  const { state, boot } = await rack(t);
+  const { fencing } = boot();
+  await fencing.power(order, { by: "root", reason: "test" });
+  fencing.requested.set(alpha, "root");
+  const readsAsOff = async (heardAt: number) => {
+    state.heardAt = heardAt;
+    return (await fencing.power({ ...order, action: "status" })).askedAt !== null;
+  };
+  const shotAt = performance.now();
+  assert.equal(await readsAsOff(shotAt), true, "a late packet");
+  assert.equal(await readsAsOff(shotAt + 60_000), false);
+  assert.equal(fencing.findings.of(alpha, outlet), "wrong");
 });
 
 test("F10: an outlet is wrong once the node that fires has gone down during two shots in a row", async (t) => {

@@ -434,7 +434,7 @@ test("R15: a server that runs outside its unit is found by a pid file at the usu
   assert.equal(await found(), "ours");
 });
 
-test("R15: after a clock step, a pid file on a disk shows a server that was started by hand, and no other", async () => {
+test("R15: after a clock step, a pid file on a disk shows only a server that was started by hand", async () => {
   await machine.write(
     "/etc/systemd/system/db.service",
     "[Service]\nPIDFile=/etc/db.pid\nExecStart=/bin/dbctl\n",
