@@ -2,9 +2,16 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import { isDisk, nameOfDisk } from "../../consensus/ledger/disks.ts";
-import { groupSpecOf } from "../../consensus/ledger/query.ts";
+import { groupSpecOf, sessionOf } from "../../consensus/ledger/query.ts";
 import type { MemberSpec } from "../../consensus/ledger/spec.ts";
-import type { ClusterDocument, GroupName, Lease, Ledger } from "../../consensus/ledger/types.ts";
+import type {
+  ClusterDocument,
+  FoundDisk,
+  GroupName,
+  KnownDisk,
+  Lease,
+  Ledger,
+} from "../../consensus/ledger/types.ts";
 import { isStorage, isWorldwide, mountedNameOf, mountOf } from "../../services/disknames.ts";
 import type { DiskReservation } from "../../services/port.ts";
 import { resourcesIn } from "../../services/resources.ts";
@@ -38,11 +45,18 @@ function namesOf(ledger: Ledger, { group, state, mayAnswer }: Lease): string[] {
   return [...(first < 0 ? names : names.slice(0, first)), ...used.filter((name) => !names.includes(name))];
 }
 
+/** Before the first mount, the holder's finding stands for the record (X10). */
+function disksOf(ledger: Ledger, { group, state, holder, disks = [] }: Lease): KnownDisk[] {
+  const found = state === "held" && holder !== null ? sessionOf(ledger, holder)?.ready?.disks : undefined;
+  const isNew = (disk: FoundDisk) => disk.group === group && !disks.some(({ name }) => name === disk.name);
+  return [...disks, ...(found ?? []).filter(isNew)];
+}
+
 /** `validUntil` is the deadline of this node's session, and has not passed. */
 export function diskReservationsOf(ledger: Ledger, self: NodeId, validUntil: Millis): DiskReservation[] {
   return groupsWithDisks(ledger).flatMap((group) => {
     const lease = ledger.leases.get(group);
-    if (lease?.disks === undefined) return [];
+    if (lease === undefined) return [];
     const isWitness = ledger.document?.nodes.some(({ name, role }) => name === self && role === "witness");
     // No other node gets the group before this one has released it, or is off.
     const isOwn = lease.state === "held" && lease.holder?.node === self;
@@ -50,7 +64,7 @@ export function diskReservationsOf(ledger: Ledger, self: NodeId, validUntil: Mil
     const isUnused = lease.state === "vacant" && (active.length === 0 || active.includes(self));
     const freeUntil = isOwn ? Number.POSITIVE_INFINITY : isUnused ? validUntil : 0;
     const names = namesOf(ledger, lease);
-    return lease.disks.flatMap(({ name, fileSystem, medium }) => {
+    return disksOf(ledger, lease).flatMap(({ name, fileSystem, medium }) => {
       // On a witness, the name means nothing.
       if (!names.includes(name) || fileSystem === "" || (isWitness && !isWorldwide(medium))) return [];
       return { group, name: isWitness ? "" : name, fileSystem, medium, freeUntil };

@@ -206,6 +206,14 @@ test("X11: a disk is reserved once it is known, except on its holder and while i
   assert.deepEqual(reservedOn("standby"), reserved(0), "a dropped disk may still be mounted");
 });
 
+test("X11: before the first mount, the disk that the holder has found is reserved", () => {
+  const { world, here } = withDisk();
+  world.grant();
+  here(DATA);
+  const [reserved] = diskReservationsOf(world.ledger, "standby" as NodeId, 700);
+  assert.deepEqual([reserved?.fileSystem, reserved?.freeUntil], [DATA.fileSystem, 0]);
+});
+
 test("X11: a disk that an earlier agent for storage may bring up is not reserved", () => {
   for (const [before, count] of [
     ["{ocf: heartbeat:iscsi}", 0],
