@@ -88,14 +88,15 @@ test("X8 to X11: neither a mount by hand nor a name leads to two mounts, or to a
   await shows(/^\s*one +beta +running/m);
 
   await order("stop", "one");
-  await until("the disk to be free", 60_000, 50, async () => (await isFree("gamma")) || null);
   await on("beta", "mount links/data at-one");
   const starting = order("start", "one").catch(() => {});
   await shows(/beta: not for one: one.* is active without Leasehold/);
   assert.deepEqual(mounted(), ["beta"]);
   await shows(/^one +nobody +vacant +\d+ +on beta, one.* is active without Leasehold/m);
   await order("stop", "one");
+  await isReserved("gamma");
   await on("beta", "umount at-one");
+  await until("the disk to be free", 60_000, 200, async () => (await isFree("gamma")) || null);
   await on("gamma", "mount links/data at-one");
   await cluster.end("gamma");
   const restarting = order("start", "one").catch(() => {});
