@@ -36,11 +36,15 @@ function groupsWithDisks({ document, leases }: Ledger): readonly GroupName[] {
   return groups;
 }
 
-/** A disk that the document has dropped may still be mounted (X8). */
-function namesOf(ledger: Ledger, { group, state, mayAnswer }: Lease): string[] {
+/** A disk that the document has dropped may still be mounted (X8), or have a new name that has no record yet. */
+function namesOf(ledger: Ledger, { group, state, mayAnswer, disks = [] }: Lease): string[] {
   const members = groupSpecOf(ledger, group)?.members ?? [];
   const names = members.map((member) => (member.type === "resource" ? mountedNameOf(member) : ""));
-  const used = state === "vacant" ? [] : mayAnswer.filter(isDisk).map(nameOfDisk);
+  const recorded = disks.map(({ name }) => name);
+  const used = [
+    ...(state === "vacant" ? [] : mayAnswer.filter(isDisk).map(nameOfDisk)),
+    ...(names.some((name) => name !== "" && !recorded.includes(name)) ? recorded : []),
+  ];
   const first = members.findIndex(mayBringDisk);
   return [...(first < 0 ? names : names.slice(0, first)), ...used.filter((name) => !names.includes(name))];
 }
@@ -60,8 +64,8 @@ export function diskReservationsOf(ledger: Ledger, self: NodeId, validUntil: Mil
     const isWitness = ledger.document?.nodes.some(({ name, role }) => name === self && role === "witness");
     // No other node gets the group before this one has released it, or is off.
     const isOwn = lease.state === "held" && lease.holder?.node === self;
-    const active = ledger.active.filter((each) => each.group === group).map(({ node }) => node);
-    const isUnused = lease.state === "vacant" && (active.length === 0 || active.includes(self));
+    const isActiveElsewhere = ledger.active.some((each) => each.group === group && each.node !== self);
+    const isUnused = lease.state === "vacant" && !isActiveElsewhere;
     const freeUntil = isOwn ? Number.POSITIVE_INFINITY : isUnused ? validUntil : 0;
     const names = namesOf(ledger, lease);
     return disksOf(ledger, lease).flatMap(({ name, fileSystem, medium }) => {

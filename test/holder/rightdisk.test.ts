@@ -199,11 +199,20 @@ test("X11: a disk is reserved once it is known, except on its holder and while i
   } as never;
   assert.deepEqual(diskReservationsOf(byHand, SELF, 700), reserved(700));
   assert.deepEqual(diskReservationsOf(byHand, "standby" as NodeId, 700), reserved(0));
+  const both = [SELF, "standby"].map((node) => ({ group, node, member: "data", incarnation: 1 }));
+  assert.deepEqual(diskReservationsOf({ ...world.ledger, active: both } as never, SELF, 700), reserved(0));
   world.grant();
   assert.deepEqual(reservedOn(SELF), reserved(Number.POSITIVE_INFINITY));
   assert.deepEqual(reservedOn("standby"), reserved(0));
   world.configure(groupWith("{command: [serve]}"));
   assert.deepEqual(reservedOn("standby"), reserved(0), "a dropped disk may still be mounted");
+});
+
+test("X11: a stopped group's disk that gets a new name is still noted", () => {
+  const { world, there } = withDisk();
+  there(DATA, true);
+  world.configure(groupWith("{filesystem: LABEL=data, at: /srv/data}"));
+  assert.equal(diskReservationsOf(world.ledger, SELF, 700)[0]?.fileSystem, DATA.fileSystem);
 });
 
 test("X11: before the first mount, the disk that the holder has found is reserved", () => {
