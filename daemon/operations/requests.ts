@@ -9,6 +9,7 @@ import { type GroupName, groupName, type Lease, type Ledger } from "../../consen
 import { describeFailure, describeFailureHistory } from "../../services/placement/failures.ts";
 import { failedOn } from "../../services/placement/place.ts";
 import { isWrongEverywhere, whyHeldBack } from "../../services/placement/verdicts.ts";
+import { nodeWithFreeDisks } from "../resources/diskreservations.ts";
 import { wholeGroupOf, whyNotAlone } from "./includedgroups.ts";
 import { list } from "./names.ts";
 import {
@@ -106,8 +107,10 @@ function stop(group: GroupName, by: string): OperationPlan<Stage> {
       if (!ledger.stopped.has(group)) return undone(`${group} was started again meanwhile`);
       const holder = lease.holder?.node ?? "nobody";
       switch (lease.state) {
-        case "vacant":
-          return done("stopped", `${group} is stopped`);
+        case "vacant": {
+          const free = lease.disks === undefined ? null : nodeWithFreeDisks(ledger, lease);
+          return done("stopped", `${group} is stopped${free ? `; to work on its disks, use ${free}` : ""}`);
+        }
         case "orphaned":
           return going("wanted", `${group} may still run on ${holder}, whose session ended without a proof`);
         case "held": {

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import { isDisk, nameOfDisk } from "../../consensus/ledger/disks.ts";
-import { groupSpecOf, sessionOf } from "../../consensus/ledger/query.ts";
+import { currentSession, groupSpecOf, sessionOf } from "../../consensus/ledger/query.ts";
 import type { MemberSpec } from "../../consensus/ledger/spec.ts";
 import type {
   ClusterDocument,
@@ -56,6 +56,19 @@ function disksOf(ledger: Ledger, { group, state, holder, disks = [] }: Lease): K
   return [...disks, ...(found ?? []).filter(isNew)];
 }
 
+/** The one node on which an operator may work on a vacant group's disks. Null if several report a member active. */
+export function nodeWithFreeDisks(ledger: Ledger, { group, holder }: Lease): NodeId | null {
+  const active = new Set(ledger.active.filter((each) => each.group === group).map(({ node }) => node));
+  if (active.size > 0) return active.size === 1 ? [...active][0]! : null;
+  const full = (ledger.document?.nodes ?? [])
+    .filter(({ role }) => role !== "witness")
+    .map(({ name }) => name);
+  const live = [...full.filter((name) => name === holder?.node), ...full].filter(
+    (name) => currentSession(ledger, name) !== null,
+  );
+  return live.find((name) => !ledger.standby.has(name)) ?? live[0] ?? null;
+}
+
 /** `validUntil` is the deadline of this node's session, and has not passed. */
 export function diskReservationsOf(ledger: Ledger, self: NodeId, validUntil: Millis): DiskReservation[] {
   return groupsWithDisks(ledger).flatMap((group) => {
@@ -64,9 +77,8 @@ export function diskReservationsOf(ledger: Ledger, self: NodeId, validUntil: Mil
     const isWitness = ledger.document?.nodes.some(({ name, role }) => name === self && role === "witness");
     // No other node gets the group before this one has released it, or is off.
     const isOwn = lease.state === "held" && lease.holder?.node === self;
-    const isActiveElsewhere = ledger.active.some((each) => each.group === group && each.node !== self);
-    const isUnused = lease.state === "vacant" && !isActiveElsewhere;
-    const freeUntil = isOwn ? Number.POSITIVE_INFINITY : isUnused ? validUntil : 0;
+    const mayWork = lease.state === "vacant" && nodeWithFreeDisks(ledger, lease) === self;
+    const freeUntil = isOwn ? Number.POSITIVE_INFINITY : mayWork ? validUntil : 0;
     const names = namesOf(ledger, lease);
     return disksOf(ledger, lease).flatMap(({ name, fileSystem, medium }) => {
       // On a witness, the name means nothing.

@@ -65,8 +65,12 @@ function writerOf(file: string, names: string) {
     if (!textOf(`/proc/${pid}/status`).includes(`\nTgid:\t${pid}\n`)) return null;
     const isNamed = found.program.length >= NAME_MIN && names.includes(found.program);
     // Any other file may be from an earlier boot, whose numbers are in use again.
-    const doubt = file.startsWith("/run/") || isStartedByHand(pid) ? clockStepSinceBoot() : 0;
-    const isServer = isNamed || isWrittenAtStart(descriptor, found.startedAt, doubt);
+    const isOfThisBoot = file.startsWith("/run/") || isStartedByHand(pid);
+    const writtenAt = bootNow() - (Date.now() - fstatSync(descriptor).mtimeMs);
+    const age = writtenAt - found.startedAt * TICK_MS;
+    const isServer =
+      isNamed ||
+      (isOfThisBoot ? age > -SLACK_MS - clockStepSinceBoot() : age > -SLACK_MS && age < STARTUP_MS);
     return isServer ? { pid, startedAt: found.startedAt } : null;
   } catch {
     return null;
@@ -88,10 +92,4 @@ function clockStepSinceBoot(): Millis {
   const [mark, systemd] = [statSync(MADE_AT_BOOT, { throwIfNoEntry: false }), processOf(1)];
   if (mark === undefined || systemd === null) return Number.POSITIVE_INFINITY;
   return Math.abs(bootNow() - (Date.now() - mark.mtimeMs) - systemd.startedAt * TICK_MS);
-}
-
-function isWrittenAtStart(descriptor: number, startedAt: number, doubt: Millis): boolean {
-  const writtenAt = bootNow() - (Date.now() - fstatSync(descriptor).mtimeMs);
-  const age = writtenAt - startedAt * TICK_MS;
-  return age > -SLACK_MS - doubt && age < STARTUP_MS + doubt;
 }

@@ -32,6 +32,7 @@ interface Scene {
   readonly shell: (node: string, script: string) => Promise<unknown>;
   /** Makes the node's link name its usual device, its second path to the disk, or a clone. */
   readonly link: (node: string, to: "usual" | "second" | "clone") => Promise<unknown>;
+  readonly path: (node: string, which: "usual" | "second") => string;
   readonly pause: (atMostMs: number) => Promise<unknown>;
 }
 
@@ -87,14 +88,11 @@ const ACTS: Record<string, (scene: Scene) => Promise<unknown>> = {
     await order(holder, "move", GROUP, others[0]);
     await link(holder, "usual");
   },
-  async "a mount by hand before a start"({ cluster, holder, random, link, order, shell, pause }) {
+  async "a mount by hand before a start"({ cluster, holder, random, path, order, shell, pause }) {
     await cluster.order(holder, ["stop", GROUP]);
     const node = random.pick(cluster.names);
-    await link(node, random.pick(["usual", "second"] as const));
-    await until("the disk to be free", 10_000, 100, () =>
-      shell(node, "mount links/data hand").catch(() => null),
-    );
-    await link(node, "usual");
+    // The keeper of another node does not know its second path, which has no id.
+    await shell(node, `mount ${path(node, node === holder && random.chance(0.5) ? "usual" : "second")} hand`);
     const started = order(holder, "start", GROUP);
     await pause(2000).then(() => (random.chance(0.5) ? cluster.reload(node) : undefined));
     await pause(4000);
@@ -150,6 +148,7 @@ export async function runDisks(options: {
     for (const node of names)
       devices.set(node, { usual: await attach("disk"), second: await attach("disk"), clone });
     const link: Scene["link"] = (node, to) => shell(node, `ln -sfn ${devices.get(node)![to]} links/data`);
+    const path: Scene["path"] = (node, which) => devices.get(node)![which];
     await lab.afterEveryBoot(async (name) => {
       await shell(name, "mount -t tmpfs links links");
       await link(name, "usual");
@@ -198,7 +197,7 @@ export async function runDisks(options: {
       say(`${new Date().toISOString().slice(11, 19)} ${act} (${now} holds)`);
       acts[act] = (acts[act] ?? 0) + 1;
       const pause = (ms: number) => sleep(random.between(0, ms));
-      await ACTS[act]!({ cluster, random, holder: now, others, order, shell, link, pause });
+      await ACTS[act]!({ cluster, random, holder: now, others, order, shell, link, path, pause });
       await sleep(random.between(0, 2 * BMC_MS));
     }
     await served();

@@ -87,18 +87,20 @@ test("X8 to X11: neither a mount by hand nor a name leads to two mounts, or to a
   await until("the move", 60_000, 1000, () => order("move", "one", "beta").catch(() => null));
   await shows(/^\s*one +beta +running/m);
 
-  await order("stop", "one");
+  assert.match(await order("stop", "one"), /to work on its disks, use beta/);
+  await isRefused("gamma");
   await on("beta", "mount links/data at-one");
   const starting = order("start", "one").catch(() => {});
   await shows(/beta: not for one: one.* is active without Leasehold/);
   assert.deepEqual(mounted(), ["beta"]);
   await shows(/^one +nobody +vacant +\d+ +on beta, one.* is active without Leasehold/m);
   await order("stop", "one");
-  await isReserved("gamma");
   await on("beta", "umount at-one");
+  for (const node of ["alpha", "beta"]) await order("standby", node);
   await until("the disk to be free", 60_000, 200, async () => (await isFree("gamma")) || null);
   await on("gamma", "mount links/data at-one");
   await cluster.end("gamma");
+  for (const node of ["alpha", "beta"]) await order("online", node);
   const restarting = order("start", "one").catch(() => {});
   await shows(/a member was active on gamma when it was last heard/);
   await on("gamma", "umount at-one");

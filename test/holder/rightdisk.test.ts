@@ -5,7 +5,7 @@ import { test } from "node:test";
 import type { NodeId } from "../../consensus/core/types.ts";
 import { openRound } from "../../consensus/ledger/rounds.ts";
 import type { DiskIdentity, FoundDisk, KnownDisk } from "../../consensus/ledger/types.ts";
-import { diskReservationsOf } from "../../daemon/resources/diskreservations.ts";
+import { diskReservationsOf, nodeWithFreeDisks } from "../../daemon/resources/diskreservations.ts";
 import { graverOf } from "../../daemon/resources/diskwatch.ts";
 import { judgeDisk, surroundingsOf } from "../../daemon/resources/rightdisk.ts";
 import { decodeLedger, encodeLedger } from "../../proto/codec.ts";
@@ -59,7 +59,7 @@ function withDisk(before = "") {
   };
   here();
   there();
-  return { world, group, here, there, starts, judge };
+  return { world, group, here, there, starts, judge, other: session.node };
 }
 
 test("X10: a disk that the holder finds during a round is looked for in another", () => {
@@ -186,13 +186,16 @@ test("X5: an active volume makes a node unfit, unless an earlier member may have
   }
 });
 
-test("X11: a disk is reserved once it is known, except on its holder and while its group is vacant", () => {
-  const { world, group, there } = withDisk();
+test("X11: a disk is reserved once it is known, except on one node", () => {
+  const { world, group, there, other } = withDisk();
   const reservedOn = (node: string) => diskReservationsOf(world.ledger, node as NodeId, 700);
   const reserved = (freeUntil: number) => [{ group, name, ...DATA, freeUntil }];
   assert.deepEqual(reservedOn("standby"), []);
   there(DATA, true);
-  assert.deepEqual(reservedOn("standby"), reserved(700));
+  const [first, second] = [nodeWithFreeDisks(world.ledger, world.lease())!, other];
+  assert.deepEqual([first, second, "standby"].map(reservedOn), [reserved(700), reserved(0), reserved(0)]);
+  const onStandby = { ...world.ledger, standby: new Map([[first, "root"]]) };
+  assert.equal(nodeWithFreeDisks(onStandby, world.lease()), second);
   const byHand = {
     ...world.ledger,
     active: [{ group, node: SELF, member: "data", incarnation: 1 }],

@@ -717,6 +717,20 @@ test("X11: udev's rule returns when a new device is reserved", async (t) => {
   assert.ok(isKept(device, homeOf(node)));
 });
 
+test("X10, X11: a disk is known and reserved although it has a second signature", async (t) => {
+  await sh("truncate -s 128M ambiguous.img; mkfs.ext4 -q ambiguous.img");
+  const device = await attach("ambiguous.img");
+  const disk = await reservationOf("ambiguous", device);
+  const labelsOfZfs = `perl -e 'print pack("Q< Q< x1008", 0x00bab10c, 5000) x 512'`;
+  await sh(`${labelsOfZfs} | dd of=${device} bs=512K seek=255 iflag=fullblock conv=fsync status=none`);
+  await assert.rejects(sh(`blkid -p ${device}`), /ambivalent/);
+  const { found } = await runner.survey(memberOn("ambiguous.data", device), { sought: [], isKnown: false });
+  assert.equal(found?.fileSystem, disk.fileSystem);
+  t.after(() => runner.reserveDisks([]));
+  await runner.reserveDisks([disk]);
+  await untilFree(device, false);
+});
+
 test("X11: a program on a standby does not read what it has read before", async (t) => {
   const device = await newDisk("cached");
   t.after(() => runner.reserveDisks([]));

@@ -5,6 +5,7 @@ import type { Resource, ResourceSpec } from "../../port.ts";
 import type { Operation, RunProgram } from "../resources/agent.ts";
 import { DiskChoices } from "../resources/diskchoices.ts";
 import type { Source } from "./disks.ts";
+import { USUAL_TYPES } from "./keeperscript.ts";
 import { extentOf, extentOfFile, mediumOf } from "./media.ts";
 
 /**
@@ -15,6 +16,7 @@ const READ = `
 [ ! -b "$1" ] || dd if="$1" of=/dev/null iflag=direct bs=4096 count=1 status=none || exit 1
 [ ! -b "$1" ] || [ -n "$2" ] || blockdev --flushbufs "$1"
 blkid --probe --output export "$1"
+case $? in 0 | 2) exit 0 ;; 8) blkid --probe --match-types ${USUAL_TYPES} --output export "$1" ;; *) exit 1 ;; esac
 case $? in 0 | 2 | 8) ;; *) exit 1 ;; esac`;
 
 const WITHOUT_DISK = /^(fuse(\.|$)|9p$|virtiofs$|overlay$|tmpfs$)/;

@@ -2,6 +2,8 @@
 import { PERL_CGROUPS, PERL_CLOCK } from "../perl.ts";
 
 export const TITLE = "leasehold-disk";
+/** blkid is asked for these if it finds several signatures, as when a file holds an image of ZFS. */
+export const USUAL_TYPES = "ext2,ext3,ext4,xfs,btrfs";
 const BLKFLSBUF = process.arch === "ppc64" ? 0x20001261 : 0x1261;
 /** One for each UUID. packaging/udev/99-leasehold.rules names it too. */
 const SOCKETS = "/run/leasehold-disks";
@@ -48,7 +50,8 @@ sub may_be_path {
   return grep { get("/run/udev/data/b$_") =~ /\A\z|^E:DM_MULTIPATH_DEVICE_PATH=[12]/m } paths(@_);
 }
 # The direct read comes first, because a program that is killed in a cached read blocks every later open.
-my $READ = 'dd if="$0" of=/dev/null iflag=direct bs=4096 count=1 status=none && blkid -p -s UUID -o value "$0"';
+my $READ = 'dd if="$0" of=/dev/null iflag=direct bs=4096 count=1 status=none || exit
+blkid -p -s UUID -o value "$0" || { [ $? = 8 ] && blkid -p -n ${USUAL_TYPES} -s UUID -o value "$0"; }';
 my (%kept, %wanted, %is_ours, @found, @callers, $is_busy, $has_answered);
 sub key_of { "$_[0] " . (of($_[0], 'diskseq') || of($_[0], '../diskseq')) }
 sub is_ours { $is_ours{key_of(number($_[0]))} //= said('sh', '-c', $READ, $_[0]) eq $uuid }

@@ -120,7 +120,7 @@ export class ReservedDisks {
         this.#warn(
           disk.group,
           `the process that reserves ${disk.name} was killed, and starts again; ` +
-            `to work on the disk, run: leasehold stop ${disk.group}`,
+            `to work on the disk, first run: leasehold stop ${disk.group}`,
         );
       keeper?.kill();
       await endKeepers(cgroup);

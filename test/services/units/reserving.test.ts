@@ -416,16 +416,14 @@ test("R15: a server that runs outside its unit is found by a pid file at the usu
   ]);
   const driver = newDriver();
   const found = async () => String((await newDriver().ask("findings", { unit: "web.service" })).value);
-  for (const written of ["1 hour ago", "1 hour"]) {
-    await machine.run(["touch", "-d", written, "/run/web.pid"]);
-    assert.equal(await found(), "ours", "the number is another process's");
-  }
+  await machine.run(["touch", "-d", "1 hour ago", "/run/web.pid"]);
+  assert.equal(await found(), "ours", "the number is another process's");
   await whileStepped("-2hours", async () => {
     await machine.run(["touch", "-d", "-2hours", "/run/web.pid"]);
     assert.match(await found(), /runs outside its unit/, "the wall clock has been stepped (T1)");
   });
-  await machine.run(["sh", "-c", "rm /run/leasehold-strays/web.service; touch /run/web.pid"]);
-  assert.match(await found(), /runs outside its unit/);
+  await machine.run(["sh", "-c", "rm /run/leasehold-strays/web.service; touch -d 1hour /run/web.pid"]);
+  assert.match(await found(), /runs outside its unit/, "a slow server writes the file late");
   assert.deepEqual((await driver.ask("foreign", { unit: "web.service" })).value, ["web.service"]);
   assert.deepEqual((await driver.ask("foreign", { unit: "web.service", besideDisk: true })).value, []);
   await machine.run(["rm", "/run/web.pid"]);
