@@ -53,7 +53,7 @@ const bootLink = join(dirname(unit), "multi-user.target.wants/leasehold-mac.serv
 const disksUnit = join(dirname(unit), "leasehold-disks.service");
 // The same holds for a disk (X11).
 const disksLink = join(dirname(unit), "sysinit.target.wants/leasehold-disks.service");
-const disksRule = join(root, "usr/lib/udev/rules.d/99-leasehold.rules");
+const disksRule = join(root, "usr/lib/udev/rules.d/94-leasehold.rules");
 const manual = join(root, "usr/share/doc/leasehold");
 const commands = { leasehold: "cli/main.js", leaseholdd: "daemon/main.js" };
 
@@ -154,7 +154,7 @@ function install() {
   cpSync(join(source, "packaging/systemd/leaseholdd.service"), unit);
   cpSync(join(source, "packaging/systemd/leasehold-mac.service"), bootUnit);
   cpSync(join(source, "packaging/systemd/leasehold-disks.service"), disksUnit);
-  cpSync(join(source, "packaging/udev/99-leasehold.rules"), disksRule);
+  cpSync(join(source, "packaging/udev/94-leasehold.rules"), disksRule);
   for (const link of [bootLink, disksLink]) {
     mkdirSync(dirname(link), { recursive: true });
     rmSync(link, { force: true });

@@ -711,7 +711,7 @@ test("X11: udev's rule returns when a new device is reserved", async (t) => {
   await sh(`cp late.img late-copy.img; wipefs -qa ${device}`);
   t.after(() => runner.reserveDisks([]));
   await runner.reserveDisks([disk]);
-  const rule = readFileSync(new URL("../../../packaging/udev/99-leasehold.rules", import.meta.url), "utf8");
+  const rule = readFileSync(new URL("../../../packaging/udev/94-leasehold.rules", import.meta.url), "utf8");
   const command = /RUN\+="(.*)"/.exec(rule)![1]!.replace("$env{ID_FS_UUID}", disk.fileSystem.split(" ")[1]!);
   await sh(`dd if=late-copy.img of=late.img conv=notrunc status=none; ln -s ${device} late-link; ${command}`);
   assert.ok(isKept(device, homeOf(node)));

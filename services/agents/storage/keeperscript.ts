@@ -5,7 +5,7 @@ export const TITLE = "leasehold-disk";
 /** blkid is asked for these if it finds several signatures, as when a file holds an image of ZFS. */
 export const USUAL_TYPES = "ext2,ext3,ext4,xfs,btrfs";
 const BLKFLSBUF = process.arch === "ppc64" ? 0x20001261 : 0x1261;
-/** One for each UUID. packaging/udev/99-leasehold.rules names it too. */
+/** One for each UUID. packaging/udev/94-leasehold.rules names it too. */
 const SOCKETS = "/run/leasehold-disks";
 
 /**
