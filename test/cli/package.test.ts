@@ -70,6 +70,15 @@ test("what the unit of systemd names as its documentation is there once it is in
   for (const uri of named) assert.ok(readFileSync(join(machine, new URL(uri).pathname), "utf8").length > 0);
 });
 
+test("X11: the installed machine reserves its disks before fstab, whether or not the daemon is enabled", () => {
+  const machine = join(folder, "booting");
+  run(root, process.execPath, "packaging/install.mjs", "--root", machine);
+  const wanted = join(machine, "etc/systemd/system/sysinit.target.wants/leasehold-disks.service");
+  assert.match(readFileSync(wanted, "utf8"), /^Before=local-fs-pre\.target/m);
+  const [rule = ""] = readdirSync(join(machine, "usr/lib/udev/rules.d"));
+  assert.ok(rule.endsWith("leasehold.rules") && rule < "95-dm-notify.rules", rule);
+});
+
 test("the commands start a Node.js whose path has a space", () => {
   const [machine, node] = [join(folder, "spaced"), join(folder, "it's my node")];
   writeFileSync(node, '#!/bin/sh\necho "$1"\n', { mode: 0o755 });

@@ -271,6 +271,21 @@ test("F10: --really is refused while a watchdog could give the node its new boot
   await assert.rejects(testBySwitching(switching as unknown as Switching), /maintain --all/);
 });
 
+test("F8: a pair refuses an operator's shot that a further node's absence would leave without a proof", async (t) => {
+  const { ledger, boot } = await rack(t);
+  const parts = boot();
+  const nodes = ledger.document!.nodes.map((node) => ({ ...node, voter: node.name !== gamma }));
+  Object.assign(ledger, { level: 4, document: { ...ledger.document, nodes } });
+  ledger.ended.set(gamma, {} as never);
+  const [phase, ok] = ["together", { ok: true }];
+  const arbitration = { peer: alpha, phase, eligible: ok, pingQuorum: ok };
+  Object.assign(parts.replica, { arbitration, turnAgainst: () => null });
+  await assert.rejects(
+    clearShot({ parts, node: alpha } as Switching, [outlet]),
+    /while gamma is away.*--force/,
+  );
+});
+
 test("R11: an operator's shot that could cross the peer's needs --force", async (t) => {
   const parts = (await rack(t)).boot();
   Object.assign(parts.replica, { turnAgainst: () => ({ mine: true, at: 0, doubt: "no turn is safe" }) });

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { Cluster } from "../lab/cluster.ts";
+import { program } from "../lab/documents.ts";
 import { attachLoop, type Loop } from "../lab/loops.ts";
 import { revise } from "../lab/macmoves.ts";
 import { run, tryRun, until } from "../lab/shell.ts";
@@ -83,6 +84,16 @@ test("X8 to X11: neither a mount by hand nor a name leads to two mounts, or to a
   await isRefused("beta");
   await cluster.end("gamma");
   await isRefused("gamma");
+  const daemon = (option: string) =>
+    run([
+      ...["nsenter", "-t", initOf("gamma"), "-a", process.execPath, program("daemon/main.js")],
+      ...[...option.split(" "), "--config", cluster.configOf("gamma")],
+    ]);
+  await assert.rejects(daemon("--free-disks"), /a second mount destroys data.*--force/);
+  await daemon("--free-disks --force");
+  assert.ok(await isFree("gamma"));
+  await daemon("--reserve-disks");
+  await isReserved("gamma");
   await cluster.start("gamma");
   await until("the move", 60_000, 1000, () => order("move", "one", "beta").catch(() => null));
   await shows(/^\s*one +beta +running/m);

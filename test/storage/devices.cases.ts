@@ -731,6 +731,21 @@ test("X10, X11: a disk is known and reserved although it has a second signature"
   await untilFree(device, false);
 });
 
+test("a start reads a partition that another node has grown", { skip: isContainer }, async (t) => {
+  // One Linux partition from sector 2048 on.
+  const table = (megabytes: number) =>
+    `perl -e 'print pack("x450 C x3 V V x48 n", 0x83, 2048, ${megabytes} << 11, 0x55aa)' |
+      dd of=grown.img conv=notrunc status=none`;
+  await sh(`truncate -s 64M grown.img; ${table(16)}`);
+  const whole = await attach("grown.img");
+  t.after(() => sh(`partx --delete ${whole}`));
+  await sh(`partx --update ${whole}; mkfs.ext4 -q ${whole}p1; ${table(32)}`);
+  const member = memberOn("grown.data", `${whole}p1`);
+  await start(member);
+  await stop(member);
+  assert.equal(Number(await sh(`blockdev --getsize64 ${whole}p1`)), 32 << 20);
+});
+
 test("X11: a program on a standby does not read what it has read before", async (t) => {
   const device = await newDisk("cached");
   t.after(() => runner.reserveDisks([]));
