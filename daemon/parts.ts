@@ -31,6 +31,8 @@ export interface NodeParts {
   readonly wallClock: () => number;
   /** The end of the log at this start. Entries up to it are replayed. */
   readonly replayedTo: Position;
+  /** No daemon has run on this machine since its boot. */
+  readonly isFirstOfBoot?: boolean;
   /** The longest time between two ticks. */
   readonly tickGapMax: Millis;
   /** The alarm that rings for ticks. */

@@ -44,6 +44,7 @@ import { wholeGroupOf } from "./operations/includedgroups.ts";
 import { changeNodes } from "./operations/membership.ts";
 import { tryAddresses } from "./operations/nodeaddress.ts";
 import type { AskUnits } from "./operations/peerunits.ts";
+import { proposeAndWait } from "./operations/proposal.ts";
 import { move, operate } from "./operations/requests.ts";
 import { restart } from "./operations/restart.ts";
 import { rotateKeys } from "./operations/rotatekeys.ts";
@@ -89,7 +90,7 @@ export class NodeView implements ClusterView {
     this.proposer = proposer;
     this.keys = new KeyRegister(proposer, stored, parts.replica.configurations.flatMap(membersOf));
     this.power = new FenceRequests(parts, proposer);
-    this.endWatch = watchAftermath(parts);
+    this.endWatch = watchAftermath(parts, (command) => void proposeAndWait(proposer, [command], 1000));
     const { ask } = options;
     this.holders =
       ask === undefined

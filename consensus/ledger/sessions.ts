@@ -20,7 +20,7 @@ import {
 } from "./query.ts";
 import { putLease } from "./records.ts";
 import { type CommandOf, type EntryPosition, liveOr, nameOf, refuse } from "./refuse.ts";
-import { endStayingOff, excuseBystander } from "./shots.ts";
+import { excuseBystander } from "./shots.ts";
 import { contradiction, describeContradiction, recordStart } from "./stores.ts";
 import {
   compareSessions,
@@ -60,11 +60,6 @@ export function open(ledger: Ledger, at: EntryPosition, command: CommandOf<"open
   const against = generation === "" ? null : contradiction(ledger.stores.get(id.node), start);
   if (against !== null)
     return refuse(command, "store-contradicted", `${id.node}: ${describeContradiction(against)}.`);
-  const hasReturned =
-    before === null
-      ? ledger.ended.get(id.node)?.incarnation !== id.incarnation
-      : before.bootId !== command.bootId;
-  if (hasReturned) endStayingOff(ledger, id.node);
   if (generation !== "") recordStart(ledger, at, id.node, start);
   putSession(ledger, { id, bootId: command.bootId, openedAt: at.index, ready: null, suspect: null });
   // A report of interfaces is valid for one incarnation, across all its sessions.

@@ -127,14 +127,6 @@ export function excuseBystander(ledger: Ledger, node: NodeId): void {
       );
 }
 
-/** The record itself lasts until the node has outlived it (F9). */
-export function endStayingOff({ shots }: Ledger, node: NodeId): void {
-  const shot = shots.get(node);
-  if (shot?.staysOff !== true) return;
-  const { wasUp: _, ...kept } = shot;
-  shots.set(node, { ...kept, staysOff: false });
-}
-
 export function applyShot(ledger: Ledger, at: EntryPosition, command: ShotCommand): LedgerEvent[] {
   const { node } = command;
   const before = ledger.shots.get(node);
@@ -168,7 +160,8 @@ export function applyShot(ledger: Ledger, at: EntryPosition, command: ShotComman
       return [{ type: "shot-outlived", node }];
     case "may-switch-on": {
       if (before?.staysOff !== true) return refuse(command, "duplicate", `${node} is not kept off.`);
-      endStayingOff(ledger, node);
+      const { wasUp: _, ...kept } = before;
+      ledger.shots.set(node, { ...kept, staysOff: false });
       return [{ type: "may-switch-on", node }];
     }
   }

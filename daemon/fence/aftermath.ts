@@ -1,7 +1,9 @@
 /** What follows a shot when its order has long ended: a target that runs on (F10), or that was left off (F9). */
 import { isDeepStrictEqual } from "node:util";
+import type { LogIndex } from "../../consensus/core/types.ts";
 import { switchesOn } from "../../consensus/ledger/fencepolicy.ts";
-import type { FenceAttempt, NodeSpec } from "../../consensus/ledger/types.ts";
+import { currentSession } from "../../consensus/ledger/query.ts";
+import type { Command, FenceAttempt, NodeSpec } from "../../consensus/ledger/types.ts";
 import { newestOf } from "../../consensus/sessions/liveness.ts";
 import { COMMIT_PATIENCE_MS } from "../../fencing/succession.ts";
 import type { NodeParts } from "../parts.ts";
@@ -79,16 +81,28 @@ export async function recallByJournal(parts: NodeParts): Promise<boolean> {
   return isDone;
 }
 
+/** Whether an operator wants this machine off by an order from before its boot (F9). `openedAt`: its first session. */
+export function hasReturned({ replica, self, isFirstOfBoot }: NodeParts, openedAt: LogIndex): boolean {
+  const shot = replica.ledger.shots.get(self);
+  return isFirstOfBoot === true && shot?.staysOff === true && shot.index < openedAt;
+}
+
 /** Returns the function that ends the watch. */
-export function watchAftermath(parts: NodeParts): () => void {
+export function watchAftermath(parts: NodeParts, propose: (command: Command) => void = () => {}): () => void {
   const { replica, now } = parts;
   let recallAt = now() + COMMIT_PATIENCE_MS;
   let isBusy = false;
   let isFirst = true;
+  let openedAt: LogIndex | undefined;
   const look = async (): Promise<void> => {
     if (isFirst) {
       isFirst = false;
       await noteFatalShots(parts);
+    }
+    if (parts.isFirstOfBoot && now() < replica.validUntil) {
+      openedAt ??= currentSession(replica.ledger, parts.self)?.openedAt;
+      if (openedAt !== undefined && hasReturned(parts, openedAt))
+        propose({ type: "may-switch-on", node: parts.self });
     }
     await checkOwnOutlets(parts);
     await noteOutlivedShots(parts);

@@ -318,6 +318,7 @@ function nodeParts(deps: StartDeps, opened: Opened): NodeParts {
     now: bootNow,
     wallClock,
     replayedTo: contents.last,
+    isFirstOfBoot: !deps.hasPredecessor,
     // Longer than a heartbeat, so that a follower wakes only for its leader's heartbeats. Rarer ticks would
     // look like pauses (Raft rule 48).
     tickGapMax: Math.min(1.25 * timing.heartbeat, timing.electionMin / 2),

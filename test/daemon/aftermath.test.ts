@@ -6,10 +6,11 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { pino } from "pino";
 import { renderHistory } from "../../cli/fence.ts";
-import type { NodeId } from "../../consensus/core/types.ts";
+import { logIndex, type NodeId } from "../../consensus/core/types.ts";
 import { createLedger } from "../../consensus/ledger/apply.ts";
 import { incarnation, type StopRecord } from "../../consensus/ledger/types.ts";
 import {
+  hasReturned,
   noteFatalShots,
   noteOutlivedShots,
   recallByJournal,
@@ -133,6 +134,14 @@ test("F9: a daemon switches on what the one before has shot, but not after an op
   await boot().fencing.power(order);
   state.wallClock += 3_600_000;
   assert.equal(await recalled(), false);
+});
+
+test("F9: only a boot since the order ends an operator's wish that this machine stays off", async (t) => {
+  const { ledger, boot } = await rack(t);
+  ledger.shots.set(beta, { by: alpha, id: "1", lasts: 9000, staysOff: true, index: logIndex(20) });
+  const ends = (isFirstOfBoot: boolean, openedAt: number) =>
+    hasReturned({ ...boot(), isFirstOfBoot }, logIndex(openedAt));
+  assert.deepEqual([ends(true, 30), ends(false, 30), ends(true, 10)], [true, false, false]);
 });
 
 test("F9: the next daemon completes an operator's reboot", async (t) => {

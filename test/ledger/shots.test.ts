@@ -6,8 +6,6 @@ import { PROFILES } from "../../configuration/profiles.ts";
 import { logIndex, type NodeId, nodeId, term } from "../../consensus/core/types.ts";
 import { createLedger } from "../../consensus/ledger/apply.ts";
 import { type Finding, findingOf, recordOf, recordOutlet } from "../../consensus/ledger/outlets.ts";
-import { currentSession } from "../../consensus/ledger/query.ts";
-import { open } from "../../consensus/ledger/sessions.ts";
 import { applyShot, awayAndUntested, type ShotCommand } from "../../consensus/ledger/shots.ts";
 import { proveStop } from "../../consensus/ledger/stops.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
@@ -84,17 +82,6 @@ test("F9: the cluster's own shot does not end an operator's wish that a machine 
   assert.equal(ledger.shots.get(a)?.staysOff, true);
   apply({ type: "may-switch-on", node: a });
   assert.equal(ledger.shots.get(a)?.staysOff, false);
-});
-
-test("F9: a machine that has booted again is no longer to stay off", () => {
-  const { ledger } = readyWorld();
-  const at = { index: logIndex(900), term: term(1), at: 0 };
-  const { bootId } = currentSession(ledger, alpha)!;
-  applyShot(ledger, at, { type: "shot", node: alpha, by: beta, id: "1", lasts: 9000, staysOff: true });
-  open(ledger, at, { type: "open", session: session(alpha, 7), bootId });
-  assert.equal(ledger.shots.get(alpha)?.staysOff, true, "its daemon has restarted before the shot landed");
-  open(ledger, at, { type: "open", session: session(alpha, 8), bootId: "another" });
-  assert.equal(ledger.shots.get(alpha)?.staysOff, false);
 });
 
 test("F9: a machine that an operator has confirmed as off stays off", () => {
