@@ -98,6 +98,6 @@ export { UNIT_STOP_FACTOR } from "../consensus/ledger/spec.ts";
 /** A disk that only its group's holder may mount (X11). */
 export interface DiskReservation extends KnownDisk {
   readonly group: string;
-  /** Until then, this node holds the group, or an operator may work on the disk here. Boot-time clock. */
+  /** Until then, an operator may work on the disk here. Boot-time clock. */
   readonly freeUntil?: Millis;
 }

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import { isDisk, nameOfDisk } from "../../consensus/ledger/disks.ts";
-import { currentSession, groupSpecOf, sessionOf } from "../../consensus/ledger/query.ts";
+import { currentSession, groupSpecOf, maintainedBy, sessionOf } from "../../consensus/ledger/query.ts";
 import type { MemberSpec } from "../../consensus/ledger/spec.ts";
 import type {
   ClusterDocument,
@@ -56,8 +56,11 @@ function disksOf(ledger: Ledger, { group, state, holder, disks = [] }: Lease): K
   return [...disks, ...(found ?? []).filter(isNew)];
 }
 
-/** The one node on which an operator may work on a vacant group's disks. Null if several report a member active. */
-export function nodeWithFreeDisks(ledger: Ledger, { group, holder }: Lease): NodeId | null {
+/** The one node on which an operator may work on a group's disks, or null. A holder's members free them anyway. */
+export function nodeWithFreeDisks(ledger: Ledger, { group, state, holder }: Lease): NodeId | null {
+  const isMaintained = maintainedBy(ledger, group) !== null;
+  if (state !== "vacant") return state === "held" && isMaintained ? (holder?.node ?? null) : null;
+  if (!isMaintained && !ledger.stopped.has(group)) return null;
   const active = new Set(ledger.active.filter((each) => each.group === group).map(({ node }) => node));
   if (active.size > 0) return active.size === 1 ? [...active][0]! : null;
   const full = (ledger.document?.nodes ?? [])
@@ -75,10 +78,7 @@ export function diskReservationsOf(ledger: Ledger, self: NodeId, validUntil: Mil
     const lease = ledger.leases.get(group);
     if (lease === undefined) return [];
     const isWitness = ledger.document?.nodes.some(({ name, role }) => name === self && role === "witness");
-    // No other node gets the group before this one has released it, or is off.
-    const isOwn = lease.state === "held" && lease.holder?.node === self;
-    const mayWork = lease.state === "vacant" && nodeWithFreeDisks(ledger, lease) === self;
-    const freeUntil = isOwn ? Number.POSITIVE_INFINITY : mayWork ? validUntil : 0;
+    const freeUntil = nodeWithFreeDisks(ledger, lease) === self ? validUntil : 0;
     const names = namesOf(ledger, lease);
     return disksOf(ledger, lease).flatMap(({ name, fileSystem, medium }) => {
       // On a witness, the name means nothing.
@@ -112,7 +112,7 @@ export function followReservations(
     lookAgain();
   };
   const lookAgain = (): void => {
-    const hasDeadline = sent?.some(({ freeUntil = 0 }) => freeUntil > 0 && Number.isFinite(freeUntil));
+    const hasDeadline = sent?.some(({ freeUntil = 0 }) => freeUntil > 0);
     clearTimeout(timer);
     timer = setTimeout(
       () => {

@@ -92,11 +92,14 @@ const ACTS: Record<string, (scene: Scene) => Promise<unknown>> = {
     await cluster.order(holder, ["stop", GROUP]);
     const node = random.pick(cluster.names);
     // The keeper of another node does not know its second path, which has no id.
-    await shell(node, `mount ${path(node, node === holder && random.chance(0.5) ? "usual" : "second")} hand`);
+    await shell(
+      node,
+      `mount ${path(node, node === holder && random.chance(0.5) ? "usual" : "second")} hand || true`,
+    );
     const started = order(holder, "start", GROUP);
     await pause(2000).then(() => (random.chance(0.5) ? cluster.reload(node) : undefined));
     await pause(4000);
-    await shell(node, "umount hand");
+    await shell(node, "! mountpoint -q hand || umount hand");
     await started;
   },
   async "mounts by hand on the standbys, also during a move"({ holder, others, order, shell, pause }) {

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import type { NodeId } from "../../consensus/core/types.ts";
 import { openRound } from "../../consensus/ledger/rounds.ts";
 import type { DiskIdentity, FoundDisk, KnownDisk } from "../../consensus/ledger/types.ts";
-import { diskReservationsOf, nodeWithFreeDisks } from "../../daemon/resources/diskreservations.ts";
+import { diskReservationsOf } from "../../daemon/resources/diskreservations.ts";
 import { graverOf } from "../../daemon/resources/diskwatch.ts";
 import { judgeDisk, surroundingsOf } from "../../daemon/resources/rightdisk.ts";
 import { decodeLedger, encodeLedger } from "../../proto/codec.ts";
@@ -186,29 +186,26 @@ test("X5: an active volume makes a node unfit, unless an earlier member may have
   }
 });
 
-test("X11: a disk is reserved once it is known, except on one node", () => {
+test("X11: a known disk is reserved everywhere, and for a stopped group on all nodes but one", () => {
   const { world, group, there, other } = withDisk();
-  const reservedOn = (node: string) => diskReservationsOf(world.ledger, node as NodeId, 700);
-  const reserved = (freeUntil: number) => [{ group, name, ...DATA, freeUntil }];
-  assert.deepEqual(reservedOn("standby"), []);
+  const freeOn = (changes: object = {}) =>
+    [SELF, other].filter((node) => {
+      const [disk] = diskReservationsOf({ ...world.ledger, ...changes }, node, 700);
+      assert.deepEqual({ ...disk, freeUntil: 0 }, { group, name, ...DATA, freeUntil: 0 });
+      return disk?.freeUntil === 700;
+    });
+  assert.deepEqual(diskReservationsOf(world.ledger, SELF, 700), []);
   there(DATA, true);
-  const [first, second] = [nodeWithFreeDisks(world.ledger, world.lease())!, other];
-  assert.deepEqual([first, second, "standby"].map(reservedOn), [reserved(700), reserved(0), reserved(0)]);
-  const onStandby = { ...world.ledger, standby: new Map([[first, "root"]]) };
-  assert.equal(nodeWithFreeDisks(onStandby, world.lease()), second);
-  const byHand = {
-    ...world.ledger,
-    active: [{ group, node: SELF, member: "data", incarnation: 1 }],
-  } as never;
-  assert.deepEqual(diskReservationsOf(byHand, SELF, 700), reserved(700));
-  assert.deepEqual(diskReservationsOf(byHand, "standby" as NodeId, 700), reserved(0));
-  const both = [SELF, "standby"].map((node) => ({ group, node, member: "data", incarnation: 1 }));
-  assert.deepEqual(diskReservationsOf({ ...world.ledger, active: both } as never, SELF, 700), reserved(0));
+  assert.deepEqual(freeOn(), []);
+  const stopped = new Map([[group, "root"]]);
+  const activeOn = (...nodes: NodeId[]) => ({ stopped, active: nodes.map((node) => ({ group, node })) });
+  assert.deepEqual(freeOn({ stopped }), [SELF]);
+  assert.deepEqual(freeOn({ stopped, standby: new Map([[SELF, "root"]]) }), [other]);
+  assert.deepEqual([freeOn(activeOn(other)), freeOn(activeOn(SELF, other))], [[other], []]);
   world.grant();
-  assert.deepEqual(reservedOn(SELF), reserved(Number.POSITIVE_INFINITY));
-  assert.deepEqual(reservedOn("standby"), reserved(0));
+  assert.deepEqual(freeOn(), [], "only the start of a member frees it");
   world.configure(groupWith("{command: [serve]}"));
-  assert.deepEqual(reservedOn("standby"), reserved(0), "a dropped disk may still be mounted");
+  assert.deepEqual(freeOn(), [], "a dropped disk may still be mounted");
 });
 
 test("X11: a stopped group's disk that gets a new name is still noted", () => {

@@ -746,6 +746,34 @@ test("a start reads a partition that another node has grown", { skip: isContaine
   assert.equal(Number(await sh(`blockdev --getsize64 ${whole}p1`)), 32 << 20);
 });
 
+test("X11: a disk stays reserved when its link turns to a snapshot", async (t) => {
+  const device = await newDisk("live");
+  await sh(`cp live.img snapshot.img; ln -s ${device} live-link`);
+  const snapshot = await attach("snapshot.img");
+  t.after(() => runner.reserveDisks([]));
+  await runner.reserveDisks([await reservationOf("live", `${folder}/live-link`)]);
+  await sh(`ln -sfn ${snapshot} live-link`);
+  await untilFree(snapshot, false);
+  await sh("sleep 0.2");
+  assert.ok(!(await isFree(device)));
+});
+
+test("X11: a machine that joins under a new name ends the keepers of its former one", async (t) => {
+  const device = await newDisk("renamed");
+  await sh("mkdir renamed");
+  const named = (name: string) => {
+    const [home, diskNotes] = [homeOf(`${node}/${name}`), [`${folder}/renamed/reserved-disks.${name}`]];
+    t.after(() => endKeepers(keepersIn(home)));
+    return new ReservedDisks({ home, diskNotes, isInUse: () => false, now: bootNow, warn: assert.fail });
+  };
+  const former = named("gamma");
+  await former.set([await reservationOf("renamed", device)]);
+  former.close();
+  await untilFree(device, false);
+  await named("delta").set([]);
+  assert.ok(await isFree(device));
+});
+
 test("X11: a program on a standby does not read what it has read before", async (t) => {
   const device = await newDisk("cached");
   t.after(() => runner.reserveDisks([]));

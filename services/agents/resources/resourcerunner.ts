@@ -74,12 +74,16 @@ export class ResourceRunner implements ServiceRunner {
   ) {
     this.#processes = processes;
     this.#records = new ResourceRecords(deps.runtimeDirectory);
-    this.#deps = { ...deps, records: this.#records, unstopped: new UnstoppedResources(deps.dataDirectory) };
+    this.#deps = {
+      ...deps,
+      records: this.#records,
+      unstopped: new UnstoppedResources(deps.dataDirectory),
+      freeDisks: (group) => this.disks.follow(group),
+    };
     this.disks = new ReservedDisks({
       ...deps,
       isInUse: (group) =>
-        [...this.#wanted.values(), ...this.#records.all()].some(({ spec }) => groupOf(spec.name) === group) ||
-        deps.hasServices(group),
+        this.#records.all().some(({ spec }) => groupOf(spec.name) === group) || deps.hasServices(group),
       warn: deps.onTrouble,
     });
     processes.onExit((name, why, byGuard, cause) => {
@@ -117,7 +121,6 @@ export class ResourceRunner implements ServiceRunner {
       const earlier = this.#lastPrograms.get(name);
       if (!adopt) await stopResource(this.#deps, name, 0);
       else if (!(await this.#isAdoptable(wanted))) throw new NotAdopted();
-      if (!adopt) await this.disks.follow(groupOf(name));
       control.signal.throwIfAborted();
       await this.#processes.start(spec, token, deadline, adopt);
       wanted.guarded = true;

@@ -25,6 +25,8 @@ export interface StepDeps extends OperationDeps {
   readonly node: string;
   readonly records: ResourceRecords;
   readonly unstopped: UnstoppedResources;
+  /** Resolves once no keeper has the disks of a group that has a record (X11). */
+  readonly freeDisks: (group: string) => Promise<void>;
 }
 export type Marked = Omit<ResourceRecord, "phase">;
 
@@ -55,9 +57,11 @@ export async function startResource(
       agentOf(spec).start({
         ...operation,
         // A start that is refused before its first change leaves nothing to stop.
-        launch: (...program) => {
+        launch: async (...program) => {
           record("starting");
           deps.unstopped.add(spec);
+          // As late as possible, because a job may be waiting for the disk.
+          await deps.freeDisks(groupOf(name));
           return operation.launch(...program);
         },
       }),

@@ -2,13 +2,21 @@
 import { rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { DiskReservation } from "../../port.ts";
-import { textOf } from "./kernelfiles.ts";
+import { namesIn, textOf } from "./kernelfiles.ts";
 
 /** The data folder may be unmounted early in a boot, and the configuration may be read-only. */
 export const diskNotesOf = (file: Readonly<Record<"node" | "data" | "secrets", string>>): string[] => [
   join(file.data, "reserved-disks"),
   join(dirname(file.secrets), `reserved-disks.${file.node}`),
 ];
+
+/** The names that this machine has had before it joined again. Each has left a note, and may have keepers. */
+export function formerNamesOf(notes: readonly string[]): { readonly node: string; readonly note: string }[] {
+  const folder = dirname(notes.at(-1) ?? "/");
+  return namesIn(folder)
+    .map((file) => ({ node: /^reserved-disks\.([\w-]+)$/.exec(file)?.[1] ?? "", note: join(folder, file) }))
+    .filter(({ node, note }) => node !== "" && !notes.includes(note));
+}
 
 export const lasting = ({ group, name, fileSystem, medium }: DiskReservation): DiskReservation => ({
   group,

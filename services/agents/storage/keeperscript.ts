@@ -40,13 +40,18 @@ sub is_held { my @holders = map { names("/sys/dev/block/$_[0]/$_") } 'holders', 
 # A standby must be able to deactivate a volume or an array. To open DRBD would keep its peer from being promoted.
 sub is_layered { grep { of($_, 'uevent') =~ /^DEVNAME=(drbd|md)/m || of($_, 'dm/uuid') =~ /^LVM-/ } stack(@_) }
 my %with_id;
-my %first_seen;
+my (%first_seen, $multipath);
 # multipathd cannot claim a path that is reserved, so it gets 30 s for new paths that it may want.
 sub may_be_path {
   return 0 if !-e '/sbin/multipathd' && !-e '/usr/sbin/multipathd' || !ids(@_) || grep { of($_, 'dm/uuid') } stack(@_);
   my %paths = map { $_ => of($_, 'diskseq') } paths(@_, values %with_id);
-  return 0 if clock() > ($first_seen{"@paths{sort keys %paths}"} //= clock()) + 3000;
-  return 1 if keys %paths > 1 && -e '/run/multipathd.pid';
+  my @arrivals = map {
+    get("/run/udev/data/b$_") =~ /^I:(\d+)/m ? $1 / 1e4 : ($first_seen{"$_ $paths{$_}"} //= clock())
+  } keys %paths;
+  return 0 if !grep { clock() < $_ + 3000 } @arrivals;
+  # Only in some modes does a second path lead to a map that udev has not announced.
+  return 1 if keys %paths > 1 && -e '/run/multipathd.pid'
+    && ($multipath //= said('multipath', '-t')) !~ /^\s*find_multipaths "?(strict|no|off)\b/m;
   return grep { get("/run/udev/data/b$_") =~ /\A\z|^E:DM_MULTIPATH_DEVICE_PATH=[12]/m } paths(@_);
 }
 # The direct read comes first, because a program that is killed in a cached read blocks every later open.
@@ -65,10 +70,10 @@ sub take {
   return if $kept{$key};
   if (sysopen(my $file, $path, 0200)) { $kept{$key} = $file if number($file) eq $disk } else { $is_busy = 1 }
 }
-# Without an id, a device with the UUID may be a clone, so it counts only while the name leads to none.
+# Without an id, a device with the UUID may be a clone, so it counts only if the name may mean it, or leads to none.
 sub search {
   return $tag && !-e $name ? said('findfs', $tag) : () if !$may_search;
-  return if $wwid || $name =~ /drbd/ || %wanted && $type ne 'btrfs';
+  return if $wwid || $name =~ /drbd/ || %wanted && $type ne 'btrfs' && !$tag;
   return split /\n/, said('blkid', '-c', '/dev/null', '-o', 'device', '-t', "UUID=$uuid");
 }
 my $scanned = -9e15;
@@ -114,7 +119,8 @@ my $has_door = bind($door, pack('S Z*', 1, "${SOCKETS}/$uuid")) && listen($door,
 for (my $is_new = 1; ; ) {
   ($is_busy, %wanted) = ();
   scan() if $is_new;
-  take($_) for $name, sort keys %with_id;
+  # A link may have turned to a snapshot.
+  take($_) for $name, sort(keys %with_id), map { readlink '/proc/self/fd/' . fileno $_ } values %kept;
   # The search reads every disk of the machine, and any may hang.
   syswrite(STDOUT, "\n") if %wanted && !$has_answered++;
   @found = search() if $is_new || !%wanted && %kept && !@found;

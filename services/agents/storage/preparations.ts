@@ -3,7 +3,7 @@
 import { isBind } from "../../disknames.ts";
 import type { Resource, ResourceSpec } from "../../port.ts";
 import { groupOf } from "../files.ts";
-import type { Operation } from "../resources/agent.ts";
+import type { Operation, StartOperation } from "../resources/agent.ts";
 import { ResourceRecords } from "../resources/records.ts";
 import { realPathBy, type Source } from "./disks.ts";
 import { textOf } from "./kernelfiles.ts";
@@ -23,13 +23,14 @@ const RESIZE = 'blockdev --flushbufs "/dev/$1"; exec partx --update "$0" 9<"$0"'
 export async function learnLayout(
   { clearedDisk }: Resource & Pick<ResourceSpec, "clearedDisk">,
   { disk }: Source,
-  { run }: Operation,
+  { run, launch }: StartOperation,
 ): Promise<void> {
   if (disk === null) return;
   const folder = `/sys/dev/block/${disk.number}`;
   const whole = textOf(`${folder}/partition`) && /^DEVNAME=(.*)/m.exec(textOf(`${folder}/../uevent`))?.[1];
   if (whole) await run(["sh", "-c", RESIZE, disk.path, whole]);
-  if (clearedDisk?.fileSystem.startsWith("btrfs ")) await run(["sh", "-c", SCAN, disk.path]);
+  // Before Linux 6.4 the scan claims each device, so it needs them free.
+  if (clearedDisk?.fileSystem.startsWith("btrfs ")) await launch(["sh", "-c", SCAN, disk.path]);
 }
 
 /** A frozen file system keeps its disk after the unmount, and has no path left to thaw it by (X6). */

@@ -1,11 +1,11 @@
 /** Runs a keeper for each disk that this machine must leave to its holder (X11). */
 import { createHash } from "node:crypto";
-import { basename, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import type { DiskReservation } from "../../port.ts";
 import { Queues } from "../spawnqueue.ts";
-import { lasting, noteDisks, notedDisks } from "./disknotes.ts";
+import { formerNamesOf, lasting, noteDisks, notedDisks } from "./disknotes.ts";
 import { asTag, linkOf } from "./disks.ts";
 import { isContainer } from "./diskusers.ts";
 import { endKeepers, type Keeper, keeperProcesses, keepersIn, startKeeper } from "./keeper.ts";
@@ -144,6 +144,10 @@ export class ReservedDisks {
     try {
       await noteDisks(this.#deps.diskNotes ?? [], disks);
       this.#noted = keys;
+      for (const { node, note } of formerNamesOf(this.#deps.diskNotes ?? [])) {
+        await endKeepers(keepersIn(join(dirname(this.#deps.home), node)));
+        await noteDisks([note], []);
+      }
     } catch (error) {
       for (const { group } of disks.slice(0, 1))
         this.#warn(group, `its disk will not be reserved at the next boot: ${messageOf(error)}`);
