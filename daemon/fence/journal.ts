@@ -1,7 +1,7 @@
 /** Reads this node's journal of shots. An order is one line before the devices act, and one after. */
 import { open } from "node:fs/promises";
 import type { FenceRecord } from "../../api/fence.ts";
-import type { FenceAttempt, Outlet } from "../../consensus/ledger/types.ts";
+import type { FenceAttempt, Incarnation, Outlet } from "../../consensus/ledger/types.ts";
 import { bootId } from "../../services/agents/storage/kernelfiles.ts";
 import { describeOutlet } from "./outlets.ts";
 
@@ -18,6 +18,8 @@ interface Line {
   readonly off?: boolean;
   readonly trouble?: string;
   readonly boot?: string;
+  /** Of a node that was read as off: the one that was last heard before the order. */
+  readonly incarnation?: Incarnation;
 }
 
 const TAIL_BYTES = 256 * 1024;
@@ -70,6 +72,12 @@ export async function leftOff(path: string, since: number): Promise<Set<string>>
   }
   return nodes;
 }
+
+/** What has read as off, oldest first (F10). */
+export const readingsOff = async (path: string) =>
+  (await linesOf(path)).flatMap(({ node, incarnation, outlets = [] }) =>
+    incarnation === undefined ? [] : { node, incarnation, outlets },
+  );
 
 /** For each node, the off orders since `since` that no result has followed, as when this machine lost power. */
 export async function unfinishedShots(

@@ -13,7 +13,7 @@ import { includes } from "../../fencing/policy.ts";
 import type { FenceDevice } from "../../fencing/port.ts";
 import { bootId } from "../../services/agents/storage/kernelfiles.ts";
 import { describeDoubt, Findings, type FindingsDeps } from "./findings.ts";
-import { keyOfOrder } from "./journal.ts";
+import { keyOfOrder, readingsOff } from "./journal.ts";
 
 export interface PowerDeps extends FindingsDeps {
   /** The file in which every shot is written down, and synced, before it is fired. */
@@ -62,6 +62,16 @@ export function createPower(deps: PowerDeps): Power {
   const readAsOff = new Map<NodeId, Reading>();
   /** For each node, when each set of outlets first read as off in its newest incarnation. */
   const offSince = new Map<NodeId, { incarnation: Incarnation; outlets: readonly Outlet[]; at: Millis }[]>();
+  // Any heartbeat that this daemon receives is later than an earlier daemon's reading.
+  const recalled = readingsOff(journal).then(
+    (readings) => {
+      for (const { node, ...reading } of readings) {
+        const others = offSince.get(node as NodeId) ?? [];
+        offSince.set(node as NodeId, [...others, { ...reading, at: Number.NEGATIVE_INFINITY }]);
+      }
+    },
+    (error) => log.warn(`the journal of shots cannot be read: ${messageOf(error)}`),
+  );
   const underWay: string[] = [];
   const keptOff = new Map<NodeId, () => boolean>();
   const isKeptOff = (node: NodeId): boolean => keptOff.get(node)?.() === true;
@@ -79,7 +89,7 @@ export function createPower(deps: PowerDeps): Power {
     (offSince.get(node) ?? []).filter(({ incarnation }) => incarnation === deps.incarnationOf?.(node));
   /** One heartbeat is enough, because the next split may follow at once (F10). */
   const noteIfRanOn = (node: NodeId): readonly Outlet[] => {
-    const heardAt = deps.heardAt?.(node) ?? 0;
+    const heardAt = deps.heardAt?.(node) ?? Number.NEGATIVE_INFINITY;
     const outlets = readingsOf(node).flatMap(({ outlets, at }) =>
       heardAt > at + LATE_MS && isLevel(node, outlets) ? outlets : [],
     );
@@ -139,6 +149,7 @@ export function createPower(deps: PowerDeps): Power {
     keepOff: (node, holds) => void keptOff.set(node, holds),
     async power(order, cause) {
       const { node, action } = order;
+      await recalled;
       noteIfRanOn(node);
       // Only an operator's "on" may end the doubt about an outlet (F10).
       const isLeftOff = (outlet: Outlet): boolean =>
@@ -173,7 +184,12 @@ export function createPower(deps: PowerDeps): Power {
           journal: async (line: { readonly outcome?: readonly FenceAttempt[]; readonly off?: boolean }) => {
             // These would push the shots out of the part of the journal that is read.
             if (action === "status" && !line.off) return;
-            await write(deps, { ...line, ...cause, trouble: troubleOf(line.outcome) || undefined });
+            await write(deps, {
+              ...line,
+              ...cause,
+              ...(line.off && { incarnation, outlets }),
+              trouble: troubleOf(line.outcome) || undefined,
+            });
           },
         },
         { ...order, outlets },

@@ -36,7 +36,12 @@ const TIMEOUT_MS = 500;
 /** The daemon of beta, with a switch that feeds alpha by the document. */
 async function rack(t: TestContext) {
   const folder = mkdtempSync(join(tmpdir(), "leasehold-aftermath-"));
-  const state = { isOn: true, heard: null as number | null, heardAt: 0, wallClock: 0 };
+  const state = {
+    isOn: true,
+    heard: null as number | null,
+    heardAt: undefined as number | undefined,
+    wallClock: 0,
+  };
   const socket = join(folder, "s");
   const turn = (isOn: boolean) => async () => void Object.assign(state, { isOn });
   const pdu = await startSwitch(
@@ -108,6 +113,7 @@ test("F10: one heartbeat well after a shot keeps the next reading from being a p
   assert.equal(await readsAsOff(shotAt), true, "a late packet");
   assert.equal(await readsAsOff(shotAt + 60_000), false);
   assert.equal(fencing.findings.of(alpha, outlet), "wrong");
+  assert.equal((await boot().fencing.power({ ...order, action: "status" })).askedAt, null, "the next daemon");
 });
 
 test("F10: an outlet is wrong once the node that fires has gone down during two shots in a row", async (t) => {
