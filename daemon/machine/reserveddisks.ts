@@ -1,4 +1,5 @@
 /** Reserves and frees this node's disks while no daemon runs: at boot, at shutdown, and for an operator (X11). */
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { readSettings } from "../../configuration/node.ts";
 import type { Millis } from "../../consensus/core/types.ts";
@@ -6,6 +7,7 @@ import { bootNow } from "../../network/kernel/clock.ts";
 import { homeOf } from "../../services/agents/cgroup.ts";
 import { diskNotesOf } from "../../services/agents/storage/disknotes.ts";
 import { endKeepers, keepersIn, keptDevices } from "../../services/agents/storage/keeper.ts";
+import { namesIn } from "../../services/agents/storage/kernelfiles.ts";
 import { ReservedDisks } from "../../services/agents/storage/reserveddisks.ts";
 import { isShuttingDown, systemctl } from "../../services/agents/systemctl.ts";
 import { DAEMON } from "../../services/agents/unitorder.ts";
@@ -58,13 +60,17 @@ const OTHER_STOPS_MS: Millis = 90_000;
 
 /** Waits until the other services have stopped, because their stop commands may mount. */
 export async function freeDisksAtShutdown({ node }: RuntimeFiles): Promise<void> {
-  const keepers = node === null ? null : keepersIn(homeOf(node));
-  if (keepers === null || !keptDevices(keepers).some((device) => TAKEN_DOWN.test(device))) return;
-  if (!(await isShuttingDown())) return;
+  if (node === null) return;
+  const folder = keepersIn(homeOf(node));
+  const keepers = namesIn(folder)
+    .filter((key) => key.includes("@"))
+    .map((key) => join(folder, key))
+    .filter((keeper) => keptDevices(keeper).some((device) => TAKEN_DOWN.test(device)));
+  if (keepers.length === 0 || !(await isShuttingDown())) return;
   for (const end = bootNow() + OTHER_STOPS_MS; bootNow() < end; await sleep(200)) {
     const jobs = await systemctl(["list-jobs", "--plain", "--no-legend"]).catch(() => "");
     if (!jobs.split("\n").some((job) => /\.(service|scope) .* running/.test(job) && !job.includes(DAEMON)))
       break;
   }
-  await endKeepers(keepers);
+  await Promise.all(keepers.map(endKeepers));
 }
