@@ -13,6 +13,9 @@ import { isShuttingDown, systemctl } from "../../services/agents/systemctl.ts";
 import { DAEMON } from "../../services/agents/unitorder.ts";
 import { type RuntimeFiles, runningDaemon, runtimeFilesIn } from "./withdraw.ts";
 
+/** `fstab` is mounted next, so a slow disk is worth the wait. Less than the unit's timeout. */
+const BOOT_MS: Millis = 20_000;
+
 /** Resolves with the problems. */
 export async function reserveDisks(config: string): Promise<string[]> {
   if (process.geteuid?.() !== 0) return ["--reserve-disks needs root"];
@@ -23,6 +26,7 @@ export async function reserveDisks(config: string): Promise<string[]> {
     home: homeOf(file.node),
     diskNotes: diskNotesOf(file),
     isInUse: () => false,
+    patience: BOOT_MS,
     now: bootNow,
     warn: (group, text) => void problems.push(`${group}: ${text}`),
   });

@@ -21,6 +21,8 @@ const END_MS: Millis = 5000;
 export const keepersIn = (home: string): string => join(home, "@keepers");
 
 export interface Keeper {
+  /** Also true before it has entered its cgroup. */
+  isAlive(): boolean;
   /** It runs, and has not been told to begin. */
   isWaiting(): boolean;
   /** Makes it begin at this time of the boot-time clock, unless it gets another. Never blocks. */
@@ -67,6 +69,7 @@ export function startKeeper(
   child.unref();
   for (const pipe of [child.stdin, child.stdout]) (pipe as Socket).on("error", () => {}).unref();
   return {
+    isAlive: () => child.pid !== undefined && child.exitCode === null && child.signalCode === null,
     isWaiting: () => isWaiting,
     kill: () => void child.kill("SIGKILL"),
     waitUntil(deadline) {

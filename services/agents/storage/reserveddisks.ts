@@ -19,11 +19,13 @@ export interface ReservedDisksDeps {
   readonly diskNotes?: readonly string[] | undefined;
   /** Whether this node has begun to start a member of the group, and has not finished its stop. */
   readonly isInUse: (group: string) => boolean;
+  /** How long to wait for a keeper's first attempt. */
+  readonly patience?: Millis;
   readonly now: () => Millis;
   readonly warn: (group: string, text: string) => void;
 }
 
-/** A disk that hangs must not hold up a takeover by another node, or a boot. */
+/** A disk that hangs must not hold up a takeover by another node. */
 const ATTEMPT_MS: Millis = 1000;
 const LOOK_MS: Millis = 1000;
 
@@ -115,7 +117,7 @@ export class ReservedDisks {
     const isFree = freeUntil > this.#deps.now();
     let keeper = this.#keepers.get(key);
     if (!keeper?.isWaiting()) {
-      if (!isFree && keeperProcesses(cgroup).length > 0) return;
+      if (!isFree && (keeper?.isAlive() || keeperProcesses(cgroup).length > 0)) return;
       if (!isFree && keeper !== undefined)
         this.#warn(
           disk.group,
@@ -134,7 +136,7 @@ export class ReservedDisks {
       this.#keepers.set(key, keeper);
     }
     if (isFree) return keeper.waitUntil(freeUntil);
-    await keeper.begin(ATTEMPT_MS);
+    await keeper.begin(this.#deps.patience ?? ATTEMPT_MS);
   }
 
   async #note(): Promise<void> {
