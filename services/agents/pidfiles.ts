@@ -68,9 +68,8 @@ function writerOf(file: string, names: string) {
     const isOfThisBoot = file.startsWith("/run/") || isStartedByHand(pid);
     const writtenAt = bootNow() - (Date.now() - fstatSync(descriptor).mtimeMs);
     const age = writtenAt - found.startedAt * TICK_MS;
-    const isServer =
-      isNamed ||
-      (isOfThisBoot ? age > -SLACK_MS - clockStepSinceBoot() : age > -SLACK_MS && age < STARTUP_MS);
+    const fits = isOfThisBoot ? age > -SLACK_MS - clockStepSinceBoot() : age > -SLACK_MS && age < STARTUP_MS;
+    const isServer = fits || (isNamed && !file.startsWith("/run/"));
     return isServer ? { pid, startedAt: found.startedAt } : null;
   } catch {
     return null;
