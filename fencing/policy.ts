@@ -120,7 +120,7 @@ function notInALoop({ target, targetIncarnation, shots, limits }: ShotFacts, now
   if (recent >= limits.shots)
     return refuse(
       `${target} was shot at ${recent} times in ${Math.round(limits.window / 1000)} s without lasting ` +
-        `effect: check the node and its fence device, or run: leasehold fence ${target} --reboot. ` +
+        `effect: check the node and its fence device, or run: leasehold fence ${target} --reboot --reason TEXT. ` +
         `If it is off, run: leasehold fence confirm ${target}`,
     );
   return allow(`${target} may be shot`);

@@ -45,8 +45,12 @@ export async function clearShot(switching: Switching, outlets: readonly Outlet[]
   const look = () => replica.turnAgainst(node, now());
   let turn = look();
   if (turn?.mine === false) report("wanted", `${node} may be firing too; waiting for this node's turn`);
-  for (; turn?.mine === false; turn = look()) await sleep(Math.min(POLL_MS, turn.at - now()));
+  for (; turn?.mine === false; turn = look()) {
+    switching.withdrawal?.throwIfAborted();
+    await sleep(Math.min(POLL_MS, turn.at - now()));
+  }
   const cleared = turn === null ? await awaitRecord(switching) : (turn.doubt ?? turn.at);
+  switching.withdrawal?.throwIfAborted();
   if (typeof cleared === "number") return cleared;
   if (switching.force) return now() + JOURNAL_MS;
   // An order for a machine without power changes nothing.

@@ -19,6 +19,8 @@ export interface Switching {
   readonly force: boolean;
   /** The request is to prove the outlets, so it uses those that have been found wrong too. */
   readonly isTest: boolean;
+  /** A later `--on` withdraws an order that has yet to be fired. */
+  readonly withdrawal?: AbortSignal;
   readonly report: (stage: "wanted" | "stopped" | "started", text: string) => void;
 }
 

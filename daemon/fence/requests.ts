@@ -45,6 +45,8 @@ const ACTIONS: Record<FenceRequest["action"], (switching: Switching) => Promise<
 export class FenceRequests {
   readonly #parts: NodeParts;
   readonly #proposer: Proposer;
+  /** Of the newest request for each node. */
+  readonly #withdrawals = new Map<NodeId, AbortController>();
 
   constructor(parts: NodeParts, proposer: Proposer) {
     this.#proposer = proposer;
@@ -96,14 +98,23 @@ export class FenceRequests {
     if (action !== "on" && learners.length > 1 && learners.includes(parts.self))
       throw new Error(`${parts.self} does not vote, and so does not hear every node; run this on a voter`);
     const cause = { by, reason: action === "test-really" ? reason || "fence test --really" : reason };
-    const manner = { staysOff: action === "off", force, isTest: action === "test-really" };
+    const control = new AbortController();
+    const manner = {
+      staysOff: action === "off",
+      force,
+      isTest: action === "test-really",
+      withdrawal: control.signal,
+    };
     const run = (): Promise<string> =>
       ACTIONS[action]({ parts, proposer: this.#proposer, node, levels, cause, report, ...manner });
+    if (action === "on")
+      this.#withdrawals.get(node)?.abort(new Error(`${by} has withdrawn the order by --on`));
     if (action === "test" || action === "on") return run();
     const { requested } = parts.fencing;
     if (requested.has(node))
       throw new Error(`${requested.get(node)} is switching ${node} already; wait for that to end`);
     requested.set(node, by);
+    this.#withdrawals.set(node, control);
     return run().finally(() => requested.delete(node));
   }
 

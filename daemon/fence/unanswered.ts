@@ -34,3 +34,7 @@ export const keptOffWarnings = (parts: NodeParts): string[] =>
       ([node]) =>
         `an operator has switched ${node} off, and it stays off until: leasehold fence ${node} --on`,
     );
+
+/** An order runs on when its command is interrupted, and may wait a minute for its turn. */
+export const requestWarnings = ({ fencing }: NodeParts): string[] =>
+  [...fencing.requested].map(([node, by]) => `an order of ${by} to switch ${node} off is under way`);

@@ -25,7 +25,7 @@ import { describeFailure } from "../../services/placement/failures.ts";
 import { failedOn } from "../../services/placement/place.ts";
 import { describeHoldBack } from "../../services/placement/verdicts.ts";
 import { untriedWarnings } from "../fence/outlets.ts";
-import { keptOffWarnings, unansweredWarnings } from "../fence/unanswered.ts";
+import { keptOffWarnings, requestWarnings, unansweredWarnings } from "../fence/unanswered.ts";
 import { tooOldWarnings, upgradeNow } from "../operations/upgrade.ts";
 import type { NodeParts } from "../parts.ts";
 import { describeRemoval, isRemoved } from "../removal.ts";
@@ -97,6 +97,7 @@ function headOf(
       ...fencingTroubles(parts),
       ...unansweredWarnings(parts),
       ...keptOffWarnings(parts),
+      ...requestWarnings(parts),
       ...untriedWarnings(parts),
       ...intrusionsAt(parts),
       ...nonMembers(dropped, ledger),

@@ -301,6 +301,14 @@ test("F8: a pair refuses an operator's shot that a further node's absence would 
   );
 });
 
+test("an operator's shot that waits for its turn can be withdrawn", async (t) => {
+  const [parts, control] = [(await rack(t)).boot(), new AbortController()];
+  Object.assign(parts.replica, { turnAgainst: () => ({ mine: false, at: Number.MAX_SAFE_INTEGER }) });
+  const report = () => control.abort(new Error("withdrawn"));
+  const switching = { parts, node: alpha, report, withdrawal: control.signal } as unknown as Switching;
+  await assert.rejects(clearShot(switching, [outlet]), /withdrawn/);
+});
+
 test("R11: an operator's shot that could cross the peer's needs --force", async (t) => {
   const parts = (await rack(t)).boot();
   Object.assign(parts.replica, { turnAgainst: () => ({ mine: true, at: 0, doubt: "no turn is safe" }) });
