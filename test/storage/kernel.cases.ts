@@ -229,6 +229,8 @@ test("X11: all paths to a disk are reserved by its WWID, and on its holder all b
     await runner.reserveDisks([each]);
     await areKept("/dev/sda", "/dev/sdb");
   }
+  await runner.reserveDisks([{ ...disk, fileSystem: "ext4 former" }]);
+  await areKept("/dev/sda");
   await runner.reserveDisks([{ ...disk, medium: "wwid naa.1" }]);
   await areKept();
   await runner.reserveDisks([{ ...disk, freeUntil: Number.POSITIVE_INFINITY }]);

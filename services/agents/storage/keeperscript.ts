@@ -64,8 +64,11 @@ sub take {
   my ($path) = @_;
   my $disk = number($path) or return;
   return if !of($disk, 'size') || is_held($disk) || is_layered($disk) || may_be_path($disk);
-  return if $wwid && grep({ $_ ne $wwid } ids($disk)) || !is_ours($path);
+  return if $wwid && grep { $_ ne $wwid } ids($disk);
   my $key = key_of($disk);
+  # Name and id suffice. The disk may have got a new file system while this node was off.
+  $is_ours{$key} = 1 if $path eq $name && $wwid && ids($disk);
+  return if !is_ours($path);
   $wanted{$key} = 1;
   return if $kept{$key};
   if (sysopen(my $file, $path, 0200)) { $kept{$key} = $file if number($file) eq $disk } else { $is_busy = 1 }
