@@ -13,7 +13,10 @@ export function partsOf(group: Group, { replica }: Member, more: Partial<NodePar
     holder: createHolder({ self: replica.self, ttl: replica.timing.ttl, cards: [] }),
     streams: {} as never,
     heartbeats: { silence: () => new Map(others.map(({ name }) => [name, [0]])) } as never,
-    fencing: { findings: new Findings({ document: () => replica.ledger.document }) } as never,
+    fencing: {
+      findings: new Findings({ document: () => replica.ledger.document }),
+      requested: new Map(),
+    } as never,
     now: () => group.now,
     wallClock: () => Date.parse("2030-01-01T00:00:00Z"),
     ...more,
