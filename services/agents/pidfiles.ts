@@ -10,10 +10,11 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
+import { basename } from "node:path";
 import type { Millis } from "../../consensus/core/types.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
 import { cgroupOf, processOf } from "./resources/strays.ts";
-import { textOf } from "./storage/kernelfiles.ts";
+import { namesIn, textOf } from "./storage/kernelfiles.ts";
 import { localPathOf } from "./storage/localfiles.ts";
 import type { UnitState } from "./unitstate.ts";
 
@@ -22,6 +23,10 @@ const TICK_MS = 10;
 const SLACK_MS = 100;
 /** A server writes the file soon after it has begun. */
 const STARTUP_MS = 60_000;
+/** A server that begins this near to its unit's end has replaced it. */
+const RESTART_MS = 5000;
+/** The kernel keeps no more of a program's name. */
+const PROGRAM_MAX = 15;
 /** Shorter names, such as `sh`, are part of too many words. */
 const NAME_MIN = 4;
 
@@ -36,11 +41,20 @@ export const strayNoteOf = (unit: string): string => `${NOTES}/${unit}`;
 export const readablePidFile = (file: string): string | null =>
   file.startsWith("/run/") ? file : localPathOf(file);
 
-export function strayServerOf(unit: string, { pidFiles = [], starts = [] }: UnitState): number | undefined {
+/** When each forking unit that this process has seen running was first found down. */
+const endedAt = new Map<string, Millis>();
+
+export function noteRunning(unit: string, { type, active }: UnitState): void {
+  if (type === "forking" && active === "active") endedAt.set(unit, Number.POSITIVE_INFINITY);
+}
+
+/** Call it while the unit is down. */
+export function strayServerOf(unit: string, state: UnitState): number | undefined {
+  const { pidFiles = [], starts = [] } = state;
   const [pid = 0, startedAt] = textOf(strayNoteOf(unit)).split(" ").map(Number);
   if (pid > 0 && processOf(pid)?.startedAt === startedAt) return pid;
   const names = [unit, ...pidFiles, ...starts.map(([program]) => program)].join();
-  const [found] = pidFiles.flatMap((file) => writerOf(file, names) ?? []);
+  const [found = successorOf(unit, state)] = pidFiles.flatMap((file) => writerOf(file, names) ?? []);
   if (found === undefined) return undefined;
   try {
     mkdirSync(NOTES, { recursive: true });
@@ -49,6 +63,24 @@ export function strayServerOf(unit: string, { pidFiles = [], starts = [] }: Unit
     // /run is full. The pid file still shows it.
   }
   return found.pid;
+}
+
+/** After `nginx -s stop; nginx`, systemd may delete the pid file of the new server for that of the old one. */
+function successorOf(unit: string, { command }: UnitState) {
+  const end = Math.min(endedAt.get(unit) ?? Number.NEGATIVE_INFINITY, bootNow());
+  if (bootNow() > end + RESTART_MS) return undefined;
+  endedAt.set(unit, end);
+  const program = basename(/\bpath=(\S+)/.exec(command)?.[1] ?? "").slice(0, PROGRAM_MAX);
+  for (const pid of namesIn("/proc").map(Number).filter(Boolean)) {
+    const found = processOf(pid);
+    if (found?.program !== program || found.startedAt * TICK_MS < end - RESTART_MS) continue;
+    const cgroup = cgroupOf(pid);
+    const isDaemon = found.parent === 1 || cgroupOf(found.parent) !== cgroup;
+    const isInContainer = /\nNSpid:\t\d+\t/.test(textOf(`/proc/${pid}/status`));
+    const isAnothers = /\.service|\/leasehold\//.test(cgroup) && !isStartedByHand(pid);
+    if (isDaemon && !isInContainer && !isAnothers) return { pid, startedAt: found.startedAt };
+  }
+  return undefined;
 }
 
 /** The number may have gone to another process, or be from a container. `names` may include the server's. */

@@ -8,7 +8,7 @@ import { LeaseholdError, messageOf } from "../../errors.ts";
 import { UNIT_STOP_FACTOR } from "../port.ts";
 import { cgroupMount } from "./cgroup.ts";
 import { HeldBackJobs } from "./heldback.ts";
-import { strayNoteOf, strayServerOf } from "./pidfiles.ts";
+import { noteRunning, strayNoteOf, strayServerOf } from "./pidfiles.ts";
 import { hasSystemd, systemctl } from "./systemctl.ts";
 import { type AskUnits, sharedPoll } from "./unitpoll.ts";
 import {
@@ -59,6 +59,7 @@ export async function unitStates(units: readonly string[]): Promise<Map<string, 
   const root = property("ControlGroup", output.get(ROOT_SLICE) ?? "");
   const state = (unit: string, text: string, own: ReadonlyMap<string, UnitState>): UnitState => {
     const shown = stateOf(unit, text, mount, root, own);
+    noteRunning(unit, shown);
     // A start job may be waiting, which the reservation will skip.
     return isOver({ ...shown, busy: false }) ? { ...shown, strayPid: strayServerOf(unit, shown) } : shown;
   };

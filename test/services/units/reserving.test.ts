@@ -455,6 +455,30 @@ test("R15: after a clock step, a pid file on a disk shows only a server that was
   await machine.run(["systemctl", "stop", "other", "typed"]);
 });
 
+test("R15: a server that is restarted by hand is found although systemd has deleted its pid file", async () => {
+  const [driver, unit] = [newDriver(), "forks.service"];
+  await machine.write("/etc/forks", "#!/usr/bin/perl\nfork and exit;\nsleep 999;\n");
+  await machine.write(`/etc/systemd/system/${unit}`, "[Service]\nType=forking\nExecStart=/etc/forks\n");
+  await machine.run([
+    "sh",
+    "-c",
+    `chmod 755 /etc/forks; cp /etc/systemd/system/${unit} /etc/systemd/system/twin.service`,
+  ]);
+  await driver.ask("reserve", { unit, hard: true });
+  await driver.ask("start", { unit });
+  await machine.run(["systemctl", "start", "twin"]);
+  assert.equal((await driver.ask("stop")).value, null, "another unit's server is no stray");
+  await driver.ask("start", { unit });
+  await machine.run([
+    "sh",
+    "-c",
+    `systemd-run -qu again -pType=forking /etc/forks; systemctl stop twin ${unit}`,
+  ]);
+  assert.match(String((await driver.ask("stop")).value), /runs outside its unit/);
+  await machine.run(["systemctl", "stop", "again"]);
+  assert.equal((await driver.ask("stop")).value, null);
+});
+
 test("X3: with hard proofs, a stop fails while the server runs outside its unit", async () => {
   const [driver, unit] = [newDriver(), "own.service"];
   await machine.write(
