@@ -27,6 +27,7 @@ export async function withDeviceChecks(
   if (!verdict.ok) return verdict;
   const problems: Problem[] = [];
   const warnings = [...verdict.warnings];
+  const untested: string[] = [];
   for (const [i, spec] of (verdict.document.devices ?? []).entries()) {
     if (spec.type === "lab") continue;
     const outlets = outletsOn(verdict.document, spec.name);
@@ -34,7 +35,9 @@ export async function withDeviceChecks(
       current?.devices?.some((each) => isDeepStrictEqual(each, spec)) &&
       isDeepStrictEqual(outletsOn(current, spec.name), outlets);
     const { objections, isKnown } = await examineAgent(spec, outlets);
-    if (!isKnown && objections.length === 0 && !isProven(records, verdict.document, spec.name))
+    const isUntested = objections.length === 0 && !isProven(records, verdict.document, spec.name);
+    if (isUntested && isKnown && !unchanged) untested.push(spec.name);
+    if (isUntested && !isKnown)
       warnings.push(
         `fence device ${spec.name}: Leasehold does not know when ${spec.agent} reads a machine as off. ` +
           "Prove each of its outlets: leasehold fence test NODE --really",
@@ -49,6 +52,11 @@ export async function withDeviceChecks(
       if (doubt !== null) warnings.push(`fence device ${spec.name}: ${doubt}`);
     }
   }
+  if (untested.length > 0)
+    warnings.push(
+      `a wrong outlet on ${untested.join(", ")} would give a false proof, and only a test can show one. ` +
+        "Once for each node, on standby: leasehold fence test NODE --really",
+    );
   return problems.length > 0 ? { ok: false, problems } : { ...verdict, warnings };
 }
 

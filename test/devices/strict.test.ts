@@ -8,6 +8,7 @@ import { type AddressInfo, createServer, type Server } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { ONLY_OUTLET } from "../../consensus/ledger/devices.ts";
 import { makeInviterCertificate, newAuthority } from "../../identity/authority.ts";
 import { answerOf, deviceWith, fileWith, folder, LONG_MS, passwordFile } from "./fixture.ts";
@@ -31,7 +32,7 @@ async function served(
 ) {
   const { certificate: cert, key } = await makeInviterCertificate(await newAuthority());
   const server = createHttps({ cert, key }, async (request, response) => {
-    const { httpStatus = 200, ...body } = answer(request.url ?? "", await text(request)) as {
+    const { httpStatus = 200, ...body } = (await answer(request.url ?? "", await text(request))) as {
       httpStatus?: number;
     };
     response.writeHead(httpStatus).end(JSON.stringify(body));
@@ -147,6 +148,14 @@ test("proxmox: root stops a machine during its backup, and another user is told 
     LOGIN.replace(/user: \w+/, "user: root@pam"),
   );
   assert.ok(await root.command("1", "off", LONG_MS), root.trouble() ?? "");
+});
+
+test("proxmox: a machine whose QEMU hangs is read, although its host answers late", async (t) => {
+  const answer = async (path: string) => {
+    if (path.endsWith("/status/current")) await sleep(3200);
+    return proxmox({ status: "running" })(path);
+  };
+  assert.equal(await answerOf(await served(t, "proxmox", answer)), "on");
 });
 
 test("proxmox: a host that is offline is named, and not asked", async (t) => {

@@ -144,6 +144,7 @@ def pve(agent):
             except agent.pycurl.error as error:
                 if logs_in:
                     unreached(error.args[1])
+                seen["error"] = error.args[1]
                 raise
             code = self.getinfo(agent.pycurl.RESPONSE_CODE)
             if code == 401:
@@ -157,6 +158,9 @@ def pve(agent):
     def checked(options, command, post=None):
         lock = seen.get("lock") if "/qemu/" in command and command.endswith("/status/stop") else None
         may_skip = lock in ("backup", "snapshot") and options["--username"] == "root@pam"
+        if "/status/" in command:
+            # Proxmox waits 3 s for a QEMU that hangs, which is the agent's whole time for a request.
+            options["--shell-timeout"] = max(int(options["--shell-timeout"]), 8)
         # The agent drops its own skiplock, which it looks for as a key.
         result = send(options, command, [("skiplock", 1)] if may_skip else post)
         requests.append(command)
@@ -204,6 +208,8 @@ def pve(agent):
             # The machine may have migrated from the host that the document names.
             options["--pve-node"] = options["--nodename"] = None
             return status(conn, options)
+        if state is None and searches and "error" in seen:
+            refuse("a host has not answered about the machine %s: %s" % (options["--plug"], seen["error"]))
         if state is None and searches:
             offline = " (offline: %s)" % ", ".join(seen["offline"]) if seen.get("offline") else ""
             refuse("no host that answers has the machine %s%s; the outlet is its number, and a container needs "
