@@ -102,6 +102,7 @@ async function awaitRecord(switching: Switching): Promise<Millis | string> {
   const end = now() + RECORD_MS + Math.max(0, ...earlier);
   let announced: Announcement | null = null;
   while (now() < end) {
+    switching.withdrawal?.throwIfAborted();
     const before: Announcement | null = announced;
     announced = announce(before, node, facts, now(), staysOff);
     if (announced === null || announced === before) await sleep(POLL_MS);

@@ -22,10 +22,10 @@ async function raise(t: TestContext, options: Omit<Parameters<typeof Cluster.rai
     const { status, stdout, stderr } = await cluster.type(node, command.split(" "), "");
     return `${status} ${stdout}${stderr}`;
   };
-  const slowDown = async (): Promise<void> => {
+  const slowDown = async (bound = "6s"): Promise<void> => {
     await revise(cluster, (text) =>
       text.replace(/(socket: .*\n?)(.*\n?){2}/, (device) =>
-        device.replace(/\b(timeout|bound): \w+/g, "$1: 6s"),
+        device.replace(/\b(timeout|bound): \w+/g, `$1: ${bound}`),
       ),
     );
     await cluster.settled(WAIT_MS);
@@ -76,6 +76,27 @@ test("F8: in a pair, the target of an operator's shot holds its own fire", async
   assert.match(await answer, /^0 /);
   assert.deepEqual(thrown(), [`${target} off`]);
   assert.match(await typed(other, "status"), new RegExp(`stays off until: leasehold fence ${target} --on`));
+});
+
+test("F9: a boot ends an operator's --off, and --on withdraws an order that waits", async (t) => {
+  const { cluster, typed, slowDown, thrown } = await raise(t, { device: "lab", patient: true });
+  await slowDown("60s");
+  await cluster.rack.behave({ type: "obeys", delay: 0 });
+  const status = (holds: (text: string) => boolean) =>
+    until(`${holds}`, WAIT_MS, 200, async () => holds(await typed("alpha", "status")) || null);
+  assert.match(await typed("alpha", "fence gamma --off --reason fan"), /^0 /);
+  await status((text) => text.includes("stays off until: leasehold fence gamma --on"));
+  await cluster.powerOn("gamma");
+  await status((text) => /^Any one .*may fail/m.test(text));
+  // The first shot still counts (F8).
+  const waiting = typed("alpha", "fence beta --off --reason mistake");
+  await status((text) => text.includes("to switch beta off is under way"));
+  assert.match(await typed("alpha", "fence beta --on"), /^0 /);
+  assert.match(await waiting, /^1 .*has withdrawn the order by --on/s);
+  assert.ok(!thrown().includes("beta off"));
+  await cluster.end("gamma");
+  await status((text) => /gamma is away/.test(text));
+  assert.doesNotMatch(await typed("alpha", "status"), /stays off/);
 });
 
 test("F10: what was learnt about an outlet outlasts the daemons that learnt it", async (t) => {
