@@ -40,7 +40,8 @@ export function addForget(program: Command): void {
         for (const note of notesOf(runtime, node, member)) note.end(session.incarnation);
         print(
           `${node} has forgotten that ${member} was active. Unless its next probe finds it active again, ` +
-            "any node may start the group after that probe",
+            "any node may start the group after that probe" +
+            (disk === null ? "" : ". It also has another disk here; to take that, run this command again"),
         );
       }),
     );
@@ -59,7 +60,7 @@ function refuseWhileUsed(group: StatusReply["groups"][number] | undefined, node:
 
 /** Such a node boots with a reservation of the former disk (X11). */
 function refuseWhileSilent(members: StatusReply["members"]): void {
-  const silent = members.filter(({ session }) => session !== "open").map(({ name }) => name);
+  const silent = members.filter(({ alive, session }) => !alive || session !== "open").map(({ name }) => name);
   if (silent.length === 0) return;
   throw new LeaseholdError(
     "refused",

@@ -44,6 +44,7 @@ const KINDS = [
   "shot-outlived",
   "may-switch-on",
   "outlet",
+  "free-disks",
   "recover",
   "raise-level",
   "key",
@@ -87,6 +88,8 @@ export function requestToWire(c: RequestCommand): leasehold.v1.LedgerCommand.$Pr
       return { shotOutlived: { node: c.node, index: toUint64(c.index, "a log index") } };
     case "may-switch-on":
       return { maySwitchOn: name(c.node, "a node's name") };
+    case "free-disks":
+      return { freeDisks: { group: name(c.group, "a group's name"), session: sessionToWire(c.session) } };
     case "outlet":
       return { outlet: outletToWire(c) };
     case "readmit":
@@ -177,6 +180,14 @@ export function requestFromWire(wire: leasehold.v1.LedgerCommand): RequestComman
     }
     case "maySwitchOn":
       return { type: "may-switch-on", node: nodeId(name(body(wire.maySwitchOn), "a node's name")) };
+    case "freeDisks": {
+      const { group, session } = body(wire.freeDisks);
+      return {
+        type: "free-disks",
+        group: groupName(name(group, "a group's name")),
+        session: sessionFromWire(session),
+      };
+    }
     case "outlet":
       return { type: "outlet", ...outletFromWire(body(wire.outlet)) };
     case "readmit": {

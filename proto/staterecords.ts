@@ -115,8 +115,12 @@ const storeToWire = ([node, fact]: EntryOf<Ledger["stores"]>): RecordToWire => (
   },
 });
 
-const activeToWire = (record: Ledger["active"][number]): RecordToWire => ({
-  active: { ...record, incarnation: toUint64(record.incarnation, "an incarnation") },
+const activeToWire = ({ freedAt, ...record }: Ledger["active"][number]): RecordToWire => ({
+  active: {
+    ...record,
+    incarnation: toUint64(record.incarnation, "an incarnation"),
+    ...(freedAt !== undefined && { freedAt: toUint64(freedAt, "a log index") }),
+  },
 });
 
 /** Requires the field that a oneof selects. */
@@ -138,7 +142,8 @@ export function takeRecord(ledger: Ledger, wire: Wire): void {
         node: nodeId(name(found.node, "a node's name")),
         incarnation: incarnation(fromUint64(found.incarnation, "an incarnation")),
       };
-      ledger.active = [...ledger.active, record];
+      const freedAt = logIndex(fromUint64(found.freedAt, "a log index"));
+      ledger.active = [...ledger.active, freedAt === 0 ? record : { ...record, freedAt }];
       return;
     }
     case "timing": {

@@ -49,5 +49,5 @@ export function awaitedProbe(
   if (view.expected !== null) return `${view.expected} has not probed the new members yet`;
   const isAway = (node: NodeId) => node !== self && !view.peers.some((peer) => peer.node === node);
   const left = view.active.find(({ group, node }) => group === wanted.name && isAway(node));
-  return left === undefined ? null : describeLeftActive(left.node);
+  return left === undefined ? null : describeLeftActive(left.node, [left]);
 }

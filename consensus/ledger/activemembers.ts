@@ -2,7 +2,7 @@
  * Members that a node has found active without a lease. The finding outlasts the node's daemon, as they do (X3).
  * Below level 4 each node keeps these records by itself, so the nodes may differ. No command may depend on them.
  */
-import type { NodeId } from "../core/types.ts";
+import type { LogIndex, NodeId } from "../core/types.ts";
 import { CAUSES_FROM, hasCause, memberFoundActive } from "./causes.ts";
 import { currentSession, groupSpecOf, isProvenStopped, isWitness, nodeSpecOf } from "./query.ts";
 import { shapeOf } from "./resources.ts";
@@ -13,6 +13,7 @@ import {
   type Incarnation,
   type Ledger,
   type MemberSpec,
+  type ProbeRound,
   type SessionId,
   type SessionRecord,
   sameSession,
@@ -26,7 +27,17 @@ export interface ActiveRecord {
   readonly incarnation: Incarnation;
   /** Only below level 4, for the daemon that follows one of 0.5.0 on that node. */
   readonly member?: string;
+  /** The entry since which the group's disks are free on that node, so that one may be in use (X11). */
+  readonly freedAt?: LogIndex;
 }
+
+type FreeRecord = ActiveRecord & { readonly freedAt: LogIndex };
+
+export const freeRecordOf = ({ active }: Pick<Ledger, "active">, name: GroupName): FreeRecord | undefined =>
+  active.find((each): each is FreeRecord => each.group === name && each.freedAt !== undefined);
+
+/** The id of the round that its node answers once it has reserved the disks again. */
+export const returnOf = ({ freedAt }: Pick<FreeRecord, "freedAt">): string => `free ${freedAt}`;
 
 /** What every node probes before a start (X3). With hard proofs, a unit may be what activates the storage. */
 export const isProbed = (
@@ -44,10 +55,15 @@ export function recordActive(
   ledger: Ledger,
   { node, incarnation }: SessionId,
   unfit: readonly Unfit[],
+  answered: readonly ProbeRound[] = [],
 ): void {
   const isUnprobed = (group: GroupName) =>
     unfit.some((each) => each.group === group && hasCause(each, "not-probed"));
-  forgetActive(ledger, (record) => record.node === node && !isUnprobed(record.group));
+  const isOver = ({ group, freedAt }: ActiveRecord): boolean =>
+    freedAt === undefined ||
+    (answered.some((each) => each.group === group && each.id === returnOf({ freedAt })) &&
+      !unfit.some((each) => each.group === group && each.cause === "not-clear"));
+  forgetActive(ledger, (record) => record.node === node && !isUnprobed(record.group) && isOver(record));
   const found = unfit.filter((each) => hasCause(each, "found-active"));
   const recordOf = ({ group, reason }: Unfit): ActiveRecord => {
     const member = ledger.level < CAUSES_FROM ? memberFoundActive(reason) : undefined;
@@ -58,7 +74,9 @@ export function recordActive(
 
 /** Follows the Release of a start that has found a member active. The node's next Ready replaces the record. */
 export function recordStart(ledger: Ledger, group: GroupName, { node, incarnation }: SessionId): void {
-  const isKnown = ledger.active.some((each) => each.node === node && each.group === group);
+  const isKnown = ledger.active.some(
+    (each) => each.node === node && each.group === group && each.freedAt === undefined,
+  );
   if (!isKnown && groupSpecOf(ledger, group)?.proofs === "hard")
     ledger.active = [...ledger.active, { group, node, incarnation }];
 }
@@ -126,15 +144,23 @@ export const hasProbed = ({ revision }: Ledger, group: GroupName, record: Sessio
 /** Whether `node` keeps a group with hard proofs from the other nodes, because a member is active on its own. */
 export function holdsBack(ledger: Ledger, { name, proofs }: GroupSpec, node: NodeId): boolean {
   if (proofs !== "hard") return false;
-  if (ledger.active.some((each) => each.group === name && each.node === node)) return true;
+  // A node that is heard gives free disks back by itself.
+  const counts = ({ freedAt }: ActiveRecord) =>
+    freedAt === undefined || currentSession(ledger, node) === null;
+  if (ledger.active.some((each) => each.group === name && each.node === node && counts(each))) return true;
   const unfit = unfitFor(currentSession(ledger, node), name);
   if (unfit !== undefined && !hasCause(unfit, "not-probed")) return hasCause(unfit, "found-active");
   return startFoundActive(ledger, name, node);
 }
 
-export const describeLeftActive = (node: NodeId): string =>
-  `a member was active on ${node} when it was last heard ` +
-  `(start its daemon; if it is off: leasehold fence confirm ${node})`;
+export function describeLeftActive(node: NodeId, records: readonly ActiveRecord[] = []): string {
+  const own = records.filter((each) => each.node === node);
+  const isOnlyFree = own.length > 0 && own.every(({ freedAt }) => freedAt !== undefined);
+  return (
+    `${isOnlyFree ? "its disks were free for work by hand" : "a member was active"} on ${node} ` +
+    `when it was last heard (start its daemon; if it is off: leasehold fence confirm ${node})`
+  );
+}
 
 /** As a node notes what it has found. The name counts, because an agent may know its resource by that. */
 const resourcesOf = (spec: GroupSpec | undefined): string[] =>
@@ -147,12 +173,14 @@ const resourcesOf = (spec: GroupSpec | undefined): string[] =>
  * lets an operator correct a resource while its node is heard. The ledger does not learn of that flag.
  */
 export function activeFault(ledger: Ledger, next: ClusterDocument, { force = true } = {}): string | null {
-  for (const { node, group } of ledger.active) {
+  for (const record of ledger.active) {
+    const { node, group } = record;
     const resources = resourcesOf(groupSpecOf(ledger, group) ?? undefined);
     if (resources.length === 0 || isWitness(ledger, node)) continue;
     const isSilent = currentSession(ledger, node)?.suspect !== null;
+    if (record.freedAt !== undefined && !isSilent) continue;
     const found = isSilent
-      ? describeLeftActive(node)
+      ? describeLeftActive(node, [record])
       : `a member is active on ${node} (stop it there; \`leasehold explain ${group}\` names it)`;
     if (!next.nodes.some(({ name, role }) => name === node && role !== "witness"))
       return `without ${node}, another node would start ${group}, but ${found}`;

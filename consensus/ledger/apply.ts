@@ -11,6 +11,7 @@ import { logIndex, term } from "../core/types.ts";
 import { acquire, lapse, yieldLease } from "./appleases.ts";
 import { configure } from "./configure.ts";
 import { describe } from "./describe.ts";
+import { freeDisks } from "./freedisks.ts";
 import { adopt, claim, grant, release, report } from "./leases.ts";
 import { FIRST_LEVEL, raiseLevel, refuseTooNew } from "./levels.ts";
 import { cancelMove, forgive, move } from "./moves.ts";
@@ -191,6 +192,8 @@ function applyOne(ledger: Ledger, at: EntryPosition, command: Command): LedgerEv
     case "shot-outlived":
     case "may-switch-on":
       return applyShot(ledger, at, command);
+    case "free-disks":
+      return freeDisks(ledger, at, command);
     case "outlet":
       return recordOutlet(ledger, command);
     case "watchdog":

@@ -2,6 +2,7 @@
 
 import type { LogIndex, Millis, NodeId, Term } from "../core/types.ts";
 import type { Cause } from "./causes.ts";
+import type { FreeDisksCommand } from "./freedisks.ts";
 import type { GroupName, Incarnation, SessionId, Token } from "./ids.ts";
 import type { KeyCommand } from "./keys.ts";
 import type { OutletCommand } from "./outlets.ts";
@@ -344,6 +345,7 @@ export type Command =
       readonly armed: WatchdogSpec | null;
     }
   | ShotCommand
+  | FreeDisksCommand
   | OutletCommand
   /** Puts a level in force that every node supports. `by` is empty if the leader did so after a day. */
   | { readonly type: "raise-level"; readonly to: number; readonly by: string }

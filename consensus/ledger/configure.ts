@@ -137,6 +137,10 @@ function reconcile(
   }
   ledger.outlets = ledger.outlets.filter(({ node }) => nodes.has(node));
   forgetActive(ledger, ({ node, group }) => !nodes.has(node) || !ledger.leases.has(group));
+  // No probe could end such a record.
+  const hasResource = (name: GroupName) =>
+    groupSpecOf(ledger, name)?.members.some(({ type }) => type === "resource");
+  forgetActive(ledger, ({ group, freedAt }) => freedAt !== undefined && !hasResource(group));
   events.push(...closeFormer(ledger, nodes));
   return events;
 }

@@ -141,6 +141,8 @@ export function describe(event: LedgerEvent, ledger: Ledger): string {
     case "shot-outlived":
     case "may-switch-on":
       return describeShot(event);
+    case "disks-freed":
+      return `The disks of ${event.group} are free on ${event.node} for work by hand.`;
     case "outlet-found":
       return describeFinding(event);
     case "watchdog-recorded":

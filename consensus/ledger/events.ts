@@ -2,6 +2,7 @@
 
 import type { LogIndex, NodeId } from "../core/types.ts";
 import type { AppLease, Command, GroupState, Proof, StopKind } from "./commands.ts";
+import type { FreeDisksEvent } from "./freedisks.ts";
 import type { GroupName, Incarnation, SessionId, Token } from "./ids.ts";
 import type { KeyEvent } from "./keys.ts";
 import type { OutletEvent } from "./outlets.ts";
@@ -168,6 +169,7 @@ export type LedgerEvent =
   | { readonly type: "restart-withdrawn"; readonly node: NodeId }
   | { readonly type: "watchdog-recorded"; readonly node: NodeId; readonly timeout: number | null }
   | ShotEvent
+  | FreeDisksEvent
   | OutletEvent
   | { readonly type: "readmitted"; readonly node: NodeId; readonly generation: string; readonly by: string }
   | { readonly type: "level-raised"; readonly level: number; readonly by: string }

@@ -44,6 +44,8 @@ export function levelNeeded(command: Command): number {
     case "may-switch-on":
     case "outlet":
       return SHOTS_FROM;
+    case "free-disks":
+      return ROUNDS_FROM;
     case "watchdog":
       return FENCE_POLICY_FROM;
     case "configure":

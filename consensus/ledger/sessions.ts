@@ -125,7 +125,7 @@ export function ready(ledger: Ledger, command: CommandOf<"ready">): LedgerEvent[
     ...(disks && { disks }),
   };
   putSession(ledger, { ...record, ready: { revision, guard, reason, ...said, ...leaving } });
-  recordActive(ledger, record.id, unfit);
+  recordActive(ledger, record.id, unfit, answered);
   if (command.leaving) excuseBystander(ledger, record.id.node);
   if (disks) recordDisks(ledger, record.id.node, disks);
   for (const lease of heldBy(ledger, record.id)) {

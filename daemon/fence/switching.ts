@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
-import { holdsBack } from "../../consensus/ledger/activemembers.ts";
+import { freeRecordOf, holdsBack } from "../../consensus/ledger/activemembers.ts";
 import { currentSession, nodeSpecOf } from "../../consensus/ledger/query.ts";
 import { awayAndUntested, describeUntested, reachOf } from "../../consensus/ledger/shots.ts";
 import type { Command, Outlet } from "../../consensus/ledger/types.ts";
@@ -203,7 +203,10 @@ export async function endHoldBack(
   proof: Command,
 ): Promise<void> {
   const { ledger } = parts.replica;
-  const heldBack = () => ledger.document?.groups.find((spec) => holdsBack(ledger, spec, node));
+  const heldBack = () =>
+    ledger.document?.groups.find(
+      (spec) => holdsBack(ledger, spec, node) || freeRecordOf(ledger, spec.name)?.node === node,
+    );
   if (heldBack() === undefined) return;
   const away = awayAndUntested(ledger, node);
   if (away.length > 0)

@@ -23,6 +23,7 @@ import type { Finding, FoundAddress } from "../../services/types.ts";
 import type { EventLoop } from "../loop.ts";
 import { diskReservationsOf, followReservations } from "../resources/diskreservations.ts";
 import { watchDisks } from "../resources/diskwatch.ts";
+import { FreeDisks } from "../resources/freedisks.ts";
 import { watchNewMounts } from "../resources/newmounts.ts";
 import { blockedJobs, enabledPackageUnits } from "../resources/packageunits.ts";
 import { ResourceProbes } from "../resources/probes.ts";
@@ -121,25 +122,36 @@ export async function patrol(
     ),
     incarnation,
     hasPredecessor,
-    reportOf: (group) => ledger.active.find((each) => each.node === file.node && each.group === group),
+    reportOf: (group) =>
+      ledger.active.find(
+        (each) => each.node === file.node && each.group === group && each.freedAt === undefined,
+      ),
     sightings: new Sightings(file.runtime, bootId()),
     // A new thread gets the settings with the adoptions.
     retune: (specs) => void thread.call("retune", specs).catch(() => {}),
     changed: report,
   });
+  const free = new FreeDisks(ledger, file.node, incarnation);
+  const reservations = () => {
+    const now = bootNow();
+    if (validUntil() <= now) return null;
+    for (const command of free.follow(now)) queueMicrotask(() => loop.propose([command], () => {}));
+    return diskReservationsOf(ledger, file.node, (group) => (free.isFree(group) ? validUntil() : 0));
+  };
   const reserved = followReservations(
-    () => (validUntil() > bootNow() ? diskReservationsOf(ledger, file.node, validUntil()) : null),
+    reservations,
     (disks) => thread.call("reserveDisks", disks),
     () => document().timing.ttl,
   );
   thread.onRestart(reserved.repeat);
-  const stopFollowing = loop.onChange(() => {
+  const follow = (): void => {
     // Before the probes, which wait for it.
     reserved.look();
     probes.followStarts(ledger);
     probes.followReports();
-    probes.followRounds(ledger);
-  });
+    probes.followRounds(ledger, (group) => free.roundOf(group));
+  };
+  const stopFollowing = loop.onChange(follow);
   const stopWatching = watchNewMounts(
     () => probes.heldStorage(ledger),
     () => probes.probeStorage(),
@@ -226,9 +238,11 @@ export async function patrol(
   });
   return {
     probeOnceMore: async () => {
+      free.leave();
+      follow();
       probes.probeStorage();
       const end = bootNow() + LAST_PROBE_MS;
-      while (!probes.hasReportedStorage && bootNow() < end) await sleep(10);
+      while ((!probes.hasReportedStorage || free.hasRecord) && bootNow() < end) await sleep(10);
     },
     close: () => {
       fenceable.close();

@@ -4,9 +4,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { readSettings } from "../../configuration/node.ts";
 import type { Millis } from "../../consensus/core/types.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
-import { homeOf } from "../../services/agents/cgroup.ts";
+import { cgroupMount, homeOf, processesIn } from "../../services/agents/cgroup.ts";
 import { diskNotesOf } from "../../services/agents/storage/disknotes.ts";
-import { endKeepers, keepersIn, keptDevices } from "../../services/agents/storage/keeper.ts";
+import { endKeepers, keeperProcesses, keepersIn, keptDevices } from "../../services/agents/storage/keeper.ts";
 import { namesIn } from "../../services/agents/storage/kernelfiles.ts";
 import { ReservedDisks } from "../../services/agents/storage/reserveddisks.ts";
 import { isShuttingDown, systemctl } from "../../services/agents/systemctl.ts";
@@ -46,11 +46,12 @@ export async function freeDisks(config: string, isForced: boolean): Promise<stri
     ];
   if (node === null) return ["the node file cannot be read; check --config"];
   const keepers = keepersIn(homeOf(node));
-  const kept = keptDevices(keepers);
-  if (kept.length > 0 && !isForced)
+  // A keeper whose disk is absent just now would take it later.
+  if (keeperProcesses(keepers).length > 0 && !isForced)
     return [
-      `another node may have ${kept.join(", ")} mounted, or mount it when it boots, and a second mount destroys ` +
-        "data. Before you mount or repair a disk here, switch all other nodes off, or run on each: " +
+      `another node may have ${keptDevices(keepers).join(", ") || "a group's disk"} mounted, ` +
+        "or mount it when it boots, and a second mount destroys data. " +
+        "Before you mount or repair a disk here, switch all other nodes off, or run on each: " +
         "systemctl disable --now leaseholdd. To detach a disk needs no such step. Then repeat this with --force",
     ];
   await endKeepers(keepers);
@@ -61,6 +62,19 @@ export async function freeDisks(config: string, isForced: boolean): Promise<stri
 const TAKEN_DOWN = /^\/dev\/(dm-|mapper\/|nbd|rbd)/;
 /** What systemd allows a service for its stop, and less than it allows the daemon. */
 const OTHER_STOPS_MS: Millis = 90_000;
+
+/** As `KillMode=process` leaves the jobs of cron. The last phase of the shutdown ends them, and the keepers. */
+export async function hasLeftovers(): Promise<boolean> {
+  const root = await systemctl(["show", "--value", "--property=ControlGroup", "system.slice"]);
+  const slice = join(cgroupMount(), root.trim());
+  const units = namesIn(slice).filter(
+    (name) => name.endsWith(".service") && name !== DAEMON && processesIn(join(slice, name)).length > 0,
+  );
+  if (units.length === 0) return false;
+  return /^(inactive|failed)$/m.test(
+    await systemctl(["show", "--value", "--property=ActiveState", ...units]),
+  );
+}
 
 /** Waits until the other services have stopped, because their stop commands may mount. */
 export async function freeDisksAtShutdown({ node }: RuntimeFiles): Promise<void> {
@@ -76,5 +90,6 @@ export async function freeDisksAtShutdown({ node }: RuntimeFiles): Promise<void>
     if (!jobs.split("\n").some((job) => /\.(service|scope) .* running/.test(job) && !job.includes(DAEMON)))
       break;
   }
+  if (await hasLeftovers().catch(() => true)) return;
   await Promise.all(keepers.map(endKeepers));
 }

@@ -3,13 +3,14 @@
 import type { MoveProgress, MoveRequest, Progress } from "../../api/messages.ts";
 import type { OperatorRequest } from "../../api/port.ts";
 import { type NodeId, nodeId } from "../../consensus/core/types.ts";
-import { groupSpecOf } from "../../consensus/ledger/query.ts";
+import { describeLeftActive, freeRecordOf } from "../../consensus/ledger/activemembers.ts";
+import { nodeForFreeDisks } from "../../consensus/ledger/freedisks.ts";
+import { currentSession, groupSpecOf } from "../../consensus/ledger/query.ts";
 import { longestStartAndStopOf } from "../../consensus/ledger/spec.ts";
 import { type GroupName, groupName, type Lease, type Ledger } from "../../consensus/ledger/types.ts";
 import { describeFailure, describeFailureHistory } from "../../services/placement/failures.ts";
 import { failedOn } from "../../services/placement/place.ts";
-import { isWrongEverywhere, whyHeldBack } from "../../services/placement/verdicts.ts";
-import { nodeWithFreeDisks } from "../resources/diskreservations.ts";
+import { describeHoldBack, isWrongEverywhere, whyHeldBack } from "../../services/placement/verdicts.ts";
 import { wholeGroupOf, whyNotAlone } from "./includedgroups.ts";
 import { list } from "./names.ts";
 import {
@@ -108,8 +109,15 @@ function stop(group: GroupName, by: string): OperationPlan<Stage> {
       const holder = lease.holder?.node ?? "nobody";
       switch (lease.state) {
         case "vacant": {
-          const free = lease.disks === undefined ? null : nodeWithFreeDisks(ledger, lease);
-          return done("stopped", `${group} is stopped${free ? `; to work on its disks, use ${free}` : ""}`);
+          const [free, next] = [freeRecordOf(ledger, group), nodeForFreeDisks(ledger, lease)];
+          const stopped = `${group} is stopped`;
+          if (free !== undefined && currentSession(ledger, free.node) === null)
+            return done("stopped", `${stopped}; ${describeLeftActive(free.node, [free])}`);
+          if (next === null) return done("stopped", stopped);
+          if (free?.node === next) return done("stopped", `${stopped}; to work on its disks, use ${next}`);
+          // A node with a doubt keeps its record.
+          if (free !== undefined && describeHoldBack(ledger, group) !== null) return done("stopped", stopped);
+          return going("wanted", `${stopped}; waiting until its disks are free on ${next}`);
         }
         case "orphaned":
           return going("wanted", `${group} may still run on ${holder}, whose session ended without a proof`);

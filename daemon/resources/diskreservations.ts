@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import { isDisk, nameOfDisk } from "../../consensus/ledger/disks.ts";
-import { currentSession, groupSpecOf, maintainedBy, sessionOf } from "../../consensus/ledger/query.ts";
+import { groupSpecOf, sessionOf } from "../../consensus/ledger/query.ts";
 import type { MemberSpec } from "../../consensus/ledger/spec.ts";
 import type {
   ClusterDocument,
@@ -23,7 +23,7 @@ const mayBringDisk = (member: MemberSpec): boolean =>
 const candidates = new WeakMap<ClusterDocument, readonly GroupName[]>();
 
 /** Cached, because the engine asks at each change of the ledger. Only a group with resources gets a first disk. */
-function groupsWithDisks({ document, leases }: Ledger): readonly GroupName[] {
+export function groupsWithDisks({ document, leases }: Ledger): readonly GroupName[] {
   if (document === null) return [];
   const groups = candidates.get(document) ?? [
     ...new Set(
@@ -56,29 +56,17 @@ function disksOf(ledger: Ledger, { group, state, holder, disks = [] }: Lease): K
   return [...disks, ...(found ?? []).filter(isNew)];
 }
 
-/** The one node on which an operator may work on a group's disks, or null. A holder's members free them anyway. */
-export function nodeWithFreeDisks(ledger: Ledger, { group, state, holder }: Lease): NodeId | null {
-  const isMaintained = maintainedBy(ledger, group) !== null;
-  if (state !== "vacant") return state === "held" && isMaintained ? (holder?.node ?? null) : null;
-  if (!isMaintained && !ledger.stopped.has(group)) return null;
-  const active = new Set(ledger.active.filter((each) => each.group === group).map(({ node }) => node));
-  if (active.size > 0) return active.size === 1 ? [...active][0]! : null;
-  const full = (ledger.document?.nodes ?? [])
-    .filter(({ role }) => role !== "witness")
-    .map(({ name }) => name);
-  const live = [...full.filter((name) => name === holder?.node), ...full].filter(
-    (name) => currentSession(ledger, name) !== null,
-  );
-  return live.find((name) => !ledger.standby.has(name)) ?? live[0] ?? null;
-}
-
-/** `validUntil` is the deadline of this node's session, and has not passed. */
-export function diskReservationsOf(ledger: Ledger, self: NodeId, validUntil: Millis): DiskReservation[] {
+/** `freeUntilOf`: the session's deadline if an operator may work on the group's disks here, and otherwise 0. */
+export function diskReservationsOf(
+  ledger: Ledger,
+  self: NodeId,
+  freeUntilOf: (group: GroupName) => Millis,
+): DiskReservation[] {
   return groupsWithDisks(ledger).flatMap((group) => {
     const lease = ledger.leases.get(group);
     if (lease === undefined) return [];
     const isWitness = ledger.document?.nodes.some(({ name, role }) => name === self && role === "witness");
-    const freeUntil = nodeWithFreeDisks(ledger, lease) === self ? validUntil : 0;
+    const freeUntil = freeUntilOf(group);
     const names = namesOf(ledger, lease);
     return disksOf(ledger, lease).flatMap(({ name, fileSystem, medium }) => {
       // On a witness, the name means nothing.

@@ -201,11 +201,11 @@ export class ResourceProbes {
   }
 
   /** Only a probe that begins after this node has learnt of a round answers it (X9). */
-  followRounds(ledger: Ledger): void {
+  followRounds(ledger: Ledger, ownRound: (group: GroupName) => string | undefined = () => undefined): void {
     const isNewEntry = ledger.applied !== this.#applied;
     this.#applied = ledger.applied;
     for (const watched of this.#groups.values()) {
-      const id = openRound(ledger, watched.group)?.id ?? watched.asked;
+      const id = ownRound(watched.group) ?? openRound(ledger, watched.group)?.id ?? watched.asked;
       const version = isNewEntry ? this.#deps.disks?.versionOf(watched) : watched.version;
       if (id === watched.asked && version === watched.version) continue;
       watched.asked = id;

@@ -3736,7 +3736,8 @@ export const leasehold = $root.leasehold = (() => {
              * @property {leasehold.v1.LedgerCommand.ShotOutlived.$Properties|null} [shotOutlived] LedgerCommand shotOutlived
              * @property {string|null} [maySwitchOn] LedgerCommand maySwitchOn
              * @property {leasehold.v1.LedgerOutletRecord.$Properties|null} [outlet] LedgerCommand outlet
-             * @property {"configure"|"open"|"ready"|"suspect"|"clear"|"expire"|"claim"|"grant"|"release"|"adopt"|"report"|"move"|"cancelMove"|"forgive"|"standby"|"want"|"maintain"|"restart"|"cards"|"acquire"|"yield"|"lapse"|"proveStop"|"recover"|"certify"|"readmit"|"promise"|"raiseLevel"|"key"|"watchdog"|"shot"|"shotOutlived"|"maySwitchOn"|"outlet"} [body] LedgerCommand body
+             * @property {leasehold.v1.LedgerCommand.FreeDisks.$Properties|null} [freeDisks] LedgerCommand freeDisks
+             * @property {"configure"|"open"|"ready"|"suspect"|"clear"|"expire"|"claim"|"grant"|"release"|"adopt"|"report"|"move"|"cancelMove"|"forgive"|"standby"|"want"|"maintain"|"restart"|"cards"|"acquire"|"yield"|"lapse"|"proveStop"|"recover"|"certify"|"readmit"|"promise"|"raiseLevel"|"key"|"watchdog"|"shot"|"shotOutlived"|"maySwitchOn"|"outlet"|"freeDisks"} [body] LedgerCommand body
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -3785,9 +3786,10 @@ export const leasehold = $root.leasehold = (() => {
              *   shotOutlived?: leasehold.v1.LedgerCommand.ShotOutlived.$Shape|null;
              *   maySwitchOn?: string|null;
              *   outlet?: leasehold.v1.LedgerOutletRecord.$Shape|null;
+             *   freeDisks?: leasehold.v1.LedgerCommand.FreeDisks.$Shape|null;
              *   $unknowns?: Array.<Uint8Array>;
              * } & (
-             *   ({ body?: undefined; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "configure"; configure: leasehold.v1.LedgerCommand.Configure.$Shape; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "open"; configure?: null; open: leasehold.v1.LedgerCommand.Open.$Shape; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "ready"; configure?: null; open?: null; ready: leasehold.v1.LedgerCommand.Ready.$Shape; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "suspect"; configure?: null; open?: null; ready?: null; suspect: leasehold.v1.LedgerCommand.Suspect.$Shape; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "clear"; configure?: null; open?: null; ready?: null; suspect?: null; clear: leasehold.v1.LedgerCommand.Clear.$Shape; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "expire"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire: leasehold.v1.LedgerCommand.Expire.$Shape; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "claim"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim: leasehold.v1.LedgerCommand.Claim.$Shape; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "grant"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant: leasehold.v1.LedgerCommand.Grant.$Shape; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "release"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release: leasehold.v1.LedgerCommand.Release.$Shape; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "adopt"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt: leasehold.v1.LedgerCommand.Adopt.$Shape; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "report"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report: leasehold.v1.LedgerCommand.Report.$Shape; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "move"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move: leasehold.v1.LedgerCommand.Move.$Shape; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "cancelMove"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove: leasehold.v1.LedgerCommand.CancelMove.$Shape; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "forgive"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive: leasehold.v1.LedgerCommand.Forgive.$Shape; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "standby"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby: leasehold.v1.LedgerCommand.Standby.$Shape; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "want"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want: leasehold.v1.LedgerCommand.Want.$Shape; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "maintain"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain: leasehold.v1.LedgerCommand.Maintain.$Shape; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "restart"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart: leasehold.v1.LedgerCommand.Restart.$Shape; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "cards"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards: leasehold.v1.LedgerCommand.Cards.$Shape; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "acquire"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire: leasehold.v1.LedgerCommand.Acquire.$Shape; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "yield"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield": leasehold.v1.LedgerCommand.Yield.$Shape; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "lapse"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse: leasehold.v1.LedgerCommand.Lapse.$Shape; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "proveStop"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop: leasehold.v1.LedgerCommand.ProveStop.$Shape; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "recover"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover: leasehold.v1.LedgerCommand.Recover.$Shape; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "certify"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify: leasehold.v1.LedgerCommand.Certify.$Shape; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "readmit"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit: leasehold.v1.LedgerCommand.Readmit.$Shape; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "promise"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise: leasehold.v1.LedgerCommand.Promise.$Shape; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "raiseLevel"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel: leasehold.v1.LedgerCommand.RaiseLevel.$Shape; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "key"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key: leasehold.v1.LedgerKeyChange.$Shape; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "watchdog"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog: leasehold.v1.LedgerWatchdogCommand.$Shape; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "shot"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot: leasehold.v1.LedgerShot.$Shape; shotOutlived?: null; maySwitchOn?: null; outlet?: null }|{ body?: "shotOutlived"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived: leasehold.v1.LedgerCommand.ShotOutlived.$Shape; maySwitchOn?: null; outlet?: null }|{ body?: "maySwitchOn"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn: string; outlet?: null }|{ body?: "outlet"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet: leasehold.v1.LedgerOutletRecord.$Shape })
+             *   ({ body?: undefined; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "configure"; configure: leasehold.v1.LedgerCommand.Configure.$Shape; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "open"; configure?: null; open: leasehold.v1.LedgerCommand.Open.$Shape; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "ready"; configure?: null; open?: null; ready: leasehold.v1.LedgerCommand.Ready.$Shape; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "suspect"; configure?: null; open?: null; ready?: null; suspect: leasehold.v1.LedgerCommand.Suspect.$Shape; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "clear"; configure?: null; open?: null; ready?: null; suspect?: null; clear: leasehold.v1.LedgerCommand.Clear.$Shape; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "expire"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire: leasehold.v1.LedgerCommand.Expire.$Shape; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "claim"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim: leasehold.v1.LedgerCommand.Claim.$Shape; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "grant"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant: leasehold.v1.LedgerCommand.Grant.$Shape; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "release"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release: leasehold.v1.LedgerCommand.Release.$Shape; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "adopt"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt: leasehold.v1.LedgerCommand.Adopt.$Shape; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "report"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report: leasehold.v1.LedgerCommand.Report.$Shape; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "move"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move: leasehold.v1.LedgerCommand.Move.$Shape; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "cancelMove"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove: leasehold.v1.LedgerCommand.CancelMove.$Shape; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "forgive"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive: leasehold.v1.LedgerCommand.Forgive.$Shape; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "standby"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby: leasehold.v1.LedgerCommand.Standby.$Shape; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "want"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want: leasehold.v1.LedgerCommand.Want.$Shape; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "maintain"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain: leasehold.v1.LedgerCommand.Maintain.$Shape; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "restart"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart: leasehold.v1.LedgerCommand.Restart.$Shape; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "cards"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards: leasehold.v1.LedgerCommand.Cards.$Shape; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "acquire"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire: leasehold.v1.LedgerCommand.Acquire.$Shape; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "yield"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield": leasehold.v1.LedgerCommand.Yield.$Shape; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "lapse"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse: leasehold.v1.LedgerCommand.Lapse.$Shape; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "proveStop"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop: leasehold.v1.LedgerCommand.ProveStop.$Shape; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "recover"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover: leasehold.v1.LedgerCommand.Recover.$Shape; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "certify"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify: leasehold.v1.LedgerCommand.Certify.$Shape; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "readmit"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit: leasehold.v1.LedgerCommand.Readmit.$Shape; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "promise"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise: leasehold.v1.LedgerCommand.Promise.$Shape; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "raiseLevel"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel: leasehold.v1.LedgerCommand.RaiseLevel.$Shape; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "key"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key: leasehold.v1.LedgerKeyChange.$Shape; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "watchdog"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog: leasehold.v1.LedgerWatchdogCommand.$Shape; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "shot"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot: leasehold.v1.LedgerShot.$Shape; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "shotOutlived"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived: leasehold.v1.LedgerCommand.ShotOutlived.$Shape; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "maySwitchOn"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn: string; outlet?: null; freeDisks?: null }|{ body?: "outlet"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet: leasehold.v1.LedgerOutletRecord.$Shape; freeDisks?: null }|{ body?: "freeDisks"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks: leasehold.v1.LedgerCommand.FreeDisks.$Shape })
              * )} leasehold.v1.LedgerCommand.$Shape
              */
 
@@ -4078,17 +4080,25 @@ export const leasehold = $root.leasehold = (() => {
              */
             LedgerCommand.prototype.outlet = null;
 
+            /**
+             * LedgerCommand freeDisks.
+             * @member {leasehold.v1.LedgerCommand.FreeDisks|null} freeDisks
+             * @memberof leasehold.v1.LedgerCommand
+             * @instance
+             */
+            LedgerCommand.prototype.freeDisks = null;
+
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
 
             /**
              * LedgerCommand body.
-             * @member {"configure"|"open"|"ready"|"suspect"|"clear"|"expire"|"claim"|"grant"|"release"|"adopt"|"report"|"move"|"cancelMove"|"forgive"|"standby"|"want"|"maintain"|"restart"|"cards"|"acquire"|"yield"|"lapse"|"proveStop"|"recover"|"certify"|"readmit"|"promise"|"raiseLevel"|"key"|"watchdog"|"shot"|"shotOutlived"|"maySwitchOn"|"outlet"|undefined} body
+             * @member {"configure"|"open"|"ready"|"suspect"|"clear"|"expire"|"claim"|"grant"|"release"|"adopt"|"report"|"move"|"cancelMove"|"forgive"|"standby"|"want"|"maintain"|"restart"|"cards"|"acquire"|"yield"|"lapse"|"proveStop"|"recover"|"certify"|"readmit"|"promise"|"raiseLevel"|"key"|"watchdog"|"shot"|"shotOutlived"|"maySwitchOn"|"outlet"|"freeDisks"|undefined} body
              * @memberof leasehold.v1.LedgerCommand
              * @instance
              */
             $Object.defineProperty(LedgerCommand.prototype, "body", {
-                get: $util.oneOfGetter($oneOfFields = ["configure", "open", "ready", "suspect", "clear", "expire", "claim", "grant", "release", "adopt", "report", "move", "cancelMove", "forgive", "standby", "want", "maintain", "restart", "cards", "acquire", "yield", "lapse", "proveStop", "recover", "certify", "readmit", "promise", "raiseLevel", "key", "watchdog", "shot", "shotOutlived", "maySwitchOn", "outlet"]),
+                get: $util.oneOfGetter($oneOfFields = ["configure", "open", "ready", "suspect", "clear", "expire", "claim", "grant", "release", "adopt", "report", "move", "cancelMove", "forgive", "standby", "want", "maintain", "restart", "cards", "acquire", "yield", "lapse", "proveStop", "recover", "certify", "readmit", "promise", "raiseLevel", "key", "watchdog", "shot", "shotOutlived", "maySwitchOn", "outlet", "freeDisks"]),
                 set: $oneOfSetter($oneOfFields)
             });
 
@@ -4192,6 +4202,8 @@ export const leasehold = $root.leasehold = (() => {
                     writer.uint32(/* id 62, wireType 2 =*/498).string(message.maySwitchOn);
                 if (message.outlet != null && $Object.hasOwnProperty.call(message, "outlet"))
                     $root.leasehold.v1.LedgerOutletRecord.encode(message.outlet, writer.uint32(/* id 63, wireType 2 =*/506).fork(), _depth + 1).ldelim();
+                if (message.freeDisks != null && $Object.hasOwnProperty.call(message, "freeDisks"))
+                    $root.leasehold.v1.LedgerCommand.FreeDisks.encode(message.freeDisks, writer.uint32(/* id 64, wireType 2 =*/514).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -4474,6 +4486,13 @@ export const leasehold = $root.leasehold = (() => {
                             message.body = "outlet";
                             continue;
                         }
+                    case 64: {
+                            if (wireType !== 2)
+                                break;
+                            message.freeDisks = $root.leasehold.v1.LedgerCommand.FreeDisks.decode(reader, reader.size(), $undefined, _depth + 1, message.freeDisks);
+                            message.body = "freeDisks";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -4676,6 +4695,11 @@ export const leasehold = $root.leasehold = (() => {
                         throw $TypeError(".leasehold.v1.LedgerCommand.outlet: object expected");
                     message.outlet = $root.leasehold.v1.LedgerOutletRecord.fromObject(object.outlet, _depth + 1);
                 }
+                if (object.freeDisks != null) {
+                    if (!$util.isObject(object.freeDisks))
+                        throw $TypeError(".leasehold.v1.LedgerCommand.freeDisks: object expected");
+                    message.freeDisks = $root.leasehold.v1.LedgerCommand.FreeDisks.fromObject(object.freeDisks, _depth + 1);
+                }
                 return message;
             };
 
@@ -4866,6 +4890,11 @@ export const leasehold = $root.leasehold = (() => {
                     if (options.oneofs)
                         object.body = "outlet";
                 }
+                if (message.freeDisks != null && $Object.hasOwnProperty.call(message, "freeDisks")) {
+                    object.freeDisks = $root.leasehold.v1.LedgerCommand.FreeDisks.toObject(message.freeDisks, options, _depth + 1);
+                    if (options.oneofs)
+                        object.body = "freeDisks";
+                }
                 return object;
             };
 
@@ -4879,6 +4908,243 @@ export const leasehold = $root.leasehold = (() => {
             LedgerCommand.prototype.toJSON = function() {
                 return LedgerCommand.toObject(this, $protobuf.util.toJSONOptions);
             };
+
+            LedgerCommand.FreeDisks = (function() {
+
+                /**
+                 * Properties of a FreeDisks.
+                 * @typedef {Object} leasehold.v1.LedgerCommand.FreeDisks.$Properties
+                 * @property {string} [group] FreeDisks group
+                 * @property {leasehold.v1.LedgerSession.$Properties} [session] FreeDisks session
+                 * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+                 */
+
+                /**
+                 * Properties of a FreeDisks.
+                 * @memberof leasehold.v1.LedgerCommand
+                 * @interface IFreeDisks
+                 * @augments leasehold.v1.LedgerCommand.FreeDisks.$Properties
+                 * @deprecated Use leasehold.v1.LedgerCommand.FreeDisks.$Properties instead.
+                 */
+
+                /**
+                 * Shape of a FreeDisks.
+                 * @typedef {leasehold.v1.LedgerCommand.FreeDisks.$Properties} leasehold.v1.LedgerCommand.FreeDisks.$Shape
+                 */
+
+                /**
+                 * Constructs a new FreeDisks.
+                 * @memberof leasehold.v1.LedgerCommand
+                 * @classdesc Represents a FreeDisks.
+                 * @constructor
+                 * @param {leasehold.v1.LedgerCommand.FreeDisks.$Properties=} [properties] Properties to set
+                 * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+                 */
+                const FreeDisks = function (properties) {
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                /**
+                 * FreeDisks group.
+                 * @member {string} group
+                 * @memberof leasehold.v1.LedgerCommand.FreeDisks
+                 * @instance
+                 */
+                FreeDisks.prototype.group = "";
+
+                /**
+                 * FreeDisks session.
+                 * @member {leasehold.v1.LedgerSession} session
+                 * @memberof leasehold.v1.LedgerCommand.FreeDisks
+                 * @instance
+                 */
+                FreeDisks.prototype.session = null;
+
+                /**
+                 * Creates a new FreeDisks instance using the specified properties.
+                 * @function create
+                 * @memberof leasehold.v1.LedgerCommand.FreeDisks
+                 * @static
+                 * @param {leasehold.v1.LedgerCommand.FreeDisks.$Properties=} [properties] Properties to set
+                 * @returns {leasehold.v1.LedgerCommand.FreeDisks} FreeDisks instance
+                 * @type {{
+                 *   (properties: leasehold.v1.LedgerCommand.FreeDisks.$Shape): leasehold.v1.LedgerCommand.FreeDisks & leasehold.v1.LedgerCommand.FreeDisks.$Shape;
+                 *   (properties?: leasehold.v1.LedgerCommand.FreeDisks.$Properties): leasehold.v1.LedgerCommand.FreeDisks;
+                 * }}
+                 */
+                FreeDisks.create = function(properties) {
+                    return new FreeDisks(properties);
+                };
+
+                /**
+                 * Encodes the specified FreeDisks message. Does not implicitly {@link leasehold.v1.LedgerCommand.FreeDisks.verify|verify} messages.
+                 * @function encode
+                 * @memberof leasehold.v1.LedgerCommand.FreeDisks
+                 * @static
+                 * @param {leasehold.v1.LedgerCommand.FreeDisks.$Properties} message FreeDisks message or plain object to encode
+                 * @param {$protobuf.Writer} [writer] Writer to encode to
+                 * @returns {$protobuf.Writer} Writer
+                 */
+                FreeDisks.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.group != null && $Object.hasOwnProperty.call(message, "group") && message.group !== "")
+                        writer.uint32(/* id 1, wireType 2 =*/10).string(message.group);
+                    if (message.session != null && $Object.hasOwnProperty.call(message, "session"))
+                        $root.leasehold.v1.LedgerSession.encode(message.session, writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                /**
+                 * Decodes a FreeDisks message from the specified reader or buffer.
+                 * @function decode
+                 * @memberof leasehold.v1.LedgerCommand.FreeDisks
+                 * @static
+                 * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+                 * @param {number} [length] Message length if known beforehand
+                 * @returns {leasehold.v1.LedgerCommand.FreeDisks & leasehold.v1.LedgerCommand.FreeDisks.$Shape} FreeDisks
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                FreeDisks.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message, value;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.leasehold.v1.LedgerCommand.FreeDisks();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        let wireType = tag & 7;
+                        switch (tag >>>= 3) {
+                        case 1: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.group = value;
+                                else
+                                    delete message.group;
+                                continue;
+                            }
+                        case 2: {
+                                if (wireType !== 2)
+                                    break;
+                                message.session = $root.leasehold.v1.LedgerSession.decode(reader, reader.size(), $undefined, _depth + 1, message.session);
+                                continue;
+                            }
+                        }
+                        reader.skipType(wireType, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                /**
+                 * Creates a FreeDisks message from a plain object. Also converts values to their respective internal types.
+                 * @function fromObject
+                 * @memberof leasehold.v1.LedgerCommand.FreeDisks
+                 * @static
+                 * @param {Object.<string,*>} object Plain object
+                 * @returns {leasehold.v1.LedgerCommand.FreeDisks} FreeDisks
+                 */
+                FreeDisks.fromObject = function (object, _depth) {
+                    if (object instanceof $root.leasehold.v1.LedgerCommand.FreeDisks)
+                        return object;
+                    if (!$util.isObject(object))
+                        throw $TypeError(".leasehold.v1.LedgerCommand.FreeDisks: object expected");
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let message = new $root.leasehold.v1.LedgerCommand.FreeDisks();
+                    if (object.group != null)
+                        if (typeof object.group !== "string" || object.group.length)
+                            message.group = $String(object.group);
+                    if (object.session != null) {
+                        if (!$util.isObject(object.session))
+                            throw $TypeError(".leasehold.v1.LedgerCommand.FreeDisks.session: object expected");
+                        message.session = $root.leasehold.v1.LedgerSession.fromObject(object.session, _depth + 1);
+                    }
+                    return message;
+                };
+
+                /**
+                 * Creates a plain object from a FreeDisks message. Also converts values to other types if specified.
+                 * @function toObject
+                 * @memberof leasehold.v1.LedgerCommand.FreeDisks
+                 * @static
+                 * @param {leasehold.v1.LedgerCommand.FreeDisks} message FreeDisks
+                 * @param {$protobuf.IConversionOptions} [options] Conversion options
+                 * @returns {Object.<string,*>} Plain object
+                 */
+                FreeDisks.toObject = function (message, options, _depth) {
+                    if (!options)
+                        options = {};
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let object = {};
+                    if (options.defaults) {
+                        object.group = "";
+                        object.session = null;
+                    }
+                    if (message.group != null && $Object.hasOwnProperty.call(message, "group"))
+                        object.group = message.group;
+                    if (message.session != null && $Object.hasOwnProperty.call(message, "session"))
+                        object.session = $root.leasehold.v1.LedgerSession.toObject(message.session, options, _depth + 1);
+                    return object;
+                };
+
+                /**
+                 * Converts this FreeDisks to JSON.
+                 * @function toJSON
+                 * @memberof leasehold.v1.LedgerCommand.FreeDisks
+                 * @instance
+                 * @returns {Object.<string,*>} JSON object
+                 */
+                FreeDisks.prototype.toJSON = function() {
+                    return FreeDisks.toObject(this, $protobuf.util.toJSONOptions);
+                };
+
+                return FreeDisks;
+            })();
 
             LedgerCommand.RaiseLevel = (function() {
 
@@ -26176,6 +26442,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {string} [group] ActiveMember group
                  * @property {string} [node] ActiveMember node
                  * @property {Long} [incarnation] ActiveMember incarnation
+                 * @property {Long} [freedAt] ActiveMember freedAt
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
 
@@ -26232,6 +26499,14 @@ export const leasehold = $root.leasehold = (() => {
                 ActiveMember.prototype.incarnation = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
 
                 /**
+                 * ActiveMember freedAt.
+                 * @member {Long} freedAt
+                 * @memberof leasehold.v1.LedgerStateRecord.ActiveMember
+                 * @instance
+                 */
+                ActiveMember.prototype.freedAt = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+                /**
                  * Creates a new ActiveMember instance using the specified properties.
                  * @function create
                  * @memberof leasehold.v1.LedgerStateRecord.ActiveMember
@@ -26269,6 +26544,8 @@ export const leasehold = $root.leasehold = (() => {
                         writer.uint32(/* id 2, wireType 2 =*/18).string(message.node);
                     if (message.incarnation != null && $Object.hasOwnProperty.call(message, "incarnation") && (typeof message.incarnation === "object" ? message.incarnation.low || message.incarnation.high : message.incarnation !== 0))
                         writer.uint32(/* id 3, wireType 0 =*/24).uint64(message.incarnation);
+                    if (message.freedAt != null && $Object.hasOwnProperty.call(message, "freedAt") && (typeof message.freedAt === "object" ? message.freedAt.low || message.freedAt.high : message.freedAt !== 0))
+                        writer.uint32(/* id 4, wireType 0 =*/32).uint64(message.freedAt);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -26340,6 +26617,15 @@ export const leasehold = $root.leasehold = (() => {
                                     delete message.incarnation;
                                 continue;
                             }
+                        case 4: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                    message.freedAt = value;
+                                else
+                                    delete message.freedAt;
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -26391,6 +26677,16 @@ export const leasehold = $root.leasehold = (() => {
                                 message.incarnation = object.incarnation;
                             else if (typeof object.incarnation === "object")
                                 message.incarnation = new $util.LongBits(object.incarnation.low >>> 0, object.incarnation.high >>> 0).toNumber(true);
+                    if (object.freedAt != null)
+                        if (typeof object.freedAt === "object" ? object.freedAt.low || object.freedAt.high : $Number(object.freedAt) !== 0)
+                            if ($util.Long)
+                                message.freedAt = $util.Long.fromValue(object.freedAt, true);
+                            else if (typeof object.freedAt === "string")
+                                message.freedAt = $parseInt(object.freedAt, 10);
+                            else if (typeof object.freedAt === "number")
+                                message.freedAt = object.freedAt;
+                            else if (typeof object.freedAt === "object")
+                                message.freedAt = new $util.LongBits(object.freedAt.low >>> 0, object.freedAt.high >>> 0).toNumber(true);
                     return message;
                 };
 
@@ -26419,6 +26715,11 @@ export const leasehold = $root.leasehold = (() => {
                             object.incarnation = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
                         } else
                             object.incarnation = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                        if ($util.Long) {
+                            let long = new $util.Long(0, 0, true);
+                            object.freedAt = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                        } else
+                            object.freedAt = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
                     }
                     if (message.group != null && $Object.hasOwnProperty.call(message, "group"))
                         object.group = message.group;
@@ -26431,6 +26732,13 @@ export const leasehold = $root.leasehold = (() => {
                             object.incarnation = options.longs === $String ? $String(message.incarnation) : message.incarnation;
                         else
                             object.incarnation = options.longs === $String ? $util.Long.prototype.toString.call(message.incarnation) : options.longs === $Number ? new $util.LongBits(message.incarnation.low >>> 0, message.incarnation.high >>> 0).toNumber(true) : message.incarnation;
+                    if (message.freedAt != null && $Object.hasOwnProperty.call(message, "freedAt"))
+                        if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                            object.freedAt = typeof message.freedAt === "number" ? $BigInt(message.freedAt) : $util.Long.fromBits(message.freedAt.low >>> 0, message.freedAt.high >>> 0, true).toBigInt();
+                        else if (typeof message.freedAt === "number")
+                            object.freedAt = options.longs === $String ? $String(message.freedAt) : message.freedAt;
+                        else
+                            object.freedAt = options.longs === $String ? $util.Long.prototype.toString.call(message.freedAt) : options.longs === $Number ? new $util.LongBits(message.freedAt.low >>> 0, message.freedAt.high >>> 0).toNumber(true) : message.freedAt;
                     return object;
                 };
 

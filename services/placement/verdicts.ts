@@ -1,7 +1,13 @@
 /** What resources say about where their group can run. */
 
 import type { NodeId } from "../../consensus/core/types.ts";
-import { describeLeftActive, hasProbed, holdsBack, isProbed } from "../../consensus/ledger/activemembers.ts";
+import {
+  describeLeftActive,
+  freeRecordOf,
+  hasProbed,
+  holdsBack,
+  isProbed,
+} from "../../consensus/ledger/activemembers.ts";
 import { hasCause, isWrongIn } from "../../consensus/ledger/causes.ts";
 import {
   currentSession,
@@ -48,11 +54,17 @@ export function whyHeldBack(ledger: Ledger, name: GroupName): string | null {
   return null;
 }
 
+const describeLeft = ({ active }: Ledger, { name }: GroupSpec, node: NodeId): string =>
+  describeLeftActive(
+    node,
+    active.filter(({ group }) => group === name),
+  );
+
 /** What `node` has reported that keeps the group from the others; or null. */
 function reportAgainst(ledger: Ledger, spec: GroupSpec, node: NodeId): string | null {
   const record = currentSession(ledger, node);
   if (holdsBack(ledger, spec, node))
-    return record === null ? describeLeftActive(node) : `a member is active on ${node}`;
+    return record === null ? describeLeft(ledger, spec, node) : `a member is active on ${node}`;
   const doubt = doubtOf(spec, record);
   return doubt === undefined ? null : `on ${node}, ${doubt}`;
 }
@@ -124,7 +136,10 @@ export function probeObjection(
     if (!isWitness(ledger, name) && awaitsProbeOf(name, record))
       return `waits until ${name} has probed the resources`;
   }
-  return null;
+  const free = freeRecordOf(ledger, spec.name);
+  return free === undefined
+    ? null
+    : `waits until ${free.node} has reserved the disks again, and found them unused`;
 }
 
 /** What keeps a group from every node. The status shows any other reason beside its node. */
@@ -136,7 +151,7 @@ export function leftActiveWarnings(ledger: Ledger): string[] {
     const waits = ledger.leases.get(spec.name)?.report ? describeRound(ledger, spec.name) : [];
     const objections = nodes.flatMap(({ name: node }) => {
       const record = currentSession(ledger, node);
-      if (record === null) return holdsBack(ledger, spec, node) ? describeLeftActive(node) : [];
+      if (record === null) return holdsBack(ledger, spec, node) ? describeLeft(ledger, spec, node) : [];
       if (waits.length > 0) return [];
       // While the group runs, the failover readiness names an active member.
       const isDown = ledger.leases.get(spec.name)?.state === "vacant" && !ledger.stopped.has(spec.name);

@@ -11,14 +11,20 @@ import { attachLoop, type Loop } from "../lab/loops.ts";
 import { revise } from "../lab/macmoves.ts";
 import { run, tryRun, until } from "../lab/shell.ts";
 
-test("X6, X8: a disk is known by what it is, and not by its name", async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), "leasehold-storage-"));
-  t.after(() => rmSync(folder, { recursive: true }));
-  const file = fileURLToPath(new URL("../storage/devices.cases.js", import.meta.url));
-  const apart = ["unshare", "--mount", "env", "-u", "NODE_TEST_CONTEXT", `STORAGE_FOLDER=${folder}`];
-  const ran = await tryRun([...apart, process.execPath, file], { timeoutMs: 300_000 });
-  assert.equal(ran.status, 0, ran.stdout + ran.stderr);
-});
+const CASES = {
+  devices: "X6, X8: a disk is known by what it is, and not by its name",
+  reservation: "X11: a disk is reserved wherever its group does not run",
+};
+
+for (const [cases, title] of Object.entries(CASES))
+  test(title, async (t) => {
+    const folder = mkdtempSync(join(tmpdir(), "leasehold-storage-"));
+    t.after(() => rmSync(folder, { recursive: true }));
+    const file = fileURLToPath(new URL(`../storage/${cases}.cases.js`, import.meta.url));
+    const apart = ["unshare", "--mount", "env", "-u", "NODE_TEST_CONTEXT", `STORAGE_FOLDER=${folder}`];
+    const ran = await tryRun([...apart, process.execPath, file], { timeoutMs: 300_000 });
+    assert.equal(ran.status, 0, ran.stdout + ran.stderr);
+  });
 
 test("X8 to X11: neither a mount by hand nor a name leads to two mounts, or to another disk", async (t) => {
   const root = mkdtempSync(join(tmpdir(), "lhre-"));
@@ -100,6 +106,18 @@ test("X8 to X11: neither a mount by hand nor a name leads to two mounts, or to a
 
   assert.match(await order("stop", "one"), /to work on its disks, use beta/);
   await isRefused("gamma");
+  await on(
+    "beta",
+    `perl -e 'sysopen(my $disk, "links/data", 0202) or die; fork and exit; sleep 600' >/dev/null 2>&1`,
+  );
+  await cluster.lab.partition("beta");
+  await shows(/on beta when it was last heard/);
+  await isRefused("alpha");
+  await isRefused("gamma");
+  await cluster.lab.heal();
+  await shows(/^beta +yes +yes +open +yes/m);
+  await on("beta", "pkill -f '^perl -e sysopen'");
+  await until("the disk on beta", 60_000, 200, async () => (await isFree("beta")) || null);
   await on("beta", "mount links/data at-one");
   const starting = order("start", "one").catch(() => {});
   await shows(/beta: not for one: one.* is active without Leasehold/);
@@ -126,6 +144,18 @@ test("X8 to X11: neither a mount by hand nor a name leads to two mounts, or to a
   await order("move", "one", spare).catch(() => {});
   await shows(new RegExp(`${spare}: not for one: .*data is .*leasehold forget`));
   assert.ok(!mounted().includes(spare));
+  const [, member = ""] = /leasehold forget (\S+)/.exec(await order("status")) ?? [];
+  await order("stop", "one");
+  const absent = cluster.names.find((node) => node !== spare && node !== "alpha")!;
+  await cluster.end(absent);
+  await shows(new RegExp(`^${absent} +no +yes +none`, "m"));
+  const forgotten = await cluster.type(spare, ["forget", member], "");
+  assert.match(
+    forgotten.stdout + forgotten.stderr,
+    new RegExp(`${absent} cannot learn of the new disk.*--force`),
+  );
+  await cluster.start(absent);
+  await order("start", "one");
   await on(spare, `ln -sfn ${data(spare)} links/data`);
   await shows(/^\s*one +\w+ +running/m);
 

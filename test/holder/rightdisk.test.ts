@@ -186,40 +186,29 @@ test("X5: an active volume makes a node unfit, unless an earlier member may have
   }
 });
 
-test("X11: a known disk is reserved everywhere, and for a stopped group on all nodes but one", () => {
-  const { world, group, there, other } = withDisk();
-  const freeOn = (changes: object = {}) =>
-    [SELF, other].filter((node) => {
-      const [disk] = diskReservationsOf({ ...world.ledger, ...changes }, node, 700);
-      assert.deepEqual({ ...disk, freeUntil: 0 }, { group, name, ...DATA, freeUntil: 0 });
-      return disk?.freeUntil === 700;
-    });
-  assert.deepEqual(diskReservationsOf(world.ledger, SELF, 700), []);
+test("X11: a known disk is reserved from its first mount on, also after the document has dropped it", () => {
+  const { world, group, there } = withDisk();
+  const reserved = () => diskReservationsOf(world.ledger, SELF, () => 0);
+  assert.deepEqual(reserved(), []);
   there(DATA, true);
-  assert.deepEqual(freeOn(), []);
-  const stopped = new Map([[group, "root"]]);
-  const activeOn = (...nodes: NodeId[]) => ({ stopped, active: nodes.map((node) => ({ group, node })) });
-  assert.deepEqual(freeOn({ stopped }), [SELF]);
-  assert.deepEqual(freeOn({ stopped, standby: new Map([[SELF, "root"]]) }), [other]);
-  assert.deepEqual([freeOn(activeOn(other)), freeOn(activeOn(SELF, other))], [[other], []]);
+  assert.deepEqual(reserved(), [{ group, name, ...DATA, freeUntil: 0 }]);
   world.grant();
-  assert.deepEqual(freeOn(), [], "only the start of a member frees it");
   world.configure(groupWith("{command: [serve]}"));
-  assert.deepEqual(freeOn(), [], "a dropped disk may still be mounted");
+  assert.deepEqual(reserved(), [{ group, name, ...DATA, freeUntil: 0 }]);
 });
 
 test("X11: a stopped group's disk that gets a new name is still noted", () => {
   const { world, there } = withDisk();
   there(DATA, true);
   world.configure(groupWith("{filesystem: LABEL=data, at: /srv/data}"));
-  assert.equal(diskReservationsOf(world.ledger, SELF, 700)[0]?.fileSystem, DATA.fileSystem);
+  assert.equal(diskReservationsOf(world.ledger, SELF, () => 0)[0]?.fileSystem, DATA.fileSystem);
 });
 
 test("X11: before the first mount, the disk that the holder has found is reserved", () => {
   const { world, here } = withDisk();
   world.grant();
   here(DATA);
-  const [reserved] = diskReservationsOf(world.ledger, "standby" as NodeId, 700);
+  const [reserved] = diskReservationsOf(world.ledger, "standby" as NodeId, () => 0);
   assert.deepEqual([reserved?.fileSystem, reserved?.freeUntil], [DATA.fileSystem, 0]);
 });
 
@@ -230,6 +219,6 @@ test("X11: a disk that an earlier agent for storage may bring up is not reserved
   ] as const) {
     const { world, there } = withDisk(`${before}, `);
     there(DATA, true);
-    assert.equal(diskReservationsOf(world.ledger, SELF, 0).length, count);
+    assert.equal(diskReservationsOf(world.ledger, SELF, () => 0).length, count);
   }
 });

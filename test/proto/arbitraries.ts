@@ -122,6 +122,7 @@ export const commands: {
   ),
   "shot-outlived": record({ type: fc.constant("shot-outlived"), node: anyNode, index: anyIndex }),
   "may-switch-on": record({ type: fc.constant("may-switch-on"), node: anyNode }),
+  "free-disks": record({ type: fc.constant("free-disks"), group: anyGroup, session: anySession }),
   outlet: record({
     type: fc.constant("outlet"),
     node: anyNode,

@@ -57,18 +57,18 @@ sub may_be_path {
 # The direct read comes first, because a program that is killed in a cached read blocks every later open.
 my $READ = 'dd if="$0" of=/dev/null iflag=direct bs=4096 count=1 status=none || exit
 blkid -p -s UUID -o value "$0" || { [ $? = 8 ] && blkid -p -n ${USUAL_TYPES} -s UUID -o value "$0"; }';
-my (%kept, %wanted, %is_ours, @found, @callers, $is_busy, $has_answered);
+my (%kept, %wanted, %is_ours, @found, @logs, @callers, $is_busy, $has_answered);
 sub key_of { "$_[0] " . (of($_[0], 'diskseq') || of($_[0], '../diskseq')) }
 sub is_ours { $is_ours{key_of(number($_[0]))} //= said('sh', '-c', $READ, $_[0]) eq $uuid }
 sub take {
-  my ($path) = @_;
+  my ($path, $is_log) = @_;
   my $disk = number($path) or return;
   return if !of($disk, 'size') || is_held($disk) || is_layered($disk) || may_be_path($disk);
-  return if $wwid && grep { $_ ne $wwid } ids($disk);
+  return if !$is_log && $wwid && grep { $_ ne $wwid } ids($disk);
   my $key = key_of($disk);
   # Name and id suffice. The disk may have got a new file system while this node was off.
   $is_ours{$key} = 1 if $path eq $name && $wwid && ids($disk);
-  return if !is_ours($path);
+  return if !$is_log && !is_ours($path);
   $wanted{$key} = 1;
   return if $kept{$key};
   if (sysopen(my $file, $path, 0200)) { $kept{$key} = $file if number($file) eq $disk } else { $is_busy = 1 }
@@ -78,6 +78,17 @@ sub search {
   return $tag && !-e $name ? said('findfs', $tag) : () if !$may_search;
   return if $wwid || $name =~ /drbd/ || %wanted && $type ne 'btrfs' && !$tag;
   return split /\n/, said('blkid', '-c', '/dev/null', '-o', 'device', '-t', "UUID=$uuid");
+}
+sub kept_paths { map { readlink '/proc/self/fd/' . fileno $_ } values %kept }
+# An external log has the UUID of its XFS, or the one that its ext4 names. Both superblocks say if there is one.
+sub search_logs {
+  my ($path) = $may_search && $type =~ /^(xfs|ext)/ ? grep { is_ours($_) } kept_paths() : () or return;
+  my $head = said('dd', "if=$path", qw(iflag=direct bs=4096 count=1 status=none));
+  return if length $head < 1248;
+  my ($start, $journal) = (substr($head, 48, 8), substr($head, 1232, 16));
+  return if $type eq 'xfs' ? $start =~ /[^\0]/ : $journal !~ /[^\0]/;
+  my $log = $type eq 'xfs' ? $uuid : join '-', unpack('a8 a4 a4 a4 a12', unpack('H*', $journal));
+  return split /\n/, said('blkid', '-c', '/dev/null', '-o', 'device', '-t', "LOGUUID=$log");
 }
 my $scanned = -9e15;
 sub scan {
@@ -119,15 +130,18 @@ mkdir('${SOCKETS}', 0700);
 unlink("${SOCKETS}/$uuid");
 socket(my $door, 1, 1, 0) or exit 4;
 my $has_door = bind($door, pack('S Z*', 1, "${SOCKETS}/$uuid")) && listen($door, 64);
-for (my $is_new = 1; ; ) {
+for (my ($is_new, $searched_with) = (1, 0); ; ) {
   ($is_busy, %wanted) = ();
   scan() if $is_new;
   # A link may have turned to a snapshot.
-  take($_) for $name, sort(keys %with_id), map { readlink '/proc/self/fd/' . fileno $_ } values %kept;
+  take($_) for $name, sort(keys %with_id), kept_paths();
   # The search reads every disk of the machine, and any may hang.
   syswrite(STDOUT, "\n") if %wanted && !$has_answered++;
   @found = search() if $is_new || !%wanted && %kept && !@found;
   take($_) for @found;
+  @logs = search_logs() if $is_new || keys %kept > $searched_with;
+  take($_, 'log') for @logs;
+  $searched_with = keys %kept;
   syswrite(STDOUT, "\n") unless $has_answered++;
   close($_) for splice @callers;
   drop_unwanted();

@@ -1,12 +1,26 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as wait } from "node:timers/promises";
-import { has, machine, newDriver, property, until } from "./machine.ts";
+import { built, has, machine, newDriver, property, until } from "./machine.ts";
 
 const LATE_STOP = `#!/bin/sh
 if [ "$1" = stop ] && mkdir /run/late 2>/dev/null; then sleep 6; fi
 exec /usr/bin/systemctl "$@"
 `;
+
+test("X11: a shutdown frees no map while a stopped service has left a job", async () => {
+  const ask = `import("${built}/daemon/machine/reserveddisks.js").then((it) => it.hasLeftovers()).then(console.log)`;
+  const hasLeftovers = async () => (await machine.run([process.execPath, "-e", ask])).trim();
+  await machine.write(
+    "/etc/systemd/system/jobs.service",
+    "[Service]\nKillMode=process\nType=forking\nExecStart=sh -c 'sleep 998 & sleep 999 &'\n",
+  );
+  await machine.run(["systemctl", "start", "jobs"]);
+  assert.equal(await hasLeftovers(), "false");
+  await machine.run(["systemctl", "stop", "jobs"]);
+  assert.equal(await hasLeftovers(), "true");
+  await machine.run(["pkill", "-f", "^sleep 99[89]"]);
+});
 
 test("a unit that does not stop in order is killed, and what systemctl said of it is told", async () => {
   await machine.run(["mkdir", "-p", "/run/systemd/system/demo.service.d"]);

@@ -1,0 +1,110 @@
+/** The record of the one node on which a stopped group's disks are free (X11). */
+import assert from "node:assert/strict";
+import { Readable } from "node:stream";
+import { test } from "node:test";
+import { activeFault, freeRecordOf } from "../../consensus/ledger/activemembers.ts";
+import { incarnation, type SessionId, type Unfit } from "../../consensus/ledger/types.ts";
+import { FreeDisks } from "../../daemon/resources/freedisks.ts";
+import { decodeLedger, encodeLedger } from "../../proto/codec.ts";
+import { probeObjection } from "../../services/placement/verdicts.ts";
+import { groupWith } from "../services/resources/documents.ts";
+import { alpha, beta, document, session, World } from "./world.ts";
+
+const spec = groupWith("{filesystem: /dev/sdb, at: /srv/data}");
+const group = spec.name;
+const [a, b, c] = [session("alpha"), session("beta"), session("gamma")];
+const ACTIVE: Unfit = { group, reason: "mounted", cause: "found-active" };
+
+function stoppedGroup() {
+  const world = new World();
+  const { ledger } = world;
+  world.done({ type: "raise-level", to: 4, by: "" });
+  world.configure(document({ groups: [spec] }));
+  world.join(a, b, c);
+  const ready = (session: SessionId, more: object) =>
+    world.entry({ type: "ready", session, revision: ledger.revision, guard: true, reason: "", ...more });
+  ready(a, { disks: [{ group, name: "/dev/sdb", fileSystem: "ext4 1111", medium: "", chosen: true }] });
+  const daemons = new Map([a, b, c].map((id) => [id, new FreeDisks(ledger, id.node, 1)]));
+  let now = 0;
+  /** Lets each daemon propose, and names those that free the disk then. */
+  const freeOn = (): string[] => {
+    now += 1000;
+    for (const daemon of daemons.values()) for (const command of daemon.follow(now)) world.entry(command);
+    return [...daemons].flatMap(([{ node }, daemon]) => (daemon.isFree(group) ? node : []));
+  };
+  const answer = (id: SessionId, unfit: Unfit[] = [], round = daemons.get(id)!.roundOf(group)) =>
+    ready(id, { unfit, answered: [{ group, id: round }] });
+  const want = (running: boolean) => world.done({ type: "want", group, running, by: "" });
+  const standby = (on: boolean) => world.done({ type: "standby", node: alpha, on, by: "" });
+  const objection = () => probeObjection(ledger, spec, beta, () => true);
+  assert.deepEqual(freeOn(), []);
+  want(false);
+  assert.deepEqual(freeOn(), [alpha]);
+  return { world, ledger, daemons, freeOn, ready, answer, want, standby, objection };
+}
+
+test("X11: a free disk passes to the next node only after a probe under the reservation, and stays there", () => {
+  const { freeOn, ready, answer, standby } = stoppedGroup();
+  standby(true);
+  assert.deepEqual(freeOn(), []);
+  ready(a, { reason: "an earlier probe" });
+  answer(a, [{ group, reason: "no answer", cause: "not-clear" }]);
+  assert.deepEqual(freeOn(), []);
+  answer(a);
+  assert.deepEqual(freeOn(), [beta]);
+  standby(false);
+  assert.deepEqual(freeOn(), [beta]);
+});
+
+test("X11: a node whose probe finds a repair keeps the disk", () => {
+  const { freeOn, answer, standby } = stoppedGroup();
+  standby(true);
+  freeOn();
+  answer(a, [ACTIVE]);
+  assert.deepEqual(freeOn(), [alpha]);
+});
+
+test("X11: a start waits for the free disk, and a late answer ends no later record", () => {
+  const { daemons, freeOn, answer, want, objection } = stoppedGroup();
+  want(true);
+  assert.deepEqual(freeOn(), []);
+  const first = daemons.get(a)!.roundOf(group);
+  want(false);
+  assert.deepEqual(freeOn(), [alpha]);
+  answer(a, [], first);
+  want(true);
+  freeOn();
+  assert.match(objection() ?? "", /waits until alpha has reserved the disks again/);
+  answer(a);
+  assert.equal(objection(), null);
+});
+
+test("X11: a node that is lost with the free disk holds the group back until it is proven off", async () => {
+  const { world, ledger, daemons, freeOn, want, objection } = stoppedGroup();
+  const renamed = document({ groups: [{ ...spec, members: [] }] });
+  assert.equal(activeFault(ledger, renamed, { force: false }), null);
+  daemons.delete(a);
+  world.expire(a);
+  assert.deepEqual(freeOn(), []);
+  want(true);
+  assert.match(objection() ?? "", /free for work by hand on alpha .*leasehold fence confirm alpha/);
+  assert.match(activeFault(ledger, renamed) ?? "", /must keep its name/);
+  assert.deepEqual((await decodeLedger(Readable.from(encodeLedger(ledger)))).active, ledger.active);
+  const proof = { node: alpha, incarnation: incarnation(1), by: beta, evidence: "", attempts: [] };
+  world.done({ type: "prove-stop", kind: "operator", ...proof });
+  assert.equal(objection(), null);
+});
+
+test("X11: a daemon that stops gives the disk back, and the next one needs a record of its own", () => {
+  const { world, ledger, daemons, freeOn, answer } = stoppedGroup();
+  const next = session("alpha", 2);
+  daemons.delete(a);
+  daemons.set(next, new FreeDisks(ledger, alpha, 2));
+  world.join(next);
+  assert.ok(!daemons.get(next)!.isFree(group));
+  assert.deepEqual(freeOn(), [alpha]);
+  daemons.get(next)!.leave();
+  assert.deepEqual(freeOn(), []);
+  answer(next);
+  assert.equal(freeRecordOf(ledger, group), undefined);
+});

@@ -1,0 +1,24 @@
+/** Disks on loop devices, for the cases of this folder. */
+import { existsSync, readlinkSync } from "node:fs";
+import { after } from "node:test";
+import type { ResourceSpec } from "../../services/port.ts";
+import { folder, resource, sh } from "./bench.ts";
+
+export const ALONE = { taken: [], followsResource: false };
+export const noBtrfs = !existsSync("/sbin/mkfs.btrfs") && "needs btrfs-progs";
+export const isContainer = readlinkSync("/proc/self/ns/pid") !== "pid:[4026531836]";
+export const loops: string[] = [];
+after(() => loops.length > 0 && sh(`losetup -d ${loops.reverse().join(" ")}`));
+
+export async function attach(file: string): Promise<string> {
+  loops.push((await sh(`losetup -f --show ${file}`)).trim());
+  return loops.at(-1)!;
+}
+
+export async function newDisk(name: string): Promise<string> {
+  await sh(`truncate -s 16M ${name}.img; mkfs.ext4 -q ${name}.img`);
+  return attach(`${name}.img`);
+}
+
+export const memberOn = (name: string, source: string, options = ""): ResourceSpec =>
+  resource(name, "filesystem", source, { at: `${folder}/${name}`, ...(options && { options }) });
