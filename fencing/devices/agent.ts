@@ -11,6 +11,9 @@ import { readSecret, withoutSecrets } from "./secret.ts";
 
 const EXIT_DONE = 0;
 const EXIT_OFF = 2;
+/** Of strict.py: the device has closed the connection before the login. */
+const EXIT_BUSY = 75;
+const BUSY_PAUSE_MS = 500;
 const SAID_MAX = 300;
 
 const names = new Map<string, string>();
@@ -20,7 +23,7 @@ export const nameOfAgent = (agent: string): string => names.get(agent) ?? basena
 
 export function agentDriver(spec: RemoteDeviceSpec): Driver {
   const read = async (outlet: string, deadline: Deadline): Promise<"on" | "off"> => {
-    const { code, stdout, stderr, failure } = await ask(spec, outlet, "status", deadline);
+    const { code, stdout, stderr, failure } = await askInTurn(spec, outlet, "status", deadline);
     if (code === EXIT_DONE) return "on";
     // Shells and Python also exit with 2 when a script is broken, and then they say so (R8).
     if (code === EXIT_OFF && (/^Status: OFF\b/im.test(stdout) || stderr.trim() === "")) return "off";
@@ -28,7 +31,7 @@ export function agentDriver(spec: RemoteDeviceSpec): Driver {
   };
   return {
     async switch(outlet, action, deadline) {
-      const { code, failure } = await ask(spec, outlet, action, deadline);
+      const { code, failure } = await askInTurn(spec, outlet, action, deadline);
       if (code !== EXIT_DONE) throw new Error(failure);
     },
     async read(outlet, deadline) {
@@ -38,6 +41,17 @@ export function agentDriver(spec: RemoteDeviceSpec): Driver {
       return { status: await read(outlet, deadline) };
     },
   };
+}
+
+/** Many switches admit one session. The last try begins in the first half of the time, so that no shot is late (F8). */
+async function askInTurn(...request: Parameters<typeof ask>): ReturnType<typeof ask> {
+  const [, , , deadline] = request;
+  for (const half = deadline.left() / 2; ; ) {
+    const ran = await ask(...request);
+    const pause = BUSY_PAUSE_MS * Math.random();
+    if (ran.code !== EXIT_BUSY || deadline.left() - pause < half) return ran;
+    await sleep(pause, undefined, { signal: deadline.signal });
+  }
 }
 
 /** `failure` describes the run for the case that it has failed. Only that text is free of secrets. */

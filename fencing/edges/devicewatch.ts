@@ -102,7 +102,9 @@ export function watchDevices({
       betweenRounds = false;
       const readings = await round();
       betweenRounds = true;
-      later(readings.every(({ read }) => read.status !== null) ? every : every / 10);
+      // Nodes that ask in step would keep each other from a switch that admits one session.
+      const pause = readings.every(({ read }) => read.status !== null) ? every : every / 10;
+      later(pause * (1 - Math.random() / 3));
     }, ms).unref();
   };
   later(FIRST_MS);

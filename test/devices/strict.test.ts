@@ -231,9 +231,10 @@ test("R8: an SNMP agent reads only the value for off as off", async () => {
 });
 
 for (const firmware of ["v6.9.6", "v2.5.0.8"])
-  test(`apc: the command line of firmware ${firmware} switches an outlet off`, async (t) => {
-    let state = "On";
+  test(`apc: the command line of firmware ${firmware} switches an outlet off, after another's session`, async (t) => {
+    let [state, calls] = ["On", 0];
     const server = createServer((socket) => {
+      if (++calls === 1) return void socket.resume().end();
       let [step, text] = [0, ""];
       const answerTo = (line: string): string => {
         if (++step === 1) return "Password  : ";
@@ -257,11 +258,24 @@ test("apc: over SSH, the request reaches the switch", async (t) => {
   let reached = false;
   const server = createServer((socket) => {
     reached = true;
-    socket.destroy();
+    socket
+      .on("error", () => {})
+      .resume()
+      .end("SSH-1.3-old\r\n");
   });
   const port = await portOf(t, server);
   await answerOf(deviceWith(`type: apc, address: 127.0.0.1, port: ${port}, ${LOGIN}, options: {ssh: true}`));
   assert.ok(reached);
+});
+
+test("apc: an SSH algorithm that is too old is named with its cure", async () => {
+  const ssh = fileWith(
+    "#!/bin/sh\necho 'Unable to negotiate: no matching host key type found. Their offer: ssh-rsa'\n",
+  );
+  const device = deviceWith(
+    `type: apc, address: 127.0.0.1, ${LOGIN}, options: {ssh: true, ssh_path: ${ssh}}`,
+  );
+  assert.match(await answerOf(device), /old SSH host key type.*HostKeyAlgorithms=\+ssh-rsa/);
 });
 
 test("an untrusted certificate, a refused login and a closed port are named", async (t) => {

@@ -12,15 +12,24 @@ import sys
 import types
 
 
-def refuse(text):
+# agent.ts repeats a request that has ended so. It has not reached the device.
+EXIT_BUSY = 75
+
+
+def refuse(text, status=1):
     sys.stderr.write(text + "\n")
     sys.stderr.flush()
     # Some agents catch every exception, also that of sys.exit, and go on.
-    os._exit(1)
+    os._exit(status)
 
 
 def unreached(said):
     """Ends with the cause of a failed connection, from the words of ssh, telnet, curl or Python."""
+    old = re.search(r"no matching (host key type|key exchange method|cipher|MAC) found. Their offer: ([^,\s]+)", said)
+    if old:
+        option = {"h": "HostKeyAlgorithms", "k": "KexAlgorithms", "c": "Ciphers", "M": "MACs"}[old.group(1)[0]]
+        refuse("the device offers only an old SSH %s; allow it by adding `-o %s=+%s` to ssh_options in its options"
+               % (old.group(1), option, old.group(2)))
     for pattern, cause in [
         ("host key|identification has changed", "the device's SSH key has changed; check it, and correct root's known_hosts"),
         ("certificate", "the device's certificate is not trusted, or is for another name; install its authority on "
@@ -34,6 +43,8 @@ def unreached(said):
     ]:
         if re.search(pattern, said, re.IGNORECASE):
             refuse(cause)
+    if re.search("closed by|reset by", said):
+        refuse("the device closes the connection; it may admit one session, and have another", EXIT_BUSY)
     refuse("the connection has failed: " + said[-200:])
 
 
