@@ -16,6 +16,7 @@ import { testByReading, testBySwitching } from "./outlettest.ts";
 import { awaitTakeover, endHoldBack, KEEP_OFF, switchOff, switchOn } from "./switching.ts";
 
 const JOURNAL = "fence-journal";
+const WITHDRAW = "fence-withdraw";
 
 /** Each resolves with the last line for the operator. */
 const ACTIONS: Record<FenceRequest["action"], (switching: Switching) => Promise<string>> = {
@@ -54,6 +55,10 @@ export class FenceRequests {
     const { calls, fencing, replica, self } = parts;
     calls?.serve(INSPECT, (_from, outlet) => inspectHere(parts, outlet as Outlet));
     calls?.serve(JOURNAL, () => readJournal(fencing.journal, self, fencing.underWay));
+    calls?.serve(WITHDRAW, (_from, body) => {
+      const { node, by } = body as { node: NodeId; by: string };
+      this.#withdraw(node, by);
+    });
     calls?.serve(KEEP_OFF, (from, body) => {
       const { node, keep, returns } = body as { node: NodeId; keep: boolean; returns?: boolean };
       const [target, asker] = [node, from].map((name) => newestOf(replica.liveness, name));
@@ -107,8 +112,11 @@ export class FenceRequests {
     };
     const run = (): Promise<string> =>
       ACTIONS[action]({ parts, proposer: this.#proposer, node, levels, cause, report, ...manner });
-    if (action === "on")
-      this.#withdrawals.get(node)?.abort(new Error(`${by} has withdrawn the order by --on`));
+    if (action === "on") {
+      this.#withdraw(node, by);
+      const others = namesOf(parts).filter((each) => each !== parts.self && isHeard(parts, each));
+      await Promise.allSettled(others.map((each) => parts.calls?.ask(each, WITHDRAW, { node, by })));
+    }
     if (action === "test" || action === "on") return run();
     const { requested } = parts.fencing;
     if (requested.has(node))
@@ -116,6 +124,10 @@ export class FenceRequests {
     requested.set(node, by);
     this.#withdrawals.set(node, control);
     return run().finally(() => requested.delete(node));
+  }
+
+  #withdraw(node: NodeId, by: string): void {
+    this.#withdrawals.get(node)?.abort(new Error(`${by} has withdrawn the order by --on`));
   }
 
   /** The ledger has the proofs. Failed shots and operators' orders are only in the journal of the node that acted. */

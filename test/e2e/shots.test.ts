@@ -91,7 +91,7 @@ test("F9: a boot ends an operator's --off, and --on withdraws an order that wait
   // The first shot still counts (F8).
   const waiting = typed("alpha", "fence beta --off --reason mistake");
   await status((text) => text.includes("to switch beta off is under way"));
-  assert.match(await typed("alpha", "fence beta --on"), /^0 /);
+  assert.match(await typed("gamma", "fence beta --on"), /^0 /);
   assert.match(await waiting, /^1 .*has withdrawn the order by --on/s);
   assert.ok(!thrown().includes("beta off"));
   await cluster.end("gamma");
