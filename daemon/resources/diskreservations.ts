@@ -12,7 +12,7 @@ import type {
   Lease,
   Ledger,
 } from "../../consensus/ledger/types.ts";
-import { isStorage, isWorldwide, mountedNameOf, mountOf } from "../../services/disknames.ts";
+import { isAnother, isStorage, isWorldwide, mountedNameOf, mountOf } from "../../services/disknames.ts";
 import type { DiskReservation } from "../../services/port.ts";
 import { resourcesIn } from "../../services/resources.ts";
 
@@ -36,10 +36,16 @@ export function groupsWithDisks({ document, leases }: Ledger): readonly GroupNam
   return groups;
 }
 
+/** One for each member, and empty if that mounts no disk. */
+const mountedNamesOf = (ledger: Ledger, group: GroupName): string[] =>
+  (groupSpecOf(ledger, group)?.members ?? []).map((member) =>
+    member.type === "resource" ? mountedNameOf(member) : "",
+  );
+
 /** A disk that the document has dropped may still be mounted (X8), or have a new name that has no record yet. */
 function namesOf(ledger: Ledger, { group, state, mayAnswer, disks = [] }: Lease): string[] {
   const members = groupSpecOf(ledger, group)?.members ?? [];
-  const names = members.map((member) => (member.type === "resource" ? mountedNameOf(member) : ""));
+  const names = mountedNamesOf(ledger, group);
   const recorded = disks.map(({ name }) => name);
   const used = [
     ...(state === "vacant" ? [] : mayAnswer.filter(isDisk).map(nameOfDisk)),
@@ -62,7 +68,7 @@ export function diskReservationsOf(
   self: NodeId,
   freeUntilOf: (group: GroupName) => Millis,
 ): DiskReservation[] {
-  return groupsWithDisks(ledger).flatMap((group) => {
+  const all = groupsWithDisks(ledger).flatMap((group) => {
     const lease = ledger.leases.get(group);
     if (lease === undefined) return [];
     const isWitness = ledger.document?.nodes.some(({ name, role }) => name === self && role === "witness");
@@ -71,9 +77,14 @@ export function diskReservationsOf(
     return disksOf(ledger, lease).flatMap(({ name, fileSystem, medium }) => {
       // On a witness, the name means nothing.
       if (!names.includes(name) || fileSystem === "" || (isWitness && !isWorldwide(medium))) return [];
-      return { group, name: isWitness ? "" : name, fileSystem, medium, freeUntil };
+      const isLeft = lease.state === "vacant" && !mountedNamesOf(ledger, group).includes(name);
+      return { disk: { group, name: isWitness ? "" : name, fileSystem, medium, freeUntil }, isLeft };
     });
   });
+  // A disk that has passed to another group follows that one.
+  const hasPassed = (disk: DiskReservation): boolean =>
+    all.some((other) => !other.isLeft && other.disk.group !== disk.group && !isAnother(other.disk, disk));
+  return all.flatMap(({ disk, isLeft }) => (isLeft && hasPassed(disk) ? [] : disk));
 }
 
 type Reservations = readonly DiskReservation[] | null;

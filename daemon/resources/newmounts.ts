@@ -34,7 +34,7 @@ export function watchNewMounts(
     // The periodic probe follows anyway.
     const mounted = await read().catch(() => null);
     if (mounted === null) return;
-    const devices = [...mounted, heldGroups() ?? ""];
+    const devices = [...mounted, `held: ${heldGroups()}`];
     if (devices.some((device) => known?.has(device) === false)) onNew();
     known = new Set(devices);
   };

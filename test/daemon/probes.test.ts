@@ -235,7 +235,8 @@ test("X3: a newly mounted device or a released group is noticed once, and an unm
     watchNewMounts(
       () => (tables.length > 2 ? "db" : ""),
       () => leftAtNews.push(tables.length),
-      async () => tables.shift() ?? [],
+      // A settings file that is missing reads as empty.
+      async () => ["", ...(tables.shift() ?? [])],
     ),
   );
   for (await settle(); tables.length > 0; await settle()) t.mock.timers.tick(2000);

@@ -4,7 +4,12 @@ import { Readable } from "node:stream";
 import { test } from "node:test";
 import type { NodeId } from "../../consensus/core/types.ts";
 import { openRound } from "../../consensus/ledger/rounds.ts";
-import type { DiskIdentity, FoundDisk, KnownDisk } from "../../consensus/ledger/types.ts";
+import {
+  type DiskIdentity,
+  type FoundDisk,
+  groupName,
+  type KnownDisk,
+} from "../../consensus/ledger/types.ts";
 import { diskReservationsOf } from "../../daemon/resources/diskreservations.ts";
 import { graverOf } from "../../daemon/resources/diskwatch.ts";
 import { judgeDisk, surroundingsOf } from "../../daemon/resources/rightdisk.ts";
@@ -202,6 +207,18 @@ test("X11: a stopped group's disk that gets a new name is still noted", () => {
   there(DATA, true);
   world.configure(groupWith("{filesystem: LABEL=data, at: /srv/data}"));
   assert.equal(diskReservationsOf(world.ledger, SELF, () => 0)[0]?.fileSystem, DATA.fileSystem);
+});
+
+test("X11: a disk that has passed to another group is reserved only for that one", () => {
+  const { world, there } = withDisk();
+  there(DATA, true);
+  const [first, second] = ["{filesystem: /dev/new, at: /srv/data}", `{filesystem: ${name}, at: /srv/old}`];
+  const old = { ...groupWith(second), name: groupName("old") };
+  world.configure(groupWith(first), old);
+  const groups = () => diskReservationsOf(world.ledger, SELF, () => 0).map(({ group }) => group);
+  assert.deepEqual(groups(), ["web"]);
+  world.ledger.leases.set(old.name, { ...world.lease("old"), disks: [{ name, ...DATA }] });
+  assert.deepEqual(groups(), ["old"]);
 });
 
 test("X11: before the first mount, the disk that the holder has found is reserved", () => {

@@ -60,6 +60,11 @@ export class ReservedDisks {
   async set(disks: readonly DiskReservation[] | null): Promise<void> {
     this.#disks = disks ?? this.#disks.map(lasting);
     this.#isComplete ||= disks !== null;
+    // An operator must not wait for a keeper's first attempt.
+    for (const disk of this.#disks) {
+      const keeper = this.#keepers.get(keyOf(disk));
+      if ((disk.freeUntil ?? 0) > this.#deps.now() && keeper?.isWaiting() === false) keeper.kill();
+    }
     clearInterval(this.#timer);
     // A keeper may be killed, and a stop may end without a change of the ledger.
     if (this.#disks.length > 0) this.#timer = setInterval(() => this.#followAll(), LOOK_MS).unref();
