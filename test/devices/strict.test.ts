@@ -69,6 +69,13 @@ test("R8: virsh: only a domain that is shut off and not saved reads as off", asy
   assert.match(await answerOf(libvirtHost("PATH=/nonexistent"), "running"), /virsh: command not found/);
 });
 
+test("virsh: a transient domain is refused before a shot deletes it", async () => {
+  const node = `<node><domain type="test" xmlns:test="http://libvirt.org/schemas/domain/test/1.0"><name>vm</name>
+    <memory>8192</memory><os><type>hvm</type></os><test:transient/></domain></node>`;
+  const device = libvirtHost(`LIBVIRT_DEFAULT_URI=test://${fileWith(node)}`);
+  assert.match(await answerOf(device, "vm"), /transient.*virsh define/);
+});
+
 test("R8: virsh: a sleeping domain is destroyed, and a migrated one gives no proof", async () => {
   const bin = mkdtempSync(join(folder, "bin-"));
   const state = fileWith("pmsuspended (unknown)\n");

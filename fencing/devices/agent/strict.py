@@ -83,12 +83,14 @@ def virsh(agent):
         found = next(filter(None, (re.fullmatch(states, line) for line in lines)), None)
         if found is None:
             refuse("virsh names no state of the domain: " + " ".join(lines))
+        facts = [" ".join(line.split()) for line in ask(conn, options, "dominfo %s")]
+        if "Persistent: no" in facts:
+            refuse("the domain is transient, so a shot would delete it and prove nothing; run `virsh define` for it")
         if found.group(1) != "shut off":
             return "on"
         if found.group(2) == "migrated":
             refuse("the domain has migrated, and runs on another host; name that host in the device")
-        saved = [line.split()[-1] for line in ask(conn, options, "dominfo %s") if line.startswith("Managed save:")]
-        if saved != ["no"] or found.group(2) in ("saved", "from snapshot"):
+        if "Managed save: no" not in facts or found.group(2) in ("saved", "from snapshot"):
             refuse("the domain may be saved, and would go on where it was; restore it, or use virsh managedsave-remove")
         # A restart of libvirt turns "saved" and "migrated" into "unknown". A migration that ends early is "failed".
         if found.group(2) not in ("destroyed", "shutdown", "crashed", "daemon") and options["--action"] != "on":
