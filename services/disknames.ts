@@ -3,7 +3,7 @@ import { footprintOf } from "../consensus/ledger/footprints.ts";
 import type { Resource } from "../consensus/ledger/resources.ts";
 import type { DiskIdentity, KnownDisk } from "../consensus/ledger/types.ts";
 
-export { diskNameOf, isBind, mountedNameOf, mountOf } from "../consensus/ledger/disks.ts";
+export { diskNameOf, isBind, mountedNameOf, mountOf, mountsDisk } from "../consensus/ledger/disks.ts";
 export { isAnother, isIdentical, isWorldwide } from "../consensus/ledger/knowndisks.ts";
 export type { DiskIdentity, KnownDisk };
 

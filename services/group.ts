@@ -10,7 +10,6 @@
 
 import type { Millis } from "../consensus/core/types.ts";
 import { type Cause, PHRASES } from "../consensus/ledger/causes.ts";
-import type { ResourceMember } from "../consensus/ledger/spec.ts";
 import { addressesOf, type GroupSpec } from "../consensus/ledger/types.ts";
 import { isMacGated, optionsDiffer, withSetup } from "./addresssetup.ts";
 import { afterAnnouncement, announceAt } from "./announcements.ts";
@@ -50,7 +49,7 @@ import {
   NOT_ANNOUNCED,
 } from "./member.ts";
 import type { ServiceSpec } from "./port.ts";
-import { clearedDiskOf, followGoal, isCleared } from "./proberounds.ts";
+import { clearedDiskOf, followGoal, freesDisks, isCleared } from "./proberounds.ts";
 import { resourceSpecOf } from "./resources.ts";
 import { beginMaking, isGone, isQuiet } from "./resourcestate.ts";
 import type { StartKind } from "./startlimits.ts";
@@ -360,9 +359,12 @@ function run(local: LocalGroup, member: LocalService, context: GroupContext): Ho
   const first = resource.presence === "left" ? null : stopDependents(local, member, context);
   if (first !== null) return first;
   const isNewResource = member.spec.type === "resource" && resource.presence !== "left";
-  if (isNewResource && !isCleared(local, member.spec as ResourceMember, context)) return [];
+  const needsRound = isNewResource || freesDisks(local);
+  if (needsRound && !isCleared(local, member.spec, context)) return [];
   if (!context.mayBegin("service")) return [];
   if (isNewResource) local.round?.started.add(member.name);
+  // It may bring a disk up, so the first resource has a round of its own.
+  else if (needsRound) local.round = null;
   const id = context.nextId();
   const adopt = resource.presence === "left" || (resource.awaited && member.spec.type === "unit");
   beginMaking(resource, id);

@@ -2,7 +2,7 @@
 import { isAnother, isIdentical, knownDiskOf } from "../consensus/ledger/knowndisks.ts";
 import { ROUNDS_FROM } from "../consensus/ledger/levels.ts";
 import { type Answer, answerOf } from "../consensus/ledger/rounds.ts";
-import type { ResourceMember } from "../consensus/ledger/spec.ts";
+import type { MemberSpec, ResourceMember } from "../consensus/ledger/spec.ts";
 import {
   type FoundDisk,
   type GroupName,
@@ -12,8 +12,9 @@ import {
   sameSession,
   sessionKey,
 } from "../consensus/ledger/types.ts";
-import { mountedNameOf } from "./disknames.ts";
+import { mountedNameOf, mountsDisk } from "./disknames.ts";
 import { enter, type GroupContext, type GroupGoal, isStopped, type LocalGroup } from "./localgroup.ts";
+import { isAddress } from "./member.ts";
 import type { ResourceSpec } from "./port.ts";
 import { resourcesIn } from "./resources.ts";
 import { isGone } from "./resourcestate.ts";
@@ -22,8 +23,12 @@ import { openRecord } from "./view.ts";
 type Round = NonNullable<LocalGroup["round"]>;
 type Basis = Pick<GroupContext, "view" | "session">;
 
-/** Whether the resource `member` may start now. Asks for a round if none covers that start. */
-export function isCleared(local: LocalGroup, member: ResourceMember, context: GroupContext): boolean {
+/** Whether the next start is the group's first, which ends the reservation of its disks here (X11). */
+export const freesDisks = ({ spec, members }: LocalGroup): boolean =>
+  mountsDisk(spec) && members.every((member) => isAddress(member) || isGone(member.resource));
+
+/** Whether `member` may start now. Asks for a round if none covers that start. */
+export function isCleared(local: LocalGroup, member: MemberSpec, context: GroupContext): boolean {
   const { view, session, now } = context;
   if (local.spec?.proofs !== "hard" || view.level < ROUNDS_FROM) return true;
   if (session === null) return false;
@@ -54,9 +59,9 @@ const disksOf = (group: GroupName, basis: Basis): KnownDisk[] => [
 
 const diskIn = (disks: readonly KnownDisk[], name: string) => disks.find((each) => each.name === name);
 
-function covers(round: Round, member: ResourceMember, disks: readonly KnownDisk[]): boolean {
+function covers(round: Round, member: MemberSpec, disks: readonly KnownDisk[]): boolean {
   if (round.started.has(member.name)) return false;
-  const name = mountedNameOf(member);
+  const name = member.type === "resource" ? mountedNameOf(member) : "";
   if (name === "") return true;
   const disk = diskIn(disks, name);
   // A member that has started since the probes may have brought the disk up.

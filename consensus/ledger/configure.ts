@@ -3,7 +3,7 @@
 import type { NodeId } from "../core/types.ts";
 import { activeFault, forgetActive } from "./activemembers.ts";
 import { CAUSES_FROM } from "./causes.ts";
-import { movedDisk, withDroppedDisks } from "./disks.ts";
+import { mountsDisk, movedDisk, withDroppedDisks } from "./disks.ts";
 import { documentFault, factsOf } from "./document.ts";
 import { closeFormer, forgetTimings } from "./forget.ts";
 import { ROUNDS_FROM } from "./levels.ts";
@@ -137,10 +137,11 @@ function reconcile(
   }
   ledger.outlets = ledger.outlets.filter(({ node }) => nodes.has(node));
   forgetActive(ledger, ({ node, group }) => !nodes.has(node) || !ledger.leases.has(group));
-  // No probe could end such a record.
-  const hasResource = (name: GroupName) =>
-    groupSpecOf(ledger, name)?.members.some(({ type }) => type === "resource");
-  forgetActive(ledger, ({ group, freedAt }) => freedAt !== undefined && !hasResource(group));
+  // No probe might end such a record.
+  forgetActive(
+    ledger,
+    ({ group, freedAt }) => freedAt !== undefined && !mountsDisk(groupSpecOf(ledger, group)),
+  );
   events.push(...closeFormer(ledger, nodes));
   return events;
 }

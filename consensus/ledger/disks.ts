@@ -183,3 +183,6 @@ export function acceptedUnder(lease: Lease, spec: GroupSpec): readonly ProofKind
   const staysHard = lease.accepts?.includes("guard") === false && lease.mayAnswer.some(isDisk);
   return staysHard ? spec.accepts.filter((kind) => kind !== "guard") : spec.accepts;
 }
+
+export const mountsDisk = (spec: GroupSpec | null): boolean =>
+  spec?.members.some((member) => member.type === "resource" && mountedNameOf(member) !== "") === true;

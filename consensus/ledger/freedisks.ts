@@ -4,7 +4,8 @@
  */
 import type { NodeId } from "../core/types.ts";
 import { type ActiveRecord, forgetActive, freeRecordOf } from "./activemembers.ts";
-import { currentSession, maintainedBy } from "./query.ts";
+import { mountsDisk } from "./disks.ts";
+import { currentSession, groupSpecOf, maintainedBy } from "./query.ts";
 import { type EntryPosition, liveOr, refuse } from "./refuse.ts";
 import type { GroupName, Lease, Ledger, LedgerEvent, SessionId } from "./types.ts";
 
@@ -24,6 +25,7 @@ export type FreeDisksEvent = {
 export function nodeForFreeDisks(ledger: Ledger, { group, state, holder, disks }: Lease): NodeId | null {
   if (disks === undefined || (!ledger.stopped.has(group) && maintainedBy(ledger, group) === null))
     return null;
+  if (!mountsDisk(groupSpecOf(ledger, group))) return null;
   if (state !== "vacant") return state === "held" ? (holder?.node ?? null) : null;
   const active = ledger.active.filter((each) => each.group === group && each.freedAt === undefined);
   if (active.length > 0) return active.every(({ node }) => node === active[0]!.node) ? active[0]!.node : null;

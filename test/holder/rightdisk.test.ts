@@ -221,6 +221,24 @@ test("X11: a disk that has passed to another group is reserved only for that one
   assert.deepEqual(groups(), ["old"]);
 });
 
+test("X11: a command before the mount starts only after a round, and the mount after another", () => {
+  const { world, here, there, starts } = withDisk("{command: [check]}, ");
+  const started: string[] = [];
+  const { ending } = world;
+  world.ending = (action) => {
+    if (action.type === "start-service") started.push(action.member);
+    return ending(action);
+  };
+  world.grant();
+  for (const count of [0, 1]) {
+    here(DATA);
+    here(DATA);
+    assert.equal(started.length, count);
+    there(DATA);
+  }
+  assert.deepEqual([started.length, starts()], [2, ["data ext4 1111"]]);
+});
+
 test("X11: before the first mount, the disk that the holder has found is reserved", () => {
   const { world, here } = withDisk();
   world.grant();

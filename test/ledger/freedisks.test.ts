@@ -95,6 +95,12 @@ test("X11: a node that is lost with the free disk holds the group back until it 
   assert.equal(objection(), null);
 });
 
+test("X11: a group that has lost its disk has no free node", () => {
+  const { world, ledger, freeOn } = stoppedGroup();
+  world.configure(document({ groups: [groupWith("{command: [serve]}")] }));
+  assert.deepEqual([freeOn(), ledger.active], [[], []]);
+});
+
 test("X11: a daemon that stops gives the disk back, and the next one needs a record of its own", () => {
   const { world, ledger, daemons, freeOn, answer } = stoppedGroup();
   const next = session("alpha", 2);

@@ -49,9 +49,10 @@ sub may_be_path {
     get("/run/udev/data/b$_") =~ /^I:(\d+)/m ? $1 / 1e4 : ($first_seen{"$_ $paths{$_}"} //= clock())
   } keys %paths;
   return 0 if !grep { clock() < $_ + 3000 } @arrivals;
-  # Only in some modes does a second path lead to a map that udev has not announced.
-  return 1 if keys %paths > 1 && -e '/run/multipathd.pid'
-    && ($multipath //= said('multipath', '-t')) !~ /^\s*find_multipaths "?(strict|no|off)\b/m;
+  # In some modes multipathd makes a map that udev has not announced: of every path, or of one that has a second.
+  $multipath ||= -e '/run/multipathd.pid' && said('multipath', '-t') . ' ';
+  my ($mode) = $multipath ? $multipath =~ /^\s*find_multipaths "?(\w+)/m : 'strict';
+  return 1 if $mode =~ /^(no|off)$/ || keys %paths > 1 && $mode ne 'strict';
   return grep { get("/run/udev/data/b$_") =~ /\A\z|^E:DM_MULTIPATH_DEVICE_PATH=[12]/m } paths(@_);
 }
 # The direct read comes first, because a program that is killed in a cached read blocks every later open.
