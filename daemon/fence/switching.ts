@@ -150,6 +150,11 @@ export async function switchOff(switching: Switching, levels = switching.levels)
     const silenced = await silencedOf(switching, others, isRunning ? 0 : BYSTANDER_MS);
     if (!isRunning && silenced.length === 0) {
       report("stopped", `${result}, and ${node} is silent`);
+      // A daemon that has begun there during the shot has ended the wish (F9).
+      if (switching.staysOff && switching.withdrawal?.aborted !== true) {
+        await keepOff(switching, true);
+        void recordLate(switching);
+      }
       if (switching.isTest) requireInTime(switching, { outlets, firedAt }, askedAt);
       const lateness = describeLateness(switching, { outlets, firedAt }, askedAt);
       if (lateness !== null) report("wanted", lateness);

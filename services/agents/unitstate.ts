@@ -194,10 +194,10 @@ function cleanupOf(output: string): UnitState["cleanup"] {
   return commands.every((line) => / code=exited ; status=0\b/.test(line)) ? "done" : "undone";
 }
 
-/** Debian's apache2 and haproxy write theirs at the usual places, and name none. */
+/** Debian's apache2 and haproxy name none, and dnsmasq takes a usual place when it is started by hand. */
 function pidFilesOf(unit: string, named: string): string[] {
   const name = unit.replace(/\.service$/, "");
-  return named === "" ? [`/run/${name}.pid`, `/run/${name}/${name}.pid`] : [named];
+  return [...new Set([named, `/run/${name}.pid`, `/run/${name}/${name}.pid`])].filter(Boolean);
 }
 
 /** The ExecStart= of a unit that only brings up others. */

@@ -176,6 +176,7 @@ test("proxmox: another host, which may hang, is not asked", async (t) => {
   const answer = (path: string) => {
     asked.push(path);
     if (path.includes("/cluster/resources")) return { data: [{ vmid: 1, node: "host" }] };
+    if (path.endsWith("/qemu")) return { data: [] };
     return path.endsWith("/nodes") ? { data: [{ node: "other" }, { node: "host" }] } : proxmox({})(path);
   };
   assert.equal(await answerOf(await served(t, "proxmox", answer)), "off");

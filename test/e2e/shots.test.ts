@@ -99,6 +99,22 @@ test("F9: a boot ends an operator's --off, and --on withdraws an order that wait
   assert.doesNotMatch(await typed("alpha", "status"), /stays off/);
 });
 
+test("F9: a machine that boots while an operator's shot is on its way stays off", async (t) => {
+  const { cluster, logged, typed, slowDown } = await raise(t, { device: "lab", patient: true });
+  await slowDown("60s");
+  await cluster.rack.behave({ type: "obeys", delay: 20_000 });
+  await cluster.powerCut("gamma");
+  await cluster.lab.powerOn("gamma");
+  const since = Date.now();
+  const answer = typed("alpha", "fence gamma --off --reason fan");
+  await logged(/^power off of gamma is asked/, since);
+  await cluster.start("gamma");
+  assert.match(await answer, /^0 /);
+  assert.match(await typed("alpha", "log"), /gamma may be switched on again/);
+  const isKeptOff = async () => /stays off until/.test(await typed("alpha", "status")) || null;
+  await until("the wish", WAIT_MS, 200, isKeptOff);
+});
+
 test("F10: what was learnt about an outlet outlasts the daemons that learnt it", async (t) => {
   const nodes = ["alpha", "beta", "gamma", "delta"];
   const scene = await raise(t, { device: "lab", hard: true, patient: true, nodes, founders: 3 });

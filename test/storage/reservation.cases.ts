@@ -133,7 +133,7 @@ test("X11: udev's rule returns when a new device is reserved", async (t) => {
   t.after(() => runner.reserveDisks([]));
   await runner.reserveDisks([disk]);
   const rule = readFileSync(new URL("../../../packaging/udev/94-leasehold.rules", import.meta.url), "utf8");
-  const command = /RUN\+="(.*)"/.exec(rule)![1]!.replace("$env{ID_FS_UUID}", disk.fileSystem.split(" ")[1]!);
+  const command = /RUN\+="(.*)"/.exec(rule)![1]!.replace(/\S+$/, "'$&'");
   await sh(`dd if=late-copy.img of=late.img conv=notrunc status=none; ln -s ${device} late-link; ${command}`);
   assert.ok(isKept(device, homeOf(node)));
 });

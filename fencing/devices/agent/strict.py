@@ -231,6 +231,8 @@ def pve(agent):
 
     requests, seen = [], {}
     read, agent.get_power_status = agent.get_power_status, status
+    # The agent would list the machines of every host, and any host may hang.
+    agent.get_outlet_list = lambda *_: None
     agent.pycurl.Curl = Explained
     agent.send_cmd = checked
 

@@ -5,7 +5,7 @@ export const TITLE = "leasehold-disk";
 /** blkid is asked for these if it finds several signatures, as when a file holds an image of ZFS. */
 export const USUAL_TYPES = "ext2,ext3,ext4,xfs,btrfs";
 const BLKFLSBUF = process.arch === "ppc64" ? 0x20001261 : 0x1261;
-/** One for each UUID. packaging/udev/94-leasehold.rules names it too. */
+/** Has a socket for each UUID. packaging/udev/94-leasehold.rules calls at all of them. */
 const SOCKETS = "/run/leasehold-disks";
 
 /**
@@ -61,6 +61,11 @@ blkid -p -s UUID -o value "$0" || { [ $? = 8 ] && blkid -p -n ${USUAL_TYPES} -s 
 my (%kept, %wanted, %is_ours, @found, @logs, @callers, $is_busy, $has_answered);
 sub key_of { "$_[0] " . (of($_[0], 'diskseq') || of($_[0], '../diskseq')) }
 sub is_ours { $is_ours{key_of(number($_[0]))} //= said('sh', '-c', $READ, $_[0]) eq $uuid }
+sub is_other_path {
+  my @both = (@_, number($name) || return);
+  my ($own, $named) = map { join ' ', ids($_), of($_, 'start'), of($_, 'size'), of($_, 'dm/uuid') } @both;
+  return $own eq $named;
+}
 sub take {
   my ($path, $is_log) = @_;
   my $disk = number($path) or return;
@@ -68,7 +73,7 @@ sub take {
   return if !$is_log && $wwid && grep { $_ ne $wwid } ids($disk);
   my $key = key_of($disk);
   # Name and id suffice. The disk may have got a new file system while this node was off.
-  $is_ours{$key} = 1 if $path eq $name && $wwid && ids($disk);
+  $is_ours{$key} = 1 if $wwid && ids($disk) && ($path eq $name || is_other_path($disk));
   return if !$is_log && !is_ours($path);
   $wanted{$key} = 1;
   return if $kept{$key};
