@@ -1,4 +1,5 @@
 /** Operators' requests about power, and what the daemons ask each other for them. */
+import { setTimeout as sleep } from "node:timers/promises";
 import type { FenceHistoryReply, FenceRecord, FenceRequest } from "../../api/fence.ts";
 import type { Progress } from "../../api/messages.ts";
 import { type NodeId, nodeId } from "../../consensus/core/types.ts";
@@ -17,6 +18,8 @@ import { awaitTakeover, endHoldBack, KEEP_OFF, switchOff, switchOn } from "./swi
 
 const JOURNAL = "fence-journal";
 const WITHDRAW = "fence-withdraw";
+const WITHDRAW_PAUSE_MS = 250;
+const WITHDRAW_LOOKS = 240;
 
 /** Each resolves with the last line for the operator. */
 const ACTIONS: Record<FenceRequest["action"], (switching: Switching) => Promise<string>> = {
@@ -26,6 +29,8 @@ const ACTIONS: Record<FenceRequest["action"], (switching: Switching) => Promise<
     const proof = await switchOff(switching);
     await awaitTakeover(switching);
     await endHoldBack(switching, proof);
+    if (switching.withdrawal?.aborted)
+      return `${node} was switched off before --on came, and gets its power back`;
     const until = `until: leasehold fence ${node} --on`;
     if (away.length === 0) return `${node} is off, and stays off ${until}`;
     return `${node} may still run: ${describeUntested(node, away)}. The outlets stay off ${until}`;
@@ -57,12 +62,12 @@ export class FenceRequests {
     calls?.serve(JOURNAL, () => readJournal(fencing.journal, self, fencing.underWay));
     calls?.serve(WITHDRAW, (_from, body) => {
       const { node, by } = body as { node: NodeId; by: string };
-      this.#withdraw(node, by);
+      return this.#withdraw(node, by);
     });
     calls?.serve(KEEP_OFF, (from, body) => {
       const { node, keep, returns } = body as { node: NodeId; keep: boolean; returns?: boolean };
       const [target, asker] = [node, from].map((name) => newestOf(replica.liveness, name));
-      // Nobody else would switch a machine on that was to be rebooted (F9).
+      // Nobody else would switch a machine on that was to be rebooted, or never got its order (F9).
       const isDeserted = (): boolean =>
         returns === true && (!isHeard(parts, from) || newestOf(replica.liveness, from) !== asker);
       fencing.keepOff(node, () => keep && newestOf(replica.liveness, node) === target && !isDeserted());
@@ -112,11 +117,7 @@ export class FenceRequests {
     };
     const run = (): Promise<string> =>
       ACTIONS[action]({ parts, proposer: this.#proposer, node, levels, cause, report, ...manner });
-    if (action === "on") {
-      this.#withdraw(node, by);
-      const others = namesOf(parts).filter((each) => each !== parts.self && isHeard(parts, each));
-      await Promise.allSettled(others.map((each) => parts.calls?.ask(each, WITHDRAW, { node, by })));
-    }
+    if (action === "on") await this.#withdrawAll(node, by, report);
     if (action === "test" || action === "on") return run();
     const { requested } = parts.fencing;
     if (requested.has(node))
@@ -126,8 +127,23 @@ export class FenceRequests {
     return run().finally(() => requested.delete(node));
   }
 
-  #withdraw(node: NodeId, by: string): void {
+  /** Returns whether the request is still under way. */
+  #withdraw(node: NodeId, by: string): boolean {
     this.#withdrawals.get(node)?.abort(new Error(`${by} has withdrawn the order by --on`));
+    return this.#parts.fencing.requested.has(node);
+  }
+
+  /** An order that has been sent would cut the power after `--on`, so it ends first. */
+  async #withdrawAll(node: NodeId, by: string, report: Switching["report"]): Promise<void> {
+    const parts = this.#parts;
+    for (let looks = 0; looks < WITHDRAW_LOOKS; looks++) {
+      const others = namesOf(parts).filter((each) => each !== parts.self && isHeard(parts, each));
+      const asked = others.map((each) => parts.calls?.ask(each, WITHDRAW, { node, by }).catch(() => false));
+      if (![this.#withdraw(node, by), ...(await Promise.all(asked))].includes(true)) return;
+      if (looks === 0)
+        report("wanted", `withdrawing an order to switch ${node} off; one that has been sent acts first`);
+      await sleep(WITHDRAW_PAUSE_MS);
+    }
   }
 
   /** The ledger has the proofs. Failed shots and operators' orders are only in the journal of the node that acted. */

@@ -27,13 +27,16 @@ const OFF_TRIES = 3;
 const ON_TRIES = 3;
 const ON_PAUSE_MS = 2000;
 
-/** Whichever node fences `node` next would switch it on again, so each is told not to. */
-async function keepOff({ parts, node, proposer, staysOff }: Switching, keep: boolean): Promise<void> {
+/**
+ * Whichever node fences `node` next would switch it on again, so each is told not to. Unless the wish `lasts`, it ends
+ * with this daemon.
+ */
+async function keepOff({ parts, node, proposer }: Switching, keep: boolean, lasts = false): Promise<void> {
   if (!keep && parts.replica.ledger.shots.get(node)?.staysOff === true)
     await proposeAndWait(proposer, [{ type: "may-switch-on", node }], RECORD_MS);
   const others = namesOf(parts).filter((name) => name !== node && isHeard(parts, name));
   await Promise.allSettled(
-    others.map((name) => parts.calls?.ask(name, KEEP_OFF, { node, keep, returns: !staysOff })),
+    others.map((name) => parts.calls?.ask(name, KEEP_OFF, { node, keep, returns: !lasts })),
   );
 }
 
@@ -150,9 +153,9 @@ export async function switchOff(switching: Switching, levels = switching.levels)
     const silenced = await silencedOf(switching, others, isRunning ? 0 : BYSTANDER_MS);
     if (!isRunning && silenced.length === 0) {
       report("stopped", `${result}, and ${node} is silent`);
-      // A daemon that has begun there during the shot has ended the wish (F9).
+      // A daemon that has begun there during the shot has ended the wish on record (F9).
       if (switching.staysOff && switching.withdrawal?.aborted !== true) {
-        await keepOff(switching, true);
+        await keepOff(switching, true, true);
         void recordLate(switching);
       }
       if (switching.isTest) requireInTime(switching, { outlets, firedAt }, askedAt);
@@ -191,7 +194,8 @@ export async function awaitTakeover(switching: Switching): Promise<void> {
   // The survivor of a pair may have the last of four turns (R11).
   const ms = TAKEOVER_MS + 4 * (shot + 2 * timing.ttl);
   const wrong = () => parts.fencing.noteIfRanOn(node);
-  const isOver = await within(parts, ms, () => !isAwaited(parts, node) || wrong().length > 0);
+  const isMoot = () => wrong().length > 0 || switching.withdrawal?.aborted === true;
+  const isOver = await within(parts, ms, () => !isAwaited(parts, node) || isMoot());
   if (wrong().length > 0)
     await takeBack(
       switching,

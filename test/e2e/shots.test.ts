@@ -99,6 +99,18 @@ test("F9: a boot ends an operator's --off, and --on withdraws an order that wait
   assert.doesNotMatch(await typed("alpha", "status"), /stays off/);
 });
 
+test("F9: --on waits for an order that has been sent", async (t) => {
+  const { cluster, logged, typed, slowDown, thrown } = await raise(t, { device: "lab", patient: true });
+  await slowDown("60s");
+  const since = Date.now();
+  const off = typed("alpha", "fence gamma --off --reason mistake");
+  await logged(/^power off of gamma is asked/, since);
+  assert.match(await typed("beta", "fence gamma --on"), /^0 .*acts first/s);
+  assert.match(await off, /^0 .*gets its power back/s);
+  assert.deepEqual(thrown(), ["gamma off", "gamma on"]);
+  await cluster.settled(WAIT_MS);
+});
+
 test("F9: a machine that boots while an operator's shot is on its way stays off", async (t) => {
   const { cluster, logged, typed, slowDown } = await raise(t, { device: "lab", patient: true });
   await slowDown("60s");
