@@ -4,6 +4,7 @@ import {
   constants,
   existsSync,
   fstatSync,
+  lstatSync,
   mkdirSync,
   openSync,
   readSync,
@@ -88,7 +89,9 @@ function writerOf(file: string, names: string) {
   let descriptor: number | undefined;
   try {
     // The service's user may have put a pipe or a link there.
-    descriptor = openSync(readablePidFile(file) ?? "", constants.O_NONBLOCK | constants.O_NOFOLLOW);
+    const path = readablePidFile(file) ?? "";
+    const target = lstatSync(path).isSymbolicLink() ? (localPathOf(path) ?? "") : path;
+    descriptor = openSync(target, constants.O_NONBLOCK | constants.O_NOFOLLOW);
     const head = Buffer.alloc(16);
     const pid = Number.parseInt(head.toString("utf8", 0, readSync(descriptor, head)), 10);
     const found = pid > 1 ? processOf(pid) : null;

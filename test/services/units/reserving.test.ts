@@ -422,7 +422,12 @@ test("R15: a server that runs outside its unit is found by a pid file at the usu
     await machine.run(["touch", "-d", "-2hours", "/run/web.pid"]);
     assert.match(await found(), /runs outside its unit/, "the wall clock has been stepped (T1)");
   });
-  await machine.run(["sh", "-c", "rm /run/leasehold-strays/web.service; touch -d 1hour /run/web.pid"]);
+  const linked = "mv /run/web.pid /run/web.1.pid; ln -s web.1.pid /run/web.pid";
+  await machine.run([
+    "sh",
+    "-c",
+    `rm /run/leasehold-strays/web.service; ${linked}; touch -d 1hour /run/web.pid`,
+  ]);
   assert.match(await found(), /runs outside its unit/, "a slow server writes the file late");
   assert.deepEqual((await driver.ask("foreign", { unit: "web.service" })).value, ["web.service"]);
   assert.deepEqual((await driver.ask("foreign", { unit: "web.service", besideDisk: true })).value, []);
