@@ -100,4 +100,6 @@ export interface DiskReservation extends KnownDisk {
   readonly group: string;
   /** Until then, an operator may work on the disk here. Boot-time clock. */
   readonly freeUntil?: Millis;
+  /** The file system in the ledger, which this node has seen replaced on that device. */
+  readonly follows?: string;
 }

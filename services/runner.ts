@@ -13,6 +13,7 @@ import { createSurveyor } from "./agents/storage/survey.ts";
 import { hasSystemd } from "./agents/systemctl.ts";
 import type { UnguardedProcess } from "./agents/unguarded.ts";
 import { unitStates } from "./agents/unit.ts";
+import { mountedNameOf } from "./disknames.ts";
 import type { ResourceSpec, ServiceRunner } from "./port.ts";
 
 export interface Runner extends ServiceRunner, Pick<ResourceRunner, "probe" | "retune"> {
@@ -59,7 +60,13 @@ export function createRunner(options: RunnerOptions): Runner {
     onExit: (listener) => services.onExit(listener),
     probe: (...asked) => services.probe(...asked),
     // A disk that is found free after its reservation stays free until the holder has mounted it.
-    survey: (spec, request) => services.disks.follow(groupOf(spec.name)).then(() => survey(spec, request)),
+    async survey(spec, request) {
+      const group = groupOf(spec.name);
+      await services.disks.follow(group);
+      const seen = await survey(spec, request);
+      if (seen.found) await services.disks.saw(group, mountedNameOf(spec), seen.found.fileSystem);
+      return seen;
+    },
     reserveDisks: (disks) => services.disks.set(disks),
     retune: (specs) => services.retune(specs),
     reserve: async (units, reloadAfter, resources = []) => {

@@ -164,6 +164,38 @@ test("X11: a disk stays reserved when its link turns to a snapshot", async (t) =
   assert.ok(!(await isFree(device)));
 });
 
+test("X11: a disk without a WWID is reserved at the boot after a new mkfs", async (t) => {
+  const device = await newDisk("formatted");
+  const home = homeOf(`${node}/formatted`);
+  const deps = {
+    home,
+    diskNotes: [`${folder}/formatted.note`],
+    isInUse: () => false,
+    now: bootNow,
+    warn: assert.fail,
+  };
+  t.after(() => endKeepers(keepersIn(home)));
+  const [standby, former] = [new ReservedDisks(deps), await reservationOf("formatted", device)];
+  await standby.set([former]);
+  await standby.saw("formatted", device, former.fileSystem);
+  await sh("mkfs.ext4 -qF formatted.img");
+  await standby.saw(
+    "formatted",
+    device,
+    (await reservationOf("formatted", `${folder}/formatted.img`)).fileSystem,
+  );
+  standby.close();
+  await endKeepers(keepersIn(home));
+  const booted = new ReservedDisks(deps);
+  t.after(() => booted.close());
+  for (const disks of [null, [former]]) {
+    await booted.set(disks);
+    await untilFree(device, false);
+  }
+  await booted.set([{ ...former, freeUntil: Number.POSITIVE_INFINITY }]);
+  assert.ok(await isFree(device));
+});
+
 test("X11: a machine that joins under a new name ends the keepers of its former one", async (t) => {
   const device = await newDisk("renamed");
   await sh("mkdir renamed");

@@ -18,11 +18,12 @@ export function formerNamesOf(notes: readonly string[]): { readonly node: string
     .filter(({ node, note }) => node !== "" && !notes.includes(note));
 }
 
-export const lasting = ({ group, name, fileSystem, medium }: DiskReservation): DiskReservation => ({
+export const lasting = ({ group, name, fileSystem, medium, follows }: DiskReservation): DiskReservation => ({
   group,
   name,
   fileSystem,
   medium,
+  ...(follows && { follows }),
 });
 
 /** Those of all notes. A disk may come twice. */

@@ -1,16 +1,18 @@
 /** Runs a keeper for each disk that this machine must leave to its holder (X11). */
 import { createHash } from "node:crypto";
 import { basename, dirname, join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import type { DiskReservation } from "../../port.ts";
 import { Queues } from "../spawnqueue.ts";
 import { formerNamesOf, lasting, noteDisks, notedDisks } from "./disknotes.ts";
-import { asTag, linkOf } from "./disks.ts";
+import { asTag, knownDisk, linkOf } from "./disks.ts";
 import { isContainer } from "./diskusers.ts";
 import { endKeepers, type Keeper, keeperProcesses, keepersIn, startKeeper } from "./keeper.ts";
-import { namesIn } from "./kernelfiles.ts";
+import { namesIn, textOf } from "./kernelfiles.ts";
 import { listMounts } from "./mounts.ts";
+import { Reformats } from "./reformats.ts";
 
 export interface ReservedDisksDeps {
   /** The cgroup above those of the services. */
@@ -44,6 +46,7 @@ export class ReservedDisks {
   /** Those that this object has started, by their keys. An earlier daemon or the boot may have started others. */
   readonly #keepers = new Map<string, Keeper>();
   readonly #starts = new Set<{ readonly group: string }>();
+  readonly #reformats: Reformats;
   #disks: readonly DiskReservation[];
   /** Until the ledger has named the disks, the notes may lack one that has a keeper. */
   #isComplete = false;
@@ -54,11 +57,12 @@ export class ReservedDisks {
   constructor(deps: ReservedDisksDeps) {
     this.#deps = deps;
     this.#disks = notedDisks(deps.diskNotes ?? []);
+    this.#reformats = new Reformats(this.#disks);
   }
 
   /** Null reserves all disks that were known last, because this node's ledger may be out of date. */
   async set(disks: readonly DiskReservation[] | null): Promise<void> {
-    this.#disks = disks ?? this.#disks.map(lasting);
+    this.#disks = this.#reformats.with(disks ?? this.#disks.map(lasting));
     this.#isComplete ||= disks !== null;
     // An operator must not wait for a keeper's first attempt.
     for (const disk of this.#disks) {
@@ -76,6 +80,19 @@ export class ReservedDisks {
     return this.#turns
       .inTurn(group, () => this.#followGroup(group))
       .catch((error) => this.#warn(group, `nothing keeps its disk from a second mount: ${messageOf(error)}`));
+  }
+
+  /** Takes what a probe has found under a group's name. Resolves when a new file system there is noted. */
+  async saw(group: string, name: string, fileSystem: string): Promise<void> {
+    const number = knownDisk(name)?.number;
+    if (number === undefined || fileSystem === "") return;
+    const [own, whole] = ["diskseq", "../diskseq"].map((file) => textOf(`/sys/dev/block/${number}/${file}`));
+    this.#reformats.saw(group, name, `${number} ${own || whole}`, fileSystem);
+    const disks = this.#reformats.with(this.#disks);
+    if (!isDeepStrictEqual(disks, this.#disks)) {
+      this.#disks = disks;
+      await this.#followAll();
+    }
   }
 
   /** For a start that must not wait. The keeper has ended long before the start's program runs. */
