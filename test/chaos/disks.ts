@@ -102,6 +102,16 @@ const ACTS: Record<string, (scene: Scene) => Promise<unknown>> = {
     await shell(node, "! mountpoint -q hand || umount hand");
     await started;
   },
+  async "work by hand on a node that is then cut off"({ cluster, holder, others, order, shell, pause }) {
+    await cluster.order(holder, ["stop", GROUP]);
+    await cluster.lab.partition(holder);
+    await shell(holder, "mount links/data hand || true");
+    const started = order(others[0], "start", GROUP);
+    await pause(3000).then(() => sleep(3000));
+    await shell(holder, "! mountpoint -q hand || umount hand");
+    await cluster.lab.heal();
+    await started;
+  },
   async "mounts by hand on the standbys, also during a move"({ holder, others, order, shell, pause }) {
     const moved = pause(500).then(() => order(holder, "move", GROUP, others[0]));
     // A mount that succeeds stays long enough for the judge.
