@@ -69,6 +69,14 @@ test("R8: virsh: only a domain that is shut off and not saved reads as off", asy
   assert.match(await answerOf(libvirtHost("PATH=/nonexistent"), "running"), /virsh: command not found/);
 });
 
+test("virsh: ssh_options add to the agent's own, which set its prompt", async () => {
+  const ssh = fileWith(`#!/bin/bash
+    case "$*" in *Ciphers*PS1*) LIBVIRT_DEFAULT_URI=test:///default exec bash -c "\${@: -1}" ;; esac\n`);
+  const options = `identity_file: ${ssh}, ssh_path: ${ssh}, ssh_options: -o Ciphers=+aes128-cbc`;
+  const device = deviceWith(`type: virsh, address: 127.0.0.1, user: root, options: {${options}}`);
+  assert.equal(await answerOf(device, "test"), "on");
+});
+
 test("virsh: a transient domain is refused before a shot deletes it", async () => {
   const node = `<node><domain type="test" xmlns:test="http://libvirt.org/schemas/domain/test/1.0"><name>vm</name>
     <memory>8192</memory><os><type>hvm</type></os><test:transient/></domain></node>`;

@@ -98,6 +98,13 @@ def virsh(agent):
                    "another host; check both" % found.group(2))
         return "off"
 
+    def login(options):
+        # The document's ssh_options replace the agent's, which start the shell with the prompt that it expects.
+        if "PS1" not in options["--ssh-options"] and "EXPECT" in str(options["--command-prompt"]):
+            options["--ssh-options"] += " " + agent.all_opt["ssh_options"]["default"]
+        return plain(options)
+
+    plain, agent.fence_login = agent.fence_login, login
     agent.get_power_status = status
 
 
