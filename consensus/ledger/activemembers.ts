@@ -178,12 +178,15 @@ export function activeFault(ledger: Ledger, next: ClusterDocument, { force = tru
     const resources = resourcesOf(groupSpecOf(ledger, group) ?? undefined);
     if (resources.length === 0 || isWitness(ledger, node)) continue;
     const isSilent = currentSession(ledger, node)?.suspect !== null;
-    if (record.freedAt !== undefined && !isSilent) continue;
+    const stays = next.nodes.some(({ name, role }) => name === node && role !== "witness");
+    if (record.freedAt !== undefined && !isSilent) {
+      if (stays) continue;
+      return `the disks of ${group} are free on ${node}, and may be in use; first: leasehold standby ${node}`;
+    }
     const found = isSilent
       ? describeLeftActive(node, [record])
       : `a member is active on ${node} (stop it there; \`leasehold explain ${group}\` names it)`;
-    if (!next.nodes.some(({ name, role }) => name === node && role !== "witness"))
-      return `without ${node}, another node would start ${group}, but ${found}`;
+    if (!stays) return `without ${node}, another node would start ${group}, but ${found}`;
     const kept = resourcesOf(next.groups.find(({ name }) => name === group));
     if (resources.every((resource) => kept.includes(resource)) || (force && !isSilent)) continue;
     const fault = `${group} must keep its name, its resources with their names and its hard proofs, because ${found}`;

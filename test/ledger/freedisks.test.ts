@@ -95,6 +95,13 @@ test("X11: a node that is lost with the free disk holds the group back until it 
   assert.equal(objection(), null);
 });
 
+test("X11: the node with the free disk neither leaves nor becomes a witness", () => {
+  const { ledger } = stoppedGroup();
+  const [first, ...others] = ledger.document!.nodes;
+  for (const nodes of [others, [{ ...first!, role: "witness" as const }, ...others]])
+    assert.match(activeFault(ledger, { ...ledger.document!, nodes }) ?? "", /leasehold standby alpha/);
+});
+
 test("X11: a group that has lost its disk has no free node", () => {
   const { world, ledger, freeOn } = stoppedGroup();
   world.configure(document({ groups: [groupWith("{command: [serve]}")] }));
