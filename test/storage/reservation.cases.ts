@@ -74,6 +74,29 @@ test("X11: a command before the mount finds the disk free, until it has stopped"
   await untilFree(device, false);
 });
 
+test("X11: a group's last stop fails while a job has taken its disk since the unmount", async (t) => {
+  const device = await newDisk("taken");
+  t.after(() => runner.reserveDisks([]));
+  await runner.reserveDisks([await reservationOf("taken", device)]);
+  const [member, command] = [memberOn("taken.data", device), ["sleep", "600"]];
+  const early = {
+    type: "command",
+    name: "taken.early",
+    command,
+    environment: {},
+    startTimeout: PATIENCE_MS,
+  } as const;
+  await start(early);
+  await start(member);
+  await stop(member);
+  await sh(`mount ${device} taken.data`);
+  for (const _ of ["first", "again"])
+    await assert.rejects(stop(early), /taken.data was taken after its unmount/);
+  await sh("umount taken.data");
+  await stop(early);
+  await untilFree(device, false);
+});
+
 test("X11: a mount that came before the reservation is reported, and is the last", async (t) => {
   const device = await newDisk("early");
   t.after(() => runner.reserveDisks([]));

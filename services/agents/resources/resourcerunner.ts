@@ -6,6 +6,7 @@
 import { existsSync } from "node:fs";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
+import { mountedNameOf } from "../../disknames.ts";
 import type { ResourceSpec, ServiceRunner, ServiceSpec } from "../../port.ts";
 import { type Cause, NotAdopted } from "../../resources.ts";
 import { isPopulated, watchEvents } from "../cgroup.ts";
@@ -58,6 +59,8 @@ export class ResourceRunner implements ServiceRunner {
   readonly #wanted = new Map<string, Wanted>();
   /** Of the resources that have failed, until their next start. */
   readonly #lastPrograms = new Map<string, Programs>();
+  /** The members that have had their disks, until those are reserved again. */
+  readonly #mounted = new Map<string, ResourceSpec>();
   readonly #probes = new Map<string, AbortController>();
   readonly #listeners: Parameters<ServiceRunner["onExit"]>[0][] = [];
 
@@ -127,6 +130,7 @@ export class ResourceRunner implements ServiceRunner {
       if (adopt) await this.#deps.outputs.open(name);
       else await startResource(this.#deps, wanted, control.signal, earlier);
       this.#lastPrograms.delete(name);
+      if (mountedNameOf(spec) !== "") this.#mounted.set(name, spec);
       if (!adopt && agentOf(spec).announced) wanted.told = new Set();
       this.#monitorAfter(wanted, adopt || earlier !== undefined ? 0 : wanted.spec.monitor.every);
       if (spec.reliesOnGuard) this.#monitorWhenEmpty(wanted);
@@ -231,8 +235,22 @@ export class ResourceRunner implements ServiceRunner {
     });
   }
 
-  stop(name: string, timeout: Millis): Promise<void> {
-    return thawingIfSlow(this.#deps, name, this.#stop(name, timeout));
+  async stop(name: string, timeout: Millis): Promise<void> {
+    await thawingIfSlow(this.#deps, name, this.#stop(name, timeout));
+    await this.#requireReserved(groupOf(name));
+  }
+
+  /** A job may take a disk between its unmount and the group's last stop, and no probe may follow the release (X11). */
+  async #requireReserved(group: string): Promise<void> {
+    for (const [name, spec] of this.#mounted) {
+      if (groupOf(name) !== group) continue;
+      const state = await this.disks.takeBack(group, mountedNameOf(spec));
+      if (state === "in-use") return;
+      const found = state === "unsure" ? await this.probe(spec) : null;
+      if (found?.type === "active" && !found.isDoubt)
+        throw new Error(`the disk of ${name} was taken after its unmount: ${found.why}`);
+      this.#mounted.delete(name);
+    }
   }
 
   #stop(name: string, timeout: Millis): Promise<void> {

@@ -9,7 +9,7 @@ import { Queues } from "../spawnqueue.ts";
 import { formerNamesOf, lasting, noteDisks, notedDisks } from "./disknotes.ts";
 import { asTag, knownDisk, linkOf } from "./disks.ts";
 import { isContainer } from "./diskusers.ts";
-import { endKeepers, type Keeper, keeperProcesses, keepersIn, startKeeper } from "./keeper.ts";
+import { endKeepers, isKept, type Keeper, keeperProcesses, keepersIn, startKeeper } from "./keeper.ts";
 import { namesIn, textOf } from "./kernelfiles.ts";
 import { listMounts } from "./mounts.ts";
 import { Reformats } from "./reformats.ts";
@@ -93,6 +93,18 @@ export class ReservedDisks {
       this.#disks = disks;
       await this.#followAll();
     }
+  }
+
+  /** Call it after a stop. The disk is "safe" if its keeper has it, or an operator may have it, or no rule covers it. */
+  async takeBack(group: string, name: string): Promise<"in-use" | "safe" | "unsure"> {
+    const own = this.#disks.filter((each) => each.group === group);
+    if (own.length === 0) return "safe";
+    if (this.#deps.isInUse(group)) return "in-use";
+    await this.follow(group);
+    const isFree = this.#disks.some(
+      (each) => each.group === group && (each.freeUntil ?? 0) > this.#deps.now(),
+    );
+    return isFree || isKept(knownDisk(name)?.path ?? "", this.#deps.home) ? "safe" : "unsure";
   }
 
   /** For a start that must not wait. The keeper has ended long before the start's program runs. */
