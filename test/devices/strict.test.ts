@@ -243,6 +243,8 @@ test("R8: an SNMP agent reads only the value for off as off", async () => {
     };
     assert.deepEqual([agent, await read(on), await read(off)], [agent, "on", "off"]);
     assert.match(await read("No Such Instance currently exists at this OID"), /neither on nor off/);
+    writeFileSync(value, `${on}`);
+    if (agent === "apc_snmp") assert.match(await answerOf(device, "2:3"), /cannot reach unit 2/);
   }
 });
 
@@ -268,6 +270,7 @@ for (const firmware of ["v6.9.6", "v2.5.0.8"])
     const device = deviceWith(`type: apc, address: 127.0.0.1, port: ${await portOf(t, server)}, ${LOGIN}`);
     assert.ok(await device.command("1", "off", LONG_MS), device.trouble() ?? "");
     assert.deepEqual([state, await answerOf(device)], ["Off", "off"]);
+    assert.match(await answerOf(device, "2:1"), /cannot reach unit 2/);
   });
 
 test("apc: over SSH, the request reaches the switch", async (t) => {
@@ -389,6 +392,7 @@ test("R8: apc: in the menus, an outlet's name is not its state", async (t) => {
   const menus: Record<string, string> = { 2: outlets, "^C": "     4- Logout" };
   const device = await telnetDevice(t, "type: apc", "> ", (line) => menus[line] ?? "");
   assert.deepEqual(await Promise.all(["1", "2"].map((outlet) => answerOf(device, outlet))), ["on", "off"]);
+  assert.match(await answerOf(device, "2:2"), /cannot reach unit 2/);
 });
 
 test("R8: fence_drac: a module's name is not its state", async (t) => {

@@ -157,6 +157,8 @@ function whyWrong({ name, value, secret }: Setting, metadata: Metadata): string 
     return `${finding.without.why} (R8); leave it out`;
   if (parameter?.current === "use_sudo" && isYes(value) && metadata.parameters.has("ipmitool_path"))
     return "would keep the password from ipmitool, and the daemon is root anyway; leave it out";
+  if (name === "switch" && value !== "1" && metadata.name === "fence_eaton_snmp")
+    return "is ignored by this agent, which would switch the first unit; give that unit an address of its own";
   if (name === "privlvl" && /^(user|callback)$/i.test(value))
     return "lets the BMC read the power and not switch it; use an account with operator or administrator";
   if (parameter === undefined) {

@@ -309,6 +309,13 @@ def vmware(agent):
     agent.send_command = checked
 
 
+def require_first_unit(options):
+    """For a dialogue in which the agent drops the unit of a chain, as in the outlet 2:3."""
+    if str(options.get("--switch", 1)) != "1":
+        refuse("the agent cannot reach unit %s on this device, and would switch the first unit; give that unit an "
+               "address of its own" % options["--switch"])
+
+
 def snmp(agent):
     """These agents read every value but that for on as off, also "No Such Instance"."""
     status = agent.get_power_status
@@ -327,6 +334,8 @@ def snmp(agent):
         finally:
             del conn.get
         device = getattr(agent, "device", None)
+        if not getattr(device, "has_switches", False):
+            require_first_unit(options)
         off = agent.STATUS_DOWN if device is None else device.state_off
         if result == "off" and answers[-1][1] != str(off):
             refuse("the outlet is neither on nor off; check its number: " + answers[-1][1])
@@ -384,6 +393,30 @@ def apc(agent):
     login = agent.fence_login
     # In the menus, it reads an outlet named "db OFFICE" as off.
     reread(agent, lambda options: r"\s*%s- .*\s(ON|OFF)\b" % re.escape(options["--plug"]))
+
+    in_menus, by_commands = agent.get_power_status, agent.get_power_status5
+
+    def menu_status(conn, options):
+        pages = []
+        expect = conn.log_expect
+
+        def noted(*asked):
+            result = expect(*asked)
+            pages.append(conn.before)
+            return result
+
+        conn.log_expect = noted
+        result = in_menus(conn, options)
+        conn.log_expect = expect
+        if "masterswitch plus" not in pages[0].lower():
+            require_first_unit(options)
+        return result
+
+    def command_status(conn, options):
+        require_first_unit(options)
+        return by_commands(conn, options)
+
+    agent.get_power_status, agent.get_power_status5 = menu_status, command_status
 
     def by_prompt(options):
         conn = login(options)
