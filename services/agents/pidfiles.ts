@@ -28,6 +28,8 @@ const STARTUP_MS = 60_000;
 const RESTART_MS = 5000;
 /** The kernel keeps no more of a program's name. */
 const PROGRAM_MAX = 15;
+const RUNS_OTHERS =
+  /^((ba|da|k|z|c|tc)?sh|(python|perl|ruby|php|node|lua|tclsh)[\d.]*|java|su|sudo|runuser|screen|tmux|ssh|daemon)$/;
 /** Shorter names, such as `sh`, are part of too many words. */
 const NAME_MIN = 4;
 
@@ -42,11 +44,15 @@ export const strayNoteOf = (unit: string): string => `${NOTES}/${unit}`;
 export const readablePidFile = (file: string): string | null =>
   file.startsWith("/run/") ? file : localPathOf(file);
 
-/** When each forking unit that this process has seen running was first found down. */
-const endedAt = new Map<string, Millis>();
+/** Each forking unit that this process has seen running: its server's name, and when it was first found down. */
+const forking = new Map<string, { readonly program: string; endedAt: Millis }>();
 
-export function noteRunning(unit: string, { type, active }: UnitState): void {
-  if (type === "forking" && active === "active") endedAt.set(unit, Number.POSITIVE_INFINITY);
+export function noteRunning(unit: string, { type, active, command, mainPid = 0 }: UnitState): void {
+  if (type !== "forking" || active !== "active") return;
+  const program = basename(/\bpath=(\S+)/.exec(command)?.[1] ?? "").slice(0, PROGRAM_MAX);
+  // The name of a launcher or an interpreter is also that of other work.
+  if (processOf(mainPid)?.program !== program || RUNS_OTHERS.test(program)) forking.delete(unit);
+  else forking.set(unit, { program, endedAt: Number.POSITIVE_INFINITY });
 }
 
 /** Call it while the unit is down. */
@@ -55,7 +61,7 @@ export function strayServerOf(unit: string, state: UnitState): number | undefine
   const [pid = 0, startedAt] = textOf(strayNoteOf(unit)).split(" ").map(Number);
   if (pid > 0 && processOf(pid)?.startedAt === startedAt) return pid;
   const names = [unit, ...pidFiles, ...starts.map(([program]) => program)].join();
-  const [found = successorOf(unit, state)] = pidFiles.flatMap((file) => writerOf(file, names) ?? []);
+  const [found = successorOf(unit)] = pidFiles.flatMap((file) => writerOf(file, names) ?? []);
   if (found === undefined) return undefined;
   try {
     mkdirSync(NOTES, { recursive: true });
@@ -67,11 +73,11 @@ export function strayServerOf(unit: string, state: UnitState): number | undefine
 }
 
 /** After `nginx -s stop; nginx`, systemd may delete the pid file of the new server for that of the old one. */
-function successorOf(unit: string, { command }: UnitState) {
-  const end = Math.min(endedAt.get(unit) ?? Number.NEGATIVE_INFINITY, bootNow());
-  if (bootNow() > end + RESTART_MS) return undefined;
-  endedAt.set(unit, end);
-  const program = basename(/\bpath=(\S+)/.exec(command)?.[1] ?? "").slice(0, PROGRAM_MAX);
+function successorOf(unit: string) {
+  const last = forking.get(unit);
+  if (last === undefined || bootNow() > last.endedAt + RESTART_MS) return undefined;
+  last.endedAt = Math.min(last.endedAt, bootNow());
+  const { program, endedAt: end } = last;
   for (const pid of namesIn("/proc").map(Number).filter(Boolean)) {
     const found = processOf(pid);
     if (found?.program !== program || found.startedAt * TICK_MS < end - RESTART_MS) continue;

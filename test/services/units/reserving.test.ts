@@ -484,6 +484,19 @@ test("R15: a server that is restarted by hand is found although systemd has dele
   assert.equal((await driver.ask("stop")).value, null);
 });
 
+test("R15: an operator's script is not the server of a unit that a shell starts", async () => {
+  const [driver, unit] = [newDriver(), "shell.service"];
+  await machine.write(
+    `/etc/systemd/system/${unit}`,
+    "[Service]\nType=forking\nExecStart=/bin/sh -c 'sleep 999 &'\n",
+  );
+  await driver.ask("reserve", { unit, hard: true });
+  await driver.ask("start", { unit });
+  await machine.run(["systemd-run", "-qu", "script", "sh", "-c", "sleep 999; true"]);
+  assert.equal((await driver.ask("stop")).value, null);
+  await machine.run(["systemctl", "stop", "script"]);
+});
+
 test("X3: with hard proofs, a stop fails while the server runs outside its unit", async () => {
   const [driver, unit] = [newDriver(), "own.service"];
   await machine.write(
