@@ -144,9 +144,10 @@ export const hasProbed = ({ revision }: Ledger, group: GroupName, record: Sessio
 /** Whether `node` keeps a group with hard proofs from the other nodes, because a member is active on its own. */
 export function holdsBack(ledger: Ledger, { name, proofs }: GroupSpec, node: NodeId): boolean {
   if (proofs !== "hard") return false;
-  // A node that is heard gives free disks back by itself.
+  // A node that is heard gives free disks back by itself, and the proof about a lost holder ends its record.
   const counts = ({ freedAt }: ActiveRecord) =>
-    freedAt === undefined || currentSession(ledger, node) === null;
+    freedAt === undefined ||
+    (currentSession(ledger, node) === null && ledger.leases.get(name)?.state === "vacant");
   if (ledger.active.some((each) => each.group === name && each.node === node && counts(each))) return true;
   const unfit = unfitFor(currentSession(ledger, node), name);
   if (unfit !== undefined && !hasCause(unfit, "not-probed")) return hasCause(unfit, "found-active");

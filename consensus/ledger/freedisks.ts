@@ -28,12 +28,13 @@ export function nodeForFreeDisks(ledger: Ledger, { group, state, holder, disks }
   if (!mountsDisk(groupSpecOf(ledger, group))) return null;
   if (state !== "vacant") return state === "held" ? (holder?.node ?? null) : null;
   const active = ledger.active.filter((each) => each.group === group && each.freedAt === undefined);
-  if (active.length > 0) return active.every(({ node }) => node === active[0]!.node) ? active[0]!.node : null;
+  if (active.some(({ node }) => node !== active[0]!.node)) return null;
   const full = (ledger.document?.nodes ?? []).flatMap(({ name, role }) => (role === "witness" ? [] : name));
   const former = freeRecordOf(ledger, group)?.node ?? holder?.node;
-  const live = [...full.filter((name) => name === former), ...full].filter(
-    (name) => currentSession(ledger, name)?.ready?.leaving !== true && currentSession(ledger, name) !== null,
-  );
+  const live = [...full.filter((name) => name === former), ...full].filter((name) => {
+    const record = currentSession(ledger, name);
+    return record !== null && !record.ready?.leaving && name === (active[0]?.node ?? name);
+  });
   return live.find((name) => !ledger.standby.has(name)) ?? live[0] ?? null;
 }
 

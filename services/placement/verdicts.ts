@@ -136,7 +136,7 @@ export function probeObjection(
     if (!isWitness(ledger, name) && awaitsProbeOf(name, record))
       return `waits until ${name} has probed the resources`;
   }
-  const free = freeRecordOf(ledger, spec.name);
+  const free = lease?.state === "orphaned" ? undefined : freeRecordOf(ledger, spec.name);
   return free === undefined
     ? null
     : `waits until ${free.node} has reserved the disks again, and found them unused`;

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test } from "node:test";
 import { activeFault, freeRecordOf } from "../../consensus/ledger/activemembers.ts";
+import { nodeForFreeDisks } from "../../consensus/ledger/freedisks.ts";
 import { incarnation, type SessionId, type Unfit } from "../../consensus/ledger/types.ts";
 import { FreeDisks } from "../../daemon/resources/freedisks.ts";
 import { decodeLedger, encodeLedger } from "../../proto/codec.ts";
@@ -100,6 +101,27 @@ test("X11: the node with the free disk neither leaves nor becomes a witness", ()
   const [first, ...others] = ledger.document!.nodes;
   for (const nodes of [others, [{ ...first!, role: "witness" as const }, ...others]])
     assert.match(activeFault(ledger, { ...ledger.document!, nodes }) ?? "", /leasehold standby alpha/);
+});
+
+test("X11: the record of a holder that is lost under maintenance keeps no successor from fencing it", () => {
+  const { world, ledger, daemons, freeOn, answer, want, objection } = stoppedGroup();
+  want(true);
+  freeOn();
+  answer(a);
+  world.give(a, group);
+  world.done({ type: "maintain", group, on: true, by: "" });
+  assert.deepEqual(freeOn(), [alpha]);
+  daemons.delete(a);
+  world.expire(a);
+  world.done({ type: "maintain", group, on: false, by: "" });
+  assert.deepEqual([ledger.leases.get(group)?.state, objection()], ["orphaned", null]);
+});
+
+test("X11: a disk that a silent node has reported is free nowhere, and none is awaited", () => {
+  const { world, ledger, ready } = stoppedGroup();
+  ready(b, { unfit: [ACTIVE] });
+  world.expire(b);
+  assert.equal(nodeForFreeDisks(ledger, world.lease(group)), null);
 });
 
 test("X11: a group that has lost its disk has no free node", () => {
