@@ -11,6 +11,7 @@ import { namesIn } from "../../services/agents/storage/kernelfiles.ts";
 import { ReservedDisks } from "../../services/agents/storage/reserveddisks.ts";
 import { isShuttingDown, systemctl } from "../../services/agents/systemctl.ts";
 import { DAEMON } from "../../services/agents/unitorder.ts";
+import { ROOT_SLICE } from "../../services/agents/unitstate.ts";
 import { type RuntimeFiles, runningDaemon, runtimeFilesIn } from "./withdraw.ts";
 
 /** `fstab` is mounted next, so a slow disk is worth the wait. Less than the unit's timeout. */
@@ -63,13 +64,18 @@ const TAKEN_DOWN = /^\/dev\/(dm-|mapper\/|nbd|rbd)/;
 /** What systemd allows a service for its stop, and less than it allows the daemon. */
 const OTHER_STOPS_MS: Millis = 90_000;
 
+const busyServicesIn = (slice: string): string[] =>
+  namesIn(slice).flatMap((name) => {
+    if (name.endsWith(".slice")) return busyServicesIn(join(slice, name));
+    return name.endsWith(".service") && processesIn(join(slice, name)).length > 0
+      ? name.replace(/^_/, "")
+      : [];
+  });
+
 /** As `KillMode=process` leaves the jobs of cron. The last phase of the shutdown ends them, and the keepers. */
 export async function hasLeftovers(): Promise<boolean> {
-  const root = await systemctl(["show", "--value", "--property=ControlGroup", "system.slice"]);
-  const slice = join(cgroupMount(), root.trim());
-  const units = namesIn(slice).filter(
-    (name) => name.endsWith(".service") && name !== DAEMON && processesIn(join(slice, name)).length > 0,
-  );
+  const root = await systemctl(["show", "--value", "--property=ControlGroup", "--", ROOT_SLICE]);
+  const units = busyServicesIn(join(cgroupMount(), root.trim())).filter((name) => name !== DAEMON);
   if (units.length === 0) return false;
   return /^(inactive|failed)$/m.test(
     await systemctl(["show", "--value", "--property=ActiveState", ...units]),

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import { isDisk, nameOfDisk } from "../../consensus/ledger/disks.ts";
-import { groupSpecOf, sessionOf } from "../../consensus/ledger/query.ts";
+import { currentSession, groupSpecOf, sessionOf } from "../../consensus/ledger/query.ts";
 import type { MemberSpec } from "../../consensus/ledger/spec.ts";
 import type {
   ClusterDocument,
@@ -62,6 +62,21 @@ function disksOf(ledger: Ledger, { group, state, holder, disks = [] }: Lease): K
   return [...disks, ...(found ?? []).filter(isNew)];
 }
 
+/** This node may have been off during a `mkfs`. It sees the file system that another node has in use by that name. */
+function withNewFileSystem(ledger: Ledger, self: NodeId, disk: DiskReservation): DiskReservation[] {
+  const foundOn = (node: NodeId) =>
+    currentSession(ledger, node)?.ready?.disks?.find(
+      ({ group, name }) => group === disk.group && name === disk.name,
+    )?.fileSystem;
+  const users = ledger.active.filter(
+    ({ group, node, freedAt }) => group === disk.group && node !== self && freedAt === undefined,
+  );
+  const fileSystem = users.length === 0 ? undefined : foundOn(self);
+  const isNew =
+    fileSystem && fileSystem !== disk.fileSystem && users.some(({ node }) => foundOn(node) === fileSystem);
+  return isNew ? [disk, { ...disk, fileSystem, follows: disk.fileSystem }] : [disk];
+}
+
 /** `freeUntilOf`: the session's deadline if an operator may work on the group's disks here, and otherwise 0. */
 export function diskReservationsOf(
   ledger: Ledger,
@@ -84,7 +99,9 @@ export function diskReservationsOf(
   // A disk that has passed to another group follows that one.
   const hasPassed = (disk: DiskReservation): boolean =>
     all.some((other) => !other.isLeft && other.disk.group !== disk.group && !isAnother(other.disk, disk));
-  return all.flatMap(({ disk, isLeft }) => (isLeft && hasPassed(disk) ? [] : disk));
+  return all.flatMap(({ disk, isLeft }) =>
+    isLeft && hasPassed(disk) ? [] : withNewFileSystem(ledger, self, disk),
+  );
 }
 
 type Reservations = readonly DiskReservation[] | null;

@@ -239,6 +239,17 @@ test("X11: a command before the mount starts only after a round, and the mount a
   assert.deepEqual([started.length, starts()], [2, ["data ext4 1111"]]);
 });
 
+test("X11: a node that has missed a mkfs reserves the file system that another has in use by that name", () => {
+  const { world, group, here, there, other } = withDisk();
+  there(DATA, true);
+  there(SCRATCH);
+  here(SCRATCH);
+  const reserved = () => diskReservationsOf(world.ledger, SELF, () => 0).map(({ fileSystem }) => fileSystem);
+  assert.deepEqual(reserved(), [DATA.fileSystem], "both names may lead to clones of a local disk");
+  world.ledger.active = [{ group, node: other, incarnation: world.session.incarnation }];
+  assert.deepEqual(reserved(), [DATA.fileSystem, SCRATCH.fileSystem]);
+});
+
 test("X11: before the first mount, the disk that the holder has found is reserved", () => {
   const { world, here } = withDisk();
   world.grant();

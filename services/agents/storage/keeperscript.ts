@@ -50,10 +50,15 @@ sub may_be_path {
   } keys %paths;
   return 0 if !grep { clock() < $_ + 3000 } @arrivals;
   # In some modes multipathd makes a map that udev has not announced: of every path, or of one that has a second.
+  # It spares those on its blacklist.
   $multipath ||= -e '/run/multipathd.pid' && said('multipath', '-t') . ' ';
   my ($mode) = $multipath ? $multipath =~ /^\s*find_multipaths "?(\w+)/m : 'strict';
-  return 1 if $mode =~ /^(no|off)$/ || keys %paths > 1 && $mode ne 'strict';
-  return grep { get("/run/udev/data/b$_") =~ /\A\z|^E:DM_MULTIPATH_DEVICE_PATH=[12]/m } paths(@_);
+  my $may_want = $mode =~ /^(no|off)$/ || keys %paths > 1 && $mode ne 'strict';
+  return grep {
+    my ($device) = of($_, 'uevent') =~ /^DEVNAME=(.*)/m;
+    get("/run/udev/data/b$_") =~ /\A\z|^E:DM_MULTIPATH_DEVICE_PATH=[12]/m
+      || $may_want && said('sh', '-c', 'multipath -i -c "$0" >/dev/null && echo valid', "/dev/$device")
+  } paths(@_);
 }
 # The direct read comes first, because a program that is killed in a cached read blocks every later open.
 my $READ = 'dd if="$0" of=/dev/null iflag=direct bs=4096 count=1 status=none || exit

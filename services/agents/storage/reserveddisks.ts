@@ -46,7 +46,7 @@ export class ReservedDisks {
   /** Those that this object has started, by their keys. An earlier daemon or the boot may have started others. */
   readonly #keepers = new Map<string, Keeper>();
   readonly #starts = new Set<{ readonly group: string }>();
-  readonly #reformats: Reformats;
+  readonly #reformats = new Reformats();
   #disks: readonly DiskReservation[];
   /** Until the ledger has named the disks, the notes may lack one that has a keeper. */
   #isComplete = false;
@@ -56,8 +56,7 @@ export class ReservedDisks {
 
   constructor(deps: ReservedDisksDeps) {
     this.#deps = deps;
-    this.#disks = notedDisks(deps.diskNotes ?? []);
-    this.#reformats = new Reformats(this.#disks);
+    this.#disks = this.#reformats.with(notedDisks(deps.diskNotes ?? []));
   }
 
   /** Null reserves all disks that were known last, because this node's ledger may be out of date. */

@@ -12,12 +12,12 @@ test("X11: a shutdown frees no map while a stopped service has left a job", asyn
   const ask = `import("${built}/daemon/machine/reserveddisks.js").then((it) => it.hasLeftovers()).then(console.log)`;
   const hasLeftovers = async () => (await machine.run([process.execPath, "-e", ask])).trim();
   await machine.write(
-    "/etc/systemd/system/jobs.service",
+    "/etc/systemd/system/jobs@.service",
     "[Service]\nKillMode=process\nType=forking\nExecStart=sh -c 'sleep 998 & sleep 999 &'\n",
   );
-  await machine.run(["systemctl", "start", "jobs"]);
+  await machine.run(["systemctl", "start", "jobs@night"]);
   assert.equal(await hasLeftovers(), "false");
-  await machine.run(["systemctl", "stop", "jobs"]);
+  await machine.run(["systemctl", "stop", "jobs@night"]);
   assert.equal(await hasLeftovers(), "true");
   await machine.run(["pkill", "-f", "^sleep 99[89]"]);
 });
