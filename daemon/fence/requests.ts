@@ -14,9 +14,16 @@ import { readJournal } from "./journal.ts";
 import type { Switching } from "./operator.ts";
 import { INSPECT, inspectHere, isHeard, namesOf } from "./outlets.ts";
 import { testByReading, testBySwitching } from "./outlettest.ts";
-import { awaitTakeover, endHoldBack, KEEP_OFF, switchOff, switchOn } from "./switching.ts";
+import {
+  awaitTakeover,
+  endHoldBack,
+  JOURNAL,
+  journalsOf,
+  KEEP_OFF,
+  switchOff,
+  switchOn,
+} from "./switching.ts";
 
-const JOURNAL = "fence-journal";
 const WITHDRAW = "fence-withdraw";
 const WITHDRAW_PAUSE_MS = 250;
 const WITHDRAW_LOOKS = 240;
@@ -150,9 +157,7 @@ export class FenceRequests {
   async history(): Promise<FenceHistoryReply> {
     const parts = this.#parts;
     const names = namesOf(parts);
-    const journals = await Promise.all(
-      names.map((name) => (isHeard(parts, name) ? parts.calls?.ask(name, JOURNAL).catch(() => null) : null)),
-    );
+    const journals = await journalsOf(parts);
     const proofs = parts.replica.ledger.stops.map(
       ({ at, node, by: from, kind, evidence }): FenceRecord => ({
         at,
@@ -165,7 +170,7 @@ export class FenceRequests {
         text: `${kind}: ${evidence}`,
       }),
     );
-    const orders = journals.flatMap((journal) => (journal ?? []) as FenceRecord[]);
+    const orders = journals.flatMap((journal) => journal ?? []);
     return {
       records: [...orders, ...proofs].sort((a, b) => a.at - b.at),
       missing: names.filter((_, i) => !journals[i]),

@@ -3,6 +3,7 @@
  * the proof for its leases by the usual rules.
  */
 import { setTimeout as sleep } from "node:timers/promises";
+import type { FenceRecord } from "../../api/fence.ts";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import { freeRecordOf, holdsBack } from "../../consensus/ledger/activemembers.ts";
 import { currentSession, nodeSpecOf } from "../../consensus/ledger/query.ts";
@@ -18,6 +19,7 @@ import { describeOutlet, inspectHere, isHeard, keepsRunning, namesOf } from "./o
 import { isAwaited } from "./unanswered.ts";
 
 export const KEEP_OFF = "fence-keep-off";
+export const JOURNAL = "fence-journal";
 /** An operator does not wait longer for the ledger before a machine gets its power. */
 const RECORD_MS = 1000;
 const TAKEOVER_MS = 15_000;
@@ -38,6 +40,32 @@ async function keepOff({ parts, node, proposer }: Switching, keep: boolean, last
   await Promise.allSettled(
     others.map((name) => parts.calls?.ask(name, KEEP_OFF, { node, keep, returns: !lasts })),
   );
+}
+
+/** In the order of the document's nodes. Null for one that does not answer. */
+export const journalsOf = (parts: Switching["parts"]): Promise<(FenceRecord[] | null)[]> =>
+  Promise.all(
+    namesOf(parts).map(async (name) => {
+      const journal = isHeard(parts, name) ? await parts.calls?.ask(name, JOURNAL).catch(() => null) : null;
+      return (journal ?? null) as FenceRecord[] | null;
+    }),
+  );
+
+/** Agents send no "off" to an outlet that still reads as off, and the machine would then boot (F9). */
+async function awaitPowerOn({ parts, node, levels, report, withdrawal }: Switching): Promise<void> {
+  const reach = reachOf(parts.replica.ledger, node);
+  const isRecent = (each: FenceRecord | null) =>
+    each?.node === node && each.action === "on" && each.at > parts.wallClock() - reach;
+  if (isHeard(parts, node) || !(await journalsOf(parts)).flat().some(isRecent)) return;
+  report("wanted", `${node} has just been switched on; waiting for that to act`);
+  for (
+    const end = parts.now() + reach;
+    parts.now() < end && !withdrawal?.aborted;
+    await sleep(READ_PAUSE_MS)
+  ) {
+    const read = await Promise.all(levels.flat().map((outlet) => inspectHere(parts, outlet)));
+    if (read.every(({ status }) => status === "on")) return;
+  }
 }
 
 /** Fires as soon as that cannot leave a majority off. */
@@ -129,6 +157,7 @@ export async function switchOff(switching: Switching, levels = switching.levels)
     by: parts.self,
   } as const;
   await keepOff(switching, true);
+  if (switching.staysOff) await awaitPowerOn(switching);
   const others = namesOf(parts).filter((name) => name !== node && isHeard(parts, name));
   let unanswered: Fired | null = null;
   for (const outlets of levels) {

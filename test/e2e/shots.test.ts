@@ -111,6 +111,19 @@ test("F9: --on waits for an order that has been sent", async (t) => {
   await cluster.settled(WAIT_MS);
 });
 
+test("F9: --off waits for an order to switch on that has been sent", async (t) => {
+  const { cluster, logged, typed, slowDown, thrown } = await raise(t, { device: "lab", patient: true });
+  await slowDown("60s");
+  assert.match(await typed("alpha", "fence gamma --off --reason fan"), /^0 /);
+  const since = Date.now();
+  const on = typed("alpha", "fence gamma --on");
+  await logged(/^power on of gamma is asked/, since);
+  assert.match(await typed("beta", "fence gamma --off --reason smoke"), /^0 .*just been switched on/s);
+  await on;
+  assert.deepEqual(thrown(), ["gamma off", "gamma on", "gamma off"]);
+  assert.ok(!cluster.lab.isOn("gamma"));
+});
+
 test("F9: a machine that boots while an operator's shot is on its way stays off", async (t) => {
   const { cluster, logged, typed, slowDown } = await raise(t, { device: "lab", patient: true });
   await slowDown("60s");
