@@ -92,14 +92,18 @@ sub search {
 }
 sub kept_paths { map { readlink '/proc/self/fd/' . fileno $_ } values %kept }
 # An external log has the UUID of its XFS, or the one that its ext4 names. Both superblocks say if there is one.
-sub search_logs {
-  my ($path) = $may_search && $type =~ /^(xfs|ext)/ ? grep { is_ours($_) } kept_paths() : () or return;
-  my $head = said('dd', "if=$path", qw(iflag=direct bs=4096 count=1 status=none));
-  return if length $head < 1248;
+sub log_of {
+  my $head = said('dd', "if=$_[0]", qw(iflag=direct bs=4096 count=1 status=none));
+  return undef if length $head < 1248;
   my ($start, $journal) = (substr($head, 48, 8), substr($head, 1232, 16));
-  return if $type eq 'xfs' ? $start =~ /[^\0]/ : $journal !~ /[^\0]/;
-  my $log = $type eq 'xfs' ? $uuid : join '-', unpack('a8 a4 a4 a4 a12', unpack('H*', $journal));
-  return split /\n/, said('blkid', '-c', '/dev/null', '-o', 'device', '-t', "LOGUUID=$log");
+  return '' if $type eq 'xfs' ? $start =~ /[^\0]/ : $journal !~ /[^\0]/;
+  return $type eq 'xfs' ? $uuid : join '-', unpack('a8 a4 a4 a4 a12', unpack('H*', $journal));
+}
+# The superblock is read once, because a path may hang later.
+my $log = $may_search && $type =~ /^(xfs|ext)/ ? undef : '';
+sub search_logs {
+  $log //= log_of($_) for kept_paths();
+  return $log ? split /\n/, said('blkid', '-c', '/dev/null', '-o', 'device', '-t', "LOGUUID=$log") : ();
 }
 my $scanned = -9e15;
 sub scan {
