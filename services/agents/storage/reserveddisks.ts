@@ -94,7 +94,7 @@ export class ReservedDisks {
     }
   }
 
-  /** Call it after a stop. The disk is "safe" if its keeper has it, or an operator may have it, or no rule covers it. */
+  /** Call it after a stop. A disk is "safe" if its keeper or an operator has it, or no rule covers it. */
   async takeBack(group: string, name: string): Promise<"in-use" | "safe" | "unsure"> {
     const own = this.#disks.filter((each) => each.group === group);
     if (own.length === 0) return "safe";
