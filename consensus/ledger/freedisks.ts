@@ -5,7 +5,7 @@
 import type { NodeId } from "../core/types.ts";
 import { type ActiveRecord, forgetActive, freeRecordOf } from "./activemembers.ts";
 import { mountsDisk } from "./disks.ts";
-import { currentSession, groupSpecOf, maintainedBy } from "./query.ts";
+import { currentSession, groupSpecOf, isWitness, maintainedBy } from "./query.ts";
 import { type EntryPosition, liveOr, refuse } from "./refuse.ts";
 import type { GroupName, Lease, Ledger, LedgerEvent, SessionId } from "./types.ts";
 
@@ -21,21 +21,25 @@ export type FreeDisksEvent = {
   readonly node: NodeId;
 };
 
-/** Where the disks should be free, or null. They are once that node has the record. */
-export function nodeForFreeDisks(ledger: Ledger, { group, state, holder, disks }: Lease): NodeId | null {
+/** Where the disks should be free, or null. Only an operator's `standby` passes them on, and no shutdown. */
+export function nodeMeantForDisks(ledger: Ledger, { group, state, holder, disks }: Lease): NodeId | null {
   if (disks === undefined || (!ledger.stopped.has(group) && maintainedBy(ledger, group) === null))
     return null;
   if (!mountsDisk(groupSpecOf(ledger, group))) return null;
   if (state !== "vacant") return state === "held" ? (holder?.node ?? null) : null;
   const active = ledger.active.filter((each) => each.group === group && each.freedAt === undefined);
-  if (active.some(({ node }) => node !== active[0]!.node)) return null;
+  if (active.length > 0) return active.every(({ node }) => node === active[0]!.node) ? active[0]!.node : null;
   const full = (ledger.document?.nodes ?? []).flatMap(({ name, role }) => (role === "witness" ? [] : name));
   const former = freeRecordOf(ledger, group)?.node ?? holder?.node;
-  const live = [...full.filter((name) => name === former), ...full].filter((name) => {
-    const record = currentSession(ledger, name);
-    return record !== null && !record.ready?.leaving && name === (active[0]?.node ?? name);
-  });
-  return live.find((name) => !ledger.standby.has(name)) ?? live[0] ?? null;
+  const nodes = [...full.filter((name) => name === former), ...full];
+  return nodes.find((name) => !ledger.standby.has(name)) ?? nodes[0] ?? null;
+}
+
+/** That node, if it can take the record now. */
+export function nodeForFreeDisks(ledger: Ledger, lease: Lease): NodeId | null {
+  const node = nodeMeantForDisks(ledger, lease);
+  const record = node === null || isWitness(ledger, node) ? null : currentSession(ledger, node);
+  return record === null || record.ready?.leaving ? null : node;
 }
 
 /** Replaces the node's own record, so that a late answer to that one ends nothing. */

@@ -4,7 +4,7 @@ import type { MoveProgress, MoveRequest, Progress } from "../../api/messages.ts"
 import type { OperatorRequest } from "../../api/port.ts";
 import { type NodeId, nodeId } from "../../consensus/core/types.ts";
 import { describeLeftActive, freeRecordOf } from "../../consensus/ledger/activemembers.ts";
-import { nodeForFreeDisks } from "../../consensus/ledger/freedisks.ts";
+import { nodeForFreeDisks, nodeMeantForDisks } from "../../consensus/ledger/freedisks.ts";
 import { currentSession, groupSpecOf } from "../../consensus/ledger/query.ts";
 import { longestStartAndStopOf } from "../../consensus/ledger/spec.ts";
 import { type GroupName, groupName, type Lease, type Ledger } from "../../consensus/ledger/types.ts";
@@ -113,7 +113,11 @@ function stop(group: GroupName, by: string): OperationPlan<Stage> {
           const stopped = `${group} is stopped`;
           if (free !== undefined && currentSession(ledger, free.node) === null)
             return done("stopped", `${stopped}; ${describeLeftActive(free.node, [free])}`);
-          if (next === null) return done("stopped", stopped);
+          if (next === null) {
+            const away = describeHoldBack(ledger, group) === null ? nodeMeantForDisks(ledger, lease) : null;
+            const advice = `; to work on its disks, start the daemon of ${away}, or run: leasehold standby ${away}`;
+            return done("stopped", stopped + (away === null ? "" : advice));
+          }
           if (free?.node === next) return done("stopped", `${stopped}; to work on its disks, use ${next}`);
           // A node with a doubt keeps its record.
           if (free !== undefined && describeHoldBack(ledger, group) !== null) return done("stopped", stopped);

@@ -131,7 +131,7 @@ test("X11: a group that has lost its disk has no free node", () => {
 });
 
 test("X11: a daemon that stops gives the disk back, and the next one needs a record of its own", () => {
-  const { world, ledger, daemons, freeOn, answer } = stoppedGroup();
+  const { world, ledger, daemons, freeOn, answer, standby } = stoppedGroup();
   const next = session("alpha", 2);
   daemons.delete(a);
   daemons.set(next, new FreeDisks(ledger, alpha, 2));
@@ -142,4 +142,8 @@ test("X11: a daemon that stops gives the disk back, and the next one needs a rec
   assert.deepEqual(freeOn(), []);
   answer(next);
   assert.equal(freeRecordOf(ledger, group), undefined);
+  world.expire(next);
+  assert.deepEqual(freeOn(), [], "no shutdown passes it on");
+  standby(true);
+  assert.deepEqual(freeOn(), [beta]);
 });
