@@ -25,6 +25,9 @@ import {
 } from "./switching.ts";
 
 const WITHDRAW = "fence-withdraw";
+const REQUESTED = "fence-requested";
+/** Longer than any order waits and runs. */
+const PENDING_MS = 10 * 60_000;
 const WITHDRAW_PAUSE_MS = 250;
 const WITHDRAW_LOOKS = 240;
 
@@ -71,13 +74,20 @@ export class FenceRequests {
       const { node, by } = body as { node: NodeId; by: string };
       return this.#withdraw(node, by);
     });
+    calls?.serve(REQUESTED, (_from, body) => fencing.requested.get((body as { node: NodeId }).node) ?? null);
     calls?.serve(KEEP_OFF, (from, body) => {
-      const { node, keep, returns } = body as { node: NodeId; keep: boolean; returns?: boolean };
+      const { node, keep, returns, isPending } = body as { node: NodeId } & Record<
+        string,
+        boolean | undefined
+      >;
       const [target, asker] = [node, from].map((name) => newestOf(replica.liveness, name));
       // Nobody else would switch a machine on that was to be rebooted, or never got its order (F9).
       const isDeserted = (): boolean =>
         returns === true && (!isHeard(parts, from) || newestOf(replica.liveness, from) !== asker);
-      fencing.keepOff(node, () => keep && newestOf(replica.liveness, node) === target && !isDeserted());
+      // A machine that boots while the order is on its way has not come back.
+      const until = isPending === true ? parts.now() + PENDING_MS : 0;
+      const isWished = (): boolean => parts.now() < until || newestOf(replica.liveness, node) === target;
+      fencing.keepOff(node, () => keep === true && isWished() && !isDeserted());
     });
   }
 
@@ -127,11 +137,23 @@ export class FenceRequests {
     if (action === "on") await this.#withdrawAll(node, by, report);
     if (action === "test" || action === "on") return run();
     const { requested } = parts.fencing;
-    if (requested.has(node))
-      throw new Error(`${requested.get(node)} is switching ${node} already; wait for that to end`);
+    const refuseBeside = (other: unknown): void => {
+      if (other) throw new Error(`${other} is switching ${node} already; wait for that to end`);
+    };
+    refuseBeside(requested.get(node));
     requested.set(node, by);
     this.#withdrawals.set(node, control);
-    return run().finally(() => requested.delete(node));
+    try {
+      // Another operator's reboot would switch the machine on after this order.
+      const others = namesOf(parts).filter(
+        (each) => each !== parts.self && each !== node && isHeard(parts, each),
+      );
+      const asked = others.map((each) => parts.calls?.ask(each, REQUESTED, { node }).catch(() => null));
+      refuseBeside((await Promise.all(asked)).find(Boolean));
+      return await run();
+    } finally {
+      requested.delete(node);
+    }
   }
 
   /** Returns whether the request is still under way. */

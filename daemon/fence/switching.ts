@@ -33,12 +33,18 @@ const ON_PAUSE_MS = 2000;
  * Whichever node fences `node` next would switch it on again, so each is told not to. Unless the wish `lasts`, it ends
  * with this daemon.
  */
-async function keepOff({ parts, node, proposer }: Switching, keep: boolean, lasts = false): Promise<void> {
+async function keepOff(
+  { parts, node, proposer, staysOff }: Switching,
+  keep: boolean,
+  lasts = false,
+): Promise<void> {
   if (!keep && parts.replica.ledger.shots.get(node)?.staysOff === true)
     await proposeAndWait(proposer, [{ type: "may-switch-on", node }], RECORD_MS);
   const others = namesOf(parts).filter((name) => name !== node && isHeard(parts, name));
   await Promise.allSettled(
-    others.map((name) => parts.calls?.ask(name, KEEP_OFF, { node, keep, returns: !lasts })),
+    others.map((name) =>
+      parts.calls?.ask(name, KEEP_OFF, { node, keep, returns: !lasts, isPending: staysOff && !lasts }),
+    ),
   );
 }
 

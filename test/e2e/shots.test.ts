@@ -102,9 +102,11 @@ test("F9: a boot ends an operator's --off, and --on withdraws an order that wait
 test("F9: --on waits for an order that has been sent", async (t) => {
   const { cluster, logged, typed, slowDown, thrown } = await raise(t, { device: "lab", patient: true });
   await slowDown("60s");
+  await cluster.rack.behave({ type: "obeys", delay: 3 * DELAY_MS });
   const since = Date.now();
   const off = typed("alpha", "fence gamma --off --reason mistake");
   await logged(/^power off of gamma is asked/, since);
+  assert.match(await typed("beta", "fence gamma --reboot --reason too"), /^1 .*is switching gamma already/s);
   assert.match(await typed("beta", "fence gamma --on"), /^0 .*acts first/s);
   assert.match(await off, /^0 .*gets its power back/s);
   assert.deepEqual(thrown(), ["gamma off", "gamma on"]);
