@@ -75,6 +75,7 @@ test("virsh: ssh_options add to the agent's own, which set its prompt", async ()
   const options = `identity_file: ${ssh}, ssh_path: ${ssh}, ssh_options: -o Ciphers=+aes128-cbc`;
   const device = deviceWith(`type: virsh, address: 127.0.0.1, user: root, options: {${options}}`);
   assert.equal(await answerOf(device, "test"), "on");
+  assert.match(await answerOf(device, "1"), /is the domain's Id/);
 });
 
 test("virsh: a transient domain is refused before a shot deletes it", async () => {

@@ -84,6 +84,8 @@ def virsh(agent):
         if found is None:
             refuse("virsh names no state of the domain: " + " ".join(lines))
         facts = [" ".join(line.split()) for line in ask(conn, options, "dominfo %s")]
+        if "Id: %s" % options["--plug"] in facts and "Name: %s" % options["--plug"] not in facts:
+            refuse("the outlet is the domain's Id, which ends with a shot; write its name")
         if "Persistent: no" in facts:
             refuse("the domain is transient, so a shot would delete it and prove nothing; run `virsh define` for it")
         if found.group(1) != "shut off":
