@@ -50,15 +50,13 @@ sub may_be_path {
   } keys %paths;
   return 0 if !grep { clock() < $_ + 3000 } @arrivals;
   # In some modes multipathd makes a map that udev has not announced: of every path, or of one that has a second.
-  # It spares those on its blacklist.
   $multipath ||= -e '/run/multipathd.pid' && said('multipath', '-t') . ' ';
   my ($mode) = $multipath ? $multipath =~ /^\s*find_multipaths "?(\w+)/m : 'strict';
-  my $may_want = $mode =~ /^(no|off)$/ || keys %paths > 1 && $mode ne 'strict';
-  return grep {
-    my ($device) = of($_, 'uevent') =~ /^DEVNAME=(.*)/m;
-    get("/run/udev/data/b$_") =~ /\A\z|^E:DM_MULTIPATH_DEVICE_PATH=[12]/m
-      || $may_want && said('sh', '-c', 'multipath -i -c "$0" >/dev/null && echo valid', "/dev/$device")
-  } paths(@_);
+  return 1 if grep { get("/run/udev/data/b$_") =~ /\A\z|^E:DM_MULTIPATH_DEVICE_PATH=[12]/m } paths(@_);
+  return 0 unless $mode =~ /^(no|off)$/ || keys %paths > 1 && $mode ne 'strict';
+  # It spares those on its blacklist. Any path counts, because one that is reserved does not pass this test.
+  my @devices = map { of($_, 'uevent') =~ /^DEVNAME=(.*)/m } keys %paths;
+  return grep { said('sh', '-c', 'multipath -i -c "/dev/$0" >/dev/null && echo valid', $_) } @devices;
 }
 # The direct read comes first, because a program that is killed in a cached read blocks every later open.
 my $READ = 'dd if="$0" of=/dev/null iflag=direct bs=4096 count=1 status=none || exit
@@ -158,8 +156,8 @@ for (my ($is_new, $searched_with) = (1, 0); ; ) {
   take($_, 'log') for @logs;
   $searched_with = keys %kept;
   syswrite(STDOUT, "\n") unless $has_answered++;
-  close($_) for splice @callers;
   drop_unwanted();
+  close($_) for splice @callers;
   # The kernel keeps what a program has read for as long as the device is open, and the holder changes it.
   ioctl($_, ${BLKFLSBUF}, 0) for values %kept;
   # A partition keeps its whole disk open, which has the table.
