@@ -129,7 +129,8 @@ async function linesOf(path: string): Promise<Line[]> {
       .split("\n")
       .flatMap((line) => {
         try {
-          return [JSON.parse(line) as Line];
+          // A record may follow one that a power cut has torn.
+          return [JSON.parse(line.slice(Math.max(0, line.lastIndexOf('{"at":')))) as Line];
         } catch {
           return []; // A power cut or the start of the read has cut this line.
         }

@@ -316,3 +316,11 @@ test("R11: an operator's shot that could cross the peer's needs --force", async 
   await assert.rejects(clear(false), /no turn is safe.*--force/);
   assert.ok((await clear(true)) > 0);
 });
+
+test("a record of the journal is read although a power cut has torn the one before", async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "journal-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const file = join(folder, "fencing.jsonl");
+  appendFileSync(file, `{"at":1,"node":"al${JSON.stringify({ at: 2, node: "beta", action: "off" })}\n`);
+  assert.equal((await readJournal(file, "alpha"))[0]?.node, "beta");
+});
