@@ -1,6 +1,6 @@
 /** Tells without a question to systemd when the units need another look: after a reload, or a new pid file (R15). */
 import { lstatSync } from "node:fs";
-import { readablePidFile } from "../../services/agents/pidfiles.ts";
+import { readablePidFile, strayNoteOf } from "../../services/agents/pidfiles.ts";
 import { lastReload } from "../../services/agents/systemctl.ts";
 import type { UnitStates } from "./outliving.ts";
 
@@ -18,8 +18,9 @@ export class UnitChanges {
 
   /** Call it with the result of each look. */
   follow(states: UnitStates): void {
-    const all = [...states.values()].flatMap((state) => [state, ...state.parts.values()]);
-    const files = all.flatMap(({ pidFiles }) => pidFiles ?? []);
+    const all = [...states].flatMap((unit) => [unit, ...unit[1].parts]);
+    // A start may find a server whose pid file has gone before the next look.
+    const files = all.flatMap(([unit, { pidFiles = [] }]) => [...pidFiles, strayNoteOf(unit)]);
     this.#written = new Map(files.map((file) => [file, this.#written.get(file) ?? writtenAt(file)]));
   }
 
