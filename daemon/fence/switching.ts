@@ -162,7 +162,10 @@ export async function switchOff(switching: Switching, levels = switching.levels)
     incarnation: known?.incarnation ?? NEVER_SEEN,
     by: parts.self,
   } as const;
-  await keepOff(switching, true);
+  // An order that fails must not end an earlier one's wish (F9).
+  const wasWished = ledger.shots.get(node)?.staysOff === true || parts.fencing.isKeptOff(node);
+  const wish = async (keep: boolean) => (wasWished ? undefined : keepOff(switching, keep));
+  await wish(true);
   if (switching.staysOff) await awaitPowerOn(switching);
   const others = namesOf(parts).filter((name) => name !== node && isHeard(parts, name));
   let unanswered: Fired | null = null;
@@ -171,7 +174,7 @@ export async function switchOff(switching: Switching, levels = switching.levels)
     report("wanted", `switching ${node} off by ${where}`);
     const { attempts, askedAt, trouble, firedAt, before } = await fire(switching, outlets).catch(
       async (error: unknown) => {
-        await keepOff(switching, false);
+        await wish(false);
         throw error;
       },
     );
@@ -214,7 +217,7 @@ export async function switchOff(switching: Switching, levels = switching.levels)
     await takeBack(switching, outlets, describeMiss(node, where, isRunning, silenced.join(" and ")), noted);
   }
   if (unanswered !== null && switching.isTest) await awaitLateShot(switching, unanswered);
-  await keepOff(switching, false);
+  await wish(false);
   throw new Error(
     `no device has shown ${node} to be off. An order that was accepted may still act, and the cluster may then ` +
       `switch it on again. If you have seen that it is off, run: leasehold fence confirm ${node}`,

@@ -126,6 +126,14 @@ test("F9: --off waits for an order to switch on that has been sent", async (t) =
   assert.ok(!cluster.lab.isOn("gamma"));
 });
 
+test("F9: an --off that fails leaves an earlier one's wish", async (t) => {
+  const { cluster, typed } = await raise(t, { device: "lab", patient: true });
+  assert.match(await typed("alpha", "fence gamma --off --reason fan"), /^0 /);
+  await cluster.rack.behave({ type: "dead" });
+  assert.match(await typed("beta", "fence gamma --off --reason again"), /^1 /);
+  assert.match(await typed("alpha", "status"), /stays off until: leasehold fence gamma --on/);
+});
+
 test("F9: a machine that boots while an operator's shot is on its way stays off", async (t) => {
   const { cluster, logged, typed, slowDown } = await raise(t, { device: "lab", patient: true });
   await slowDown("60s");
