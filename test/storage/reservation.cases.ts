@@ -74,7 +74,7 @@ test("X11: a command before the mount finds the disk free, until it has stopped"
   await untilFree(device, false);
 });
 
-test("X11: a group's last stop fails while a job has taken its disk since the unmount", async (t) => {
+test("X11: a group's last stop fails while a job has taken its disk, also before the first mount", async (t) => {
   const device = await newDisk("taken");
   t.after(() => runner.reserveDisks([]));
   await runner.reserveDisks([await reservationOf("taken", device)]);
@@ -86,15 +86,19 @@ test("X11: a group's last stop fails while a job has taken its disk since the un
     environment: {},
     startTimeout: PATIENCE_MS,
   } as const;
-  await start(early);
-  await start(member);
-  await stop(member);
-  await sh(`mount ${device} taken.data`);
-  for (const _ of ["first", "again"])
-    await assert.rejects(stop(early), /taken.data was taken after its unmount/);
-  await sh("umount taken.data");
-  await stop(early);
-  await untilFree(device, false);
+  runner.retune([member]);
+  for (const hasMounted of [true, false]) {
+    await start(early);
+    if (hasMounted) await start(member).then(() => stop(member));
+    await untilFree(device, true);
+    await sh(`mount ${device} taken.data`);
+    // The holder repeats a failed stop as a kill.
+    for (const end of [() => stop(early), () => runner.kill(early.name)])
+      await assert.rejects(end(), /taken.data is in use without the group/);
+    await sh("umount taken.data");
+    await runner.kill(early.name);
+    await untilFree(device, false);
+  }
 });
 
 test("X11: a mount that came before the reservation is reported, and is the last", async (t) => {

@@ -6,9 +6,8 @@
 import { existsSync } from "node:fs";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
-import { mountedNameOf } from "../../disknames.ts";
 import type { ResourceSpec, ServiceRunner, ServiceSpec } from "../../port.ts";
-import { type Cause, NotAdopted } from "../../resources.ts";
+import { type Cause, causeOf, NotAdopted } from "../../resources.ts";
 import { isPopulated, watchEvents } from "../cgroup.ts";
 import { filesOf, groupOf, marksOf } from "../files.ts";
 import { Queues } from "../spawnqueue.ts";
@@ -18,6 +17,7 @@ import { agentOf } from "./kinds.ts";
 import { type OperationDeps, operate } from "./operations.ts";
 import { objectionTo, type ProbeFinding, probeResource, type Surroundings, stopLeftover } from "./probe.ts";
 import { ResourceRecords } from "./records.ts";
+import { ReturnedDisks } from "./returneddisks.ts";
 import {
   cgroupsOf,
   examine,
@@ -59,8 +59,7 @@ export class ResourceRunner implements ServiceRunner {
   readonly #wanted = new Map<string, Wanted>();
   /** Of the resources that have failed, until their next start. */
   readonly #lastPrograms = new Map<string, Programs>();
-  /** The members that have had their disks, until those are reserved again. */
-  readonly #mounted = new Map<string, ResourceSpec>();
+  readonly #returned: ReturnedDisks;
   readonly #probes = new Map<string, AbortController>();
   readonly #listeners: Parameters<ServiceRunner["onExit"]>[0][] = [];
 
@@ -89,6 +88,9 @@ export class ResourceRunner implements ServiceRunner {
         this.#records.all().some(({ spec }) => groupOf(spec.name) === group) || deps.hasServices(group),
       warn: deps.onTrouble,
     });
+    this.#returned = new ReturnedDisks(this.disks, (spec) =>
+      this.probe(spec, false, { taken: [], followsResource: true }),
+    );
     processes.onExit((name, why, byGuard, cause) => {
       if (this.#wanted.get(name)?.guarded !== false) this.#ended(name, why, byGuard, cause);
     });
@@ -96,6 +98,7 @@ export class ResourceRunner implements ServiceRunner {
 
   async start(spec: ServiceSpec, token: bigint, deadline: Millis, adopt: boolean): Promise<void> {
     const { name } = spec;
+    this.#returned.freed(groupOf(name), spec.type === "resource" ? spec : null);
     if (spec.type !== "resource") {
       if (!this.#isResource(name)) {
         const started = this.#processes.start(spec, token, deadline, adopt);
@@ -104,7 +107,7 @@ export class ResourceRunner implements ServiceRunner {
         return started;
       }
       // The member was a resource in an earlier document. The holder starts it again.
-      await this.stop(name, 0);
+      await thawingIfSlow(this.#deps, name, this.#stop(name, 0));
       throw new NotAdopted();
     }
     this.#cancel(name);
@@ -128,9 +131,12 @@ export class ResourceRunner implements ServiceRunner {
       await this.#processes.start(spec, token, deadline, adopt);
       wanted.guarded = true;
       if (adopt) await this.#deps.outputs.open(name);
-      else await startResource(this.#deps, wanted, control.signal, earlier);
+      else
+        await startResource(this.#deps, wanted, control.signal, earlier).catch((error: unknown) => {
+          if (causeOf(error) === "found-active") this.#returned.foundInUse(groupOf(name));
+          throw error;
+        });
       this.#lastPrograms.delete(name);
-      if (mountedNameOf(spec) !== "") this.#mounted.set(name, spec);
       if (!adopt && agentOf(spec).announced) wanted.told = new Set();
       this.#monitorAfter(wanted, adopt || earlier !== undefined ? 0 : wanted.spec.monitor.every);
       if (spec.reliesOnGuard) this.#monitorWhenEmpty(wanted);
@@ -198,6 +204,7 @@ export class ResourceRunner implements ServiceRunner {
 
   /** Applies new timeouts and monitor settings to resources that run. */
   retune(specs: readonly ResourceSpec[]): void {
+    this.#returned.follow(specs);
     for (const spec of specs) {
       const wanted = this.#wanted.get(spec.name);
       if (wanted?.spec.shape !== spec.shape) continue;
@@ -235,22 +242,18 @@ export class ResourceRunner implements ServiceRunner {
     });
   }
 
-  async stop(name: string, timeout: Millis): Promise<void> {
-    await thawingIfSlow(this.#deps, name, this.#stop(name, timeout));
-    await this.#requireReserved(groupOf(name));
+  stop(name: string, timeout: Millis): Promise<void> {
+    return this.#returningDisks(name, () => thawingIfSlow(this.#deps, name, this.#stop(name, timeout)));
   }
 
-  /** A job may take a disk between its unmount and the group's last stop, and no probe may follow the release (X11). */
-  async #requireReserved(group: string): Promise<void> {
-    for (const [name, spec] of this.#mounted) {
-      if (groupOf(name) !== group) continue;
-      const state = await this.disks.takeBack(group, mountedNameOf(spec));
-      if (state === "in-use") return;
-      const found = state === "unsure" ? await this.probe(spec) : null;
-      if (found?.type === "active" && !found.isDoubt)
-        throw new Error(`the disk of ${name} was taken after its unmount: ${found.why}`);
-      this.#mounted.delete(name);
-    }
+  kill(name: string): Promise<void> {
+    return this.#returningDisks(name, () => this.#kill(name));
+  }
+
+  async #returningDisks(name: string, end: () => Promise<void>): Promise<void> {
+    if (this.#isResource(name)) this.#returned.inherited(groupOf(name));
+    await end();
+    await this.#returned.require(name);
   }
 
   #stop(name: string, timeout: Millis): Promise<void> {
@@ -262,7 +265,7 @@ export class ResourceRunner implements ServiceRunner {
     });
   }
 
-  kill(name: string): Promise<void> {
+  #kill(name: string): Promise<void> {
     const resource = this.#isResource(name);
     if (resource) this.#cancel(name);
     const killed = thawingIfSlow(this.#deps, name, this.#processes.kill(name));

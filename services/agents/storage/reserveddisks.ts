@@ -94,11 +94,10 @@ export class ReservedDisks {
     }
   }
 
-  /** Call it after a stop. A disk is "safe" if its keeper or an operator has it, or no rule covers it. */
-  async takeBack(group: string, name: string): Promise<"in-use" | "safe" | "unsure"> {
-    const own = this.#disks.filter((each) => each.group === group);
-    if (own.length === 0) return "safe";
+  /** Call it after a stop. A disk is "safe" if its keeper or an operator has it. */
+  async takeBack(group: string, name: string): Promise<"in-use" | "safe" | "uncovered" | "unsure"> {
     if (this.#deps.isInUse(group)) return "in-use";
+    if (!this.#disks.some((each) => each.group === group)) return "uncovered";
     await this.follow(group);
     const isFree = this.#disks.some(
       (each) => each.group === group && (each.freeUntil ?? 0) > this.#deps.now(),
