@@ -31,8 +31,11 @@ function create(spec: FenceDeviceSpec): InspectableDevice {
   }
 }
 
-/** A BMC's closed UDP port is as silent as a dead BMC. */
-function adviceOn({ type, address = "the device", port = 623 }: RemoteDeviceSpec): string {
+const SPEAKS_SNMP = /snmp$|fence_(emerson|ibmblade|intelmodular|ipdu|lindypdu)$/;
+
+/** A BMC's closed UDP port is as silent as a dead BMC, and so is SNMP with a wrong community. */
+function adviceOn({ type, agent = "", address = "the device", port = 623 }: RemoteDeviceSpec): string {
   const ipmi = type === "ipmi" ? `, and that it serves IPMI over LAN on UDP port ${port}` : "";
-  return `check that ${address} has power and can be reached from this node${ipmi}`;
+  const snmp = SPEAKS_SNMP.test(agent) ? ", and that the SNMP version and the community are right" : "";
+  return `check that ${address} has power and can be reached from this node${ipmi}${snmp}`;
 }

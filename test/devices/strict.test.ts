@@ -249,6 +249,13 @@ test("R8: an SNMP agent reads only the value for off as off", async () => {
   }
 });
 
+test("an SNMP agent takes an IPv6 address", async () => {
+  const snmp = fileWith(`#!/bin/sh\ncase "$*" in *" udp6:[::1]:161 "*) echo ".1.3 1" ;; esac\n`);
+  const paths = `snmpget_path: ${snmp}, snmpwalk_path: ${snmp}, snmpset_path: ${snmp}`;
+  const device = deviceWith(`type: agent, agent: fence_apc_snmp, address: "::1", options: {${paths}}`);
+  assert.equal(await answerOf(device), "on");
+});
+
 for (const firmware of ["v6.9.6", "v2.5.0.8"])
   test(`apc: the command line of firmware ${firmware} switches an outlet off, after another's session`, async (t) => {
     let [state, calls] = ["On", 0];

@@ -30,7 +30,7 @@ const FIELDS = {
   "password-file": ["password", "passwd"],
 } as const;
 
-/** These paste the address into a URL, where one of IPv6 needs brackets. */
+/** These paste the address into a URL, where one of IPv6 needs brackets. So it does for SNMP. */
 const BUILD_URLS = ["fence_redfish", "fence_pve", "fence_vmware_rest", "fence_vmware_vcloud"];
 
 const SET_BY_OUTLET = "is set from the outlet in a node's power";
@@ -66,7 +66,8 @@ export function settingsOf(spec: RemoteDeviceSpec, { name: agent, parameters }: 
   const preset = Object.entries(presetOf(spec).options ?? {}).filter(
     ([name]) => parameters.has(name) && !(namesHost && name === "pve_node_auto"),
   );
-  const isInUrl = BUILD_URLS.includes(agent) && spec.address?.includes(":") === true;
+  const isSnmp = parameters.has("snmp_version");
+  const needsBrackets = (isSnmp || BUILD_URLS.includes(agent)) && spec.address?.includes(":") === true;
   const short = (field: keyof typeof FIELDS, value: string | number | undefined): Setting[] => {
     const name = FIELDS[field].find((each) => parameters.has(each)) ?? FIELDS[field][0];
     return value === undefined
@@ -81,7 +82,7 @@ export function settingsOf(spec: RemoteDeviceSpec, { name: agent, parameters }: 
       secret: field === "secret-files",
     }));
   return [
-    ...short("address", isInUrl ? `[${spec.address}]` : spec.address),
+    ...short("address", needsBrackets ? `${isSnmp ? "udp6:" : ""}[${spec.address}]` : spec.address),
     ...short("port", spec.port),
     ...short("user", spec.user),
     ...short("password-file", spec.passwordFile),
