@@ -21,6 +21,8 @@ export interface Switching {
   readonly isTest: boolean;
   /** A later `--on` withdraws an order that has yet to be fired. */
   readonly withdrawal?: AbortSignal;
+  /** A later `--off` ends the tries of an `--on`. */
+  readonly overruled?: AbortSignal | undefined;
   readonly report: (stage: "wanted" | "stopped" | "started", text: string) => void;
 }
 

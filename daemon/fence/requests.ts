@@ -4,7 +4,7 @@ import type { FenceHistoryReply, FenceRecord, FenceRequest } from "../../api/fen
 import type { Progress } from "../../api/messages.ts";
 import { type NodeId, nodeId } from "../../consensus/core/types.ts";
 import { nodeSpecOf } from "../../consensus/ledger/query.ts";
-import { awayAndUntested, describeUntested } from "../../consensus/ledger/shots.ts";
+import { awayAndUntested, describeUntested, reachOf } from "../../consensus/ledger/shots.ts";
 import type { Outlet } from "../../consensus/ledger/types.ts";
 import { newestOf } from "../../consensus/sessions/liveness.ts";
 import { messageOf } from "../../errors.ts";
@@ -14,16 +14,9 @@ import { readJournal } from "./journal.ts";
 import type { Switching } from "./operator.ts";
 import { INSPECT, inspectHere, isHeard, namesOf } from "./outlets.ts";
 import { testByReading, testBySwitching } from "./outlettest.ts";
-import {
-  awaitTakeover,
-  endHoldBack,
-  JOURNAL,
-  journalsOf,
-  KEEP_OFF,
-  switchOff,
-  switchOn,
-} from "./switching.ts";
+import { awaitTakeover, endHoldBack, KEEP_OFF, OVERRULE_ON, switchOff, switchOn } from "./switching.ts";
 
+const JOURNAL = "fence-journal";
 const WITHDRAW = "fence-withdraw";
 const REQUESTED = "fence-requested";
 /** Longer than any order waits and runs. */
@@ -63,6 +56,7 @@ export class FenceRequests {
   readonly #proposer: Proposer;
   /** Of the newest request for each node. */
   readonly #withdrawals = new Map<NodeId, AbortController>();
+  readonly #switchingOn = new Map<NodeId, AbortController>();
 
   constructor(parts: NodeParts, proposer: Proposer) {
     this.#proposer = proposer;
@@ -75,6 +69,16 @@ export class FenceRequests {
       return this.#withdraw(node, by);
     });
     calls?.serve(REQUESTED, (_from, body) => fencing.requested.get((body as { node: NodeId }).node) ?? null);
+    calls?.serve(OVERRULE_ON, async (_from, body) => {
+      const { node, by } = body as { node: NodeId; by: string };
+      this.#switchingOn.get(node)?.abort(new Error(`${by} has overruled the order by --off`));
+      this.#switchingOn.delete(node);
+      const since = parts.wallClock() - reachOf(replica.ledger, node);
+      const orders = await readJournal(fencing.journal, self, fencing.underWay);
+      return orders.some(
+        (each) => each.node === node && each.action === "on" && (each.at > since || each.underWay),
+      );
+    });
     calls?.serve(KEEP_OFF, (from, body) => {
       const { node, keep, returns, isPending } = body as { node: NodeId } & Record<
         string,
@@ -131,6 +135,7 @@ export class FenceRequests {
       force,
       isTest: action === "test-really",
       withdrawal: control.signal,
+      overruled: action === "on" ? this.#controlOfOn(node).signal : undefined,
     };
     const run = (): Promise<string> =>
       ACTIONS[action]({ parts, proposer: this.#proposer, node, levels, cause, report, ...manner });
@@ -156,6 +161,13 @@ export class FenceRequests {
     }
   }
 
+  /** All orders to switch the node on share it. */
+  #controlOfOn(node: NodeId): AbortController {
+    const control = this.#switchingOn.get(node) ?? new AbortController();
+    this.#switchingOn.set(node, control);
+    return control;
+  }
+
   /** Returns whether the request is still under way. */
   #withdraw(node: NodeId, by: string): boolean {
     this.#withdrawals.get(node)?.abort(new Error(`${by} has withdrawn the order by --on`));
@@ -179,7 +191,9 @@ export class FenceRequests {
   async history(): Promise<FenceHistoryReply> {
     const parts = this.#parts;
     const names = namesOf(parts);
-    const journals = await journalsOf(parts);
+    const journals = await Promise.all(
+      names.map((name) => (isHeard(parts, name) ? parts.calls?.ask(name, JOURNAL).catch(() => null) : null)),
+    );
     const proofs = parts.replica.ledger.stops.map(
       ({ at, node, by: from, kind, evidence }): FenceRecord => ({
         at,
@@ -192,7 +206,7 @@ export class FenceRequests {
         text: `${kind}: ${evidence}`,
       }),
     );
-    const orders = journals.flatMap((journal) => journal ?? []);
+    const orders = journals.flatMap((journal) => (journal ?? []) as FenceRecord[]);
     return {
       records: [...orders, ...proofs].sort((a, b) => a.at - b.at),
       missing: names.filter((_, i) => !journals[i]),

@@ -3,7 +3,6 @@
  * the proof for its leases by the usual rules.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { FenceRecord } from "../../api/fence.ts";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import { freeRecordOf, holdsBack } from "../../consensus/ledger/activemembers.ts";
 import { currentSession, nodeSpecOf } from "../../consensus/ledger/query.ts";
@@ -19,7 +18,8 @@ import { describeOutlet, inspectHere, isHeard, keepsRunning, namesOf } from "./o
 import { isAwaited } from "./unanswered.ts";
 
 export const KEEP_OFF = "fence-keep-off";
-export const JOURNAL = "fence-journal";
+/** Ends an operator's tries to switch the node on. The answer says whether an order may still act. */
+export const OVERRULE_ON = "fence-overrule-on";
 /** An operator does not wait longer for the ledger before a machine gets its power. */
 const RECORD_MS = 1000;
 const TAKEOVER_MS = 15_000;
@@ -48,21 +48,14 @@ async function keepOff(
   );
 }
 
-/** In the order of the document's nodes. Null for one that does not answer. */
-export const journalsOf = (parts: Switching["parts"]): Promise<(FenceRecord[] | null)[]> =>
-  Promise.all(
-    namesOf(parts).map(async (name) => {
-      const journal = isHeard(parts, name) ? await parts.calls?.ask(name, JOURNAL).catch(() => null) : null;
-      return (journal ?? null) as FenceRecord[] | null;
-    }),
-  );
-
 /** Agents send no "off" to an outlet that still reads as off, and the machine would then boot (F9). */
-async function awaitPowerOn({ parts, node, levels, report, withdrawal }: Switching): Promise<void> {
+async function awaitPowerOn({ parts, node, levels, cause, report, withdrawal }: Switching): Promise<void> {
   const reach = reachOf(parts.replica.ledger, node);
-  const isRecent = (each: FenceRecord | null) =>
-    each?.node === node && each.action === "on" && each.at > parts.wallClock() - reach;
-  if (isHeard(parts, node) || !(await journalsOf(parts)).flat().some(isRecent)) return;
+  const others = namesOf(parts).filter((name) => name !== node && isHeard(parts, name));
+  const asked = others.map((name) =>
+    parts.calls?.ask(name, OVERRULE_ON, { node, by: cause.by }).catch(() => false),
+  );
+  if (!(await Promise.all(asked)).includes(true) || isHeard(parts, node)) return;
   report("wanted", `${node} has just been switched on; waiting for that to act`);
   for (
     const end = parts.now() + reach;
@@ -276,11 +269,13 @@ export async function switchOn(switching: Switching): Promise<void> {
   let trouble = "";
   for (let tries = 0; tries < ON_TRIES && left.length > 0; tries++) {
     if (tries > 0) await sleep(ON_PAUSE_MS);
+    switching.overruled?.throwIfAborted();
     const on = { node, action: "on", outlets: left, until: Number.MAX_SAFE_INTEGER } as const;
     ({ trouble } = await parts.fencing.power(on, cause));
     const read = await Promise.all(left.map((outlet) => inspectHere(parts, outlet)));
     left = left.filter((_, i) => read[i]?.status !== "on");
   }
+  switching.overruled?.throwIfAborted();
   if (left.length > 0)
     throw new Error(
       `${left.map(describeOutlet).join(" and ")} did not read as on${trouble && ` (${trouble})`}; ` +

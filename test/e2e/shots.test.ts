@@ -121,7 +121,7 @@ test("F9: --off waits for an order to switch on that has been sent", async (t) =
   const on = typed("alpha", "fence gamma --on");
   await logged(/^power on of gamma is asked/, since);
   assert.match(await typed("beta", "fence gamma --off --reason smoke"), /^0 .*just been switched on/s);
-  await on;
+  assert.match(await on, /^1 .*overruled the order by --off/s);
   assert.deepEqual(thrown(), ["gamma off", "gamma on", "gamma off"]);
   assert.ok(!cluster.lab.isOn("gamma"));
 });
