@@ -23,6 +23,8 @@ export interface Switching {
   readonly withdrawal?: AbortSignal;
   /** A later `--off` ends the tries of an `--on`. */
   readonly overruled?: AbortSignal | undefined;
+  /** While it only waits for a boot, any other order may end it. */
+  readonly setIdle?: (isIdle: boolean) => void;
   readonly report: (stage: "wanted" | "stopped" | "started", text: string) => void;
 }
 

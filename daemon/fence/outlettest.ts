@@ -74,8 +74,16 @@ export async function testBySwitching(switching: Switching): Promise<string> {
     }
     await switchOn(switching);
     report("wanted", `waiting up to ${BOOT_MS / 60_000} minutes for ${node} to boot`);
-    if (!(await within(parts, BOOT_MS, () => isHeard(parts, node))))
-      throw new Error(`${node} went off, but is not back; check that it boots when power returns`);
+    switching.setIdle?.(true);
+    const isBack = await within(
+      parts,
+      BOOT_MS,
+      () => isHeard(parts, node) || switching.withdrawal?.aborted === true,
+    );
+    switching.setIdle?.(false);
+    if (switching.withdrawal?.aborted)
+      throw new Error(`another order for ${node} has ended this test; repeat it`);
+    if (!isBack) throw new Error(`${node} went off, but is not back; check that it boots when power returns`);
     // The next shot must not fall into the moment in which the peer of a pair gets its vote back.
     await within(
       parts,

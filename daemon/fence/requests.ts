@@ -56,6 +56,7 @@ export class FenceRequests {
   readonly #proposer: Proposer;
   /** Of the newest request for each node. */
   readonly #withdrawals = new Map<NodeId, AbortController>();
+  readonly #idle = new Set<NodeId>();
   readonly #switchingOn = new Map<NodeId, AbortController>();
 
   constructor(parts: NodeParts, proposer: Proposer) {
@@ -68,7 +69,7 @@ export class FenceRequests {
       const { node, by } = body as { node: NodeId; by: string };
       return this.#withdraw(node, by);
     });
-    calls?.serve(REQUESTED, (_from, body) => fencing.requested.get((body as { node: NodeId }).node) ?? null);
+    calls?.serve(REQUESTED, (_from, body) => this.#switcherOf((body as { node: NodeId }).node) ?? null);
     calls?.serve(OVERRULE_ON, async (_from, body) => {
       const { node, by } = body as { node: NodeId; by: string };
       this.#switchingOn.get(node)?.abort(new Error(`${by} has overruled the order by --off`));
@@ -135,6 +136,7 @@ export class FenceRequests {
       force,
       isTest: action === "test-really",
       withdrawal: control.signal,
+      setIdle: (isIdle: boolean) => void (isIdle ? this.#idle.add(node) : this.#idle.delete(node)),
       overruled: action === "on" ? this.#controlOfOn(node).signal : undefined,
     };
     const run = (): Promise<string> =>
@@ -145,7 +147,7 @@ export class FenceRequests {
     const refuseBeside = (other: unknown): void => {
       if (other) throw new Error(`${other} is switching ${node} already; wait for that to end`);
     };
-    refuseBeside(requested.get(node));
+    refuseBeside(this.#switcherOf(node));
     requested.set(node, by);
     this.#withdrawals.set(node, control);
     try {
@@ -157,8 +159,18 @@ export class FenceRequests {
       refuseBeside((await Promise.all(asked)).find(Boolean));
       return await run();
     } finally {
+      if (this.#withdrawals.get(node) === control) requested.delete(node);
+    }
+  }
+
+  /** The operator whose request is in the way of another. A test that only waits for a boot gives way. */
+  #switcherOf(node: NodeId): string | undefined {
+    const { requested } = this.#parts.fencing;
+    if (this.#idle.delete(node)) {
+      this.#withdrawals.get(node)?.abort();
       requested.delete(node);
     }
+    return requested.get(node);
   }
 
   /** All orders to switch the node on share it. */
@@ -171,7 +183,7 @@ export class FenceRequests {
   /** Returns whether the request is still under way. */
   #withdraw(node: NodeId, by: string): boolean {
     this.#withdrawals.get(node)?.abort(new Error(`${by} has withdrawn the order by --on`));
-    return this.#parts.fencing.requested.has(node);
+    return this.#switcherOf(node) !== undefined;
   }
 
   /** An order that has been sent would cut the power after `--on`, so it ends first. */

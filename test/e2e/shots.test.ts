@@ -134,6 +134,19 @@ test("F9: an --off that fails leaves an earlier one's wish", async (t) => {
   assert.match(await typed("alpha", "status"), /stays off until: leasehold fence gamma --on/);
 });
 
+test("an order ends a test that only waits for a boot", async (t) => {
+  const { cluster, typed, thrown } = await raise(t, { device: "lab", patient: true });
+  await cluster.order("alpha", ["standby", "gamma"]);
+  // The machine gets power, and its daemon does not start.
+  t.mock.method(cluster, "start", async () => {});
+  const tested = typed("alpha", "fence test gamma --really");
+  await until("the power", WAIT_MS, 50, () => thrown().length > 1 || null);
+  const off = async () => /^0 /.test(await typed("beta", "fence gamma --off --reason smoke")) || null;
+  await until("the order", WAIT_MS, 500, off);
+  assert.match(await tested, /^1 .*has ended this test/s);
+  assert.deepEqual(thrown(), ["gamma off", "gamma on", "gamma off"]);
+});
+
 test("F9: a machine that boots while an operator's shot is on its way stays off", async (t) => {
   const { cluster, logged, typed, slowDown } = await raise(t, { device: "lab", patient: true });
   await slowDown("60s");
