@@ -151,6 +151,8 @@ export function createPower(deps: PowerDeps): Power {
       const { node, action } = order;
       await recalled;
       noteIfRanOn(node);
+      // The earlier readings are on record, and may be of settings that were corrected for this test.
+      if (order.isTest && action === "off") offSince.delete(node);
       // Only an operator's "on" may end the doubt about an outlet (F10).
       const isLeftOff = (outlet: Outlet): boolean =>
         action === "on" && cause === undefined && findings.of(node, outlet) === "off";

@@ -100,6 +100,15 @@ test("F10: an outlet is wrong once its node has outlived the cluster's shot, als
   assert.equal(await found(shooter, 5), "wrong", "without a proof in the ledger");
 });
 
+test("F10: a test does not fail by the reading of an earlier one", async (t) => {
+  const { state, boot } = await rack(t);
+  await boot().fencing.power({ ...order, isTest: true });
+  const { fencing } = boot();
+  state.heardAt = performance.now();
+  await fencing.power({ ...order, isTest: true });
+  assert.deepEqual(fencing.noteIfRanOn(alpha), []);
+});
+
 test("F10: one heartbeat well after a shot keeps the next reading from being a proof", async (t) => {
   const { state, boot } = await rack(t);
   const { fencing } = boot();
