@@ -377,6 +377,7 @@ function leaseToWire(lease: Lease): leasehold.v1.LedgerStateRecord.LeaseState.$P
     heir: lease.heir === null ? null : successorToWire(lease.heir),
     promised: lease.promised,
     ...copyKnownDisks(lease.disks),
+    ...(lease.freedOn && { freedOn: lease.freedOn }),
     ...(lease.refusedOn && { refusedOn: [...lease.refusedOn] }),
   };
 }
@@ -425,6 +426,7 @@ function leaseFromWire(wire: leasehold.v1.LedgerStateRecord.LeaseState): Lease {
     heir: wire.heir ? successorFromWire(wire.heir) : null,
     promised: wire.promised,
     ...copyKnownDisks(wire.disks),
+    ...(wire.freedOn !== "" && { freedOn: nodeId(name(wire.freedOn, "a node's name")) }),
     ...(wire.refusedOn.length > 0 && {
       refusedOn: wire.refusedOn.map((each) => nodeId(name(each, "a node's name"))),
     }),

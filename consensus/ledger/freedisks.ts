@@ -6,6 +6,7 @@ import type { NodeId } from "../core/types.ts";
 import { type ActiveRecord, forgetActive, freeRecordOf } from "./activemembers.ts";
 import { mountsDisk } from "./disks.ts";
 import { currentSession, groupSpecOf, isWitness, maintainedBy } from "./query.ts";
+import { putLease } from "./records.ts";
 import { type EntryPosition, liveOr, refuse } from "./refuse.ts";
 import type { GroupName, Lease, Ledger, LedgerEvent, SessionId } from "./types.ts";
 
@@ -22,7 +23,10 @@ export type FreeDisksEvent = {
 };
 
 /** Where the disks should be free, or null. Only an operator's `standby` passes them on, and no shutdown. */
-export function nodeMeantForDisks(ledger: Ledger, { group, state, holder, disks }: Lease): NodeId | null {
+export function nodeMeantForDisks(
+  ledger: Ledger,
+  { group, state, holder, disks, freedOn }: Lease,
+): NodeId | null {
   if (disks === undefined || (!ledger.stopped.has(group) && maintainedBy(ledger, group) === null))
     return null;
   if (!mountsDisk(groupSpecOf(ledger, group))) return null;
@@ -30,7 +34,7 @@ export function nodeMeantForDisks(ledger: Ledger, { group, state, holder, disks 
   const active = ledger.active.filter((each) => each.group === group && each.freedAt === undefined);
   if (active.length > 0) return active.every(({ node }) => node === active[0]!.node) ? active[0]!.node : null;
   const full = (ledger.document?.nodes ?? []).flatMap(({ name, role }) => (role === "witness" ? [] : name));
-  const former = freeRecordOf(ledger, group)?.node ?? holder?.node;
+  const former = freedOn ?? holder?.node;
   const nodes = [...full.filter((name) => name === former), ...full];
   return nodes.find((name) => !ledger.standby.has(name)) ?? nodes[0] ?? null;
 }
@@ -57,5 +61,6 @@ export function freeDisks(ledger: Ledger, at: EntryPosition, command: FreeDisksC
   forgetActive(ledger, (record) => record === before);
   const record: ActiveRecord = { group, node, incarnation, freedAt: at.index };
   ledger.active = [...ledger.active, record];
+  putLease(ledger, { ...lease, freedOn: node });
   return [{ type: "disks-freed", group, node }];
 }

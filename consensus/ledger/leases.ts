@@ -112,6 +112,7 @@ export function grant(ledger: Ledger, at: EntryPosition, command: CommandOf<"gra
     heir: null,
     promised: false,
     report: null,
+    freedOn: undefined,
   });
   const events: LedgerEvent[] = [
     { type: "granted", group: lease.group, session: command.session, token, proof, reason: command.reason },

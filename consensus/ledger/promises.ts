@@ -86,6 +86,7 @@ export function afterHolder(ledger: Ledger, lease: Lease, proof: Proof): LedgerE
     heir: null,
     promised: false,
     report: null,
+    freedOn: undefined,
   };
   if (lost) {
     putLease(ledger, { ...next, state: "orphaned" });

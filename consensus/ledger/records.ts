@@ -24,9 +24,10 @@ export function putLease(ledger: Ledger, lease: Lease): void {
     lastMoveRequest: lease.lastMoveRequest,
     report: lease.report,
     failures: lease.failures,
-  } satisfies Required<Omit<Lease, "accepts" | "disks" | "refusedOn">>;
+  } satisfies Required<Omit<Lease, "accepts" | "disks" | "refusedOn" | "freedOn">>;
   if (lease.accepts !== undefined) written.accepts = lease.accepts;
   if (lease.disks !== undefined) written.disks = lease.disks;
+  if (lease.freedOn !== undefined) written.freedOn = lease.freedOn;
   // A refusal ends with its failure.
   const refusedOn = lease.refusedOn?.filter((node) => lease.failures.has(node));
   if (refusedOn?.length) written.refusedOn = refusedOn;

@@ -95,6 +95,8 @@ export interface Lease {
   readonly failures: ReadonlyMap<NodeId, Token>;
   /** Those of them whose failure the leader never forgives, because a member was refused there (G14). */
   readonly refusedOn?: readonly NodeId[];
+  /** The last node on which the disks were free since the newest grant (X11). */
+  readonly freedOn?: NodeId | undefined;
 }
 
 /** One applied version of the document. */

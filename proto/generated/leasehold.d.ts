@@ -10254,6 +10254,9 @@ export namespace leasehold {
                 /** LeaseState refusedOn. */
                 refusedOn: string[];
 
+                /** LeaseState freedOn. */
+                freedOn: string;
+
                 /**
                  * Creates a new LeaseState instance using the specified properties.
                  * @param [properties] Properties to set
@@ -10360,6 +10363,9 @@ export namespace leasehold {
 
                     /** LeaseState refusedOn */
                     refusedOn?: string[];
+
+                    /** LeaseState freedOn */
+                    freedOn?: string;
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

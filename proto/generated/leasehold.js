@@ -30242,6 +30242,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {boolean} [promised] LeaseState promised
                  * @property {Array.<leasehold.v1.LedgerKnownDisk.$Properties>} [disks] LeaseState disks
                  * @property {Array.<string>} [refusedOn] LeaseState refusedOn
+                 * @property {string} [freedOn] LeaseState freedOn
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
 
@@ -30421,6 +30422,14 @@ export const leasehold = $root.leasehold = (() => {
                  */
                 LeaseState.prototype.refusedOn = $util.emptyArray;
 
+                /**
+                 * LeaseState freedOn.
+                 * @member {string} freedOn
+                 * @memberof leasehold.v1.LedgerStateRecord.LeaseState
+                 * @instance
+                 */
+                LeaseState.prototype.freedOn = "";
+
                 // OneOf field names bound to virtual getters and setters
                 let $oneOfFields;
 
@@ -30550,6 +30559,8 @@ export const leasehold = $root.leasehold = (() => {
                     if (message.refusedOn != null && message.refusedOn.length)
                         for (let i = 0; i < message.refusedOn.length; ++i)
                             writer.uint32(/* id 18, wireType 2 =*/146).string(message.refusedOn[i]);
+                    if (message.freedOn != null && $Object.hasOwnProperty.call(message, "freedOn") && message.freedOn !== "")
+                        writer.uint32(/* id 19, wireType 2 =*/154).string(message.freedOn);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -30734,6 +30745,15 @@ export const leasehold = $root.leasehold = (() => {
                                 message.refusedOn.push(reader.stringVerify());
                                 continue;
                             }
+                        case 19: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.freedOn = value;
+                                else
+                                    delete message.freedOn;
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -30867,6 +30887,9 @@ export const leasehold = $root.leasehold = (() => {
                         for (let i = 0; i < object.refusedOn.length; ++i)
                             message.refusedOn[i] = $String(object.refusedOn[i]);
                     }
+                    if (object.freedOn != null)
+                        if (typeof object.freedOn !== "string" || object.freedOn.length)
+                            message.freedOn = $String(object.freedOn);
                     return message;
                 };
 
@@ -30903,6 +30926,7 @@ export const leasehold = $root.leasehold = (() => {
                             object.token = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
                         object.reason = "";
                         object.promised = false;
+                        object.freedOn = "";
                     }
                     if (message.group != null && $Object.hasOwnProperty.call(message, "group"))
                         object.group = message.group;
@@ -30957,6 +30981,8 @@ export const leasehold = $root.leasehold = (() => {
                         for (let j = 0; j < message.refusedOn.length; ++j)
                             object.refusedOn[j] = message.refusedOn[j];
                     }
+                    if (message.freedOn != null && $Object.hasOwnProperty.call(message, "freedOn"))
+                        object.freedOn = message.freedOn;
                     return object;
                 };
 

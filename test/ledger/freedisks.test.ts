@@ -44,8 +44,8 @@ function stoppedGroup() {
   return { world, ledger, daemons, freeOn, ready, answer, want, standby, objection };
 }
 
-test("X11: a free disk passes to the next node only after a probe under the reservation, and stays there", () => {
-  const { freeOn, ready, answer, standby } = stoppedGroup();
+test("X11: a free disk passes to the next node only after a probe under the reservation, and stays there", async () => {
+  const { world, ledger, daemons, freeOn, ready, answer, standby } = stoppedGroup();
   standby(true);
   assert.deepEqual(freeOn(), []);
   ready(a, { reason: "an earlier probe" });
@@ -55,6 +55,12 @@ test("X11: a free disk passes to the next node only after a probe under the rese
   assert.deepEqual(freeOn(), [beta]);
   standby(false);
   assert.deepEqual(freeOn(), [beta]);
+  daemons.get(b)!.leave();
+  freeOn();
+  answer(b);
+  world.expire(b);
+  assert.deepEqual(freeOn(), [], "nor does a shutdown pass it back");
+  assert.deepEqual((await decodeLedger(Readable.from(encodeLedger(ledger)))).leases, ledger.leases);
 });
 
 test("X11: a node whose probe finds a repair keeps the disk", () => {
