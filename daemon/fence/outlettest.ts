@@ -120,6 +120,9 @@ function whyHarmful({ parts, node }: Switching): string | null {
     ({ state, holder }) => state !== "vacant" && holder?.node === node,
   );
   if (held !== undefined) return `${node} still holds ${held.group}; see: leasehold explain ${held.group}`;
+  const active = ledger.active.find((each) => each.node === node);
+  if (active !== undefined)
+    return `somebody may be at work on ${active.group} on ${node}; see: leasehold explain ${active.group}`;
   if (ledger.watchdogs.get(node)?.armed)
     return (
       `the watchdog of ${node} would reset it even if the outlet only cut it off. ` +

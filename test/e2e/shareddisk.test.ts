@@ -124,6 +124,8 @@ test("X8 to X11: neither a mount by hand nor a name leads to two mounts, or to a
   assert.deepEqual(mounted(), ["beta"]);
   await shows(/^one +nobody +vacant +\d+ +on beta, one.* is active without Leasehold/m);
   await order("stop", "one");
+  await order("standby", "beta");
+  await assert.rejects(order("fence", "test", "beta", "--really"), /somebody may be at work on one/);
   await on("beta", "umount at-one");
   for (const node of ["alpha", "beta"]) await order("standby", node);
   await until("the disk to be free", 60_000, 200, async () => (await isFree("gamma")) || null);
