@@ -88,6 +88,11 @@ sub search {
   return if $wwid || $name =~ /drbd/ || %wanted && $type ne 'btrfs' && !$tag;
   return split /\n/, said('blkid', '-c', '/dev/null', '-o', 'device', '-t', "UUID=$uuid");
 }
+# The rest of a partitioned disk is not read, because a path may hang.
+sub is_other_part {
+  my @parts = map { of((split)[0], 'partition') } keys %kept;
+  return @parts && !of($_[0], 'dm/uuid') && !grep { !$_ || $_ eq of($_[0], 'partition') } @parts;
+}
 sub kept_paths { map { readlink '/proc/self/fd/' . fileno $_ } values %kept }
 # An external log has the UUID of its XFS, or the one that its ext4 names. Both superblocks say if there is one.
 sub log_of {
@@ -147,7 +152,7 @@ for (my ($is_new, $searched_with) = (1, 0); ; ) {
   ($is_busy, %wanted) = ();
   scan() if $is_new;
   # A link may have turned to a snapshot.
-  take($_) for $name, sort(keys %with_id), kept_paths();
+  take($_) for $name, (grep { !is_other_part($with_id{$_}) } sort keys %with_id), kept_paths();
   # The search reads every disk of the machine, and any may hang.
   syswrite(STDOUT, "\n") if %wanted && !$has_answered++;
   @found = search() if $is_new || !%wanted && %kept && !@found;
