@@ -77,7 +77,7 @@ export async function hasLeftovers(): Promise<boolean> {
   const root = await systemctl(["show", "--value", "--property=ControlGroup", "--", ROOT_SLICE]);
   const units = busyServicesIn(join(cgroupMount(), root.trim())).filter((name) => name !== DAEMON);
   if (units.length === 0) return false;
-  return /^(inactive|failed)$/m.test(
+  return /^(inactive|failed|deactivating)$/m.test(
     await systemctl(["show", "--value", "--property=ActiveState", ...units]),
   );
 }
