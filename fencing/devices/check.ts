@@ -10,7 +10,7 @@ import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
 import { KNOWN_AGENTS } from "./agent/known.ts";
 import { metadataOf } from "./agent/metadata.ts";
-import { type Objection, objectionsTo, presetOf } from "./agent/parameters.ts";
+import { type Objection, objectionsTo, objectionsToAddress, presetOf } from "./agent/parameters.ts";
 import { findAgent } from "./agent/run.ts";
 import { launchOf } from "./agent/strict.ts";
 import { readSecret } from "./secret.ts";
@@ -76,7 +76,7 @@ async function examineAgent(
   spec: RemoteDeviceSpec,
   outlets: readonly string[],
 ): Promise<{ readonly objections: Objection[]; readonly isKnown: boolean }> {
-  if (spec.type === "wti") return { objections: [], isKnown: true };
+  if (spec.type === "wti") return { objections: objectionsToAddress(spec), isKnown: true };
   try {
     const deadline = { signal: AbortSignal.timeout(METADATA_MS), left: () => METADATA_MS };
     const path = await findAgent(presetOf(spec).agent);

@@ -249,6 +249,12 @@ test("R8: an SNMP agent reads only the value for off as off", async () => {
   }
 });
 
+test("an address or an outlet that would lead to another is refused before any request", async () => {
+  const cdu = (address: string) => deviceWith(`type: agent, agent: fence_cdu, address: ${address}, ${LOGIN}`);
+  assert.match(await answerOf(cdu("127.0.0.010"), "db"), /read as octal/);
+  assert.match(await answerOf(cdu("127.0.0.1"), "B:db"), /ignores the unit/);
+});
+
 test("an SNMP agent takes an IPv6 address", async () => {
   const snmp = fileWith(`#!/bin/sh\ncase "$*" in *" udp6:[::1]:161 "*) echo ".1.3 1" ;; esac\n`);
   const paths = `snmpget_path: ${snmp}, snmpwalk_path: ${snmp}, snmpset_path: ${snmp}`;

@@ -99,6 +99,15 @@ export function plugOf(spec: RemoteDeviceSpec, { parameters }: Metadata): Parame
   return parameters.get("plug") ?? parameters.get("port");
 }
 
+/** The resolver reads 010 as 8, which is another device. */
+export function objectionsToAddress({ address = "" }: RemoteDeviceSpec): Objection[] {
+  const isOctal =
+    /^[\d.]+$/.test(address) && address.split(".").some((part) => part[0] === "0" && Number(part) > 7);
+  return isOctal
+    ? [{ field: ["address"], text: "would be read as octal; write it without leading zeros" }]
+    : [];
+}
+
 /** Why the agent cannot be used so. `outlets`: those that the document's nodes have on this device. */
 export function objectionsTo(
   spec: RemoteDeviceSpec,
@@ -107,7 +116,12 @@ export function objectionsTo(
 ): Objection[] {
   const unfit = whyNoProof(spec, metadata);
   if (unfit !== null) return [{ field: ["agent"], text: `${metadata.name} ${unfit}` }];
-  const found: Objection[] = [];
+  const found = objectionsToAddress(spec);
+  if (metadata.name === "fence_cdu" && (outlets.some((each) => each.includes(":")) || spec.options?.switch))
+    found.push({
+      field: [],
+      text: "fence_cdu ignores the unit; write only the outlet's name, and make that unique",
+    });
   const given = new Map<string, string>();
   for (const setting of settingsOf(spec, metadata)) {
     const { field, name } = setting;
