@@ -255,6 +255,13 @@ test("an address or an outlet that would lead to another is refused before any r
   assert.match(await answerOf(cdu("127.0.0.1"), "B:db"), /ignores the unit/);
 });
 
+test("R8: an SNMP agent takes no name that two outlets have", async () => {
+  const snmp = fileWith(`#!/bin/sh\nprintf '.1.3.1 "db"\\n.1.3.2 "db"\\n'\n`);
+  const paths = `snmpget_path: ${snmp}, snmpwalk_path: ${snmp}, snmpset_path: ${snmp}`;
+  const device = deviceWith(`type: agent, agent: fence_apc_snmp, address: 127.0.0.1, options: {${paths}}`);
+  assert.match(await answerOf(device, "db"), /several outlets have that name/);
+});
+
 test("an SNMP agent takes an IPv6 address", async () => {
   const snmp = fileWith(`#!/bin/sh\ncase "$*" in *" udp6:[::1]:161 "*) echo ".1.3 1" ;; esac\n`);
   const paths = `snmpget_path: ${snmp}, snmpwalk_path: ${snmp}, snmpset_path: ${snmp}`;

@@ -84,7 +84,7 @@ def virsh(agent):
         if found is None:
             refuse("virsh names no state of the domain: " + " ".join(lines))
         facts = [" ".join(line.split()) for line in ask(conn, options, "dominfo %s")]
-        if "Id: %s" % options["--plug"] in facts and "Name: %s" % options["--plug"] not in facts:
+        if "Id: %s" % options["--plug"].lstrip("0") in facts and "Name: %s" % options["--plug"] not in facts:
             refuse("the outlet is the domain's Id, which ends with a shot; write its name")
         if "Persistent: no" in facts:
             refuse("the domain is transient, so a shot would delete it and prove nothing; run `virsh define` for it")
@@ -324,17 +324,23 @@ def snmp(agent):
 
     def checked(conn, options):
         answers = []
-        get = conn.get
+        get, walk = conn.get, conn.walk
 
         def noted(*asked):
             answers.append(get(*asked))
             return answers[-1]
 
-        conn.get = noted
+        def unique(*asked):
+            table = walk(*asked)
+            if [row[-1].strip('"') for row in table].count(options["--plug"]) > 1 and not options["--plug"].isdigit():
+                refuse("several outlets have that name, and the agent would switch one; write their numbers")
+            return table
+
+        conn.get, conn.walk = noted, unique
         try:
             result = status(conn, options)
         finally:
-            del conn.get
+            del conn.get, conn.walk
         device = getattr(agent, "device", None)
         if not getattr(device, "has_switches", False):
             require_first_unit(options)
