@@ -107,7 +107,7 @@ test("R11: in a split, operators' shots on the two nodes are a turn apart", asyn
     const report = (_: string, text: string): void => {
       if (text.includes("turn")) now = replica.turnAgainst(node, now)!.at;
     };
-    const parts = { self, replica, now: () => now, fencing: { power } };
+    const parts = { self, replica, now: () => now, fencing: { power, isKeptOff: () => false } };
     await assert.rejects(
       switchOff({ parts, node, levels: [[]], cause: { by: "", reason: "" }, report } as unknown as Switching),
       /fired/,
