@@ -1,6 +1,6 @@
 /** The reservation of disks (X11). test/e2e/shareddisk.test.ts runs this in a mount namespace. */
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { bootNow } from "../../network/kernel/clock.ts";
 import { homeOf } from "../../services/agents/cgroup.ts";
@@ -275,4 +275,19 @@ test("X11: an external log is reserved with its file system", { skip: isContaine
     await runner.reserveDisks([]);
     assert.ok(await isFree(log));
   }
+});
+
+test("X11: a search that hangs does not keep a keeper from a disk that arrives", {
+  skip: isContainer,
+}, async (t) => {
+  const device = await newDisk("hung");
+  const blkid = `#!/bin/sh\ncase "$*" in *" -t "*) exec sleep 600 ;; esac\nexec /sbin/blkid "$@"\n`;
+  await sh("mkdir hanging");
+  writeFileSync(`${folder}/hanging/blkid`, blkid, { mode: 0o755 });
+  const { PATH } = process.env;
+  t.after(() => Object.assign(process.env, { PATH }) && runner.reserveDisks([]));
+  process.env.PATH = `${folder}/hanging:${PATH}`;
+  await runner.reserveDisks([{ ...(await reservationOf("hung", device)), name: `${folder}/hung-link` }]);
+  await sh(`ln -s ${device} hung-link`);
+  await untilFree(device, false);
 });

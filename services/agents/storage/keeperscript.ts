@@ -9,6 +9,47 @@ const BLKFLSBUF = process.arch === "ppc64" ? 0x20001261 : 0x1261;
 const SOCKETS = "/run/leasehold-disks";
 
 /**
+ * A disk may hang, so no program is awaited. `said` is undefined until a later pass has the answer, which then holds
+ * until `forget_answers`.
+ */
+const PROGRAMS = String.raw`
+my (%running, %answers, @outdated, $is_unsure);
+# As long as udev waits.
+sub is_awaited { clock() < $_[0]{began} + 500 }
+sub said {
+  return $answers{"@_"} if exists $answers{"@_"};
+  my $program = $running{"@_"} //= do { open(my $output, '-|', @_) or return ''; { output => $output, began => clock() } };
+  $is_unsure ||= is_awaited($program);
+  return undef;
+}
+sub forget_answers { %answers = (); $_->{is_outdated} = 1 for values %running }
+# Returns the set of those files that are ready.
+sub pause {
+  my ($seconds, $changed, @files) = @_;
+  # An answer to an earlier question has served for one pass.
+  delete @answers{splice @outdated};
+  my $ready = '';
+  vec($ready, fileno $_, 1) = 1 for @files, map { $_->{output} } values %running;
+  return '' if select($ready, undef, $changed, $seconds) <= 0;
+  for my $command (grep { vec($ready, fileno $running{$_}{output}, 1) } keys %running) {
+    my $program = $running{$command};
+    next if sysread($program->{output}, $program->{text}, 4096, length $program->{text});
+    $answers{$command} = delete($running{$command})->{text} =~ s/\s+$//r;
+    push @outdated, $command if $program->{is_outdated};
+  }
+  return $ready;
+}`;
+
+/** The last phase of a shutdown sends SIGTERM to all, and waits. A job that outlasts it must not find the disk free. */
+const LAST_PHASE = String.raw`
+my $is_last_phase;
+sub end { kill('KILL', $$) }
+$SIG{TERM} = sub { get('/proc/1/comm') =~ /^systemd-shutdow/ ? $is_last_phase = 1 : end() };
+# Kernel threads have no command line, and systemd spares one that begins with "@". The keepers share a cgroup.
+sub is_job { get("/proc/$_[0]/cmdline") =~ /^[^@]/ && get("/proc/$_[0]/cgroup") !~ m{/\@keepers/} }
+sub end_if_last { end() if $is_last_phase && !grep { /^\d+$/ && $_ > 1 && is_job($_) } names('/proc') }`;
+
+/**
  * It waits until the last deadline in its input has passed, or that ends, as it does when the daemon exits. It
  * answers after its first attempt.
  */
@@ -23,7 +64,8 @@ put("$cgroup/cgroup.procs", "0\n") or exit 4;
 put('/proc/self/oom_score_adj', "-1000\n");
 sub names { opendir(my $folder, $_[0]) or return; grep { !/^\./ } readdir $folder }
 sub of { get("/sys/dev/block/$_[0]/$_[1]") =~ s/\s+$//r }
-sub said { open(my $output, '-|', @_) or return ''; local $/; <$output> =~ s/\s+$//r }
+${PROGRAMS}
+${LAST_PHASE}
 sub number {
   my $device = (stat $_[0])[6];
   return -b _ ? ($device >> 8 & 0xfff) . ':' . ($device & 0xff | $device >> 12 & 0xfff00) : '';
@@ -41,7 +83,8 @@ sub is_held { my @holders = map { names("/sys/dev/block/$_[0]/$_") } 'holders', 
 sub is_layered { grep { of($_, 'uevent') =~ /^DEVNAME=(drbd|md)/m || of($_, 'dm/uuid') =~ /^LVM-/ } stack(@_) }
 my %with_id;
 my (%first_seen, $multipath);
-# multipathd cannot claim a path that is reserved, so it gets 30 s for new paths that it may want.
+# multipathd cannot claim a path that is reserved, so it gets 30 s for new paths that it may want. Undefined
+# while it has not answered.
 sub may_be_path {
   return 0 if !-e '/sbin/multipathd' && !-e '/usr/sbin/multipathd' || !ids(@_) || grep { of($_, 'dm/uuid') } stack(@_);
   my %paths = map { $_ => of($_, 'diskseq') } paths(@_, values %with_id);
@@ -50,20 +93,24 @@ sub may_be_path {
   } keys %paths;
   return 0 if !grep { clock() < $_ + 3000 } @arrivals;
   # In some modes multipathd makes a map that udev has not announced: of every path, or of one that has a second.
-  $multipath ||= -e '/run/multipathd.pid' && said('multipath', '-t') . ' ';
+  $multipath ||= -e '/run/multipathd.pid' && (said('multipath', '-t') // return undef) . ' ';
   my ($mode) = $multipath ? $multipath =~ /^\s*find_multipaths "?(\w+)/m : 'strict';
   return 1 if grep { get("/run/udev/data/b$_") =~ /\A\z|^E:DM_MULTIPATH_DEVICE_PATH=[12]/m } paths(@_);
   return 0 unless $mode =~ /^(no|off)$/ || keys %paths > 1 && $mode ne 'strict';
   # It spares those on its blacklist. Any path counts, because one that is reserved does not pass this test.
   my @devices = map { of($_, 'uevent') =~ /^DEVNAME=(.*)/m } keys %paths;
-  return grep { said('sh', '-c', 'multipath -i -c "/dev/$0" >/dev/null && echo valid', $_) } @devices;
+  my @verdicts = map { said('sh', '-c', 'multipath -i -c "/dev/$0" >/dev/null && echo valid', $_) } @devices;
+  return (grep { $_ } @verdicts) ? 1 : (grep { !defined } @verdicts) ? undef : 0;
 }
 # The direct read comes first, because a program that is killed in a cached read blocks every later open.
 my $READ = 'dd if="$0" of=/dev/null iflag=direct bs=4096 count=1 status=none || exit
 blkid -p -s UUID -o value "$0" || { [ $? = 8 ] && blkid -p -n ${USUAL_TYPES} -s UUID -o value "$0"; }';
 my (%kept, %wanted, %is_ours, @found, @logs, @callers, $is_busy, $has_answered);
 sub key_of { "$_[0] " . (of($_[0], 'diskseq') || of($_[0], '../diskseq')) }
-sub is_ours { $is_ours{key_of(number($_[0]))} //= said('sh', '-c', $READ, $_[0]) eq $uuid }
+sub is_ours {
+  my $key = key_of(number($_[0]));
+  return $is_ours{$key} ||= said('sh', '-c', $READ, $_[0], $key) eq $uuid;
+}
 sub is_other_path {
   my @both = (@_, number($name) || return);
   my ($own, $named) = map { join ' ', ids($_), of($_, 'start'), of($_, 'size'), of($_, 'dm/uuid') } @both;
@@ -72,9 +119,10 @@ sub is_other_path {
 sub take {
   my ($path, $is_log) = @_;
   my $disk = number($path) or return;
-  return if !of($disk, 'size') || is_held($disk) || is_layered($disk) || may_be_path($disk);
+  return if !of($disk, 'size') || is_held($disk) || is_layered($disk);
   return if !$is_log && $wwid && grep { $_ ne $wwid } ids($disk);
   my $key = key_of($disk);
+  return if may_be_path($disk) // !$kept{$key};
   # Name and id suffice. The disk may have got a new file system while this node was off.
   $is_ours{$key} = 1 if $wwid && ids($disk) && ($path eq $name || is_other_path($disk));
   return if !$is_log && !is_ours($path);
@@ -82,11 +130,14 @@ sub take {
   return if $kept{$key};
   if (sysopen(my $file, $path, 0200)) { $kept{$key} = $file if number($file) eq $disk } else { $is_busy = 1 }
 }
+# This reads every disk of the machine. If one hangs, udev's link may still lead to the right one.
+sub devices_with { said('blkid', '-c', '/dev/null', '-o', 'device', '-t', $_[0]) }
 # Without an id, a device with the UUID may be a clone, so it counts only if the name may mean it, or leads to none.
 sub search {
-  return $tag && !-e $name ? said('findfs', $tag) : () if !$may_search;
-  return if $wwid || $name =~ /drbd/ || %wanted && $type ne 'btrfs' && !$tag;
-  return split /\n/, said('blkid', '-c', '/dev/null', '-o', 'device', '-t', "UUID=$uuid");
+  return $tag && !-e $name ? said('findfs', $tag) : '' if !$may_search;
+  return '' if $wwid || $name =~ /drbd/ || %wanted && $type ne 'btrfs' && !$tag;
+  return undef if $is_unsure;
+  return devices_with("UUID=$uuid") // ($is_unsure ? undef : join "\n", "/dev/disk/by-uuid/$uuid", @found);
 }
 # The rest of a partitioned disk is not read, because a path may hang.
 sub is_other_part {
@@ -96,7 +147,8 @@ sub is_other_part {
 sub kept_paths { map { readlink '/proc/self/fd/' . fileno $_ } values %kept }
 # An external log has the UUID of its XFS, or the one that its ext4 names. Both superblocks say if there is one.
 sub log_of {
-  my $head = said('dd', "if=$_[0]", qw(iflag=direct bs=4096 count=1 status=none));
+  my $hex = said('sh', '-c', 'dd if="$0" iflag=direct bs=4096 count=1 status=none | od -An -v -tx1', $_[0]);
+  my $head = pack('H*', $hex =~ s/\s//gr);
   return undef if length $head < 1248;
   my ($start, $journal) = (substr($head, 48, 8), substr($head, 1232, 16));
   return '' if $type eq 'xfs' ? $start =~ /[^\0]/ : $journal !~ /[^\0]/;
@@ -106,24 +158,29 @@ sub log_of {
 my $log = $may_search && $type =~ /^(xfs|ext)/ ? undef : '';
 sub search_logs {
   $log //= log_of($_) for kept_paths();
-  return $log ? split /\n/, said('blkid', '-c', '/dev/null', '-o', 'device', '-t', "LOGUUID=$log") : ();
+  return $log ? devices_with("LOGUUID=$log") : '';
 }
 my $scanned = -9e15;
 sub scan {
-  # The record lacks the id if the node that first mounted the disk saw none.
-  my ($id) = $wwid || $type eq 'btrfs' ? () : ids(number($name) || ());
-  $wwid = $id if $id && !is_layered(number($name)) && is_ours($name);
   my %all = map { ("/dev/$_" => number("/dev/$_")) } $wwid ? names('/sys/class/block') : ();
   %with_id = map { $_ => $all{$_} } grep { $all{$_} && grep { $_ eq $wwid } ids($all{$_}) } keys %all;
   # A disk that could not be read may be back.
-  delete @is_ours{grep { !$is_ours{$_} } keys %is_ours};
+  forget_answers();
   $scanned = clock();
+}
+# The record lacks the id if the node that first mounted the disk saw none.
+sub learn_id {
+  my ($id) = $wwid || $type eq 'btrfs' ? () : ids(number($name) || ());
+  return if !$id || is_layered(number($name)) || !is_ours($name);
+  $wwid = $id;
+  scan();
 }
 sub drop_unwanted { delete @kept{grep { !$wanted{$_} } keys %kept} }
 open(my $mounts, '<', '/proc/self/mountinfo') or exit 4;
 # The kernel would take a second path to the holder's mount for another disk.
 sub take_other_paths {
   scan() if clock() > $scanned + 6000;
+  learn_id();
   seek($mounts, 0, 0);
   my %mounted = map { (split)[2] => 1 } keys %with_id > 1 ? <$mounts> : ();
   return if !grep { $mounted{$with_id{$_}} && is_ours($_) } keys %with_id;
@@ -135,7 +192,7 @@ for (my ($deadline, $input) = (undef, ''); ; ) {
   drop_unwanted();
   my $left = defined $deadline ? ($deadline - clock()) / 100 : 1;
   vec(my $changed = '', fileno($mounts), 1) = 1;
-  select(my $ready = "\1", undef, $changed, $left < 0 ? 0 : $left < 1 ? $left : 1);
+  my $ready = pause($left < 0 ? 0 : $left < 1 ? $left : 1, $changed, \*STDIN);
   if (!vec($ready, 0, 1)) { $left > 0 ? next : last }
   sysread(STDIN, $input, 4096, length $input) or last;
   $deadline = $1 while $input =~ s/^(\d+)\n//;
@@ -148,21 +205,21 @@ mkdir('${SOCKETS}', 0700);
 unlink("${SOCKETS}/$uuid");
 socket(my $door, 1, 1, 0) or exit 4;
 my $has_door = bind($door, pack('S Z*', 1, "${SOCKETS}/$uuid")) && listen($door, 64);
-for (my ($is_new, $searched_with) = (1, 0); ; ) {
-  ($is_busy, %wanted) = ();
+for (my $is_new = 1; ; ) {
+  end_if_last();
+  ($is_busy, $is_unsure, %wanted) = ();
   scan() if $is_new;
+  learn_id();
   # A link may have turned to a snapshot.
   take($_) for $name, (grep { !is_other_part($with_id{$_}) } sort keys %with_id), kept_paths();
-  # The search reads every disk of the machine, and any may hang.
-  syswrite(STDOUT, "\n") if %wanted && !$has_answered++;
-  @found = search() if $is_new || !%wanted && %kept && !@found;
+  syswrite(STDOUT, "\n") if %wanted && !$is_unsure && !$has_answered++;
+  @found = split /\n/ for search() // ();
   take($_) for @found;
-  @logs = search_logs() if $is_new || keys %kept > $searched_with;
+  @logs = split /\n/ for search_logs() // ();
   take($_, 'log') for @logs;
-  $searched_with = keys %kept;
-  syswrite(STDOUT, "\n") unless $has_answered++;
   drop_unwanted();
-  close($_) for splice @callers;
+  syswrite(STDOUT, "\n") if !$is_unsure && !$has_answered++;
+  close($_) for $is_unsure ? () : splice @callers;
   # The kernel keeps what a program has read for as long as the device is open, and the holder changes it.
   ioctl($_, ${BLKFLSBUF}, 0) for values %kept;
   # A partition keeps its whole disk open, which has the table.
@@ -170,12 +227,9 @@ for (my ($is_new, $searched_with) = (1, 0); ; ) {
     my ($whole) = of($disk, '../uevent') =~ /^DEVNAME=(.*)/m or next;
     if (open(my $file, '<', "/dev/$whole")) { ioctl($file, ${BLKFLSBUF}, 0) }
   }
-  vec(my $ready = '', fileno($news), 1) = 1;
-  vec($ready, fileno($door), 1) = 1 if $has_door;
-  if (select($ready, undef, undef, $is_busy ? 0.1 : 1) > 0 && vec($ready, fileno($door), 1)) {
-    accept($callers[0], $door) or @callers = ();
-  }
-  $is_new = @callers || clock() > $scanned + 6000;
+  my $ready = pause($is_busy || $is_last_phase ? 0.1 : 1, undef, $news, $has_door ? $door : ());
+  $is_new = clock() > $scanned + 6000;
+  if (vec($ready, fileno($door), 1) && accept(my $caller, $door)) { $is_new = push @callers, $caller }
   for (1 .. 1000) {
     if (defined recv($news, my $event, 1 << 14, 64)) { $is_new ||= $event =~ /SUBSYSTEM=block/ }
     elsif ($! == 105) { $is_new = 1 } # ENOBUFS: events were lost
