@@ -95,7 +95,7 @@ function withOptionsInForce(
   return { ...device, options: Object.fromEntries(options) };
 }
 
-/** Most devices read "01" as 1, and names in any case. A node would then switch itself off with the other. */
+/** Most devices read "01" and "1:1" as 1, and names in any case. A node would switch itself off with the other. */
 function checkOutlets({ reading, nodes }: Written, current: ClusterDocument | null): void {
   const seen = new Map<string, { readonly name: string; readonly isNew: boolean }>();
   for (const node of nodes ?? []) {
@@ -107,7 +107,7 @@ function checkOutlets({ reading, nodes }: Written, current: ClusterDocument | nu
       const place = fieldOf(at, "outlet");
       const inForce = before.filter((each) => each.device === device).map((each) => each.outlet);
       checkSpelling(reading, place, inForce);
-      const key = `${device} ${outlet.toLowerCase().replace(/^0+(?=\d+$)/, "")}`;
+      const key = `${device} ${outlet.toLowerCase().replace(/^(0*1:)?0*(?=\d+$)/, "")}`;
       const [other, isNew] = [seen.get(key), !inForce.includes(outlet)];
       seen.set(key, { name: `${outlet} of node ${node.name}`, isNew });
       if (other === undefined) continue;

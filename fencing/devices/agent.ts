@@ -1,4 +1,6 @@
 /** A device that a program of `fence-agents` drives. Each request is a new process, and so a new session. */
+
+import { existsSync } from "node:fs";
 import { basename } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ONLY_OUTLET, type RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
@@ -8,6 +10,13 @@ import { findAgent, type Ran, runAgent } from "./agent/run.ts";
 import { launchOf } from "./agent/strict.ts";
 import type { Deadline, Driver } from "./driver.ts";
 import { readSecret, withoutSecrets } from "./secret.ts";
+
+/** Programs that `fence-agents` only recommends. */
+const PACKAGES = [
+  ["/usr/bin/snmpget", "snmp (net-snmp-utils on RHEL)"],
+  ["/usr/bin/snmpwalk", "snmp (net-snmp-utils on RHEL)"],
+  ["/usr/bin/telnet", "telnet"],
+] as const;
 
 const EXIT_DONE = 0;
 const EXIT_OFF = 2;
@@ -78,6 +87,9 @@ async function ask(
     .replace(/[\s\p{Cc}]+/gu, " ")
     .trim()
     .slice(-SAID_MAX);
+  const lacking = PACKAGES.find(([program]) => ran.stderr.includes(program) && !existsSync(program));
+  if (lacking !== undefined)
+    return { ...ran, failure: `${metadata.name} needs ${lacking[0]}; install the package ${lacking[1]}` };
   const end = ran.code === null ? "did not finish" : `exited with ${ran.code}`;
   return { ...ran, failure: `${metadata.name} ${end}${said === "" ? "" : `: ${said}`}` };
 }

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import { messageOf } from "../../errors.ts";
+import { objectionsToAddress } from "./agent/parameters.ts";
 import { checkLabel, type Deadline, type Driver } from "./driver.ts";
 import { readSecret } from "./secret.ts";
 import { type Plug, plugsFor, plugsOf } from "./wti/plugs.ts";
@@ -52,6 +53,8 @@ async function inSession<T>(
   deadline: Deadline,
   work: (telnet: Telnet) => Promise<T>,
 ): Promise<T> {
+  const [objection] = objectionsToAddress(spec);
+  if (objection !== undefined) throw new Error(`address: ${objection.text}`);
   const password = spec.passwordFile === undefined ? undefined : await readSecret(spec.passwordFile);
   const telnet = await admitted(spec, deadline);
   let logout: string | undefined;

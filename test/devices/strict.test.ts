@@ -6,6 +6,7 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { createServer as createHttps } from "node:https";
 import { type AddressInfo, createServer, type Server } from "node:net";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -252,14 +253,43 @@ test("R8: an SNMP agent reads only the value for off as off", async () => {
 test("an address or an outlet that would lead to another is refused before any request", async () => {
   const cdu = (address: string) => deviceWith(`type: agent, agent: fence_cdu, address: ${address}, ${LOGIN}`);
   assert.match(await answerOf(cdu("127.0.0.010"), "db"), /read as octal/);
+  assert.match(await answerOf(deviceWith("type: wti, address: 127.0.0.010")), /read as octal/);
   assert.match(await answerOf(cdu("127.0.0.1"), "B:db"), /ignores the unit/);
 });
 
 test("R8: an SNMP agent takes no name that two outlets have", async () => {
   const snmp = fileWith(`#!/bin/sh\nprintf '.1.3.1 "db"\\n.1.3.2 "db"\\n'\n`);
   const paths = `snmpget_path: ${snmp}, snmpwalk_path: ${snmp}, snmpset_path: ${snmp}`;
-  const device = deviceWith(`type: agent, agent: fence_apc_snmp, address: 127.0.0.1, options: {${paths}}`);
+  for (const agent of ["apc_snmp", "eaton_snmp", "lindypdu"]) {
+    const device = deviceWith(`type: agent, agent: fence_${agent}, address: 127.0.0.1, options: {${paths}}`);
+    assert.match(await answerOf(device, "db"), /several outlets have that name/, agent);
+  }
+});
+
+test("R8: fence_cdu takes no name that two outlets have", async (t) => {
+  const rows = [".A1 db On On", ".A2 web On On", ".B1 db Off Off"].map((row) => `  ${row}\r\n`).join("");
+  const tower = createServer((client) => {
+    const answers = ["Password: ", "Switched CDU: "];
+    client.write("Username: ");
+    const lines = createInterface(client).on("error", () => {});
+    lines.on("line", (line) => {
+      if (/\w/.test(line))
+        client.write(answers.shift() ?? `${/STATUS/.test(line) ? rows : ""}Switched CDU: `);
+    });
+  });
+  const port = await portOf(t, tower);
+  const device = deviceWith(`type: agent, agent: fence_cdu, address: 127.0.0.1, port: ${port}, ${LOGIN}`);
+  assert.equal(await answerOf(device, "web"), "on");
   assert.match(await answerOf(device, "db"), /several outlets have that name/);
+});
+
+test("an SNMP community that may only read is named at the shot", async () => {
+  const get = fileWith(`#!/bin/sh\necho ".1.3 1"\n`);
+  const set = fileWith("#!/bin/sh\necho 'Reason: (noSuchName) There is no such variable name'; exit 2\n");
+  const paths = `snmpget_path: ${get}, snmpwalk_path: ${get}, snmpset_path: ${set}`;
+  const device = deviceWith(`type: agent, agent: fence_apc_snmp, address: 127.0.0.1, options: {${paths}}`);
+  assert.equal(await device.command("1", "off", LONG_MS), false);
+  assert.match(device.trouble() ?? "", /read the outlet, and not switch it/);
 });
 
 test("an SNMP agent takes an IPv6 address", async () => {

@@ -4,12 +4,14 @@
 export type Amendment =
   | "alom"
   | "apc"
+  | "cdu"
   | "drac"
   | "ipmi"
   | "pve"
   | "redfish"
   | "sbd"
   | "snmp"
+  | "snmp_names"
   | "virsh"
   | "vmware"
   | "wti";
@@ -39,17 +41,16 @@ const refused = (why: string, instead?: string): Finding => ({
 const amended = (amendment: Amendment): Finding => ({ type: "conditional", amendment });
 
 const ROWS: readonly (readonly [agents: string, finding: Finding])[] = [
-  ["aliyun aws azure_arm bladecenter cdu docker drac5 eaton_snmp eps hds_cb hpblade", { type: "true" }],
-  [
-    "ibm_powervs ibm_vpc ilo ilo2 ilo_moonshot ironic ldom lindypdu netio openstack powerman",
-    { type: "true" },
-  ],
+  ["aliyun aws azure_arm bladecenter docker drac5 eps hds_cb hpblade", { type: "true" }],
+  ["ibm_powervs ibm_vpc ilo ilo2 ilo_moonshot ironic ldom netio openstack powerman", { type: "true" }],
   ["raritan rsa rsb xenapi", { type: "true" }],
   ["amt_ws eaton_ssh epsr2 hetzner_cloud shelly_gen2", { type: "true" }],
   ["idrac ilo3 ilo4 ilo5 imm ipmilan ipmilanplus", { type: "true", amendment: "ipmi" }],
 
   ["alom", amended("alom")],
   ["apc", amended("apc")],
+  ["cdu", amended("cdu")],
+  ["eaton_snmp lindypdu", amended("snmp_names")],
   ["drac", amended("drac")],
   ["apc_snmp emerson ibmblade intelmodular ipdu tripplite_snmp", amended("snmp")],
   ["pve", amended("pve")],

@@ -3,6 +3,7 @@
 strict.ts sends this text to the agent's interpreter, followed by a call of run(). An agent that lacks
 one of these functions ends with an error, and so gives no proof.
 """
+import contextlib
 import io
 import json
 import os
@@ -318,29 +319,77 @@ def require_first_unit(options):
                "address of its own" % options["--switch"])
 
 
+@contextlib.contextmanager
+def watching(conn, method, look):
+    """Shows `look` each result of that method of the connection."""
+    plain = getattr(conn, method)
+
+    def watched(*asked, **more):
+        result = plain(*asked, **more)
+        look(result)
+        return result
+
+    setattr(conn, method, watched)
+    try:
+        yield
+    finally:
+        setattr(conn, method, plain)
+
+
+def with_screens(status, conn, options):
+    """Returns the agent's reading, and what the device has printed for it."""
+    screens = []
+    with watching(conn, "log_expect", lambda _: screens.append(conn.before)):
+        return status(conn, options), screens
+
+
+def require_one(names, options):
+    if names.count(options["--plug"]) > 1:
+        refuse("several outlets have that name, and the agent would switch one; give the node's a name of its own")
+
+
+def snmp_names(agent):
+    """These agents take the last outlet of a name. SNMP calls a variable that may not be written unknown."""
+    status, switch = agent.get_power_status, agent.set_power_status
+    library = sys.modules["fencing_snmp"]
+    fail = library.fail_usage
+
+    def unique(conn, options):
+        def look(table):
+            # Lindy lists further fields behind the name.
+            names = [row[-1].strip('"') for row in table]
+            if not options["--plug"].isdigit():
+                require_one([name if name == options["--plug"] else name.split(",")[0] for name in names], options)
+
+        with watching(conn, "walk", look):
+            return status(conn, options)
+
+    def unwritten(text, *more):
+        if re.search("noSuchName|noAccess|notWritable|authorizationError", text):
+            refuse("the device lets this community or user read the outlet, and not switch it; use one that may write")
+        if "Timeout" in text:
+            refuse("the device answers a query, and not the order; check that this community or user may write")
+        fail(text, *more)
+
+    def explained(conn, options):
+        library.fail_usage = unwritten
+        try:
+            return switch(conn, options)
+        finally:
+            library.fail_usage = fail
+
+    agent.get_power_status, agent.set_power_status = unique, explained
+
+
 def snmp(agent):
-    """These agents read every value but that for on as off, also "No Such Instance"."""
+    """These agents also read every value but that for on as off, even "No Such Instance"."""
+    snmp_names(agent)
     status = agent.get_power_status
 
     def checked(conn, options):
         answers = []
-        get, walk = conn.get, conn.walk
-
-        def noted(*asked):
-            answers.append(get(*asked))
-            return answers[-1]
-
-        def unique(*asked):
-            table = walk(*asked)
-            if [row[-1].strip('"') for row in table].count(options["--plug"]) > 1 and not options["--plug"].isdigit():
-                refuse("several outlets have that name, and the agent would switch one; write their numbers")
-            return table
-
-        conn.get, conn.walk = noted, unique
-        try:
+        with watching(conn, "get", answers.append):
             result = status(conn, options)
-        finally:
-            del conn.get, conn.walk
         device = getattr(agent, "device", None)
         if not getattr(device, "has_switches", False):
             require_first_unit(options)
@@ -350,6 +399,18 @@ def snmp(agent):
         return result
 
     agent.get_power_status = checked
+
+
+def cdu(agent):
+    """The agent takes the last outlet of a name."""
+    status = agent.get_power_status
+
+    def unique(conn, options):
+        result, screens = with_screens(status, conn, options)
+        require_one(re.findall(r"(?m)^ *\S+[ \t]+(\S+(?: \w+)??)\s+(?:Idle |Wake )?(?:On|Off)\b", screens[-1]), options)
+        return result
+
+    agent.get_power_status = unique
 
 
 def wti(agent):
@@ -364,19 +425,7 @@ def reread(agent, pattern_of, is_off=lambda states: set(states) == {"off"}):
     status = agent.get_power_status
 
     def checked(conn, options):
-        screens = []
-        expect = conn.log_expect
-
-        def noted(*asked):
-            found = expect(*asked)
-            screens.append(conn.before)
-            return found
-
-        conn.log_expect = noted
-        try:
-            status(conn, options)
-        finally:
-            del conn.log_expect
+        _, screens = with_screens(status, conn, options)
         lines = "\n".join(screens).splitlines()
         states = [state.lower() for line in lines for state in re.findall("(?i)^" + pattern_of(options), line)]
         if not states:
@@ -405,17 +454,7 @@ def apc(agent):
     in_menus, by_commands = agent.get_power_status, agent.get_power_status5
 
     def menu_status(conn, options):
-        pages = []
-        expect = conn.log_expect
-
-        def noted(*asked):
-            result = expect(*asked)
-            pages.append(conn.before)
-            return result
-
-        conn.log_expect = noted
-        result = in_menus(conn, options)
-        conn.log_expect = expect
+        result, pages = with_screens(in_menus, conn, options)
         if "masterswitch plus" not in pages[0].lower():
             require_first_unit(options)
         return result
