@@ -155,12 +155,29 @@ export class FenceRequests {
       const others = namesOf(parts).filter(
         (each) => each !== parts.self && each !== node && isHeard(parts, each),
       );
-      const asked = others.map((each) => parts.calls?.ask(each, REQUESTED, { node }).catch(() => null));
-      refuseBeside((await Promise.all(asked)).find(Boolean));
+      const { answers, silent } = await this.#ask(others, REQUESTED, { node });
+      refuseBeside(answers.find(Boolean));
+      if (silent.length > 0 && !force)
+        throw new Error(
+          `${silent.join(" and ")} may be switching ${node} too, and does not answer; try again, or add --force`,
+        );
       return await run();
     } finally {
       if (this.#withdrawals.get(node) === control) requested.delete(node);
     }
+  }
+
+  /** `silent`: those that are still heard, and have not answered. An older daemon refuses the question. */
+  async #ask(names: readonly NodeId[], topic: string, body: unknown) {
+    const parts = this.#parts;
+    const results = await Promise.allSettled(names.map((name) => parts.calls?.ask(name, topic, body)));
+    return {
+      answers: results.flatMap((each) => (each.status === "fulfilled" ? [each.value] : [])),
+      silent: names.filter((name, i) => {
+        const result = results[i];
+        return result?.status === "rejected" && result.reason.code === "unavailable" && isHeard(parts, name);
+      }),
+    };
   }
 
   /** The operator whose request is in the way of another. A test that only waits for a boot gives way. */
@@ -191,8 +208,16 @@ export class FenceRequests {
     const parts = this.#parts;
     for (let looks = 0; looks < WITHDRAW_LOOKS; looks++) {
       const others = namesOf(parts).filter((each) => each !== parts.self && isHeard(parts, each));
-      const asked = others.map((each) => parts.calls?.ask(each, WITHDRAW, { node, by }).catch(() => false));
-      if (![this.#withdraw(node, by), ...(await Promise.all(asked))].includes(true)) return;
+      const isOwn = this.#withdraw(node, by);
+      const { answers, silent } = await this.#ask(others, WITHDRAW, { node, by });
+      if (!isOwn && !answers.includes(true)) {
+        for (const each of silent)
+          report(
+            "wanted",
+            `${each} does not answer, so an order from there to switch ${node} off may still act`,
+          );
+        return;
+      }
       if (looks === 0)
         report("wanted", `withdrawing an order to switch ${node} off; one that has been sent acts first`);
       await sleep(WITHDRAW_PAUSE_MS);

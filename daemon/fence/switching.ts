@@ -53,7 +53,7 @@ async function awaitPowerOn({ parts, node, levels, cause, report, withdrawal }: 
   const reach = reachOf(parts.replica.ledger, node);
   const others = namesOf(parts).filter((name) => name !== node && isHeard(parts, name));
   const asked = others.map((name) =>
-    parts.calls?.ask(name, OVERRULE_ON, { node, by: cause.by }).catch(() => false),
+    parts.calls?.ask(name, OVERRULE_ON, { node, by: cause.by }).catch(() => isHeard(parts, name)),
   );
   if (!(await Promise.all(asked)).includes(true) || isHeard(parts, node)) return;
   report("wanted", `${node} has just been switched on; waiting for that to act`);
@@ -267,15 +267,23 @@ export async function switchOn(switching: Switching): Promise<void> {
   await keepOff(switching, false);
   let left = levels.flat();
   let trouble = "";
+  // The ledger tells of a later `--off` whose call has not arrived. Without a majority it still has the earlier one.
+  const isWished = (): boolean => parts.replica.ledger.shots.get(node)?.staysOff === true;
+  const wasWished = isWished();
+  const requireLatest = (): void => {
+    switching.overruled?.throwIfAborted();
+    if (switching.overruled !== undefined && isWished() && !wasWished)
+      throw new Error("a later --off has overruled the order");
+  };
   for (let tries = 0; tries < ON_TRIES && left.length > 0; tries++) {
     if (tries > 0) await sleep(ON_PAUSE_MS);
-    switching.overruled?.throwIfAborted();
+    requireLatest();
     const on = { node, action: "on", outlets: left, until: Number.MAX_SAFE_INTEGER } as const;
     ({ trouble } = await parts.fencing.power(on, cause));
     const read = await Promise.all(left.map((outlet) => inspectHere(parts, outlet)));
     left = left.filter((_, i) => read[i]?.status !== "on");
   }
-  switching.overruled?.throwIfAborted();
+  requireLatest();
   if (left.length > 0)
     throw new Error(
       `${left.map(describeOutlet).join(" and ")} did not read as on${trouble && ` (${trouble})`}; ` +
