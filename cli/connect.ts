@@ -42,6 +42,10 @@ async function findTarget({ config, socket, endpoint, secrets }: Where): Promise
     const { loadClientIdentity } = await import("../identity/identity.ts");
     return { target: endpoint, credentials: loadClientIdentity(secrets).tls };
   }
+  if (secrets !== undefined)
+    process.stderr.write(
+      "warning: without --endpoint, this uses the local socket and not the key in --secrets\n",
+    );
   if (socket !== undefined) return { target: `unix:${resolve(socket)}`, credentials: null };
   // Only the default file falls back to the default socket. Another file may belong to another daemon.
   if (config === USUAL_CONFIG && !existsSync(config) && existsSync(USUAL_SOCKET))
