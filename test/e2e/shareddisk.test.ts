@@ -14,6 +14,7 @@ import { run, tryRun, until } from "../lab/shell.ts";
 const CASES = {
   devices: "X6, X8: a disk is known by what it is, and not by its name",
   reservation: "X11: a disk is reserved wherever its group does not run",
+  keeper: "X11: a keeper bears paths, programs that hang, and a shutdown",
 };
 
 for (const [cases, title] of Object.entries(CASES))

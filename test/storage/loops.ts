@@ -2,7 +2,8 @@
 import { existsSync, readlinkSync } from "node:fs";
 import { after } from "node:test";
 import type { ResourceSpec } from "../../services/port.ts";
-import { folder, resource, sh } from "./bench.ts";
+import { until } from "../lab/shell.ts";
+import { folder, PATIENCE_MS, resource, sh } from "./bench.ts";
 
 export const ALONE = { taken: [], followsResource: false };
 export const noBtrfs = !existsSync("/sbin/mkfs.btrfs") && "needs btrfs-progs";
@@ -22,3 +23,21 @@ export async function newDisk(name: string): Promise<string> {
 
 export const memberOn = (name: string, source: string, options = ""): ResourceSpec =>
   resource(name, "filesystem", source, { at: `${folder}/${name}`, ...(options && { options }) });
+
+export async function reservationOf(group: string, name: string) {
+  const fileSystem = `ext4 ${(await sh(`blkid -p -s UUID -o value ${name}`)).trim()}`;
+  return { group, name, fileSystem, medium: "" };
+}
+
+export const isFree = (device: string): Promise<boolean> =>
+  sh(`perl -e 'sysopen(my $disk, "${device}", 0200) or exit 1'`).then(
+    () => true,
+    () => false,
+  );
+export const untilFree = (device: string, wanted: boolean) =>
+  until(
+    `${device} to be free: ${wanted}`,
+    PATIENCE_MS,
+    50,
+    async () => (await isFree(device)) === wanted || null,
+  );

@@ -1,6 +1,6 @@
 /** The reservation of disks (X11). test/e2e/shareddisk.test.ts runs this in a mount namespace. */
 import assert from "node:assert/strict";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { bootNow } from "../../network/kernel/clock.ts";
 import { homeOf } from "../../services/agents/cgroup.ts";
@@ -8,25 +8,17 @@ import { endKeepers, isKept, keepersIn } from "../../services/agents/storage/kee
 import { ReservedDisks } from "../../services/agents/storage/reserveddisks.ts";
 import { until } from "../lab/shell.ts";
 import { folder, isMounted, node, outsider, PATIENCE_MS, runner, sh, start, stop } from "./bench.ts";
-import { ALONE, attach, isContainer, memberOn, newDisk, noBtrfs } from "./loops.ts";
-
-async function reservationOf(group: string, name: string) {
-  const fileSystem = `ext4 ${(await sh(`blkid -p -s UUID -o value ${name}`)).trim()}`;
-  return { group, name, fileSystem, medium: "" };
-}
-
-const isFree = (device: string): Promise<boolean> =>
-  sh(`perl -e 'sysopen(my $disk, "${device}", 0200) or exit 1'`).then(
-    () => true,
-    () => false,
-  );
-const untilFree = (device: string, wanted: boolean) =>
-  until(
-    `${device} to be free: ${wanted}`,
-    PATIENCE_MS,
-    50,
-    async () => (await isFree(device)) === wanted || null,
-  );
+import {
+  ALONE,
+  attach,
+  isContainer,
+  isFree,
+  memberOn,
+  newDisk,
+  noBtrfs,
+  reservationOf,
+  untilFree,
+} from "./loops.ts";
 
 test("X11: a reserved disk takes no mount, check or format, and is free for its member", async (t) => {
   const device = await newDisk("kept");
@@ -275,19 +267,4 @@ test("X11: an external log is reserved with its file system", { skip: isContaine
     await runner.reserveDisks([]);
     assert.ok(await isFree(log));
   }
-});
-
-test("X11: a search that hangs does not keep a keeper from a disk that arrives", {
-  skip: isContainer,
-}, async (t) => {
-  const device = await newDisk("hung");
-  const blkid = `#!/bin/sh\ncase "$*" in *" -t "*) exec sleep 600 ;; esac\nexec /sbin/blkid "$@"\n`;
-  await sh("mkdir hanging");
-  writeFileSync(`${folder}/hanging/blkid`, blkid, { mode: 0o755 });
-  const { PATH } = process.env;
-  t.after(() => Object.assign(process.env, { PATH }) && runner.reserveDisks([]));
-  process.env.PATH = `${folder}/hanging:${PATH}`;
-  await runner.reserveDisks([{ ...(await reservationOf("hung", device)), name: `${folder}/hung-link` }]);
-  await sh(`ln -s ${device} hung-link`);
-  await untilFree(device, false);
 });

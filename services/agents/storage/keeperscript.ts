@@ -13,10 +13,11 @@ const SOCKETS = "/run/leasehold-disks";
  * until `forget_answers`.
  */
 const PROGRAMS = String.raw`
-my (%running, %answers, @outdated, $is_unsure);
+my (%running, %answers, %outdated, $is_unsure);
 # As long as udev waits.
 sub is_awaited { clock() < $_[0]{began} + 500 }
 sub said {
+  $is_unsure ||= $outdated{"@_"};
   return $answers{"@_"} if exists $answers{"@_"};
   my $program = $running{"@_"} //= do { open(my $output, '-|', @_) or return ''; { output => $output, began => clock() } };
   $is_unsure ||= is_awaited($program);
@@ -26,8 +27,10 @@ sub forget_answers { %answers = (); $_->{is_outdated} = 1 for values %running }
 # Returns the set of those files that are ready.
 sub pause {
   my ($seconds, $changed, @files) = @_;
-  # An answer to an earlier question has served for one pass.
-  delete @answers{splice @outdated};
+  # An answer from before the last change serves for one pass, and the next asks again.
+  $seconds = 0 if %outdated;
+  delete @answers{keys %outdated};
+  %outdated = ();
   my $ready = '';
   vec($ready, fileno $_, 1) = 1 for @files, map { $_->{output} } values %running;
   return '' if select($ready, undef, $changed, $seconds) <= 0;
@@ -35,7 +38,7 @@ sub pause {
     my $program = $running{$command};
     next if sysread($program->{output}, $program->{text}, 4096, length $program->{text});
     $answers{$command} = delete($running{$command})->{text} =~ s/\s+$//r;
-    push @outdated, $command if $program->{is_outdated};
+    $outdated{$command} = 1 if $program->{is_outdated};
   }
   return $ready;
 }`;
@@ -86,7 +89,8 @@ my (%first_seen, $multipath);
 # multipathd cannot claim a path that is reserved, so it gets 30 s for new paths that it may want. Undefined
 # while it has not answered.
 sub may_be_path {
-  return 0 if !-e '/sbin/multipathd' && !-e '/usr/sbin/multipathd' || !ids(@_) || grep { of($_, 'dm/uuid') } stack(@_);
+  return 0 if !ids(@_) || grep { of($_, 'dm/uuid') } stack(@_);
+  return 0 if !grep { -e "$_/multipathd" } split /:/, $ENV{PATH};
   my %paths = map { $_ => of($_, 'diskseq') } paths(@_, values %with_id);
   my @arrivals = map {
     get("/run/udev/data/b$_") =~ /^I:(\d+)/m ? $1 / 1e4 : ($first_seen{"$_ $paths{$_}"} //= clock())
