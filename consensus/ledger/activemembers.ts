@@ -182,7 +182,10 @@ export function activeFault(ledger: Ledger, next: ClusterDocument, { force = tru
     const stays = next.nodes.some(({ name, role }) => name === node && role !== "witness");
     if (record.freedAt !== undefined && !isSilent) {
       if (stays) continue;
-      return `the disks of ${group} are free on ${node}, and may be in use; first: leasehold standby ${node}`;
+      const first = ledger.standby.has(node)
+        ? "finish the work there, and have another node online"
+        : `leasehold standby ${node}`;
+      return `the disks of ${group} are free on ${node}, and may be in use; first: ${first}`;
     }
     const found = isSilent
       ? describeLeftActive(node, [record])

@@ -72,7 +72,9 @@ test("R8: a script around an agent that needs a stricter reading is refused", as
 
 test("apply warns of an agent that is not in the table", async () => {
   assert.match(await applied(agentNamed("fence_homemade")), /^accepted: .*does not know when .* --really/);
-  assert.doesNotMatch(await applied(agentNamed("fence_netio")), /does not know when/);
+  const known = await applied(agentNamed("fence_netio"));
+  assert.doesNotMatch(known, /does not know when/);
+  assert.match(known, /a wrong outlet .* fence test NODE --really/);
 });
 
 const metadataWith = (name: string, parameters: readonly string[]) =>

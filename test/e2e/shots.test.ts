@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { Cluster } from "../lab/cluster.ts";
 import { revise } from "../lab/macmoves.ts";
-import { until } from "../lab/shell.ts";
+import { inside, run, until } from "../lab/shell.ts";
 
 const WAIT_MS = 60_000;
 /** Longer than two takeovers, and within the bound. */
@@ -132,6 +132,18 @@ test("F9: an --off that fails leaves an earlier one's wish", async (t) => {
   await cluster.rack.behave({ type: "dead" });
   assert.match(await typed("beta", "fence gamma --off --reason again"), /^1 /);
   assert.match(await typed("alpha", "status"), /stays off until: leasehold fence gamma --on/);
+});
+
+test("F9: an order does not take a node that fails to answer for one without an order", async (t) => {
+  const { cluster, typed, thrown } = await raise(t, { device: "lab", patient: true });
+  const rule = "table ip own { chain in { type filter hook input priority 0; ip protocol tcp drop; }; }";
+  await run(inside(cluster.lab.node("beta").namespace, ["nft", rule]));
+  assert.match(
+    await typed("alpha", "fence gamma --off --reason fan"),
+    /^1 .*beta may be switching gamma too/s,
+  );
+  assert.deepEqual(thrown(), []);
+  assert.match(await typed("alpha", "fence gamma --on"), /^0 .*beta does not answer/s);
 });
 
 test("an order ends a test that only waits for a boot", async (t) => {
