@@ -280,6 +280,7 @@ test("R8: fence_cdu takes no name that two outlets have", async (t) => {
   const port = await portOf(t, tower);
   const device = deviceWith(`type: agent, agent: fence_cdu, address: 127.0.0.1, port: ${port}, ${LOGIN}`);
   assert.equal(await answerOf(device, "web"), "on");
+  assert.match(await answerOf(device, "prod-db-03"), /at most one hyphen/);
   assert.match(await answerOf(device, "db"), /several outlets have that name/);
 });
 

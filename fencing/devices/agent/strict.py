@@ -402,10 +402,12 @@ def snmp(agent):
 
 
 def cdu(agent):
-    """The agent takes the last outlet of a name."""
+    """The agent takes the last outlet of a name, and reads more names than it can switch."""
     status = agent.get_power_status
 
     def unique(conn, options):
+        if not re.fullmatch(r"\w+(\W\w+)?", options["--plug"]):
+            refuse("the agent switches only an outlet whose name has at most one hyphen or dot; rename it, as to db_01")
         result, screens = with_screens(status, conn, options)
         require_one(re.findall(r"(?m)^ *\S+[ \t]+(\S+(?: \w+)??)\s+(?:Idle |Wake )?(?:On|Off)\b", screens[-1]), options)
         return result
