@@ -240,7 +240,7 @@ export async function patrol(
     probeOnceMore: async () => {
       free.leave();
       follow();
-      probes.probeStorage();
+      probes.probeBeforeShutdown();
       const end = bootNow() + LAST_PROBE_MS;
       while ((!probes.hasReportedStorage || free.hasRecord) && bootNow() < end) await sleep(10);
     },

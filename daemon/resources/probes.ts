@@ -178,6 +178,22 @@ export class ResourceProbes {
     for (const watched of this.#withStorage) this.#probeAnew({ ...watched });
   }
 
+  /** The daemon may end before a slow agent has answered, so a mount is reported at once. */
+  probeBeforeShutdown(): void {
+    this.probeStorage();
+    for (const watched of this.#withStorage) void this.#probeMountsAhead(watched);
+  }
+
+  async #probeMountsAhead(watched: Watched): Promise<void> {
+    const specs = watched.specs.filter((spec) => mountedNameOf(spec) !== "");
+    if (specs.length === 0 || specs.length === watched.specs.length) return;
+    const [first] = await this.#findingsOf({ ...watched, specs, units: [] }, []).catch(() => []);
+    const isAhead = this.#groups.get(watched.key) === watched && watched.timer === undefined;
+    if (!isAhead || first?.cause !== "found-active" || watched.findings?.[0]?.cause === first.cause) return;
+    watched.findings = [first, ...(watched.findings ?? [])];
+    this.#deps.changed();
+  }
+
   /** Whether those probes have ended, and the ledger has what they found active. Only hard proofs need that. */
   get hasReportedStorage(): boolean {
     const { takenFrom, reportOf } = this.#deps;

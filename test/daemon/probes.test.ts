@@ -324,3 +324,25 @@ test("X9: reloads of systemd do not discard a slow probe, and new mounts queue o
   await settle();
   assert.equal(answers.length, 1);
 });
+
+test("X3: a daemon that stops reports a mount before a slow agent has answered", async (t) => {
+  let isMounted = false;
+  const probes = new ResourceProbes({
+    self: "alpha",
+    probe: async ({ kind }) => {
+      if (!isMounted) return null;
+      return kind === "filesystem" ? { type: "active", why: "it is mounted" } : new Promise(() => {});
+    },
+    ...FIRST_OF_BOOT,
+    sightings: new Sightings(runtimeFolder(t), "boot"),
+    retune: () => {},
+    changed: () => {},
+  });
+  t.after(() => probes.close());
+  probes.follow(documentOf(yamlWith('{ocf: "heartbeat:Dummy"}, {filesystem: /dev/shared, at: /srv/data}')));
+  await settle();
+  isMounted = true;
+  probes.probeBeforeShutdown();
+  await settle();
+  assert.equal(probes.findings[0]?.cause, "found-active");
+});

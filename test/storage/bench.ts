@@ -19,13 +19,16 @@ export const folder = mkdtempSync(join(process.env.STORAGE_FOLDER!, "cases-"));
 export const troubles: string[] = [];
 export const exits: string[] = [];
 
-export const runner = createRunner({
-  node,
-  runtimeDirectory: join(folder, "run"),
-  onOutput: () => {},
-  onTrouble: (_, text) => troubles.push(text),
-  now: bootNow,
-});
+/** As each daemon of this node has one. */
+export const newRunner = () =>
+  createRunner({
+    node,
+    runtimeDirectory: join(folder, "run"),
+    onOutput: () => {},
+    onTrouble: (_, text) => troubles.push(text),
+    now: bootNow,
+  });
+export const runner = newRunner();
 runner.onExit((_, why) => exits.push(why));
 
 // The runner keeps no process alive.

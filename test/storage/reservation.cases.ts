@@ -7,7 +7,18 @@ import { homeOf } from "../../services/agents/cgroup.ts";
 import { endKeepers, isKept, keepersIn } from "../../services/agents/storage/keeper.ts";
 import { ReservedDisks } from "../../services/agents/storage/reserveddisks.ts";
 import { until } from "../lab/shell.ts";
-import { folder, isMounted, node, outsider, PATIENCE_MS, runner, sh, start, stop } from "./bench.ts";
+import {
+  folder,
+  isMounted,
+  newRunner,
+  node,
+  outsider,
+  PATIENCE_MS,
+  runner,
+  sh,
+  start,
+  stop,
+} from "./bench.ts";
 import {
   ALONE,
   attach,
@@ -87,8 +98,13 @@ test("X11: a group's last stop fails while a job has taken its disk, also before
     // The holder repeats a failed stop as a kill.
     for (const end of [() => stop(early), () => runner.kill(early.name)])
       await assert.rejects(end(), /taken.data is in use without the group/);
+    const next = newRunner();
+    assert.deepEqual(await next.running(), [member.name]);
+    await assert.rejects(next.kill(member.name), /taken.data is in use without the group/);
+    next.close();
     await sh("umount taken.data");
     await runner.kill(early.name);
+    assert.deepEqual(await runner.running(), []);
     await untilFree(device, false);
   }
 });

@@ -88,9 +88,11 @@ export class ResourceRunner implements ServiceRunner {
         this.#records.all().some(({ spec }) => groupOf(spec.name) === group) || deps.hasServices(group),
       warn: deps.onTrouble,
     });
-    this.#returned = new ReturnedDisks(this.disks, (spec) =>
-      this.probe(spec, false, { taken: [], followsResource: true }),
-    );
+    this.#returned = new ReturnedDisks({
+      ...deps,
+      disks: this.disks,
+      probe: (spec) => this.probe(spec, false, { taken: [], followsResource: true }),
+    });
     processes.onExit((name, why, byGuard, cause) => {
       if (this.#wanted.get(name)?.guarded !== false) this.#ended(name, why, byGuard, cause);
     });
@@ -251,9 +253,10 @@ export class ResourceRunner implements ServiceRunner {
   }
 
   async #returningDisks(name: string, end: () => Promise<void>): Promise<void> {
-    if (this.#isResource(name)) this.#returned.inherited(groupOf(name));
+    const isResource = this.#isResource(name);
+    if (isResource) this.#returned.inherited(groupOf(name));
     await end();
-    await this.#returned.require(name);
+    await this.#returned.require(name, isResource);
   }
 
   #stop(name: string, timeout: Millis): Promise<void> {
@@ -313,7 +316,8 @@ export class ResourceRunner implements ServiceRunner {
 
   async running(): Promise<string[]> {
     const recorded = this.#records.all().map(({ spec }) => spec.name);
-    return [...new Set([...recorded, ...(await this.#processes.running())])];
+    const running = [...new Set([...recorded, ...(await this.#processes.running())])];
+    return [...running, ...this.#returned.unreturned(running)];
   }
 
   onExit(listener: Parameters<ServiceRunner["onExit"]>[0]): void {
