@@ -5,8 +5,9 @@ import { basename } from "node:path";
 import { type TestContext, test } from "node:test";
 import { createCgroup, homeOf } from "../../services/agents/cgroup.ts";
 import { CLOCK_CALL } from "../../services/agents/perl.ts";
-import { keepersIn } from "../../services/agents/storage/keeper.ts";
+import { endKeepers, isKept, keepersIn } from "../../services/agents/storage/keeper.ts";
 import { KEEPER } from "../../services/agents/storage/keeperscript.ts";
+import { ReservedDisks } from "../../services/agents/storage/reserveddisks.ts";
 import { run, until } from "../lab/shell.ts";
 import { folder, node, PATIENCE_MS, runner, sh } from "./bench.ts";
 import { attach, isContainer, isFree, newDisk, reservationOf, untilFree } from "./loops.ts";
@@ -74,6 +75,23 @@ test("X11: a search that hangs does not keep a keeper from a disk that arrives",
   await runner.reserveDisks([{ ...(await reservationOf("hung", device)), name: `${folder}/hung-link` }]);
   await sh(`ln -s ${device} hung-link`);
   await untilFree(device, false);
+});
+
+test("X11: at boot, a keeper waits for a disk that is slower than udev allows", async (t) => {
+  const device = await newDisk("slow");
+  withPrograms(t, "slow", { dd: 'sleep 11; exec /bin/dd "$@"' });
+  const home = homeOf(`${node}/slow`);
+  t.after(() => endKeepers(keepersIn(home)));
+  const boot = new ReservedDisks({
+    home,
+    isInUse: () => false,
+    patience: PATIENCE_MS,
+    now: () => 0,
+    warn: assert.fail,
+  });
+  await boot.set([await reservationOf("slow", device)]);
+  boot.close();
+  assert.ok(isKept(device, home));
 });
 
 test("X11: a keeper outlasts the SIGTERM of a shutdown, until the last job has ended", async () => {

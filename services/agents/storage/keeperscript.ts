@@ -131,7 +131,8 @@ sub take {
   $is_ours{$key} = 1 if $wwid && ids($disk) && ($path eq $name || is_other_path($disk));
   return if !$is_log && !is_ours($path);
   $wanted{$key} = 1;
-  return if $kept{$key};
+  # The open of a new device waits for the kernel's read of its partition table.
+  return if $kept{$key} || !defined said('sh', '-c', ': <"$0"', $path, $key);
   if (sysopen(my $file, $path, 0200)) { $kept{$key} = $file if number($file) eq $disk } else { $is_busy = 1 }
 }
 # This reads every disk of the machine. If one hangs, udev's link may still lead to the right one.
@@ -216,13 +217,14 @@ for (my $is_new = 1; ; ) {
   learn_id();
   # A link may have turned to a snapshot.
   take($_) for $name, (grep { !is_other_part($with_id{$_}) } sort keys %with_id), kept_paths();
-  syswrite(STDOUT, "\n") if %wanted && !$is_unsure && !$has_answered++;
+  syswrite(STDOUT, "\n") if %kept && !$is_unsure && !$has_answered++;
   @found = split /\n/ for search() // ();
   take($_) for @found;
   @logs = split /\n/ for search_logs() // ();
   take($_, 'log') for @logs;
   drop_unwanted();
-  syswrite(STDOUT, "\n") if !$is_unsure && !$has_answered++;
+  # The boot waits longer for a slow disk than udev does.
+  syswrite(STDOUT, "\n") if !$is_unsure && !%running && !$has_answered++;
   close($_) for $is_unsure ? () : splice @callers;
   # The kernel keeps what a program has read for as long as the device is open, and the holder changes it.
   ioctl($_, ${BLKFLSBUF}, 0) for values %kept;
