@@ -8,6 +8,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { processesIn } from "./cgroup.ts";
+import { PERL_ESCAPEES } from "./escapees.ts";
 import { CLEANS_UP, HAD_PROCESS, LAPSED } from "./files.ts";
 import { CLOCK_CALL, PERL_CGROUPS, PERL_CLOCK } from "./perl.ts";
 import { PERL_SCOPES, userSlice } from "./tags.ts";
@@ -39,6 +40,7 @@ $SIG{$_} = 'IGNORE' for qw(TERM HUP INT QUIT PIPE ALRM USR1 USR2);
 ${PERL_CLOCK}
 ${PERL_CGROUPS}
 ${PERL_SCOPES}
+${PERL_ESCAPEES}
 sub populated { return grep { is_populated($_) } ($cgroup, @parts) }
 # A cgroup has its unit's name.
 sub units { return map { m{/_?([^/]+)$} } @_ }
@@ -117,7 +119,10 @@ while (1) {
   read_spared();
   @scopes = grep { has_daemon($_) } @scopes if %spared;
   kill_cgroup($_) for @scopes;
-  if (!@left && !@scopes) {
+  my @escaped = $tag && !$has_only_commands ? escapees($users =~ s{/[^/]+$}{}r, $tag) : ();
+  @escaped = grep { is_old($_) } @escaped if %spared;
+  kill('KILL', @escaped);
+  if (!@left && !@scopes && !@escaped) {
     # 5: there is no such unit any more.
     if (!$stop) { last } elsif (waitpid($stop, 1) != 0) {
       last if $? == 0 || $? >> 8 == 5 || $tries++ > 100;
@@ -167,7 +172,7 @@ export interface Guarded {
   readonly unit: string;
   /** The file to remove at the deadline. The caller creates it first. */
   readonly permit: string;
-  /** It also kills the scopes whose processes have this tag. */
+  /** It also kills the scopes and escapees that have this tag. */
   readonly tag?: number | undefined;
 }
 

@@ -20,7 +20,7 @@ const SAMPLE = 16;
 /** Holds a link from each tag to its member. A tag is never given to another member. */
 const FOLDER = "@tags";
 
-function attempt<T>(read: () => T, otherwise: T): T {
+export function attempt<T>(read: () => T, otherwise: T): T {
   try {
     return read();
   } catch {
@@ -47,10 +47,6 @@ export function tagOf(runtimeDirectory: string, name: string): number {
     `this machine has had ${TAGS} members; remove ${join(runtimeDirectory, FOLDER)} and reboot`,
   );
 }
-
-/** Undefined without systemd, where nothing moves a process. */
-export const tagHere = (runtimeDirectory: string, name: string): number | undefined =>
-  hasSystemd() ? tagOf(runtimeDirectory, name) : undefined;
 
 /** The member from which a process descends. */
 export function memberOf(runtimeDirectory: string, pid: number): string | null {

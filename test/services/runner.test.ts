@@ -136,6 +136,20 @@ test("a service is an ordinary process, whatever its daemon is", async () => {
   assert.doesNotMatch(of("environ"), /STATE_DIRECTORY/, "its state is not the daemon's");
 });
 
+test("G14: without systemd too, a stop ends a command that has moved to another cgroup", async (t) => {
+  const site = join(cgroupMount(), `${NODE}-site`);
+  mkdirSync(site);
+  t.after(() => emptyCgroup(site, 5000).then(() => removeCgroup(site)));
+  const command = ["sh", "-c", `echo $$ >${site}/cgroup.procs; exec sleep 600`];
+  const spec = { type: "command", name: "web", command, environment: {}, startTimeout: FAR } as const;
+  await runner.start(spec, 1n, bootNow() + FAR, false);
+  await until("the move", () => isPopulated(site));
+  assert.deepEqual(await runner.outsiders(), []);
+  await runner.stop("web", FAR);
+  assert.ok(!isPopulated(site));
+  assert.deepEqual(troubles, []);
+});
+
 test("a service inherits no file of the daemon's store", async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "leasehold-store-"));
   const store = await openStore(folder, { cluster: "test", node: NODE });
@@ -393,13 +407,13 @@ test("the guard's memory is a few MB, none of them of Node", async () => {
 });
 
 test("a process that a service starts outside its cgroup is reported as unguarded", async (t) => {
-  const elsewhere = join(cgroupMount(), `${NODE}-elsewhere`);
+  const elsewhere = join(cgroupMount(), `${NODE}-elsewhere.scope`);
   mkdirSync(elsewhere);
   t.after(async () => {
     await emptyCgroup(elsewhere, 5_000);
     removeCgroup(elsewhere);
   });
-  // As a session that `su` opens, and a scope of systemd.
+  // As the scope of a container.
   await start(sh(`(echo 0 > ${elsewhere}/cgroup.procs; exec tail -f /dev/null) & exec sleep 1000`));
   await until("the other process", () => processesIn(elsewhere).length > 0);
   const [pid] = processesIn(elsewhere);

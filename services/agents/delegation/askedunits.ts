@@ -32,3 +32,21 @@ export async function servicesAskedBy(call: readonly string[]): Promise<string[]
   });
   return units.filter((unit) => unit.endsWith(".service"));
 }
+
+/** The further services that these start with them. A target is not followed, because each unit needs the boot's. */
+export async function servicesNeededBy(services: readonly string[]): Promise<string[]> {
+  const all = [...services];
+  for (let next = services; next.length > 0; all.push(...next)) {
+    const output = await systemctl([
+      "show",
+      "--value",
+      "--property=Wants,Requires,BindsTo,Upholds",
+      "--",
+      ...next,
+    ]);
+    next = [...new Set(output.split(/\s+/))].filter(
+      (unit) => /^[^"]+\.service$/.test(unit) && !all.includes(unit),
+    );
+  }
+  return all.slice(services.length);
+}

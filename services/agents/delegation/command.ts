@@ -17,7 +17,7 @@ import { standIns, suFolder } from "../resources/path.ts";
 import { hasSystemd, systemctl } from "../systemctl.ts";
 import { memberOf, tagOf } from "../tags.ts";
 import { monotonicNow, type UnitState } from "../unit.ts";
-import { namesToStart, servicesAskedBy } from "./askedunits.ts";
+import { namesToStart, servicesAskedBy, servicesNeededBy } from "./askedunits.ts";
 import {
   type BegunUnit,
   refuseUnits,
@@ -124,10 +124,21 @@ function lookForCall(call: readonly string[], before: UnitRuns, beganAt: Millis)
     stoppedAt < beganAt && (startedAt > calledAt || ["inactive", "failed"].includes(active));
   const isOwn = ({ isRestart, state }: BegunUnit): boolean =>
     state !== undefined && (state.file === "disabled" || (!isRestart && isStartedByCall(state)));
+  // A task may pull a server in. The machine's own helpers are enabled, or begin on demand.
+  const isPulledIn = ({ isRestart, state }: BegunUnit): boolean =>
+    state !== undefined &&
+    !isRestart &&
+    isStartedByCall(state) &&
+    !["oneshot", "dbus"].includes(state.type) &&
+    state.triggers.length === 0 &&
+    !state.file.startsWith("enabled");
   let asked: readonly string[] | undefined;
+  let needed: readonly string[] | undefined;
   return async () => {
     asked ??= await servicesAskedBy(call);
-    return (await unitsAtWork(asked, before)).filter(isOwn);
+    needed ??= await servicesNeededBy(asked);
+    const [own, pulled] = await Promise.all([unitsAtWork(asked, before), unitsAtWork(needed, before)]);
+    return [...own.filter(isOwn), ...pulled.filter(isPulledIn)];
   };
 }
 

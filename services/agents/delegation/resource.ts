@@ -12,7 +12,7 @@ import { unguarded } from "../../resources.ts";
 import { isPopulated } from "../cgroup.ts";
 import { Queues } from "../spawnqueue.ts";
 import { hasSystemd } from "../systemctl.ts";
-import { scopesOf, tagHere } from "../tags.ts";
+import { scopesOf, tagOf } from "../tags.ts";
 import { servicesAskedBy } from "./askedunits.ts";
 import { type BegunUnit, refuseUnits, unitRuns, unitsBegunSince } from "./begununits.ts";
 import { UNWATCHED, watchCalls } from "./calls.ts";
@@ -89,8 +89,8 @@ export async function suspectsOfStart(trial: Trial): Promise<Suspects> {
   const { cgroup, start, warn } = trial;
   const calls: (readonly string[])[] = [];
   const over = new AbortController();
-  const tag = tagHere(trial.runtimeDirectory, trial.name);
-  if (tag !== undefined && !(await watchCalls(cgroup, tag, over.signal, (call) => calls.push(call))))
+  const tag = tagOf(trial.runtimeDirectory, trial.name);
+  if (hasSystemd() && !(await watchCalls(cgroup, tag, over.signal, (call) => calls.push(call))))
     warn(UNWATCHED);
   const [before, beganAt] = [unitRuns(), bootNow()];
   await start().finally(() => over.abort());

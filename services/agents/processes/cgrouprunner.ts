@@ -13,6 +13,7 @@ import { close, reopen } from "../activators.ts";
 import { createCgroup, emptyCgroup, isPopulated, killAll, signalAll, waitEmpty } from "../cgroup.ts";
 import { type DelegationWatch, refusingPath, watchDelegation } from "../delegation/command.ts";
 import { SessionWatch } from "../delegation/sessions.ts";
+import { endEscapees } from "../escapees.ts";
 import { isAlive, type MainProcess, recallMain } from "../exec.ts";
 import { groupOf, marksOf } from "../files.ts";
 import { endOtherGuards, type ServiceGuard, startGuard } from "../guard.ts";
@@ -23,7 +24,7 @@ import { processOf } from "../resources/strays.ts";
 import { ownTurn, Queues } from "../spawnqueue.ts";
 import { moveInside } from "../start-command.ts";
 import { systemctl } from "../systemctl.ts";
-import { emptyMember, tagHere } from "../tags.ts";
+import { emptyMember, tagOf } from "../tags.ts";
 import { foreignUnit, runs, startUnit, stopUnit, type UnitState, unitState, whyEnded } from "../unit.ts";
 import { watchMain, watchUnit } from "../watching.ts";
 import { launchCommand } from "./command.ts";
@@ -194,7 +195,7 @@ export class CgroupRunner implements ServiceRunner {
     const [home, spared] = [this.#places.guards, this.#endings.spared(spec.name)];
     // The old guard's stop may have filled a cgroup that the new one would have to spare.
     if (!this.#services.has(spec.name) && this.#endings.hasLapsed(spec.name)) throw new NotAdopted();
-    const tag = tagHere(this.#options.runtimeDirectory, spec.name);
+    const tag = tagOf(this.#options.runtimeDirectory, spec.name);
     return await startGuard({ cgroup, parts, spared, home, deadline, unit, permit, tag }, this.#options.now);
   }
 
@@ -402,7 +403,7 @@ export class CgroupRunner implements ServiceRunner {
       command: spec.command,
       environment: { ...spec.environment, ...path, ...marksOf(node, spec.name, token) },
       cgroup: this.#places.cgroups(spec.name)[0],
-      tag: tagHere(runtimeDirectory, spec.name),
+      tag: tagOf(runtimeDirectory, spec.name),
       hasProcesses: () => this.#places.hasProcesses(spec.name),
       files: this.#places.files(spec.name),
       output,
@@ -507,7 +508,8 @@ export class CgroupRunner implements ServiceRunner {
     // These kill their program 2 s after a SIGTERM, and otherwise end with it.
     const isSu = (pid: number): boolean => /^(su|runuser)$/.test(processOf(pid)?.program ?? "");
     for (const cgroup of cgroups) signalAll(cgroup, "SIGTERM", isSu);
-    if (!(await waitEmpty(cgroups, timeout)))
+    const escaped = endEscapees(this.#options.runtimeDirectory, name, "SIGTERM", timeout);
+    if ((await Promise.all([waitEmpty(cgroups, timeout), escaped])).includes(false))
       this.#options.onTrouble(name, `it did not end within ${timeout} ms of SIGTERM and is killed`);
   }
 
@@ -574,6 +576,11 @@ export class CgroupRunner implements ServiceRunner {
       await verifyStops([...processless, ...(await this.#endings.brokenStops(name, KILL_MS))], KILL_MS);
       if (this.#reservations.hasHardProofs(place.unit)) await leaveInactive(place.unit, KILL_MS);
     }
+    if (!(await endEscapees(this.#options.runtimeDirectory, name, "SIGKILL", KILL_MS)))
+      throw new LeaseholdError(
+        "service",
+        "a process that has left its cgroup does not die; its guard goes on trying",
+      );
     this.#places.leftWork.verifyEnded(name);
     await this.#services.get(name)?.guard.end();
     this.#services.delete(name);

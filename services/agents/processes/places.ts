@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { homeOf, isPopulated, removeCgroup } from "../cgroup.ts";
 import { LeftWork } from "../delegation/leftwork.ts";
+import { escapees } from "../escapees.ts";
 import { forgetMain } from "../exec.ts";
 import { checkedName, filesOf, forgetStart, groupOf, markBoot, type ServiceFiles } from "../files.ts";
 import { guardedCgroups } from "../guard.ts";
@@ -103,9 +104,11 @@ export class ServicePlaces {
           .filter((entry) => entry.isDirectory() && !entry.name.startsWith("@"))
           .map((entry) => entry.name)
       : [];
-    const inScopes = taggedScopes(this.#runtimeDirectory).map(({ name }) => name);
-    const names = [...new Set([...commands, ...inScopes, ...this.#unitCgroups.keys()])];
-    const populated = names.filter((name) => inScopes.includes(name) || isPopulated(this.cgroups(name)));
+    const elsewhere = [taggedScopes, escapees].flatMap((find) =>
+      find(this.#runtimeDirectory).map(({ name }) => name),
+    );
+    const names = [...new Set([...commands, ...elsewhere, ...this.#unitCgroups.keys()])];
+    const populated = names.filter((name) => elsewhere.includes(name) || isPopulated(this.cgroups(name)));
     const empty = names.filter((name) => !populated.includes(name));
     // All groups wait for this list, and systemd answers nothing while it reloads. The unit's watch asks later.
     const held = empty.filter((name) => this.#wereGuarded.has(name) && this.endings.isHeldProcessless(name));
@@ -150,10 +153,12 @@ export class ServicePlaces {
   async outsiders(): Promise<UnguardedProcess[]> {
     await ownTurn();
     const places = [...this.#unitCgroups.values()].flatMap((place) => [place, ...place.parts]);
-    return unguardedOf(this.#node, [
+    const found = await unguardedOf(this.#node, [
       ...places.map(({ cgroup }) => cgroup),
       ...taggedScopes(this.#runtimeDirectory).map(({ scope }) => scope),
     ]);
+    const guarded = found.length === 0 ? [] : escapees(this.#runtimeDirectory).map(({ pid }) => pid);
+    return found.filter(({ pid }) => !guarded.includes(pid));
   }
 
   /** The service's own cgroup, followed by those of its parts. */

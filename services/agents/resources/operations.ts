@@ -10,7 +10,7 @@ import { filesOf } from "../files.ts";
 import { lastWords, type ServiceOutputs, withReason } from "../output.ts";
 import { ownTurn } from "../spawnqueue.ts";
 import { type Start, startCommand } from "../start-command.ts";
-import { scopesOf, tagHere } from "../tags.ts";
+import { scopesOf, tagOf } from "../tags.ts";
 import type { Ran, StartOperation } from "./agent.ts";
 import { agentPath } from "./path.ts";
 
@@ -75,7 +75,7 @@ export async function operate<T>(
           environment: { PATH, ...own, ...marks },
           cgroup: guarded,
           permit: files.permit,
-          tag: tagHere(deps.runtimeDirectory, name),
+          tag: tagOf(deps.runtimeDirectory, name),
           output,
         };
         const { status, summary } = await finished(start, over.signal).finally(() => closeSync(output));

@@ -175,6 +175,29 @@ test("G14: the guard ends the login sessions of a command, a unit and a script, 
   await until("the other session", () => isRunning("sleep 3459"));
 });
 
+test("G14: a stop, a kill and the guard end a process in a cgroup of the site's own, and no other there", async () => {
+  const inSite = (program: string): string =>
+    `site=$(findmnt -nt cgroup2 -o TARGET | head -1)$(sed -n 's,^0::\\(.*\\)/init.scope,\\1,p' /proc/1/cgroup)/site; ` +
+    `mkdir -p $site; echo $$ >$site/cgroup.procs; exec ${program}`;
+  await machine.write("/run/other", inSite("sleep 3479"));
+  await machine.write("/run/server", inSite("sleep 3471"));
+  await machine.run(["systemd-run", "sh", "/run/other"]);
+  const driver = newDriver();
+  for (const end of ["stop", "kill", "guard"]) {
+    const order = { ...command(". /run/server"), deadline: 5000, renewed: true };
+    assert.equal((await driver.ask("start", order)).value, null);
+    await until("both", async () => (await isRunning("sleep 3471")) && isRunning("sleep 3479"));
+    if (end === "guard") {
+      await machine.run(["pkill", "-STOP", "-f", "unitdriver"]);
+      await until("the guard", async () => !(await isRunning("sleep 3471")));
+    } else {
+      assert.deepEqual((await driver.ask("running")).value, [NAME]);
+      assert.equal((await driver.ask(end)).value, null);
+    }
+    assert.deepEqual([end, await isRunning("sleep 3471"), await isRunning("sleep 3479")], [end, false, true]);
+  }
+});
+
 test("G14: a command in a login session is adopted, and its stop spares a session that began with it", async (t) => {
   if (!(await hasLogind())) return t.skip("no logind");
   const member = command(`${inSession("sleep 3461")}; exec /bin/su -c 'sleep 3462'`);
@@ -340,6 +363,16 @@ test("G14: a command runs if it does not take the branch with run0 or at", async
   const spec = { ...command("").spec, command: ["/opt/branch", "--on-error", "/opt/hook"] };
   assert.equal((await driver.ask("start", { spec })).value, null);
   assert.equal((await driver.ask("start", command("true || run0 server; sleep 1000"))).value, null);
+});
+
+test("G14: a command fails if its task pulls a server in", async () => {
+  const task = "[Unit]\nRequires=demo.service\n[Service]\nType=oneshot\nExecStart=true\n";
+  await machine.write("/etc/systemd/system/migrate.service", task);
+  const driver = newDriver();
+  await driver.ask("start", command("systemctl start migrate; sleep 1000"));
+  await until("its failure", () => driver.exits.length > 0);
+  assert.match(driver.exits[0]!.why, INSTEAD);
+  assert.equal(await property("ActiveState"), "inactive");
 });
 
 test("G14: a unit that starts another unit fails", async () => {
