@@ -84,7 +84,7 @@ function readReturn(reading: FieldReader, at: FieldLocation): Arbitration["retur
 
 const LEVELS_MAX = 8;
 const AN_OUTLET_NAME =
-  "an outlet as the device names it: 1 to 64 letters, digits and . _ : / - without spaces";
+  "an outlet as the device names it: a letter or digit, then up to 63 of these and . _ : / - in ASCII, without spaces";
 const AN_OUTLET = "an outlet such as {device: pdu, outlet: 1}, or a list of those that must all be off";
 
 const isOutlet = (text: string): boolean => /^[A-Za-z0-9][\w.:/ ()-]{0,63}(?<! )$/.test(text);

@@ -131,10 +131,8 @@ function readSecretFile(reading: FieldReader, at: FieldLocation): string | null 
 
 function readOption(reading: FieldReader, at: FieldLocation): string | null {
   if (SECRET.test(String(at.key))) {
-    reading.complain(
-      at,
-      `is a secret, and the document is not kept secret; use password-file, or secret-files: {${at.key}: /path}`,
-    );
+    const place = /^passw(or)?d$/.test(String(at.key)) ? "password-file" : `secret-files: {${at.key}: /path}`;
+    reading.complain(at, `is a secret, and the document is not kept secret; use ${place}`);
     return null;
   }
   return reading.text(reading.asText(at), "one line of text", isLine);

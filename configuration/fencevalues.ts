@@ -107,7 +107,10 @@ function checkOutlets({ reading, nodes }: Written, current: ClusterDocument | nu
       const place = fieldOf(at, "outlet");
       const inForce = before.filter((each) => each.device === device).map((each) => each.outlet);
       checkSpelling(reading, place, inForce);
-      const key = `${device} ${outlet.toLowerCase().replace(/^(0*1:)?0*(?=\d+$)/, "")}`;
+      const key = `${device} ${outlet
+        .toLowerCase()
+        .replace(/\b0+(?=\d+(:|$))/g, "")
+        .replace(/^1:(?=\d+$)/, "")}`;
       const [other, isNew] = [seen.get(key), !inForce.includes(outlet)];
       seen.set(key, { name: `${outlet} of node ${node.name}`, isNew });
       if (other === undefined) continue;

@@ -18,6 +18,8 @@ const PACKAGES = [
   ["/usr/bin/telnet", "telnet"],
 ] as const;
 
+const CRASHED = "the agent itself has crashed; it may not support this device, or this version of Python";
+
 const EXIT_DONE = 0;
 const EXIT_OFF = 2;
 /** Of strict.py: the device has closed the connection before the login. */
@@ -82,7 +84,9 @@ async function ask(
   if (plug !== undefined && outlet !== ONLY_OUTLET) options[plug.name] = outlet;
   const launch = await launchOf(program, metadata.name, spec.settle);
   const ran = await runAgent(program, { ...options, action }, deadline, variables, launch);
-  const said = withoutSecrets(ran.stderr.trim() || ran.stdout, secrets)
+  const crash = /^Traceback \(most recent call last\):\n(?: .*\n)+(.*)/m.exec(ran.stderr)?.[1];
+  const output = crash === undefined ? ran.stderr.trim() || ran.stdout : `${CRASHED} (${crash})`;
+  const said = withoutSecrets(output, secrets)
     .replace(/^[\d :,-]+ERROR: |Please use '-h' for usage/gm, "")
     .replace(/[\s\p{Cc}]+/gu, " ")
     .trim()

@@ -9,7 +9,7 @@ import { findingOf, type OutletRecord } from "../../consensus/ledger/outlets.ts"
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
 import { KNOWN_AGENTS } from "./agent/known.ts";
-import { metadataOf } from "./agent/metadata.ts";
+import { type Metadata, metadataOf } from "./agent/metadata.ts";
 import { type Objection, objectionsTo, objectionsToAddress, presetOf } from "./agent/parameters.ts";
 import { findAgent } from "./agent/run.ts";
 import { launchOf } from "./agent/strict.ts";
@@ -82,11 +82,23 @@ async function examineAgent(
     const path = await findAgent(presetOf(spec).agent);
     const metadata = await metadataOf(path, deadline);
     await launchOf(path, metadata.name);
-    return { objections: objectionsTo(spec, metadata, outlets), isKnown: KNOWN_AGENTS.has(metadata.name) };
+    const objections = [...objectionsTo(spec, metadata, outlets), ...unusedLogin(spec, metadata)];
+    return { objections, isKnown: KNOWN_AGENTS.has(metadata.name) };
   } catch (error) {
     const objections = [{ field: [spec.type === "agent" ? "agent" : "type"], text: messageOf(error) }];
     return { objections, isKnown: false };
   }
+}
+
+/** Such a device may work by the agent's default community, so no request is refused for it. */
+function unusedLogin(spec: RemoteDeviceSpec, { parameters }: Metadata): Objection[] {
+  const version = parameters.get("snmp_version");
+  if (version === undefined || spec.passwordFile === undefined) return [];
+  const hasUser = (spec.user ?? spec.options?.username ?? spec.options?.login) !== undefined;
+  if (hasUser && (spec.options?.snmp_version ?? version.default) === "3") return [];
+  const text =
+    "is only for SNMP 3, with user and options: {snmp_version: 3}; for a community, write secret-files: {community: /path}";
+  return [{ field: ["password-file"], text }];
 }
 
 async function doubtAbout(file: string): Promise<string | null> {

@@ -130,6 +130,7 @@ test("two spellings of one outlet cannot be given to two nodes", () => {
     ["0x10", "16"],
     ["Left", "left"],
     ['"1:3"', "3"],
+    ['"2:3"', '"2:03"'],
   ] as const)
     assert.match(applied(documentWith(AGENT, on(alpha), on(beta))), /^refused: c.yaml:4: .*alpha/);
   const yaml = documentWith(AGENT, on('"01"'), on("1"));

@@ -12,13 +12,13 @@ import { objectionsTo, settingsOf } from "../../fencing/devices/agent/parameters
 import { withDeviceChecks } from "../../fencing/devices/check.ts";
 import { read } from "../configuration/complaints.ts";
 import { ROOT } from "../suite/files.ts";
-import { answerOf, deviceWith, documentWith, fileWith } from "./fixture.ts";
+import { answerOf, deviceWith, documentWith, fileWith, passwordFile } from "./fixture.ts";
 
-/** A shell script that always reads as off. */
-function agentNamed(name: string): string {
+/** A shell script that by default always reads as off. */
+function agentNamed(name: string, request = "exit 2"): string {
   const metadata = `<resource-agent name="${name}"><parameters><parameter name="plug"/></parameters>
     <actions><action name="off"/><action name="status"/></actions></resource-agent>`;
-  return fileWith(`#!/bin/sh\n[ "$(cat)" = action=metadata ] && exec echo '${metadata}'\nexit 2\n`);
+  return fileWith(`#!/bin/sh\n[ "$(cat)" = action=metadata ] && exec echo '${metadata}'\n${request}\n`);
 }
 
 async function applied(agent: string): Promise<string> {
@@ -68,6 +68,21 @@ test("R8: a script around an agent that needs a stricter reading is refused", as
   assert.match(await applied(agent), /^refused: .*name fence_virsh itself/);
   assert.match(await answerOf(deviceWith(`type: agent, agent: ${agent}`)), /name fence_virsh itself/);
   assert.equal(await answerOf(deviceWith(`type: agent, agent: ${agentNamed("fence_ipmilan")}`)), "off");
+});
+
+test("an agent's crash is named as such", async () => {
+  const agent = agentNamed("fence_eps", "python3 -c '{}[None]'");
+  assert.match(
+    await answerOf(deviceWith(`type: agent, agent: ${agent}`)),
+    /itself has crashed.*KeyError: None/,
+  );
+});
+
+test("apply refuses a password-file that an SNMP agent would ignore", async () => {
+  const snmp = `fence_apc_snmp, address: 127.0.0.1, password-file: ${passwordFile}`;
+  assert.match(await applied(snmp), /^refused: .*secret-files: \{community/);
+  assert.match(await applied(`${snmp}, user: admin`), /^refused: .*snmp_version: 3/);
+  assert.match(await applied(`${snmp}, user: admin, options: {snmp_version: 3}`), /^accepted/);
 });
 
 test("apply warns of an agent that is not in the table", async () => {

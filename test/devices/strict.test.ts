@@ -284,6 +284,20 @@ test("R8: fence_cdu takes no name that two outlets have", async (t) => {
   assert.match(await answerOf(device, "db"), /several outlets have that name/);
 });
 
+test("a wrong SNMP community is named, although the device is silent", async () => {
+  const snmp = fileWith("#!/bin/sh\necho 'Timeout: No Response from 127.0.0.1:161'; exit 1\n");
+  const paths = `snmpget_path: ${snmp}, snmpwalk_path: ${snmp}, snmpset_path: ${snmp}`;
+  const device = deviceWith(`type: agent, agent: fence_apc_snmp, address: 127.0.0.1, options: {${paths}}`);
+  assert.match(await answerOf(device), /wrong community/);
+});
+
+test("an SNMP switch of an unknown model is named, and not by a traceback", async () => {
+  const snmp = fileWith("#!/bin/sh\necho '.1.3.6.1.2.1.1.2.0 .1.3.6.1.4.1.534.6.6.7'\n");
+  const paths = `snmpget_path: ${snmp}, snmpwalk_path: ${snmp}, snmpset_path: ${snmp}`;
+  const device = deviceWith(`type: agent, agent: fence_eaton_snmp, address: 127.0.0.1, options: {${paths}}`);
+  assert.match(await answerOf(device), /does not know this model/);
+});
+
 test("an SNMP community that may only read is named at the shot", async () => {
   const get = fileWith(`#!/bin/sh\necho ".1.3 1"\n`);
   const set = fileWith("#!/bin/sh\necho 'Reason: (noSuchName) There is no such variable name'; exit 2\n");

@@ -122,6 +122,11 @@ export function objectionsTo(
       field: [],
       text: "fence_cdu ignores the unit; write only the outlet's name, and make that unique",
     });
+  if (spec.options?.uuid !== undefined && outlets.length > 1)
+    found.push({
+      field: ["options", "uuid"],
+      text: "would replace every outlet; write it as each node's outlet",
+    });
   const given = new Map<string, string>();
   for (const setting of settingsOf(spec, metadata)) {
     const { field, name } = setting;

@@ -361,24 +361,36 @@ def snmp_names(agent):
             if not options["--plug"].isdigit():
                 require_one([name if name == options["--plug"] else name.split(",")[0] for name in names], options)
 
-        with watching(conn, "walk", look):
-            return status(conn, options)
+        outlets.append(options["--plug"])
+        try:
+            with watching(conn, "walk", look):
+                return status(conn, options)
+        except KeyError:
+            refuse("the agent does not know this model; use another agent")
+        except ValueError:
+            refuse("the agent finds no outlet of this name; write its number")
 
-    def unwritten(text, *more):
-        if re.search("noSuchName|noAccess|notWritable|authorizationError", text):
+    def explained(text, *more):
+        if not orders and "noSuchName" in text and outlets:
+            refuse("the device has no outlet %s that this agent knows; check the model, and write the outlet's number"
+                   % outlets[-1])
+        if orders and re.search("noSuchName|noAccess|notWritable|authorizationError", text):
             refuse("the device lets this community or user read the outlet, and not switch it; use one that may write")
-        if "Timeout" in text:
+        if "Timeout" in text and orders:
             refuse("the device answers a query, and not the order; check that this community or user may write")
+        if "Timeout" in text:
+            refuse("the device does not answer, as with a wrong community; check secret-files: {community: ...}, "
+                   "snmp_version, the device's list of allowed hosts, and the network to it")
         fail(text, *more)
 
-    def explained(conn, options):
-        library.fail_usage = unwritten
-        try:
-            return switch(conn, options)
-        finally:
-            library.fail_usage = fail
+    def noted(conn, options):
+        orders.append(options["--action"])
+        switch(conn, options)
+        orders.clear()
 
-    agent.get_power_status, agent.set_power_status = unique, explained
+    outlets, orders = [], []
+    library.fail_usage = explained
+    agent.get_power_status, agent.set_power_status = unique, noted
 
 
 def snmp(agent):
