@@ -7,8 +7,11 @@ const hide = (values: Readonly<Record<string, string>>) =>
 
 function hideIn(member: MemberSpec): MemberSpec {
   if (member.type === "command") return { ...member, environment: hide(member.environment) };
-  if (member.type !== "resource" || member.kind !== "ocf") return member;
-  return { ...member, parameters: hide(member.parameters) };
+  if (member.type !== "resource") return member;
+  if (member.kind === "ocf") return { ...member, parameters: hide(member.parameters) };
+  // A password of CIFS may have commas, so all options go.
+  const hasPassword = /(^|,)(pass\w*|secret)=|user(name)?=[^,]*%/.test(member.parameters.options ?? "");
+  return hasPassword ? { ...member, parameters: { ...member.parameters, options: HIDDEN } } : member;
 }
 
 export const withHiddenValues = (document: ClusterDocument): ClusterDocument => ({

@@ -118,7 +118,9 @@ test("any lease's name survives the certificate, and a mistyped right is refused
 });
 
 test("look reads no value of params or environment, and its document cannot be applied", async ({ mock }) => {
-  const members = "{ocf: my:db, params: {password: sesame}}, {command: [web], environment: {WORD: sesame}}";
+  const members =
+    "{ocf: my:db, params: {password: sesame}}, {command: [web], environment: {WORD: sesame}}, " +
+    '{filesystem: //nas/data, at: /srv/data, options: "ro,password=sesame"}';
   const document = documentOf(yamlWith(members));
   mock.method(view, "document", async (revision: number, hide?: boolean) => ({
     revision,
