@@ -53,12 +53,15 @@ export function proveStop(
   const endsPromise = [...ledger.leases.values()].some(
     ({ heir }) => heir !== null && covered(heir.session) && heir.accepts.includes(kind),
   );
-  if (known && ending.length === 0 && !endsPromise && !held.some(enough)) {
+  // A person has seen the machine off, and may be at work on it (F9). That counts also after another proof.
+  const shot = kind === "operator" ? ledger.shots.get(node) : undefined;
+  const isWished =
+    shot === undefined ||
+    (shot.staysOff && ledger.stops.findLast((stop) => stop.node === node)?.kind === kind);
+  if (known && isWished && ending.length === 0 && !endsPromise && !held.some(enough)) {
     return refuse(command, "duplicate", `${node} is known to have stopped already.`);
   }
-  const shot = ledger.shots.get(node);
-  // A person has seen the machine off, and may be at work on it (F9).
-  if (kind === "operator" && shot !== undefined) ledger.shots.set(node, { ...shot, staysOff: true });
+  if (shot !== undefined) ledger.shots.set(node, { ...shot, staysOff: true });
   ending.sort(compareSessions);
   for (const id of ending) ledger.sessions.delete(sessionKey(id));
   const newest = ending.at(-1);

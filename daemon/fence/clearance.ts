@@ -1,6 +1,6 @@
 /** What an operator's shot needs before it is fired: voters to spare, a record, or this node's turn (F8, R11). */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Millis } from "../../consensus/core/types.ts";
+import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import { nodeSpecOf } from "../../consensus/ledger/query.ts";
 import {
   describeInTheWay,
@@ -23,13 +23,17 @@ const JOURNAL_MS = 10_000;
 /** How long a shot waits for its record, beyond the time of an earlier shot that is in its way. */
 const RECORD_MS = 8000;
 
-/** Whether the cluster can still decide when the node has gone. */
-export function canSpare({ parts, node }: Pick<Switching, "parts" | "node">): boolean {
+/** Whether the cluster can still decide when the node has gone. The `silent` ones do not count. */
+export function canSpare(
+  { parts, node }: Pick<Switching, "parts" | "node">,
+  silent: readonly NodeId[] = [],
+): boolean {
   const { replica } = parts;
   const { peer, phase, eligible, pingQuorum } = replica.arbitration;
   if (peer === node && phase === "together" && eligible.ok && pingQuorum.ok) return true;
   const counts = (name: typeof node): boolean =>
     name !== node &&
+    !silent.includes(name) &&
     isHeard(parts, name) &&
     diskOf(replica, name) === "certified" &&
     streamFailureOf(parts, name) === null;

@@ -10,6 +10,7 @@ import { newestOf } from "../../consensus/sessions/liveness.ts";
 import { messageOf } from "../../errors.ts";
 import type { Proposer } from "../operations/proposal.ts";
 import type { NodeParts } from "../parts.ts";
+import { canSpare } from "./clearance.ts";
 import { readJournal } from "./journal.ts";
 import type { Switching } from "./operator.ts";
 import { INSPECT, inspectHere, isHeard, namesOf } from "./outlets.ts";
@@ -129,6 +130,9 @@ export class FenceRequests {
     const learners = namesOf(parts).filter((each) => !nodeSpecOf(parts.replica.ledger, each)?.voter);
     if (action !== "on" && learners.length > 1 && learners.includes(parts.self))
       throw new Error(`${parts.self} does not vote, and so does not hear every node; run this on a voter`);
+    // It would end another test that waits for the boot, and then be refused.
+    if (action === "test-really" && !isHeard(parts, node))
+      throw new Error(`${node} is silent, so its outlets cannot be compared with it`);
     const cause = { by, reason: action === "test-really" ? reason || "fence test --really" : reason };
     const control = new AbortController();
     const manner = {
@@ -136,7 +140,9 @@ export class FenceRequests {
       force,
       isTest: action === "test-really",
       withdrawal: control.signal,
-      setIdle: (isIdle: boolean) => void (isIdle ? this.#idle.add(node) : this.#idle.delete(node)),
+      setIdle: (isIdle: boolean) => {
+        if (this.#withdrawals.get(node) === control) this.#idle[isIdle ? "add" : "delete"](node);
+      },
       overruled: action === "on" ? this.#controlOfOn(node).signal : undefined,
     };
     const run = (): Promise<string> =>
@@ -157,10 +163,16 @@ export class FenceRequests {
       );
       const { answers, silent } = await this.#ask(others, REQUESTED, { node });
       refuseBeside(answers.find(Boolean));
-      if (silent.length > 0 && !force)
+      if (silent.length > 0 && !force) {
+        const stake = canSpare({ parts, node }, silent)
+          ? ""
+          : ` The cluster could also decide nothing without ${node}.`;
+        const override = action === "test-really" ? "" : ". If it must go off even so, add --force";
         throw new Error(
-          `${silent.join(" and ")} may be switching ${node} too, and does not answer; try again, or add --force`,
+          `${silent.join(" and ")} may be switching ${node} too, and does not answer.${stake} ` +
+            `See \`leasehold status\`, and try again${override}`,
         );
+      }
       return await run();
     } finally {
       if (this.#withdrawals.get(node) === control) requested.delete(node);

@@ -3,13 +3,14 @@
  * the proof for its leases by the usual rules.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Millis, NodeId } from "../../consensus/core/types.ts";
+import type { NodeId } from "../../consensus/core/types.ts";
 import { freeRecordOf, holdsBack } from "../../consensus/ledger/activemembers.ts";
 import { currentSession, nodeSpecOf } from "../../consensus/ledger/query.ts";
 import { awayAndUntested, describeUntested, reachOf } from "../../consensus/ledger/shots.ts";
 import type { Command, Outlet } from "../../consensus/ledger/types.ts";
 import { NEVER_SEEN } from "../../fencing/types.ts";
 import { propose, proposeAndWait } from "../operations/proposal.ts";
+import { watchBystanders } from "./bystanders.ts";
 import { clearShot, recordLate } from "./clearance.ts";
 import { describeAttempts } from "./journal.ts";
 import { awaitLateShot, describeLateness, type Fired, requireInTime } from "./lateshots.ts";
@@ -28,24 +29,50 @@ const READ_PAUSE_MS = 500;
 const OFF_TRIES = 3;
 const ON_TRIES = 3;
 const ON_PAUSE_MS = 2000;
+const BMC_START_MS = 5 * 60_000;
+
+const confirmationOf = ({ parts, node }: Switching) =>
+  parts.replica.ledger.stops.findLast((each) => each.node === node && each.kind === "operator");
+
+/** Whether an operator has confirmed the node's last incarnation as off. */
+function isConfirmedOff(switching: Switching): boolean {
+  const { parts, node } = switching;
+  const { ledger } = parts.replica;
+  const last = currentSession(ledger, node)?.id ?? ledger.ended.get(node);
+  const confirmed = confirmationOf(switching);
+  return confirmed !== undefined && confirmed.incarnation >= (last?.incarnation ?? NEVER_SEEN);
+}
+
+/** Ends the wish on record as soon as a majority can commit that, unless a later one has come. */
+async function endWish(switching: Switching): Promise<void> {
+  const { parts, node, proposer } = switching;
+  const wish = (): string | null => {
+    const shot = parts.replica.ledger.shots.get(node);
+    return shot?.staysOff ? `${shot.index} ${confirmationOf(switching)?.index}` : null;
+  };
+  const first = wish();
+  do {
+    if (parts.replica.leader !== null)
+      await proposeAndWait(proposer, [{ type: "may-switch-on", node }], RECORD_MS);
+    if (wish() === first) await sleep(READ_PAUSE_MS, undefined, { ref: false });
+  } while (wish() === first && !parts.fencing.isKeptOff(node));
+}
 
 /**
  * Whichever node fences `node` next would switch it on again, so each is told not to. Unless the wish `lasts`, it ends
  * with this daemon.
  */
-async function keepOff(
-  { parts, node, proposer, staysOff }: Switching,
-  keep: boolean,
-  lasts = false,
-): Promise<void> {
-  if (!keep && parts.replica.ledger.shots.get(node)?.staysOff === true)
-    await proposeAndWait(proposer, [{ type: "may-switch-on", node }], RECORD_MS);
+async function keepOff(switching: Switching, keep: boolean, lasts = false): Promise<void> {
+  const { parts, node, staysOff } = switching;
   const others = namesOf(parts).filter((name) => name !== node && isHeard(parts, name));
-  await Promise.allSettled(
+  const told = Promise.allSettled(
     others.map((name) =>
       parts.calls?.ask(name, KEEP_OFF, { node, keep, returns: !lasts, isPending: staysOff && !lasts }),
     ),
   );
+  if (!keep && parts.replica.ledger.shots.get(node)?.staysOff === true)
+    await Promise.race([endWish(switching), sleep(RECORD_MS)]);
+  await told;
 }
 
 /** Agents send no "off" to an outlet that still reads as off, and the machine would then boot (F9). */
@@ -83,33 +110,6 @@ async function fire(switching: Switching, outlets: readonly Outlet[]) {
     // The window may have closed while the journal was written.
     if (outcome.attempts.length > 0 || tries === OFF_TRIES) return { ...outcome, firedAt, before };
   }
-}
-
-/** The bystanders that have fallen silent (F3). One that only restarts is soon heard again. */
-async function silencedOf(
-  { parts }: Switching,
-  bystanders: readonly NodeId[],
-  patience: Millis,
-): Promise<NodeId[]> {
-  const isOrderedOff = (name: NodeId) =>
-    parts.fencing.requested.has(name) || parts.replica.ledger.shots.get(name)?.wasUp;
-  const silent = () => bystanders.filter((name) => !isHeard(parts, name) && !isOrderedOff(name));
-  await within(parts, patience, () => silent().length === 0);
-  const ordered = bystanders.filter((name) => !isHeard(parts, name) && isOrderedOff(name));
-  const unordered = silent();
-  const areOff = await Promise.all(ordered.map((name) => readsAsOff(parts, name)));
-  return [...unordered, ...ordered.filter((name, i) => !areOff[i] && !isHeard(parts, name))];
-}
-
-/** An order explains a node's silence only if its own outlets have obeyed. Those can be slow to show it. */
-async function readsAsOff(parts: Switching["parts"], node: NodeId): Promise<boolean> {
-  const { ledger } = parts.replica;
-  for (const end = parts.now() + reachOf(ledger, node); parts.now() < end; await sleep(READ_PAUSE_MS))
-    for (const level of nodeSpecOf(ledger, node)?.power ?? []) {
-      const read = await Promise.all(level.map((outlet) => inspectHere(parts, outlet)));
-      if (read.every(({ status }) => status === "off")) return true;
-    }
-  return false;
 }
 
 function describeMiss(node: NodeId, where: string, isRunning: boolean, hit: string): string {
@@ -155,9 +155,11 @@ export async function switchOff(switching: Switching, levels = switching.levels)
     incarnation: known?.incarnation ?? NEVER_SEEN,
     by: parts.self,
   } as const;
-  // An order that fails must not end an earlier one's wish (F9).
+  // An order that fails must end neither an earlier one's wish nor that of a confirmation (F9).
   const wasWished = ledger.shots.get(node)?.staysOff === true || parts.fencing.isKeptOff(node);
-  const wish = async (keep: boolean) => (wasWished ? undefined : keepOff(switching, keep));
+  const wish = async (keep: boolean): Promise<void> => {
+    if (!wasWished && (keep || !isConfirmedOff(switching))) await keepOff(switching, keep);
+  };
   await wish(true);
   if (switching.staysOff) await awaitPowerOn(switching);
   const others = namesOf(parts).filter((name) => name !== node && isHeard(parts, name));
@@ -165,6 +167,7 @@ export async function switchOff(switching: Switching, levels = switching.levels)
   for (const outlets of levels) {
     const where = outlets.map(describeOutlet).join(" and ");
     report("wanted", `switching ${node} off by ${where}`);
+    const silencedWithin = await watchBystanders(switching, outlets, others);
     const { attempts, askedAt, trouble, firedAt, before } = await fire(switching, outlets).catch(
       async (error: unknown) => {
         await wish(false);
@@ -181,7 +184,7 @@ export async function switchOff(switching: Switching, levels = switching.levels)
       keepsRunning(parts, node),
       sleep(2 * parts.replica.timing.suspectAfter),
     ]);
-    const silenced = await silencedOf(switching, others, isRunning ? 0 : BYSTANDER_MS);
+    const silenced = await silencedWithin(isRunning ? 0 : BYSTANDER_MS);
     if (!isRunning && silenced.length === 0) {
       report("stopped", `${result}, and ${node} is silent`);
       // A daemon that has begun there during the shot has ended the wish on record (F9).
@@ -265,8 +268,6 @@ export async function endHoldBack(
 export async function switchOn(switching: Switching): Promise<void> {
   const { parts, node, levels, cause, report } = switching;
   await keepOff(switching, false);
-  let left = levels.flat();
-  let trouble = "";
   // The ledger tells of a later `--off` whose call has not arrived. Without a majority it still has the earlier one.
   const isWished = (): boolean => parts.replica.ledger.shots.get(node)?.staysOff === true;
   const wasWished = isWished();
@@ -275,19 +276,49 @@ export async function switchOn(switching: Switching): Promise<void> {
     if (switching.overruled !== undefined && isWished() && !wasWished)
       throw new Error("a later --off has overruled the order");
   };
-  for (let tries = 0; tries < ON_TRIES && left.length > 0; tries++) {
-    if (tries > 0) await sleep(ON_PAUSE_MS);
+  let left = levels.flat();
+  let trouble = "";
+  let isUnanswered = false;
+  const attempt = async (): Promise<void> => {
     requireLatest();
     const on = { node, action: "on", outlets: left, until: Number.MAX_SAFE_INTEGER } as const;
     ({ trouble } = await parts.fencing.power(on, cause));
     const read = await Promise.all(left.map((outlet) => inspectHere(parts, outlet)));
+    isUnanswered = read.every(({ status }) => status !== "off");
     left = left.filter((_, i) => read[i]?.status !== "on");
+    requireLatest();
+  };
+  for (let tries = 0; tries < ON_TRIES && left.length > 0; tries++) {
+    if (tries > 0) await sleep(ON_PAUSE_MS);
+    await attempt();
   }
-  requireLatest();
-  if (left.length > 0)
-    throw new Error(
-      `${left.map(describeOutlet).join(" and ")} did not read as on${trouble && ` (${trouble})`}; ` +
-        `try again with: leasehold fence ${node} --on`,
+  // A BMC loses its power with the outlets of another level.
+  const mayBeStarting = (): boolean =>
+    left.length > 0 &&
+    isUnanswered &&
+    levels.some((level) => level.every((outlet) => !left.includes(outlet)));
+  const describeLeft = (): string => left.map(describeOutlet).join(" and ");
+  if (mayBeStarting() && !isHeard(parts, node)) {
+    report(
+      "wanted",
+      `waiting up to ${BMC_START_MS / 60_000} minutes for ${describeLeft()}, which may be starting`,
     );
-  report("started", `${levels.flat().map(describeOutlet).join(" and ")} read as on`);
+    switching.setIdle?.(true);
+    try {
+      for (
+        const end = parts.now() + BMC_START_MS;
+        left.length > 0 && !isHeard(parts, node) && parts.now() < end;
+      ) {
+        await sleep(ON_PAUSE_MS);
+        if (switching.withdrawal?.aborted) throw new Error(`another order for ${node} has ended this one`);
+        await attempt();
+      }
+    } finally {
+      switching.setIdle?.(false);
+    }
+  }
+  const failure = `${describeLeft()} did not read as on${trouble && ` (${trouble})`}`;
+  if (left.length === 0) report("started", `${levels.flat().map(describeOutlet).join(" and ")} read as on`);
+  else if (mayBeStarting() && isHeard(parts, node)) report("started", `${node} runs, although ${failure}`);
+  else throw new Error(`${failure}; try again with: leasehold fence ${node} --on`);
 }

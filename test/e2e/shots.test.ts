@@ -1,5 +1,7 @@
 /** Shots that could cross, and wrong outlets, under real daemons. */
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { Cluster } from "../lab/cluster.ts";
 import { revise } from "../lab/macmoves.ts";
@@ -134,13 +136,55 @@ test("F9: an --off that fails leaves an earlier one's wish", async (t) => {
   assert.match(await typed("alpha", "status"), /stays off until: leasehold fence gamma --on/);
 });
 
+for (const when of ["before", "during"])
+  test(`F9: an --off that fails leaves the wish of a confirmation ${when} it`, async (t) => {
+    const { cluster, logged, typed, slowDown } = await raise(t, { device: "lab", patient: true });
+    await slowDown("15s");
+    await cluster.rack.behave({ type: "obeys", delay: 2 * WAIT_MS });
+    await cluster.kill("gamma");
+    await logged(/^The session of gamma has ended/);
+    if (when === "before") await cluster.confirmStop("gamma", "alpha");
+    const since = Date.now();
+    const off = typed("alpha", "fence gamma --off --reason fan");
+    await logged(/^power off of gamma is asked/, since);
+    if (when === "during") await cluster.confirmStop("gamma", "alpha");
+    assert.match(await off, /^1 /);
+    assert.match(await typed("alpha", "status"), /stays off until: leasehold fence gamma --on/);
+  });
+
+test("F3: a daemon that stops during a repeated --off does not have the machine switched on", async (t) => {
+  const { cluster, logged, typed, slowDown, thrown } = await raise(t, { device: "lab", patient: true });
+  await slowDown("60s");
+  assert.match(await typed("alpha", "fence gamma --off --reason fan"), /^0 /);
+  const since = Date.now();
+  const again = typed("alpha", "fence gamma --off --reason again");
+  await logged(/^power off of gamma is asked/, since);
+  await cluster.end("beta");
+  assert.match(await again, /^0 .*stays off/s);
+  assert.ok(!thrown().includes("gamma on"));
+});
+
+test("a reboot by the second level succeeds while the BMC is still starting", async (t) => {
+  const { cluster, typed, thrown } = await raise(t, { device: "lab", patient: true });
+  const agent = join(cluster.lab.folder, "bmc");
+  const metadata = `<resource-agent name="bmc"><actions><action name="off"/><action name="status"/></actions></resource-agent>`;
+  writeFileSync(agent, `#!/bin/sh\n[ "$(cat)" = action=metadata ] && echo '${metadata}'\n`, { mode: 0o700 });
+  await revise(cluster, (text) =>
+    text
+      .replace(/(name: gamma.*power: \[)/, "$1{device: bmc}, ")
+      .replace(/devices:\n( +)/, `$&- {name: bmc, type: agent, agent: ${agent}}\n$1`),
+  );
+  assert.match(await typed("alpha", "fence gamma --reboot --reason hangs"), /^0 .*gamma runs, although bmc/s);
+  assert.deepEqual(thrown(), ["gamma off", "gamma on"]);
+});
+
 test("F9: an order does not take a node that fails to answer for one without an order", async (t) => {
   const { cluster, typed, thrown } = await raise(t, { device: "lab", patient: true });
   const rule = "table ip own { chain in { type filter hook input priority 0; ip protocol tcp drop; }; }";
   await run(inside(cluster.lab.node("beta").namespace, ["nft", rule]));
   assert.match(
     await typed("alpha", "fence gamma --off --reason fan"),
-    /^1 .*beta may be switching gamma too/s,
+    /^1 .*beta may be switching gamma too.*could also decide nothing/s,
   );
   assert.deepEqual(thrown(), []);
   assert.match(await typed("alpha", "fence gamma --on"), /^0 .*beta does not answer/s);
