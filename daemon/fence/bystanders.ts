@@ -4,7 +4,6 @@ import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import { nodeSpecOf } from "../../consensus/ledger/query.ts";
 import { reachOf } from "../../consensus/ledger/shots.ts";
 import type { Outlet } from "../../consensus/ledger/types.ts";
-import { heardOf } from "../../consensus/sessions/liveness.ts";
 import type { NodeParts } from "../parts.ts";
 import { type Switching, within } from "./operator.ts";
 import { inspectHere, isHeard } from "./outlets.ts";
@@ -27,15 +26,20 @@ export async function watchBystanders(
   outlets: readonly Outlet[],
   bystanders: readonly NodeId[],
 ): Promise<(patience: Millis) => Promise<NodeId[]>> {
-  const { replica, fencing, now } = parts;
-  const mayBeOff = bystanders.some((name) => name !== parts.self) && !isHeard(parts, node);
-  const wasOff = mayBeOff && (await Promise.race([areOff(parts, outlets), sleep(FIRST_READ_MS, false)]));
-  const [offAt, { applied }] = [wasOff ? now() : Number.POSITIVE_INFINITY, replica.ledger];
+  const { replica, fencing } = parts;
+  if (bystanders.some((name) => name !== parts.self) && !isHeard(parts, node)) {
+    const isLikely = replica.ledger.shots.get(node)?.staysOff === true;
+    const read = areOff(parts, outlets);
+    // An order for outlets that are off changes nothing.
+    if (await (isLikely ? read : Promise.race([read, sleep(FIRST_READ_MS, false)]))) return async () => [];
+  }
+  const { applied } = replica.ledger;
   const isExcused = (name: NodeId): boolean => {
     const shot = replica.ledger.shots.get(node);
     // The record drops a node that shuts down in order, if the outlets are known.
-    if (shot !== undefined && shot.index > applied && !shot.bystanders?.includes(name)) return true;
-    return isHeard(parts, name) || (heardOf(replica.liveness, name)?.receivedAt ?? 0) > offAt;
+    return (
+      isHeard(parts, name) || (shot !== undefined && shot.index > applied && !shot.bystanders?.includes(name))
+    );
   };
   const isOrderedOff = (name: NodeId) => fencing.requested.has(name) || replica.ledger.shots.get(name)?.wasUp;
   return async (patience) => {
