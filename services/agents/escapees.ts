@@ -1,6 +1,6 @@
 /**
- * Finds a member's processes that have moved to a cgroup of the site's own, as by `cgexec` (G14). Other programs share
- * such a cgroup, so only the tagged processes end.
+ * Finds a member's processes that have moved to a scope or a cgroup of the site's own, as by `snap run` or `cgexec`
+ * (G14). Other programs may share such a cgroup, so only the tagged processes end.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -8,8 +8,15 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { attempt, memberOf, userSlice } from "./tags.ts";
 
-/** The cgroups of systemd's units, of Leasehold, and of containers, which may be unrelated to the member. */
-const MANAGED = String.raw`\.(service|scope|socket|mount|swap)$|^(leasehold|docker|machine|libpod_parent|lxc|kubepods)(\.|$)`;
+/**
+ * What has another owner: systemd's services, the logins (tags.ts), Leasehold, and containers or virtual machines, which
+ * a member may merely have served. Podman's name server for all containers runs in a scope of `systemd-run`.
+ */
+const MANAGED = [
+  String.raw`\.(service|socket|mount|swap)$`,
+  String.raw`^(user\.slice|leasehold|machine|run-.*\.scope)$`,
+  String.raw`^(docker|libpod|crio?|crun|nerdctl|podman|lxc|kubepods|machine-(qemu|lxc))([-._\\]|$)`,
+].join("|");
 const POLL_MS: Millis = 10;
 
 const textOf = (file: string): string => attempt(() => readFileSync(file, "utf8"), "");
@@ -57,7 +64,7 @@ export async function endEscapees(
 export const PERL_ESCAPEES = String.raw`sub escapees {
   my ($place, $tag) = @_;
   opendir(my $folder, $place) or return;
-  my @inner = grep { !/^\./ && $_ !~ q{${MANAGED}} && -d "$place/$_" } readdir($folder);
+  my @inner = grep { !/^\./ && $_ !~ m'${MANAGED}' && -d "$place/$_" } readdir($folder);
   my @here = grep { get("/proc/$_/timerslack_ns") eq "$tag\n" } get("$place/cgroup.procs") =~ /([1-9]\d*)\n/g;
   return (@here, map { escapees("$place/$_", $tag) } @inner);
 }`;

@@ -137,7 +137,7 @@ test("a service is an ordinary process, whatever its daemon is", async () => {
 });
 
 test("G14: without systemd too, a stop ends a command that has moved to another cgroup", async (t) => {
-  const site = join(cgroupMount(), `${NODE}-site`);
+  const site = join(cgroupMount(), `snap.${NODE}.scope`);
   mkdirSync(site);
   t.after(() => emptyCgroup(site, 5000).then(() => removeCgroup(site)));
   const command = ["sh", "-c", `echo $$ >${site}/cgroup.procs; exec sleep 600`];
@@ -407,7 +407,7 @@ test("the guard's memory is a few MB, none of them of Node", async () => {
 });
 
 test("a process that a service starts outside its cgroup is reported as unguarded", async (t) => {
-  const elsewhere = join(cgroupMount(), `${NODE}-elsewhere.scope`);
+  const elsewhere = join(cgroupMount(), `libpod-${NODE}.scope`);
   mkdirSync(elsewhere);
   t.after(async () => {
     await emptyCgroup(elsewhere, 5_000);
