@@ -97,7 +97,8 @@ function unusedLogin(spec: RemoteDeviceSpec, { parameters }: Metadata): Objectio
   const hasUser = (spec.user ?? spec.options?.username ?? spec.options?.login) !== undefined;
   if (hasUser && (spec.options?.snmp_version ?? version.default) === "3") return [];
   const text =
-    "is only for SNMP 3, with user and options: {snmp_version: 3}; for a community, write secret-files: {community: /path}";
+    "is only for SNMP 3, with user and options: {snmp_version: 3}; " +
+    "for a community, write secret-files: {community: /path}";
   return [{ field: ["password-file"], text }];
 }
 

@@ -1,20 +1,25 @@
 /**
  * Finds a member's processes that have moved to a scope or a cgroup of the site's own, as by `snap run` or `cgexec`
  * (G14). Other programs may share such a cgroup, so only the tagged processes end.
+ *
+ * Real-time work is a usual reason for such a move, and erases the timer slack. The tag is therefore also the soft
+ * limit of file locks, which Linux passes on and does not enforce.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
-import { attempt, memberOf, userSlice } from "./tags.ts";
+import { recallMain } from "./exec.ts";
+import { filesOf } from "./files.ts";
+import { attempt, memberOf, memberWith, userSlice } from "./tags.ts";
 
 /**
- * What has another owner: systemd's services, the logins (tags.ts), Leasehold, and containers or virtual machines, which
- * a member may merely have served. Podman's name server for all containers runs in a scope of `systemd-run`.
+ * What has another owner: systemd's services, the logins (tags.ts), Leasehold, and containers or virtual machines,
+ * which a member may merely have served. Podman's name server for all containers runs in a scope of `systemd-run`.
  */
 const MANAGED = [
   String.raw`\.(service|socket|mount|swap)$`,
-  String.raw`^(user\.slice|leasehold|machine|run-.*\.scope)$`,
+  String.raw`^(leasehold|machine|(session|run)-.*\.scope)$`,
   String.raw`^(docker|libpod|crio?|crun|nerdctl|podman|lxc|kubepods|machine-(qemu|lxc))([-._\\]|$)`,
 ].join("|");
 const POLL_MS: Millis = 10;
@@ -32,11 +37,15 @@ function unmanagedBelow(cgroup: string): number[] {
   ];
 }
 
+const locksOf = (pid: number): number =>
+  Number(/^Max file locks +(\d+)/m.exec(textOf(`/proc/${pid}/limits`))?.[1]);
+
 export function escapees(runtimeDirectory: string): { readonly name: string; readonly pid: number }[] {
   // A large machine has thousands of these in the root cgroup, and each stop looks.
   const ofKernel = new Set(textOf("/proc/2/comm") === "kthreadd\n" ? pidsIn("/proc/2/task/2/children") : []);
   return unmanagedBelow(dirname(userSlice())).flatMap((pid) => {
-    const name = ofKernel.has(pid) ? null : memberOf(runtimeDirectory, pid);
+    if (ofKernel.has(pid)) return [];
+    const name = memberOf(runtimeDirectory, pid) ?? memberWith(runtimeDirectory, locksOf(pid));
     return name === null ? [] : { name, pid };
   });
 }
@@ -50,11 +59,14 @@ export async function endEscapees(
 ): Promise<boolean> {
   const end = performance.now() + timeout;
   for (let isFirst = true; ; isFirst = false) {
-    const left = escapees(runtimeDirectory).filter((each) => each.name === name);
-    if (left.length === 0) return true;
+    const left = new Set(escapees(runtimeDirectory).flatMap((each) => (each.name === name ? each.pid : [])));
+    // A command's own process ends wherever it is.
+    const main = signal === "SIGKILL" ? recallMain(filesOf(runtimeDirectory, name).main) : null;
+    if (main !== null) left.add(main.pid);
+    if (left.size === 0) return true;
     // What a process starts for its orderly end gets no SIGTERM.
     if (isFirst || signal === "SIGKILL")
-      for (const { pid } of left) attempt(() => process.kill(pid, signal), false);
+      for (const pid of left) attempt(() => process.kill(pid, signal), false);
     if (performance.now() >= end) return false;
     await sleep(POLL_MS);
   }
@@ -65,6 +77,7 @@ export const PERL_ESCAPEES = String.raw`sub escapees {
   my ($place, $tag) = @_;
   opendir(my $folder, $place) or return;
   my @inner = grep { !/^\./ && $_ !~ m'${MANAGED}' && -d "$place/$_" } readdir($folder);
-  my @here = grep { get("/proc/$_/timerslack_ns") eq "$tag\n" } get("$place/cgroup.procs") =~ /([1-9]\d*)\n/g;
+  my @here = grep { get("/proc/$_/timerslack_ns") eq "$tag\n" || get("/proc/$_/limits") =~ /^Max file locks +$tag /m }
+    get("$place/cgroup.procs") =~ /([1-9]\d*)\n/g;
   return (@here, map { escapees("$place/$_", $tag) } @inner);
 }`;

@@ -68,6 +68,7 @@ ConditionPathExists=${permit}
 ${order}[Service]
 Restart=no
 TimerSlackNSec=${tagOf(runtimeDirectory, name)}
+LimitLOCKS=${tagOf(runtimeDirectory, name)}:infinity
 EnvironmentFile=-${environment}
 ${limits}`;
 }

@@ -16,6 +16,8 @@ import { findProgram, inherited } from "./exec.ts";
  * Descriptor 3 tells the daemon that the shell is inside. Before that, an empty cgroup proves nothing. If the
  * daemon is dead, the write ends the shell.
  *
+ * The limit of file locks repeats the tag (escapees.ts). It is -w in dash, and -x in bash.
+ *
  * The command must not inherit the daemon's strict umask or its exemption from the OOM killer.
  */
 const ENTER = `
@@ -24,6 +26,7 @@ shift 3
 echo 0 > "$cgroup/cgroup.procs" || exit 126
 [ -e "$permit" ] || exit 124
 [ -z "$slack" ] || { echo "$slack" > /proc/self/timerslack_ns; } 2> /dev/null
+[ -z "$slack" ] || { ulimit -Sw "$slack" || ulimit -Sx "$slack"; } 2> /dev/null
 umask 022
 { echo 0 > /proc/self/oom_score_adj; } 2> /dev/null
 echo >&3 && exec 3>&- && exec "$@"

@@ -28,8 +28,8 @@ export function attempt<T>(read: () => T, otherwise: T): T {
   }
 }
 
-const memberWith = (runtimeDirectory: string, tag: number): string | null =>
-  attempt(() => readlinkSync(join(runtimeDirectory, FOLDER, String(tag))), null);
+export const memberWith = (runtimeDirectory: string, tag: number): string | null =>
+  tag % 2 === 1 ? attempt(() => readlinkSync(join(runtimeDirectory, FOLDER, String(tag))), null) : null;
 
 /** It follows from the name where it can, so that a unit's drop-in stays the same over a boot. */
 export function tagOf(runtimeDirectory: string, name: string): number {
@@ -51,7 +51,7 @@ export function tagOf(runtimeDirectory: string, name: string): number {
 /** The member from which a process descends. */
 export function memberOf(runtimeDirectory: string, pid: number): string | null {
   const slack = attempt(() => Number(readFileSync(`/proc/${pid}/timerslack_ns`, "utf8")), 0);
-  return slack % 2 === 1 ? memberWith(runtimeDirectory, slack) : null;
+  return memberWith(runtimeDirectory, slack);
 }
 
 /** The slack of any other process needs CAP_SYS_NICE. */

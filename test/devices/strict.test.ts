@@ -267,7 +267,7 @@ test("R8: an SNMP agent takes no name that two outlets have", async () => {
 });
 
 test("R8: fence_cdu takes no name that two outlets have", async (t) => {
-  const rows = [".A1 db On On", ".A2 web On On", ".B1 db Off Off"].map((row) => `  ${row}\r\n`).join("");
+  const rows = [".AA1 db On On", ".AA2 web On On", ".BA1 db Off Off"].map((row) => `  ${row}\r\n`).join("");
   const tower = createServer((client) => {
     const answers = ["Password: ", "Switched CDU: "];
     client.write("Username: ");

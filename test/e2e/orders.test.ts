@@ -90,7 +90,8 @@ test("F3, F9: a repeated --off leaves the machine off, also if it fails or a dae
 test("a reboot by the second level succeeds while the BMC is still starting", async (t) => {
   const { cluster, typed, thrown } = await raise(t, { device: "lab", patient: true });
   const agent = join(cluster.lab.folder, "bmc");
-  const metadata = `<resource-agent name="bmc"><actions><action name="off"/><action name="status"/></actions></resource-agent>`;
+  const metadata = `<resource-agent name="bmc">
+    <actions><action name="off"/><action name="status"/></actions></resource-agent>`;
   writeFileSync(agent, `#!/bin/sh\n[ "$(cat)" = action=metadata ] && echo '${metadata}'\n`, { mode: 0o700 });
   await revise(cluster, (text) =>
     text

@@ -140,14 +140,22 @@ test("G14: without systemd too, a stop ends a command that has moved to another 
   const site = join(cgroupMount(), `snap.${NODE}.scope`);
   mkdirSync(site);
   t.after(() => emptyCgroup(site, 5000).then(() => removeCgroup(site)));
-  const command = ["sh", "-c", `echo $$ >${site}/cgroup.procs; exec sleep 600`];
-  const spec = { type: "command", name: "web", command, environment: {}, startTimeout: FAR } as const;
-  await runner.start(spec, 1n, bootNow() + FAR, false);
+  await start(sh(`echo $$ >${site}/cgroup.procs; exec sleep 600`));
   await until("the move", () => isPopulated(site));
   assert.deepEqual(await runner.outsiders(), []);
   await runner.stop("web", FAR);
   assert.ok(!isPopulated(site));
   assert.deepEqual(troubles, []);
+});
+
+test("G14: a stop ends a command's own process also in the cgroup of a service", async (t) => {
+  const other = join(cgroupMount(), `${NODE}.service`);
+  mkdirSync(other);
+  t.after(() => emptyCgroup(other, 5000).then(() => removeCgroup(other)));
+  await start(sh(`echo $$ >${other}/cgroup.procs; exec sleep 600`));
+  await until("the move", () => isPopulated(other));
+  await runner.stop("web", FAR);
+  await until("its end", () => !isPopulated(other));
 });
 
 test("a service inherits no file of the daemon's store", async (t) => {

@@ -49,7 +49,7 @@ test("X11: a keeper takes each path to its disk, and no clone", async (t) => {
 });
 
 for (const isWanted of [true, false])
-  test(`X11: a keeper ${isWanted ? "leaves a new path to" : "takes a path on the blacklist of"} multipath`, async (t) => {
+  test(`X11: a keeper ${isWanted ? "leaves a new path to multipath" : "takes a blacklisted path"}`, async (t) => {
     const name = `wanted-${isWanted}`;
     const device = await newDisk(name);
     await withIds(t, { [device]: WWID });

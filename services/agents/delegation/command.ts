@@ -124,14 +124,14 @@ function lookForCall(call: readonly string[], before: UnitRuns, beganAt: Millis)
     stoppedAt < beganAt && (startedAt > calledAt || ["inactive", "failed"].includes(active));
   const isOwn = ({ isRestart, state }: BegunUnit): boolean =>
     state !== undefined && (state.file === "disabled" || (!isRestart && isStartedByCall(state)));
-  // A task may pull a server in. The machine's own helpers are enabled, or begin on demand.
+  // A task may pull a server in. The machine's own helpers start at boot, or begin on demand.
   const isPulledIn = ({ isRestart, state }: BegunUnit): boolean =>
     state !== undefined &&
     !isRestart &&
     isStartedByCall(state) &&
     !["oneshot", "dbus"].includes(state.type) &&
     state.triggers.length === 0 &&
-    !state.file.startsWith("enabled");
+    !(state.file === "enabled" && state.wantedBy.some((unit) => unit.endsWith(".target")));
   let asked: readonly string[] | undefined;
   let needed: readonly string[] | undefined;
   return async () => {

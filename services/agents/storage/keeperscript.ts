@@ -19,7 +19,8 @@ sub is_awaited { clock() < $_[0]{began} + 500 }
 sub said {
   $is_unsure ||= $outdated{"@_"};
   return $answers{"@_"} if exists $answers{"@_"};
-  my $program = $running{"@_"} //= do { open(my $output, '-|', @_) or return ''; { output => $output, began => clock() } };
+  my $program = $running{"@_"} //=
+    do { open(my $output, '-|', @_) or return ''; { output => $output, began => clock() } };
   $is_unsure ||= is_awaited($program);
   return undef;
 }

@@ -175,16 +175,21 @@ test("G14: the guard ends the login sessions of a command, a unit and a script, 
   await until("the other session", () => isRunning("sleep 3459"));
 });
 
+/** As a real-time policy does. */
+const UNTAG = "echo 1000 > /proc/self/timerslack_ns";
+
 test("G14: a stop, a kill and the guard end a process in a cgroup of the site's own, and no other there", async () => {
   const inSite = (program: string): string =>
     `site=$(findmnt -nt cgroup2 -o TARGET | head -1)$(sed -n 's,^0::\\(.*\\)/init.scope,\\1,p' /proc/1/cgroup)/site; ` +
     `mkdir -p $site; echo $$ >$site/cgroup.procs; exec ${program}`;
   await machine.write("/run/other", inSite("sleep 3479"));
-  await machine.write("/run/server", inSite("sleep 3471"));
+  await machine.write("/run/server", `${UNTAG}; ${inSite("sleep 3471")}`);
   await machine.run(["systemd-run", "sh", "/run/other"]);
+  await machine.write("/etc/systemd/system/site.service", "[Service]\nExecStart=sh -c 'sh /run/server; :'\n");
   const driver = newDriver();
   for (const end of ["stop", "kill", "guard"]) {
-    const order = { ...command(". /run/server"), deadline: 5000, renewed: true };
+    const member = end === "kill" ? { unit: "site.service" } : command(". /run/server");
+    const order = { ...member, deadline: 5000, renewed: true };
     assert.equal((await driver.ask("start", order)).value, null);
     await until("both", async () => (await isRunning("sleep 3471")) && isRunning("sleep 3479"));
     if (end === "guard") {
@@ -223,9 +228,6 @@ test("G14: systemd ends a member's login session only after the daemon", async (
   await machine.run(["systemctl", "stop", "leaseholdd", "session-*.scope"]);
   assert.deepEqual([await has("/run/in-order"), await isOrdered()], [true, false]);
 });
-
-/** As a real-time policy does. */
-const UNTAG = "echo 1000 > /proc/self/timerslack_ns";
 
 test("G14: a member that opens a login session without its tag is refused, and that session ends", async (t) => {
   if (!(await hasLogind())) return t.skip("no logind");
@@ -365,9 +367,13 @@ test("G14: a command runs if it does not take the branch with run0 or at", async
   assert.equal((await driver.ask("start", command("true || run0 server; sleep 1000"))).value, null);
 });
 
-test("G14: a command fails if its task pulls a server in", async () => {
-  const task = "[Unit]\nRequires=demo.service\n[Service]\nType=oneshot\nExecStart=true\n";
-  await machine.write("/etc/systemd/system/migrate.service", task);
+test("G14: a command fails if its task pulls a server in", async (t) => {
+  // As Debian's PostgreSQL: a generator has enabled the server for a parent that is disabled.
+  const once = "[Service]\nType=oneshot\nExecStart=true\n";
+  await machine.write("/etc/systemd/system/migrate.service", `[Unit]\nRequires=parent.service\n${once}`);
+  await machine.write("/etc/systemd/system/parent.service", once);
+  await machine.run(["systemctl", "add-wants", "--runtime", "parent.service", "demo.service"]);
+  t.after(() => machine.run(["rm", "-r", "/run/systemd/system/parent.service.wants"]));
   const driver = newDriver();
   await driver.ask("start", command("systemctl start migrate; sleep 1000"));
   await until("its failure", () => driver.exits.length > 0);
