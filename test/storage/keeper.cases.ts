@@ -64,6 +64,19 @@ for (const isWanted of [true, false])
     assert.ok(readFileSync(`${folder}/${name}.asked`, "utf8").startsWith(device));
   });
 
+test("X11: a keeper does not ask multipath about a path that udev has not recorded", async (t) => {
+  const first = await newDisk("apart");
+  const second = await attach("apart.img");
+  await withIds(t, { [first]: WWID, [second]: WWID });
+  const record = `/run/udev/data/b$(cat /sys/class/block/${basename(second)}/dev)`;
+  const multipath = `[ $1 != -t ] || exec echo 'find_multipaths "yes"'; [ -e ${record} ]`;
+  withPrograms(t, "apart", { multipathd: "", multipath });
+  await sh(`mv ${record} apart.record`);
+  await reserveById("apart", first);
+  await sh(`mv apart.record ${record}; sleep 2.5`);
+  assert.deepEqual([await isFree(first), await isFree(second)], [true, true]);
+});
+
 test("X11: a search that hangs does not keep a keeper from a disk that arrives", {
   skip: isContainer,
 }, async (t) => {
