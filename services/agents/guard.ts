@@ -77,7 +77,8 @@ sub has_daemon { is_old($_) and return 1 for processes($_[0]); return 0 }
 sub mark { open(my $f, '>>', "$permit${LAPSED}") or return; syswrite($f, join('', map { "$_\\n" } @_)) }
 mark(keys %spared, map { "${HAD_PROCESS}$_" } grep { !$spared{$_} && has_daemon($_) } ($cgroup, @parts))
   if $unit ne '';
-%spared = map { $_ => 1 } ($cgroup, @parts) if $unit ne '' && -e "$permit${CLEANS_UP}";
+my $cleans_up = $unit ne '' && -e "$permit${CLEANS_UP}";
+%spared = map { $_ => 1 } ($cgroup, @parts) if $cleans_up;
 # A unit that was restarted in another slice just now has its processes where only systemd finds them.
 my $elsewhere = !$spared{$cgroup} && !populated();
 my @empty = grep { !$spared{$_} && !is_populated($_) } ($cgroup, @parts);
@@ -119,8 +120,8 @@ while (1) {
   read_spared();
   @scopes = grep { has_daemon($_) } @scopes if %spared;
   kill_cgroup($_) for @scopes;
-  my @escaped = $tag && !$has_only_commands ? escapees($users =~ s{/[^/]+$}{}r, $tag) : ();
-  @escaped = grep { is_old($_) } @escaped if %spared;
+  # A unit whose server has escaped only looks as if it had no process.
+  my @escaped = $tag && !$cleans_up ? escapees($users =~ s{/[^/]+$}{}r, $tag) : ();
   kill('KILL', @escaped);
   if (!@left && !@scopes && !@escaped) {
     # 5: there is no such unit any more.

@@ -33,20 +33,18 @@ export async function servicesAskedBy(call: readonly string[]): Promise<string[]
   return units.filter((unit) => unit.endsWith(".service"));
 }
 
-/** The further services that these start with them. A target is not followed, because each unit needs the boot's. */
-export async function servicesNeededBy(services: readonly string[]): Promise<string[]> {
-  const all = [...services];
-  for (let next = services; next.length > 0; all.push(...next)) {
-    const output = await systemctl([
-      "show",
-      "--value",
-      "--property=Wants,Requires,BindsTo,Upholds",
-      "--",
-      ...next,
-    ]);
-    next = [...new Set(output.split(/\s+/))].filter(
-      (unit) => /^[^"]+\.service$/.test(unit) && !all.includes(unit),
+/** Each unit needs these, and they need most of the machine. */
+const OF_BOOT = ["sysinit.target", "basic.target"];
+
+/** The services that the units of a call need, however indirectly. */
+export async function servicesNeededBy(call: readonly string[]): Promise<string[]> {
+  const all = [...OF_BOOT];
+  for (let next = namesToStart(call); next.length > 0; all.push(...next)) {
+    const needs = "--property=Wants,Requires,BindsTo,Upholds";
+    const named = (await systemctl(["show", "--value", needs, "--", ...next])).split(/\s+/);
+    next = [...new Set(named)].filter(
+      (unit) => /^[^"]+\.(service|target)$/.test(unit) && !all.includes(unit),
     );
   }
-  return all.slice(services.length);
+  return all.filter((unit) => unit.endsWith(".service"));
 }

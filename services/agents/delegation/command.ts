@@ -136,7 +136,7 @@ function lookForCall(call: readonly string[], before: UnitRuns, beganAt: Millis)
   let needed: readonly string[] | undefined;
   return async () => {
     asked ??= await servicesAskedBy(call);
-    needed ??= await servicesNeededBy(asked);
+    needed ??= (await servicesNeededBy(call)).filter((unit) => !asked?.includes(unit));
     const [own, pulled] = await Promise.all([unitsAtWork(asked, before), unitsAtWork(needed, before)]);
     return [...own.filter(isOwn), ...pulled.filter(isPulledIn)];
   };

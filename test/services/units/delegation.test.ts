@@ -187,8 +187,15 @@ test("G14: a stop, a kill and the guard end a process in a cgroup of the site's 
   await machine.run(["systemd-run", "sh", "/run/other"]);
   await machine.write("/etc/systemd/system/site.service", "[Service]\nExecStart=sh -c 'sh /run/server; :'\n");
   const driver = newDriver();
-  for (const end of ["stop", "kill", "guard"]) {
-    const member = end === "kill" ? { unit: "site.service" } : command(". /run/server");
+  const once =
+    "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=setsid -f sh /run/server\nExecStart=sleep 1\n";
+  await machine.write("/etc/systemd/system/left.service", once);
+  const members = {
+    stop: command(". /run/server"),
+    kill: { unit: "site.service" },
+    guard: { unit: "left.service" },
+  };
+  for (const [end, member] of Object.entries(members)) {
     const order = { ...member, deadline: 5000, renewed: true };
     assert.equal((await driver.ask("start", order)).value, null);
     await until("both", async () => (await isRunning("sleep 3471")) && isRunning("sleep 3479"));
@@ -370,7 +377,8 @@ test("G14: a command runs if it does not take the branch with run0 or at", async
 test("G14: a command fails if its task pulls a server in", async (t) => {
   // As Debian's PostgreSQL: a generator has enabled the server for a parent that is disabled.
   const once = "[Service]\nType=oneshot\nExecStart=true\n";
-  await machine.write("/etc/systemd/system/migrate.service", `[Unit]\nRequires=parent.service\n${once}`);
+  await machine.write("/etc/systemd/system/migrate.service", `[Unit]\nWants=app.target\n${once}`);
+  await machine.write("/etc/systemd/system/app.target", "[Unit]\nRequires=parent.service\n");
   await machine.write("/etc/systemd/system/parent.service", once);
   await machine.run(["systemctl", "add-wants", "--runtime", "parent.service", "demo.service"]);
   t.after(() => machine.run(["rm", "-r", "/run/systemd/system/parent.service.wants"]));
