@@ -25,6 +25,7 @@ import type { PairAct, PairFacts, PairPhase } from "./pairfacts.ts";
 import { eligibleNow, judgeNow, type Pair, phaseOf, takeoverPingQuorum, type Underway } from "./pairstate.ts";
 import { afterRound, historyOf, newestScore, nextRoundAt } from "./pingrounds.ts";
 import {
+  BMC_START,
   includes,
   isRepaired,
   judgeShot,
@@ -32,6 +33,7 @@ import {
   nextStep,
   RETURN_GRACE_MS,
   SHOT_LIMITS,
+  switchOnUntil,
   unreachedBy,
   withRecorded,
 } from "./policy.ts";
@@ -253,7 +255,7 @@ export function considerPair(pair: Pair, facts: PairFacts, now: Millis): PairAct
       pair.splits = whileApart(pair.splits, turnFactsOf(facts), pair.apartSince, now);
       return [...acts, ...apartActs(pair, facts, now)];
     case "alone":
-      return [...acts, ...aloneActs(pair, facts), ...inquiryActs(pair, facts, now)];
+      return [...acts, ...aloneActs(pair, facts, now), ...inquiryActs(pair, facts, now)];
   }
 }
 
@@ -363,6 +365,7 @@ function apartActs(pair: Pair, facts: PairFacts, now: Millis): PairAct[] {
       pair.toSwitchOn = {
         outlets: facts.levels.flat().filter((each) => pair.results.has(keyOf(each))),
         tries: 3,
+        until: switchOnUntil(facts.levels, now),
       };
     }
     return [{ type: "solo", why: verdict.why }];
@@ -530,7 +533,7 @@ function power(pair: Pair, action: Underway["action"], outlets: readonly Outlet[
 // ---------------------------------------------------------------- alone
 
 /** Commits the proof first, then switches the peer on again. */
-function aloneActs(pair: Pair, facts: PairFacts): PairAct[] {
+function aloneActs(pair: Pair, facts: PairFacts, now: Millis): PairAct[] {
   const { proven, toSwitchOn, inquiry } = pair;
   if (proven !== null) {
     const known = facts.stops.some(
@@ -544,8 +547,10 @@ function aloneActs(pair: Pair, facts: PairFacts): PairAct[] {
     pair.results.clear();
     pair.evidence = null;
   }
-  if (toSwitchOn === null || toSwitchOn.tries === 0 || pair.underway !== null) return [];
-  toSwitchOn.tries -= 1;
+  if (toSwitchOn === null || pair.underway !== null) return [];
+  if (toSwitchOn.tries > 0) toSwitchOn.tries -= 1;
+  else if (now < (toSwitchOn.againAt ?? 0) || now >= toSwitchOn.until) return [];
+  else toSwitchOn.againAt = now + 2 * BMC_START.pause;
   return [power(pair, "on", toSwitchOn.outlets, Number.MAX_SAFE_INTEGER)];
 }
 

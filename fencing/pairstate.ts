@@ -82,8 +82,13 @@ export interface Pair {
   attempts: FenceAttempt[];
   /** A proof that still has to be recorded in the ledger. */
   proven: { readonly kind: StopKind; readonly incarnation: Incarnation; readonly evidence: string } | null;
-  /** Outlets to be switched on again, and tries left. */
-  toSwitchOn: { readonly outlets: readonly Outlet[]; tries: number } | null;
+  /** Outlets to be switched on again, and tries left. Slower ones follow those. */
+  toSwitchOn: {
+    readonly outlets: readonly Outlet[];
+    readonly until: Millis;
+    tries: number;
+    againAt?: Millis;
+  } | null;
   inquiry: Inquiry | null;
   acts: number;
 }

@@ -179,3 +179,10 @@ export function judgeStart(
     );
   return pingQuorum;
 }
+
+/** A BMC loses its power with the outlets of another level, and takes no "on" until it has started (F9). */
+export const BMC_START = { lasts: 5 * 60_000, pause: 10_000 } as const;
+
+/** Until when an "on" that has had its tries is repeated. */
+export const switchOnUntil = (levels: readonly (readonly Outlet[])[], now: Millis): Millis =>
+  levels.length > 1 ? now + BMC_START.lasts : 0;

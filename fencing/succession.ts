@@ -8,7 +8,15 @@ import type { Command, FenceAttempt, Incarnation, Outlet, StopRecord } from "../
 import { type Announcement, announce, isOnRecord, type ShotFacts } from "./announcement.ts";
 import { type Bystander, describeStray, isAmong, type Stray, unheard } from "./bystanders.ts";
 import { describeOutlets } from "./evidence.ts";
-import { includes, isRepaired, RETURN_GRACE_MS, SHOT_LIMITS, unreachedBy } from "./policy.ts";
+import {
+  BMC_START,
+  includes,
+  isRepaired,
+  RETURN_GRACE_MS,
+  SHOT_LIMITS,
+  switchOnUntil,
+  unreachedBy,
+} from "./policy.ts";
 
 type ProveStop = Extract<Command, { type: "prove-stop" }>;
 
@@ -78,7 +86,7 @@ type Step =
       readonly askedAt: Millis;
       readonly outlets: readonly Outlet[];
     }
-  | { readonly type: "switch-on"; readonly tries: number };
+  | { readonly type: "switch-on"; readonly tries: number; readonly until?: Millis };
 
 /** The work on one lost incarnation, from the first order until its machine is on again. */
 interface Case {
@@ -211,7 +219,7 @@ function beginSwitchOn({ strays }: Succession, open: Case, facts: SuccessionFact
       bystanders,
     });
   open.bystanders = [];
-  enter(open, { type: "switch-on", tries: SWITCH_ON_TRIES }, now);
+  enter(open, { type: "switch-on", tries: SWITCH_ON_TRIES, until: switchOnUntil(target.levels, now) }, now);
 }
 
 const targetOf = ({ target }: Case, { targets }: SuccessionFacts): Target | undefined =>
@@ -310,7 +318,7 @@ function dueActs(state: Succession, open: Case, facts: SuccessionFacts, now: Mil
       open.notBefore = now + PROPOSE_AGAIN_MS;
       return [step.proof];
     case "switch-on":
-      if (step.tries === 0) return [];
+      if (step.tries === 0 && now >= (step.until ?? 0)) return [];
       return order(state, open, { action: "on", outlets: open.switched, until: Number.MAX_SAFE_INTEGER });
   }
 }
@@ -404,7 +412,8 @@ export function onAnswer(state: Succession, answer: PowerAnswer, facts: Successi
     const isOn = open.switched.length === 0 && answer.attempts.length > 0;
     if (recalled !== undefined && isOn) recalled.at = Number.POSITIVE_INFINITY;
     if (open.switched.length === 0) state.cases.delete(underway.node);
-    else enter(open, { type: "switch-on", tries: step.tries - 1 }, now + TRY_AGAIN_MS);
+    else if (step.tries === 0) open.notBefore = now + BMC_START.pause;
+    else enter(open, { ...step, tries: step.tries - 1 }, now + TRY_AGAIN_MS);
   }
 }
 

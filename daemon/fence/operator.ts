@@ -21,8 +21,8 @@ export interface Switching {
   readonly isTest: boolean;
   /** A later `--on` withdraws an order that has yet to be fired. */
   readonly withdrawal?: AbortSignal;
-  /** A later `--off` ends the tries of an `--on`. */
-  readonly overruled?: AbortSignal | undefined;
+  /** Throws if a later `--off` or confirmation forbids that the machine gets power. */
+  readonly requireLatest?: (() => void) | undefined;
   /** While it only waits for a boot, any other order may end it. */
   readonly setIdle?: (isIdle: boolean) => void;
   readonly report: (stage: "wanted" | "stopped" | "started", text: string) => void;

@@ -15,7 +15,15 @@ import { readJournal } from "./journal.ts";
 import type { Switching } from "./operator.ts";
 import { INSPECT, inspectHere, isHeard, namesOf } from "./outlets.ts";
 import { testByReading, testBySwitching } from "./outlettest.ts";
-import { awaitTakeover, endHoldBack, KEEP_OFF, OVERRULE_ON, switchOff, switchOn } from "./switching.ts";
+import {
+  awaitTakeover,
+  endHoldBack,
+  KEEP_OFF,
+  OVERRULE_ON,
+  switchOff,
+  switchOn,
+  watchLaterOrders,
+} from "./switching.ts";
 
 const JOURNAL = "fence-journal";
 const WITHDRAW = "fence-withdraw";
@@ -143,7 +151,10 @@ export class FenceRequests {
       setIdle: (isIdle: boolean) => {
         if (this.#withdrawals.get(node) === control) this.#idle[isIdle ? "add" : "delete"](node);
       },
-      overruled: action === "on" ? this.#controlOfOn(node).signal : undefined,
+      requireLatest: watchLaterOrders(
+        { parts, node },
+        action === "on" ? this.#controlOfOn(node).signal : undefined,
+      ),
     };
     const run = (): Promise<string> =>
       ACTIONS[action]({ parts, proposer: this.#proposer, node, levels, cause, report, ...manner });

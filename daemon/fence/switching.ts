@@ -8,6 +8,7 @@ import { freeRecordOf, holdsBack } from "../../consensus/ledger/activemembers.ts
 import { currentSession, nodeSpecOf } from "../../consensus/ledger/query.ts";
 import { awayAndUntested, describeUntested, reachOf } from "../../consensus/ledger/shots.ts";
 import type { Command, Outlet } from "../../consensus/ledger/types.ts";
+import { BMC_START } from "../../fencing/policy.ts";
 import { NEVER_SEEN } from "../../fencing/types.ts";
 import { propose, proposeAndWait } from "../operations/proposal.ts";
 import { watchBystanders } from "./bystanders.ts";
@@ -29,9 +30,8 @@ const READ_PAUSE_MS = 500;
 const OFF_TRIES = 3;
 const ON_TRIES = 3;
 const ON_PAUSE_MS = 2000;
-const BMC_START_MS = 5 * 60_000;
 
-const confirmationOf = ({ parts, node }: Switching) =>
+const confirmationOf = ({ parts, node }: Pick<Switching, "parts" | "node">) =>
   parts.replica.ledger.stops.findLast((each) => each.node === node && each.kind === "operator");
 
 /** Whether an operator has confirmed the node's last incarnation as off. */
@@ -41,6 +41,25 @@ function isConfirmedOff(switching: Switching): boolean {
   const last = currentSession(ledger, node)?.id ?? ledger.ended.get(node);
   const confirmed = confirmationOf(switching);
   return confirmed !== undefined && confirmed.incarnation >= (last?.incarnation ?? NEVER_SEEN);
+}
+
+/** Call it when an order begins. The ledger also tells of a later `--off` whose call has not arrived. */
+export function watchLaterOrders(
+  about: Pick<Switching, "parts" | "node">,
+  overruled?: AbortSignal,
+): () => void {
+  const shotOf = () => about.parts.replica.ledger.shots.get(about.node);
+  const [confirmed, recorded] = [confirmationOf(about)?.index, shotOf()?.index];
+  return () => {
+    overruled?.throwIfAborted();
+    if (overruled !== undefined && shotOf()?.staysOff === true && shotOf()?.index !== recorded)
+      throw new Error("a later --off has overruled the order");
+    if ((confirmationOf(about)?.index ?? confirmed) !== confirmed)
+      throw new Error(
+        `${about.node} was confirmed as off meanwhile, and gets no power; ` +
+          `to give it some: leasehold fence ${about.node} --on`,
+      );
+  };
 }
 
 /** Ends the wish on record as soon as a majority can commit that, unless a later one has come. */
@@ -130,7 +149,7 @@ async function takeBack(
   noted?: Promise<unknown>,
 ) {
   const { node, report } = switching;
-  await switchOn({ ...switching, levels: [outlets] }).catch(({ message }: Error) =>
+  await switchOn({ ...switching, levels: [outlets], requireLatest: undefined }).catch(({ message }: Error) =>
     report("wanted", message),
   );
   await noted;
@@ -267,15 +286,9 @@ export async function endHoldBack(
 /** Switches all levels on, since the cluster's own shot may have used another one. */
 export async function switchOn(switching: Switching): Promise<void> {
   const { parts, node, levels, cause, report } = switching;
+  const { requireLatest = () => {} } = switching;
+  requireLatest();
   await keepOff(switching, false);
-  // The ledger tells of a later `--off` whose call has not arrived. Without a majority it still has the earlier one.
-  const isWished = (): boolean => parts.replica.ledger.shots.get(node)?.staysOff === true;
-  const wasWished = isWished();
-  const requireLatest = (): void => {
-    switching.overruled?.throwIfAborted();
-    if (switching.overruled !== undefined && isWished() && !wasWished)
-      throw new Error("a later --off has overruled the order");
-  };
   let left = levels.flat();
   let trouble = "";
   let isUnanswered = false;
@@ -301,12 +314,12 @@ export async function switchOn(switching: Switching): Promise<void> {
   if (mayBeStarting() && !isHeard(parts, node)) {
     report(
       "wanted",
-      `waiting up to ${BMC_START_MS / 60_000} minutes for ${describeLeft()}, which may be starting`,
+      `waiting up to ${BMC_START.lasts / 60_000} minutes for ${describeLeft()}, which may be starting`,
     );
     switching.setIdle?.(true);
     try {
       for (
-        const end = parts.now() + BMC_START_MS;
+        const end = parts.now() + BMC_START.lasts;
         left.length > 0 && !isHeard(parts, node) && parts.now() < end;
       ) {
         await sleep(ON_PAUSE_MS);

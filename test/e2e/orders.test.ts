@@ -87,7 +87,7 @@ test("F3, F9: a repeated --off leaves the machine off, also if it fails or a dae
   assert.ok(!thrown().includes("gamma on"));
 });
 
-test("a reboot by the second level succeeds while the BMC is still starting", async (t) => {
+test("a reboot by the second level bears a BMC that is still starting, until a confirmation", async (t) => {
   const { cluster, typed, thrown } = await raise(t, { device: "lab", patient: true });
   const agent = join(cluster.lab.folder, "bmc");
   const metadata = `<resource-agent name="bmc">
@@ -100,6 +100,12 @@ test("a reboot by the second level succeeds while the BMC is still starting", as
   );
   assert.match(await typed("alpha", "fence gamma --reboot --reason hangs"), /^0 .*gamma runs, although bmc/s);
   assert.deepEqual(thrown(), ["gamma off", "gamma on"]);
+  // This time it stays dark.
+  t.mock.method(cluster, "start", async () => {});
+  const reboot = typed("alpha", "fence gamma --reboot --reason again");
+  await until("the power", WAIT_MS, 50, () => thrown().length > 3 || null);
+  await cluster.confirmStop("gamma", "alpha");
+  assert.match(await reboot, /^1 .*confirmed as off meanwhile/s);
 });
 
 test("F9: an order does not take a node that fails to answer for one without an order", async (t) => {

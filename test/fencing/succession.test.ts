@@ -233,6 +233,24 @@ test("F4: without a majority for its proof it switches on, three times at most",
   assert.match(node.warnings(), /leasehold fence alpha --on/);
 });
 
+test("F9: a BMC that has lost its power by the second level gets five minutes to take the on", () => {
+  for (const returns of [false, true]) {
+    const node = new Successor();
+    node.facts = {
+      ...node.facts,
+      targets: [{ ...TARGET, levels: [[{ device: "bmc", outlet: "1" }], ...TARGET.levels] }],
+    };
+    node.next(0);
+    node.answer(false);
+    const stops = [node.proves()];
+    for (let tries = 0; tries < 20; tries++) {
+      assert.equal(node.next(10_000, { stops, targets: [] }), "on");
+      node.answer(false);
+    }
+    assert.equal(returns ? node.next(10_000, { hasSession: () => true }) : node.next(120_000), "nothing");
+  }
+});
+
 test("F9: a successor without a majority switches on what it could not read as off", () => {
   const node = new Successor();
   assert.equal(node.next(0), "off");
