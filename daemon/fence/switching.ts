@@ -181,11 +181,11 @@ export async function switchOff(switching: Switching, levels = switching.levels)
   };
   await wish(true);
   if (switching.staysOff) await awaitPowerOn(switching);
-  const others = namesOf(parts).filter((name) => name !== node && isHeard(parts, name));
   let unanswered: Fired | null = null;
   for (const outlets of levels) {
     const where = outlets.map(describeOutlet).join(" and ");
     report("wanted", `switching ${node} off by ${where}`);
+    const others = namesOf(parts).filter((name) => name !== node && isHeard(parts, name));
     const silencedWithin = await watchBystanders(switching, outlets, others);
     const { attempts, askedAt, trouble, firedAt, before } = await fire(switching, outlets).catch(
       async (error: unknown) => {
@@ -310,28 +310,22 @@ export async function switchOn(switching: Switching): Promise<void> {
     left.length > 0 &&
     isUnanswered &&
     levels.some((level) => level.every((outlet) => !left.includes(outlet)));
-  const describeLeft = (): string => left.map(describeOutlet).join(" and ");
+  const failure = (): string =>
+    `${left.map(describeOutlet).join(" and ")} did not read as on${trouble && ` (${trouble})`}`;
   if (mayBeStarting() && !isHeard(parts, node)) {
-    report(
-      "wanted",
-      `waiting up to ${BMC_START.lasts / 60_000} minutes for ${describeLeft()}, which may be starting`,
-    );
+    report("wanted", `${failure()}; if it is only starting, it has ${BMC_START.lasts / 60_000} minutes`);
+    const isMoot = (): boolean => isHeard(parts, node) || switching.withdrawal?.aborted === true;
+    const end = parts.now() + BMC_START.lasts;
     switching.setIdle?.(true);
     try {
-      for (
-        const end = parts.now() + BMC_START.lasts;
-        left.length > 0 && !isHeard(parts, node) && parts.now() < end;
-      ) {
-        await sleep(ON_PAUSE_MS);
-        if (switching.withdrawal?.aborted) throw new Error(`another order for ${node} has ended this one`);
+      while (left.length > 0 && parts.now() < end && !(await within(parts, BMC_START.pause, isMoot)))
         await attempt();
-      }
     } finally {
       switching.setIdle?.(false);
     }
+    if (switching.withdrawal?.aborted) throw new Error(`another order for ${node} has ended this one`);
   }
-  const failure = `${describeLeft()} did not read as on${trouble && ` (${trouble})`}`;
   if (left.length === 0) report("started", `${levels.flat().map(describeOutlet).join(" and ")} read as on`);
-  else if (mayBeStarting() && isHeard(parts, node)) report("started", `${node} runs, although ${failure}`);
-  else throw new Error(`${failure}; try again with: leasehold fence ${node} --on`);
+  else if (mayBeStarting() && isHeard(parts, node)) report("started", `${node} runs, although ${failure()}`);
+  else throw new Error(`${failure()}; try again with: leasehold fence ${node} --on`);
 }
