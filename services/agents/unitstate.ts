@@ -137,7 +137,7 @@ export const property = (name: string, output: string): string =>
   new RegExp(`^${name}=(.*)$`, "m").exec(output)?.[1] ?? "";
 
 /** Parses lists of names. A name with a backslash, from systemd-escape, is quoted: "a\\x2db.service". */
-const listProperty = (output: string, ...names: readonly string[]): string[] =>
+export const listProperty = (output: string, ...names: readonly string[]): string[] =>
   names.flatMap((name) =>
     [...property(name, output).matchAll(/"((?:[^"\\]|\\.)*)"|\S+/g)].map(
       ([bare, quoted]) => quoted?.replace(/\\(.)/g, "$1") ?? bare,

@@ -1,7 +1,7 @@
 /** The units that a call of systemd starts (G14). */
 import { basename } from "node:path";
 import { systemctl } from "../systemctl.ts";
-import { property } from "../unitstate.ts";
+import { listProperty, property } from "../unitstate.ts";
 
 const VERBS = /^(start|restart|reload-or-restart|enable|reenable)$/;
 const METHODS = /(^|\.)(Start|StartTransient|Restart|ReloadOrRestart)Unit$/;
@@ -26,25 +26,22 @@ export async function servicesAskedBy(call: readonly string[]): Promise<string[]
   const output = await systemctl(["show", "--property=Id,Wants,Requires", "--", ...names]);
   const units = output.split("\n\n").flatMap((text) => {
     const unit = property("Id", text);
-    return unit.endsWith(".target")
-      ? ["Wants", "Requires"].flatMap((name) => property(name, text).split(" "))
-      : unit;
+    return unit.endsWith(".target") ? listProperty(text, "Wants", "Requires") : unit;
   });
   return units.filter((unit) => unit.endsWith(".service"));
 }
 
 /** Each unit needs these, and they need most of the machine. */
 const OF_BOOT = ["sysinit.target", "basic.target"];
+const NEEDS = ["Wants", "Requires", "BindsTo", "Upholds", "OnSuccess"];
 
 /** The services that the units of a call need, however indirectly. */
 export async function servicesNeededBy(call: readonly string[]): Promise<string[]> {
   const all = [...OF_BOOT];
   for (let next = namesToStart(call); next.length > 0; all.push(...next)) {
-    const needs = "--property=Wants,Requires,BindsTo,Upholds";
-    const named = (await systemctl(["show", "--value", needs, "--", ...next])).split(/\s+/);
-    next = [...new Set(named)].filter(
-      (unit) => /^[^"]+\.(service|target)$/.test(unit) && !all.includes(unit),
-    );
+    const output = await systemctl(["show", `--property=${NEEDS}`, "--", ...next]);
+    const named = output.split("\n\n").flatMap((text) => listProperty(text, ...NEEDS));
+    next = [...new Set(named)].filter((unit) => /\.(service|target)$/.test(unit) && !all.includes(unit));
   }
   return all.filter((unit) => unit.endsWith(".service"));
 }

@@ -12,7 +12,7 @@ import { messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import type { ServiceSpec } from "../../port.ts";
 import { wrongHere } from "../../resources.ts";
-import { processesIn } from "../cgroup.ts";
+import { isPopulated, processesIn } from "../cgroup.ts";
 import { standIns, suFolder } from "../resources/path.ts";
 import { hasSystemd, systemctl } from "../systemctl.ts";
 import { memberOf, tagOf } from "../tags.ts";
@@ -117,6 +117,11 @@ function lookForSteps({ spec, runtimeDirectory }: Watched, steps: readonly strin
   return async () => (await unitsBegunSince(before)).filter(isOwn);
 }
 
+const AT_BOOT = /^(sysinit|basic|multi-user|graphical|default|network|network-online|remote-fs)\.target$/;
+
+const isMachinesOwn = (unit: string, { wantedBy }: UnitState): boolean =>
+  /^(systemd-|dbus[-.]|polkit\.)/.test(unit) || wantedBy.some((each) => AT_BOOT.test(each));
+
 /** As `systemctl.sh`, it lets a command restart a unit that the machine runs anyway. */
 function lookForCall(call: readonly string[], before: UnitRuns, beganAt: Millis): Look {
   const calledAt = monotonicNow() - NEWS_MS;
@@ -124,14 +129,13 @@ function lookForCall(call: readonly string[], before: UnitRuns, beganAt: Millis)
     stoppedAt < beganAt && (startedAt > calledAt || ["inactive", "failed"].includes(active));
   const isOwn = ({ isRestart, state }: BegunUnit): boolean =>
     state !== undefined && (state.file === "disabled" || (!isRestart && isStartedByCall(state)));
-  // A task may pull a server in. The machine's own helpers start at boot, or begin on demand.
-  const isPulledIn = ({ isRestart, state }: BegunUnit): boolean =>
+  // A task may pull a server in.
+  const isPulledIn = ({ unit, isRestart, state }: BegunUnit): boolean =>
     state !== undefined &&
     !isRestart &&
     isStartedByCall(state) &&
-    !["oneshot", "dbus"].includes(state.type) &&
-    state.triggers.length === 0 &&
-    !(state.file === "enabled" && state.wantedBy.some((unit) => unit.endsWith(".target")));
+    (state.type !== "oneshot" || isPopulated(state.cgroup)) &&
+    !isMachinesOwn(unit, state);
   let asked: readonly string[] | undefined;
   let needed: readonly string[] | undefined;
   return async () => {

@@ -377,8 +377,8 @@ test("G14: a command runs if it does not take the branch with run0 or at", async
 test("G14: a command fails if its task pulls a server in", async (t) => {
   // As Debian's PostgreSQL: a generator has enabled the server for a parent that is disabled.
   const once = "[Service]\nType=oneshot\nExecStart=true\n";
-  await machine.write("/etc/systemd/system/migrate.service", `[Unit]\nWants=app.target\n${once}`);
-  await machine.write("/etc/systemd/system/app.target", "[Unit]\nRequires=parent.service\n");
+  await machine.write("/etc/systemd/system/migrate.service", `[Unit]\nOnSuccess=my\\x2dapp.target\n${once}`);
+  await machine.write("/etc/systemd/system/my\\x2dapp.target", "[Unit]\nRequires=parent.service\n");
   await machine.write("/etc/systemd/system/parent.service", once);
   await machine.run(["systemctl", "add-wants", "--runtime", "parent.service", "demo.service"]);
   t.after(() => machine.run(["rm", "-r", "/run/systemd/system/parent.service.wants"]));
