@@ -1,4 +1,4 @@
-/** Environments and agents' parameters may hold passwords, which the right `look` does not cover. */
+/** Environments, agents' parameters and mount options may hold passwords, which the right `look` does not cover. */
 import { HIDDEN } from "../../api/rights.ts";
 import type { ClusterDocument, MemberSpec } from "../../consensus/ledger/types.ts";
 
@@ -9,9 +9,10 @@ function hideIn(member: MemberSpec): MemberSpec {
   if (member.type === "command") return { ...member, environment: hide(member.environment) };
   if (member.type !== "resource") return member;
   if (member.kind === "ocf") return { ...member, parameters: hide(member.parameters) };
-  // A password of CIFS may have commas, so all options go.
-  const hasPassword = /(^|,)(pass\w*|secret)=|user(name)?=[^,]*%/.test(member.parameters.options ?? "");
-  return hasPassword ? { ...member, parameters: { ...member.parameters, options: HIDDEN } } : member;
+  const { options } = member.parameters;
+  return options === undefined
+    ? member
+    : { ...member, parameters: { ...member.parameters, options: HIDDEN } };
 }
 
 export const withHiddenValues = (document: ClusterDocument): ClusterDocument => ({
