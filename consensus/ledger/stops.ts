@@ -8,6 +8,7 @@ import { afterHolder, endPromises } from "./promises.ts";
 import { acceptedFor, acceptsProof, groupSpecOf, nodeSpecOf } from "./query.ts";
 import { putLease } from "./records.ts";
 import { type CommandOf, type EntryPosition, refuse } from "./refuse.ts";
+import { SHOTS_FROM } from "./shots.ts";
 import {
   compareSessions,
   type GroupName,
@@ -55,10 +56,8 @@ export function proveStop(
   );
   // A person has seen the machine off, and may be at work on it (F9). That counts also after another proof.
   const shot = kind === "operator" ? ledger.shots.get(node) : undefined;
-  const isWished =
-    shot === undefined ||
-    (shot.staysOff && ledger.stops.findLast((stop) => stop.node === node)?.kind === kind);
-  if (known && isWished && ending.length === 0 && !endsPromise && !held.some(enough)) {
+  const isWish = kind === "operator" && ledger.level >= SHOTS_FROM;
+  if (known && !isWish && ending.length === 0 && !endsPromise && !held.some(enough)) {
     return refuse(command, "duplicate", `${node} is known to have stopped already.`);
   }
   if (shot !== undefined) ledger.shots.set(node, { ...shot, staysOff: true });

@@ -376,10 +376,12 @@ def snmp_names(agent):
                    % outlets[-1])
         if orders and re.search("noSuchName|noAccess|notWritable|authorizationError", text):
             refuse("the device lets this community or user read the outlet, and not switch it; use one that may write")
+        if "authorizationError" in text:
+            refuse("the device denies this user; set options: {snmp_sec_level: authNoPriv}, or authPriv with its password")
         if "Timeout" in text and orders:
             refuse("the device answers a query, and not the order; check that this community or user may write")
         if "Timeout" in text:
-            refuse("the device does not answer, as with a wrong community; check secret-files: {community: ...}, "
+            refuse("the device does not answer, as with a wrong community; check its secret-files, "
                    "snmp_version, the device's list of allowed hosts, and the network to it")
         fail(text, *more)
 
