@@ -14,13 +14,14 @@ import { filesOf } from "./files.ts";
 import { attempt, memberOf, memberWith, userSlice } from "./tags.ts";
 
 /**
- * What has another owner: systemd's services, the logins (tags.ts), Leasehold, and containers or virtual machines,
- * which a member may merely have served. Podman's name server for all containers runs in a scope of `systemd-run`.
+ * What has another owner: systemd's services, the logins (tags.ts), Leasehold, and what Docker, Podman or
+ * libvirt run, which a member may merely have served.
+ * Podman's name server for all containers runs in a scope of `systemd-run`.
  */
 const MANAGED = [
   String.raw`\.(service|socket|mount|swap)$`,
   String.raw`^(leasehold|machine|(session|run)-.*\.scope)$`,
-  String.raw`^(docker|libpod|crio?|crun|nerdctl|podman|lxc|kubepods|machine-(qemu|lxc))([-._\\]|$)`,
+  String.raw`^(docker|libpod|crio?|crun|nerdctl|podman|kubepods|machine-(qemu|lxc))([-._\\]|$)`,
 ].join("|");
 const POLL_MS: Millis = 10;
 
@@ -40,15 +41,21 @@ function unmanagedBelow(cgroup: string): number[] {
 const locksOf = (pid: number): number =>
   Number(/^Max file locks +(\d+)/m.exec(textOf(`/proc/${pid}/limits`))?.[1]);
 
-export function escapees(runtimeDirectory: string): { readonly name: string; readonly pid: number }[] {
-  // A large machine has thousands of these in the root cgroup, and each stop looks.
+/** The member whose tag the process has, in either form. */
+export const ownerOf = (runtimeDirectory: string, pid: number): string | null =>
+  memberOf(runtimeDirectory, pid) ?? memberWith(runtimeDirectory, locksOf(pid));
+
+export function unmanagedProcesses(): number[] {
+  // A large machine has thousands of these in the root cgroup.
   const ofKernel = new Set(textOf("/proc/2/comm") === "kthreadd\n" ? pidsIn("/proc/2/task/2/children") : []);
-  return unmanagedBelow(dirname(userSlice())).flatMap((pid) => {
-    if (ofKernel.has(pid)) return [];
-    const name = memberOf(runtimeDirectory, pid) ?? memberWith(runtimeDirectory, locksOf(pid));
+  return unmanagedBelow(dirname(userSlice())).filter((pid) => !ofKernel.has(pid));
+}
+
+export const escapees = (runtimeDirectory: string): { readonly name: string; readonly pid: number }[] =>
+  unmanagedProcesses().flatMap((pid) => {
+    const name = ownerOf(runtimeDirectory, pid);
     return name === null ? [] : { name, pid };
   });
-}
 
 /** Resolves with whether all have ended in time. */
 export async function endEscapees(

@@ -34,7 +34,7 @@ const LET_STOP = "let-stop";
 const SCRIPT = `
 use strict;
 my (undef, $cgroup, $home, $deadline, $unit, $permit, $clock_gettime, $positions, @parts) = @ARGV;
-my ($users, $tag) = @ENV{qw(USER_SLICE TAG)};
+my ($users, $tag, $main) = @ENV{qw(USER_SLICE TAG MAIN)};
 $0 = "leasehold-guard $cgroup";
 $SIG{$_} = 'IGNORE' for qw(TERM HUP INT QUIT PIPE ALRM USR1 USR2);
 ${PERL_CLOCK}
@@ -122,6 +122,11 @@ while (1) {
   kill_cgroup($_) for @scopes;
   # A unit whose server has escaped only looks as if it had no process.
   my @escaped = $tag && !$cleans_up ? escapees($users =~ s{/[^/]+$}{}r, $tag) : ();
+  # Its stop command may move too.
+  @escaped = grep { is_old($_) } @escaped if %spared;
+  # A command's own process ends wherever it is.
+  my ($pid, $began) = get($main) =~ /^(\\d+) (\\d+)/;
+  push(@escaped, $pid) if $pid && get("/proc/$pid/stat") =~ /.*\\) [^ZX] (?:\\S+ ){18}$began /s;
   kill('KILL', @escaped);
   if (!@left && !@scopes && !@escaped) {
     # 5: there is no such unit any more.
@@ -175,6 +180,8 @@ export interface Guarded {
   readonly permit: string;
   /** It also kills the scopes and escapees that have this tag. */
   readonly tag?: number | undefined;
+  /** The file that names a command's process. */
+  readonly main?: string;
 }
 
 /**
@@ -182,7 +189,7 @@ export interface Guarded {
  * also if the guard's clock differs from the daemon's.
  */
 export async function startGuard(
-  { cgroup, parts, spared = [], home, deadline, unit, permit, tag }: Guarded,
+  { cgroup, parts, spared = [], home, deadline, unit, permit, tag, main = "" }: Guarded,
   now: () => Millis,
 ): Promise<ServiceGuard> {
   let sent = guardDeadline(deadline);
@@ -210,6 +217,7 @@ export async function startGuard(
     env: {
       PATH: process.env.PATH ?? "/usr/bin:/bin",
       LC_ALL: "C",
+      MAIN: main,
       ...(tag !== undefined && { USER_SLICE: userSlice(), TAG: String(tag) }),
     },
     cwd: "/",

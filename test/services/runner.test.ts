@@ -17,7 +17,7 @@ import {
   processesIn,
   removeCgroup,
 } from "../../services/agents/cgroup.ts";
-import { identify } from "../../services/agents/exec.ts";
+import { identify, recallMain } from "../../services/agents/exec.ts";
 import { filesOf } from "../../services/agents/files.ts";
 import { startCommand } from "../../services/agents/start-command.ts";
 import { NOT_ADOPTED } from "../../services/resources.ts";
@@ -148,7 +148,7 @@ test("G14: without systemd too, a stop ends a command that has moved to another 
   assert.deepEqual(troubles, []);
 });
 
-test("G14: a stop ends a command's own process also in the cgroup of a service", async (t) => {
+test("G14: a stop and the guard end a command's own process also in the cgroup of a service", async (t) => {
   const other = join(cgroupMount(), `${NODE}.service`);
   mkdirSync(other);
   t.after(() => emptyCgroup(other, 5000).then(() => removeCgroup(other)));
@@ -156,6 +156,10 @@ test("G14: a stop ends a command's own process also in the cgroup of a service",
   await until("the move", () => isPopulated(other));
   await runner.stop("web", FAR);
   await until("its end", () => !isPopulated(other));
+  const { child: frozen } = await startDriver(5000);
+  frozen.kill("SIGSTOP");
+  writeFileSync(join(other, "cgroup.procs"), String(recallMain(filesOf(runtimeDirectory, "web").main)?.pid));
+  await until("the guard", () => !isPopulated(other));
 });
 
 test("a service inherits no file of the daemon's store", async (t) => {

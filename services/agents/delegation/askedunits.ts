@@ -33,7 +33,7 @@ export async function servicesAskedBy(call: readonly string[]): Promise<string[]
 
 /** Each unit needs these, and they need most of the machine. */
 const OF_BOOT = ["sysinit.target", "basic.target"];
-const NEEDS = ["Wants", "Requires", "BindsTo", "Upholds", "OnSuccess"];
+const NEEDS = ["Wants", "Requires", "BindsTo", "Upholds", "OnSuccess", "Triggers"];
 
 /** The services that the units of a call need, however indirectly. */
 export async function servicesNeededBy(call: readonly string[]): Promise<string[]> {
@@ -41,7 +41,9 @@ export async function servicesNeededBy(call: readonly string[]): Promise<string[
   for (let next = namesToStart(call); next.length > 0; all.push(...next)) {
     const output = await systemctl(["show", `--property=${NEEDS}`, "--", ...next]);
     const named = output.split("\n\n").flatMap((text) => listProperty(text, ...NEEDS));
-    next = [...new Set(named)].filter((unit) => /\.(service|target)$/.test(unit) && !all.includes(unit));
+    next = [...new Set(named)].filter(
+      (unit) => /\.(service|target|socket|path|timer)$/.test(unit) && !all.includes(unit),
+    );
   }
   return all.filter((unit) => unit.endsWith(".service"));
 }

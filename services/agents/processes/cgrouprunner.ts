@@ -14,6 +14,7 @@ import { createCgroup, emptyCgroup, isPopulated, killAll, signalAll, waitEmpty }
 import { type DelegationWatch, refusingPath, watchDelegation } from "../delegation/command.ts";
 import { SessionWatch } from "../delegation/sessions.ts";
 import { endEscapees } from "../escapees.ts";
+import { EscapeWatch } from "../escapewatch.ts";
 import { isAlive, type MainProcess, recallMain } from "../exec.ts";
 import { groupOf, marksOf } from "../files.ts";
 import { endOtherGuards, type ServiceGuard, startGuard } from "../guard.ts";
@@ -90,6 +91,7 @@ export class CgroupRunner implements ServiceRunner {
   readonly #services = new Map<string, RunningService>();
   readonly #reservations: Reservations;
   readonly #sessions: SessionWatch;
+  readonly #escapes: EscapeWatch;
   readonly #outputs: ServiceOutputs;
   /** Serialises the starts and stops of each service. A kill does not wait. */
   readonly #queues = new Queues();
@@ -104,6 +106,7 @@ export class CgroupRunner implements ServiceRunner {
     this.#endings = places.endings;
     this.#outputs = outputs;
     this.#sessions = new SessionWatch(options.runtimeDirectory);
+    this.#escapes = new EscapeWatch(options.runtimeDirectory);
     this.#reservations = new Reservations(options.runtimeDirectory);
     createCgroup(this.#places.guards); // fails early on a machine that forbids cgroups
   }
@@ -191,12 +194,15 @@ export class CgroupRunner implements ServiceRunner {
   ): Promise<ServiceGuard> {
     await ownTurn();
     const [deadline, unit] = [this.#latest(spec.name, granted), spec.type === "unit" ? spec.unit : ""];
-    const { permit } = this.#places.files(spec.name);
+    const { permit, main } = this.#places.files(spec.name);
     const [home, spared] = [this.#places.guards, this.#endings.spared(spec.name)];
     // The old guard's stop may have filled a cgroup that the new one would have to spare.
     if (!this.#services.has(spec.name) && this.#endings.hasLapsed(spec.name)) throw new NotAdopted();
     const tag = tagOf(this.#options.runtimeDirectory, spec.name);
-    return await startGuard({ cgroup, parts, spared, home, deadline, unit, permit, tag }, this.#options.now);
+    return await startGuard(
+      { cgroup, parts, spared, home, deadline, unit, permit, tag, main },
+      this.#options.now,
+    );
   }
 
   #relyOnGuard(name: string, service: RunningService, granted: Millis): void {
@@ -364,12 +370,17 @@ export class CgroupRunner implements ServiceRunner {
       spec.type === "unit"
         ? (await unitState(spec.unit)).mainPid
         : recallMain(this.#places.files(name).main)?.pid;
-    this.#sessions.add({
+    const owner = {
       name,
-      isAdopted,
       cgroups: () => service.cgroups,
-      isMain: async (pid) => pid === (await mainPid()),
       isOver: () => service.over,
+      warn: (text: string) => this.#options.onTrouble(name, text),
+    };
+    this.#escapes.add(owner);
+    this.#sessions.add({
+      ...owner,
+      isAdopted,
+      isMain: async (pid) => pid === (await mainPid()),
       mustBeGuarded: () =>
         (spec.type !== "resource" || spec.reliesOnGuard === true) && this.#options.now() < until,
       lost: (scope) => service.untagged.push(scope),
@@ -377,7 +388,6 @@ export class CgroupRunner implements ServiceRunner {
         this.#refuse(name, service, why);
         killAll(service.untagged);
       },
-      warn: (text) => this.#options.onTrouble(name, text),
     });
   }
 

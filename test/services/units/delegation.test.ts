@@ -184,6 +184,8 @@ test("G14: a stop, a kill and the guard end a process in a cgroup of the site's 
     `mkdir -p $site; echo $$ >$site/cgroup.procs; exec ${program}`;
   await machine.write("/run/other", inSite("sleep 3479"));
   await machine.write("/run/server", `${UNTAG}; ${inSite("sleep 3471")}`);
+  // As pam_limits does.
+  await machine.write("/run/erased", `${UNTAG}; ulimit -Sw unlimited; sh /run/server; :`);
   await machine.run(["systemd-run", "sh", "/run/other"]);
   await machine.write("/etc/systemd/system/site.service", "[Service]\nExecStart=sh -c 'sh /run/server; :'\n");
   const driver = newDriver();
@@ -191,7 +193,7 @@ test("G14: a stop, a kill and the guard end a process in a cgroup of the site's 
     "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=setsid -f sh /run/server\nExecStart=sleep 1\n";
   await machine.write("/etc/systemd/system/left.service", once);
   const members = {
-    stop: command(". /run/server"),
+    stop: command("sh /run/erased; :"),
     kill: { unit: "site.service" },
     guard: { unit: "left.service" },
   };
@@ -199,6 +201,8 @@ test("G14: a stop, a kill and the guard end a process in a cgroup of the site's 
     const order = { ...member, deadline: 5000, renewed: true };
     assert.equal((await driver.ask("start", order)).value, null);
     await until("both", async () => (await isRunning("sleep 3471")) && isRunning("sleep 3479"));
+    const limits = () => machine.run(["sh", "-c", "cat /proc/$(pgrep -fx 'sleep 3471')/limits"]);
+    await until("its tag", async () => /^Max file locks +\d/m.test(await limits()));
     if (end === "guard") {
       await machine.run(["pkill", "-STOP", "-f", "unitdriver"]);
       await until("the guard", async () => !(await isRunning("sleep 3471")));
