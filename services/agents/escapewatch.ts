@@ -39,12 +39,14 @@ export class EscapeWatch {
   #lookLater(): void {
     this.#isLooking = this.#owners.size > 0;
     const again = (): void => this.#lookLater();
-    if (this.#isLooking) setTimeout(() => this.#look().then(again, again), LOOK_MS).unref();
+    if (this.#isLooking) setTimeout(() => this.look().then(again, again), LOOK_MS).unref();
     else this.#known.clear();
   }
 
-  async #look(): Promise<void> {
+  /** Call it also before a stop, which ends the parents. It has read the descent when it returns its promise. */
+  async look(): Promise<void> {
     for (const [name, owner] of this.#owners) if (owner.isOver()) this.#owners.delete(name);
+    if (this.#owners.size === 0) return;
     const before = this.#known;
     this.#known = new Map(
       unmanagedProcesses().map((pid) => [
@@ -53,7 +55,7 @@ export class EscapeWatch {
       ]),
     );
     for (const [pid, owner] of this.#known) {
-      if (owner === null || owner.isOver() || ownerOf(this.#runtimeDirectory, pid) !== null) continue;
+      if (owner === null || ownerOf(this.#runtimeDirectory, pid) !== null) continue;
       const limit = `--locks=${tagOf(this.#runtimeDirectory, owner.name)}:`;
       await promisify(execFile)("prlimit", [`--pid=${pid}`, limit]).catch((error) => {
         if (processOf(pid) === null) return;

@@ -33,7 +33,7 @@ export async function servicesAskedBy(call: readonly string[]): Promise<string[]
 
 /** Each unit needs these, and they need most of the machine. */
 const OF_BOOT = ["sysinit.target", "basic.target"];
-const NEEDS = ["Wants", "Requires", "BindsTo", "Upholds", "OnSuccess", "Triggers"];
+const NEEDS = ["Wants", "Requires", "BindsTo", "Upholds", "OnSuccess", "OnFailure", "Triggers"];
 
 /** The services that the units of a call need, however indirectly. */
 export async function servicesNeededBy(call: readonly string[]): Promise<string[]> {

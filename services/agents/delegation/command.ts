@@ -16,7 +16,7 @@ import { isPopulated, processesIn } from "../cgroup.ts";
 import { standIns, suFolder } from "../resources/path.ts";
 import { hasSystemd, systemctl } from "../systemctl.ts";
 import { memberOf, tagOf } from "../tags.ts";
-import { monotonicNow, type UnitState } from "../unit.ts";
+import { monotonicNow, type UnitState, unitStates } from "../unit.ts";
 import { namesToStart, servicesAskedBy, servicesNeededBy } from "./askedunits.ts";
 import {
   type BegunUnit,
@@ -120,7 +120,7 @@ function lookForSteps({ spec, runtimeDirectory }: Watched, steps: readonly strin
 const AT_BOOT = /^(sysinit|basic|multi-user|graphical|default|network|network-online|remote-fs)\.target$/;
 
 const isMachinesOwn = (unit: string, { wantedBy }: UnitState): boolean =>
-  /^(systemd-|dbus[-.]|polkit\.)/.test(unit) || wantedBy.some((each) => AT_BOOT.test(each));
+  /^(systemd-(?!\w+spawn@)|dbus[-.]|polkit\.)/.test(unit) || wantedBy.some((each) => AT_BOOT.test(each));
 
 /** As `systemctl.sh`, it lets a command restart a unit that the machine runs anyway. */
 function lookForCall(call: readonly string[], before: UnitRuns, beganAt: Millis): Look {
@@ -142,7 +142,15 @@ function lookForCall(call: readonly string[], before: UnitRuns, beganAt: Millis)
     asked ??= await servicesAskedBy(call);
     needed ??= (await servicesNeededBy(call)).filter((unit) => !asked?.includes(unit));
     const [own, pulled] = await Promise.all([unitsAtWork(asked, before), unitsAtWork(needed, before)]);
-    return [...own.filter(isOwn), ...pulled.filter(isPulledIn)];
+    const servers = pulled.filter(isPulledIn);
+    // A socket that has come with the call would start its server again.
+    const triggers = servers.flatMap(({ state }) => state?.triggers ?? []);
+    const begun =
+      triggers.length === 0
+        ? []
+        : [...(await unitStates(triggers))].filter(([, state]) => state.startedAt > calledAt);
+    if (begun.length > 0) await systemctl(["stop", "--", ...begun.map(([unit]) => unit)]).catch(() => {});
+    return [...own.filter(isOwn), ...servers];
   };
 }
 

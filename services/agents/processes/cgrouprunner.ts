@@ -444,7 +444,9 @@ export class CgroupRunner implements ServiceRunner {
     return this.#queues.inTurn(name, async () => {
       const [cgroup] = this.#places.cgroups(name);
       this.#extended.delete(name);
+      const tagged = this.#escapes.look();
       this.#retire(name);
+      await tagged;
       const unit = this.#places.unitOf(name)?.unit;
       const service = this.#services.get(name);
       const scopes = () => [...this.#places.scopes(name), ...(service?.untagged ?? [])];
@@ -463,10 +465,12 @@ export class CgroupRunner implements ServiceRunner {
 
   async kill(name: string): Promise<void> {
     this.#extended.delete(name);
+    const tagged = this.#escapes.look();
     this.#retire(name);
     // At once, also while a start or an orderly stop is under way. Without a record, systemd is asked first.
     if (!this.#endings.lacksRecord(name)) this.#killUnspared(name);
     await this.#queues.inTurn(name, async () => {
+      await tagged;
       await this.#letStopEnd(name);
       await this.#end(name);
     });

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { homeOf, isPopulated, removeCgroup } from "../cgroup.ts";
 import { LeftWork } from "../delegation/leftwork.ts";
 import { escapees } from "../escapees.ts";
-import { forgetMain } from "../exec.ts";
+import { forgetMain, recallMain } from "../exec.ts";
 import { checkedName, filesOf, forgetStart, groupOf, markBoot, type ServiceFiles } from "../files.ts";
 import { guardedCgroups } from "../guard.ts";
 import { hasFailedStop, processlessIn } from "../processless.ts";
@@ -108,7 +108,12 @@ export class ServicePlaces {
       find(this.#runtimeDirectory).map(({ name }) => name),
     );
     const names = [...new Set([...commands, ...elsewhere, ...this.#unitCgroups.keys()])];
-    const populated = names.filter((name) => elsewhere.includes(name) || isPopulated(this.cgroups(name)));
+    const populated = names.filter(
+      (name) =>
+        elsewhere.includes(name) ||
+        isPopulated(this.cgroups(name)) ||
+        recallMain(this.files(name).main) !== null,
+    );
     const empty = names.filter((name) => !populated.includes(name));
     // All groups wait for this list, and systemd answers nothing while it reloads. The unit's watch asks later.
     const held = empty.filter((name) => this.#wereGuarded.has(name) && this.endings.isHeldProcessless(name));
