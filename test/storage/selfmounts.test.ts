@@ -23,6 +23,7 @@ test("X5: a mount of a disk is found in its usual spellings", async () => {
     "zpool import tank",
   ])
     assert.ok(await stepIn(script), script);
+  assert.equal(await stepIn("/bin/systemctl start srv-app.mount; app"), "/bin/systemctl start srv-app.mount");
   assert.equal(await mountStepOf([["appctl", "up"]], [["umount", "/a"]]), "umount /a");
 });
 

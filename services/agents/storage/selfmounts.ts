@@ -51,7 +51,7 @@ export async function mountStepOf(starts: Commands, stops: Commands = []): Promi
     calls.length > 0 ? [] : stops.map((each) => each.join(" ")).filter((line) => /\bumount /.test(line));
   return (
     calls.find(mountsDisk)?.join(" ") ??
-    steps.find((step) => /\bzpool import /.test(step))?.trim() ??
+    steps.find((step) => /\bzpool import |\bsystemctl\b.* (re)?start .*\.mount\b/.test(step))?.trim() ??
     unmounts[0]
   );
 }
