@@ -86,8 +86,11 @@ export class ShotDriver {
     }
     if (this.renewed.number !== session.number) this.renewed = { number: session.number, at: now };
     if (this.supportedAt === null || now < this.ownSession.confirmedUntil) this.supportedAt = now;
-    if (this.claimed.length === 0 && this.succession.cases.size === 0 && this.missed(now).length === 0)
+    if (this.claimed.length === 0 && this.succession.cases.size === 0 && this.missed(now).length === 0) {
+      // The last answer may have closed the case.
+      if (this.warnings.length > 0) this.warnings = [];
       return false;
+    }
     const facts = this.facts(now);
     for (const act of considerSuccession(this.succession, facts, now)) {
       if (act.type === "power") emit(act);

@@ -35,6 +35,7 @@ import {
   SHOT_LIMITS,
   switchOnUntil,
   unreachedBy,
+  withBmcs,
   withRecorded,
 } from "./policy.ts";
 import type { PingAnswer } from "./port.ts";
@@ -363,7 +364,10 @@ function apartActs(pair: Pair, facts: PairFacts, now: Millis): PairAct[] {
     pair.underway = null;
     if (kind === "fenced" && facts.arbitration.switchOn && facts.switchOn) {
       pair.toSwitchOn = {
-        outlets: facts.levels.flat().filter((each) => pair.results.has(keyOf(each))),
+        outlets: withBmcs(
+          facts.levels,
+          facts.levels.flat().filter((each) => pair.results.has(keyOf(each))),
+        ),
         tries: 3,
         until: switchOnUntil(facts.levels, now),
       };

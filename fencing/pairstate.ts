@@ -235,7 +235,10 @@ export function pairWarnings(pair: Pair, facts: PairFacts): readonly string[] {
       ? [`no fence device switches ${facts.peer} off, so a takeover needs an operator's confirmation`]
       : []),
     ...(pair.toSwitchOn?.tries === 0
-      ? [`${facts.peer} was shot, and could not be switched on again: do it by hand`]
+      ? [
+          `${facts.peer} was shot, and could not be switched on again: ` +
+            `${pair.toSwitchOn.until > 0 ? "if five minutes of further tries fail too, " : ""}do it by hand`,
+        ]
       : []),
     ...pingFindings(pair.pings),
   ];

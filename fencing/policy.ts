@@ -1,5 +1,6 @@
 /** When a shot is allowed, which devices it uses in which order, and when shooting stops. */
 import type { Millis, NodeId } from "../consensus/core/types.ts";
+import { ONLY_OUTLET } from "../consensus/ledger/devices.ts";
 import type { FenceAttempt, Incarnation, Ledger, Outlet, StopRecord } from "../consensus/ledger/types.ts";
 import { allow, refuse, type Verdict } from "./types.ts";
 
@@ -186,3 +187,15 @@ export const BMC_START = { lasts: 5 * 60_000, pause: 10_000 } as const;
 /** Until when an "on" that has had its tries is repeated. */
 export const switchOnUntil = (levels: readonly (readonly Outlet[])[], now: Millis): Millis =>
   levels.length > 1 ? now + BMC_START.lasts : 0;
+
+/** After a cut by a power switch, a machine may wait for its BMC's "on". */
+export const withBmcs = (
+  levels: readonly (readonly Outlet[])[],
+  switched: readonly Outlet[],
+): readonly Outlet[] =>
+  switched.some(({ outlet }) => outlet !== ONLY_OUTLET)
+    ? [
+        ...switched,
+        ...levels.flat().filter((each) => each.outlet === ONLY_OUTLET && !includes(switched, each)),
+      ]
+    : switched;

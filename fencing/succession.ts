@@ -16,6 +16,7 @@ import {
   SHOT_LIMITS,
   switchOnUntil,
   unreachedBy,
+  withBmcs,
 } from "./policy.ts";
 
 type ProveStop = Extract<Command, { type: "prove-stop" }>;
@@ -219,6 +220,7 @@ function beginSwitchOn({ strays }: Succession, open: Case, facts: SuccessionFact
       bystanders,
     });
   open.bystanders = [];
+  open.switched = withBmcs(target.levels, outlets);
   enter(open, { type: "switch-on", tries: SWITCH_ON_TRIES, until: switchOnUntil(target.levels, now) }, now);
 }
 
@@ -445,6 +447,10 @@ export function successionWarnings(state: Succession, facts: SuccessionFacts, no
   return [...state.cases.values()].flatMap((open) => {
     const { step, target } = open;
     const { node } = target;
+    if (step.type === "switch-on" && step.tries === 0 && now < (step.until ?? 0))
+      return [
+        `${describeOutlets(open.switched)} has yet to switch ${node} on again; the cluster tries for five minutes`,
+      ];
     if (step.type === "switch-on" && step.tries === 0)
       return [
         `${describeOutlets(open.switched)} did not switch ${node} on again: run leasehold fence ${node} --on`,

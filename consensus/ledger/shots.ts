@@ -62,6 +62,14 @@ export const describeInTheWay = (target: NodeId, others: readonly NodeId[]): str
   `${others.join(" and ")} may be off or about to go off by an earlier shot, and without ${target} too ` +
   "no majority would have power";
 
+/** Whether an operator has confirmed the node's last incarnation as off. A person may be at work on it (F9). */
+export function isConfirmedOff(ledger: Ledger, node: NodeId): boolean {
+  const last = currentSession(ledger, node)?.id ?? ledger.ended.get(node);
+  return ledger.stops.some(
+    (stop) => stop.node === node && stop.kind === "operator" && stop.incarnation >= (last?.incarnation ?? 0),
+  );
+}
+
 function isUp(ledger: Ledger, node: NodeId): boolean {
   const record = currentSession(ledger, node);
   return record !== null && record.suspect === null && record.ready?.leaving !== true;

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { Logger } from "pino";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
+import { isConfirmedOff } from "../../consensus/ledger/shots.ts";
 import type { FenceAttempt, Incarnation, Outlet, StopRecord } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
 import { openDevice } from "../../fencing/devices/open.ts";
@@ -158,7 +159,12 @@ export function createPower(deps: PowerDeps): Power {
         action === "on" && cause === undefined && findings.of(node, outlet) === "off";
       const outlets = order.outlets.filter((outlet) => !isLeftOff(outlet));
       if (outlets.length === 0) return { attempts: [], askedAt: null, trouble: "" };
-      const staysOff = deps.ledger?.().shots.get(node)?.staysOff === true || isKeptOff(node);
+      const ledger = deps.ledger?.();
+      const shot = ledger?.shots.get(node);
+      // A pair's own shots have no record that a confirmation could mark.
+      const isWished =
+        shot === undefined ? ledger !== undefined && isConfirmedOff(ledger, node) : shot.staysOff;
+      const staysOff = isWished || isKeptOff(node);
       if (action === "on" && cause === undefined && staysOff) {
         log.info({ node }, `${node} is not switched on again, because an operator has switched it off`);
         return { attempts: [], askedAt: null, trouble: "" };

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeId } from "../../consensus/core/types.ts";
 import { freeRecordOf, holdsBack } from "../../consensus/ledger/activemembers.ts";
 import { currentSession, nodeSpecOf } from "../../consensus/ledger/query.ts";
-import { awayAndUntested, describeUntested, reachOf } from "../../consensus/ledger/shots.ts";
+import { awayAndUntested, describeUntested, isConfirmedOff, reachOf } from "../../consensus/ledger/shots.ts";
 import type { Command, Outlet } from "../../consensus/ledger/types.ts";
 import { BMC_START } from "../../fencing/policy.ts";
 import { NEVER_SEEN } from "../../fencing/types.ts";
@@ -33,15 +33,6 @@ const ON_PAUSE_MS = 2000;
 
 const confirmationOf = ({ parts, node }: Pick<Switching, "parts" | "node">) =>
   parts.replica.ledger.stops.findLast((each) => each.node === node && each.kind === "operator");
-
-/** Whether an operator has confirmed the node's last incarnation as off. */
-function isConfirmedOff(switching: Switching): boolean {
-  const { parts, node } = switching;
-  const { ledger } = parts.replica;
-  const last = currentSession(ledger, node)?.id ?? ledger.ended.get(node);
-  const confirmed = confirmationOf(switching);
-  return confirmed !== undefined && confirmed.incarnation >= (last?.incarnation ?? NEVER_SEEN);
-}
 
 /** Call it when an order begins. The ledger also tells of a later `--off` whose call has not arrived. */
 export function watchLaterOrders(
@@ -177,7 +168,7 @@ export async function switchOff(switching: Switching, levels = switching.levels)
   // An order that fails must end neither an earlier one's wish nor that of a confirmation (F9).
   const wasWished = ledger.shots.get(node)?.staysOff === true || parts.fencing.isKeptOff(node);
   const wish = async (keep: boolean): Promise<void> => {
-    if (!wasWished && (keep || !isConfirmedOff(switching))) await keepOff(switching, keep);
+    if (!wasWished && (keep || !isConfirmedOff(parts.replica.ledger, node))) await keepOff(switching, keep);
   };
   await wish(true);
   if (switching.staysOff) await awaitPowerOn(switching);

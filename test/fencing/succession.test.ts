@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex } from "../../consensus/core/types.ts";
+import { ONLY_OUTLET } from "../../consensus/ledger/devices.ts";
 import type { ShotRecord } from "../../consensus/ledger/shots.ts";
 import { incarnation } from "../../consensus/ledger/types.ts";
 import {
@@ -249,6 +250,14 @@ test("F9: a BMC that has lost its power by the second level gets five minutes to
     }
     assert.equal(returns ? node.next(10_000, { hasSession: () => true }) : node.next(120_000), "nothing");
   }
+});
+
+test("F9: after a cut by the power switch, the BMC gets an on too", () => {
+  const node = new Successor();
+  const bmc = { device: "bmc", outlet: ONLY_OUTLET };
+  node.facts = { ...node.facts, targets: [{ ...TARGET, levels: [...TARGET.levels, [bmc]] }] };
+  assert.equal(node.next(0, { stops: [node.proves()], targets: [] }), "on");
+  assert.deepEqual(node.last?.type === "power" && node.last.outlets, [...TARGET.levels.flat(), bmc]);
 });
 
 test("F9: a successor without a majority switches on what it could not read as off", () => {
