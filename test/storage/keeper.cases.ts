@@ -69,12 +69,14 @@ test("X11: a keeper does not ask multipath about a path that udev has not record
   const second = await attach("apart.img");
   await withIds(t, { [first]: WWID, [second]: WWID });
   const record = `/run/udev/data/b$(cat /sys/class/block/${basename(second)}/dev)`;
-  const multipath = `[ $1 != -t ] || exec echo 'find_multipaths "yes"'; [ -e ${record} ]`;
+  const multipath = `[ $1 != -t ] || exec echo 'find_multipaths "yes"'; [ $3 = ${second} -a -e ${record} ]`;
   withPrograms(t, "apart", { multipathd: "", multipath });
   await sh(`mv ${record} apart.record`);
   await reserveById("apart", first);
-  await sh(`mv apart.record ${record}; sleep 2.5`);
-  assert.deepEqual([await isFree(first), await isFree(second)], [true, true]);
+  await untilFree(first, false);
+  await sh(`mv apart.record ${record}`);
+  await untilFree(first, true);
+  assert.ok(await isFree(second));
 });
 
 test("X11: a search that hangs does not keep a keeper from a disk that arrives", {

@@ -102,10 +102,9 @@ sub may_be_path {
   my ($mode) = $multipath ? $multipath =~ /^\s*find_multipaths "?(\w+)/m : 'strict';
   return 1 if grep { get("/run/udev/data/b$_") =~ /\A\z|^E:DM_MULTIPATH_DEVICE_PATH=[12]/m } paths(@_);
   return 0 unless $mode =~ /^(no|off)$/ || keys %paths > 1 && $mode ne 'strict';
-  # multipath says no to a path that udev has not recorded yet.
-  return undef if grep { !-s "/run/udev/data/b$_" } keys %paths;
   # It spares those on its blacklist. Any path counts, because one that is reserved does not pass this test.
-  my @devices = map { of($_, 'uevent') =~ /^DEVNAME=(.*)/m } keys %paths;
+  # Nor does one that udev has not recorded yet, and that answer must not be remembered.
+  my @devices = map { of($_, 'uevent') =~ /^DEVNAME=(.*)/m } grep { -s "/run/udev/data/b$_" } keys %paths;
   my @verdicts = map { said('sh', '-c', 'multipath -i -c "/dev/$0" >/dev/null && echo valid', $_) } @devices;
   return (grep { $_ } @verdicts) ? 1 : (grep { !defined } @verdicts) ? undef : 0;
 }
