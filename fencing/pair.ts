@@ -551,7 +551,7 @@ function aloneActs(pair: Pair, facts: PairFacts, now: Millis): PairAct[] {
     pair.results.clear();
     pair.evidence = null;
   }
-  if (toSwitchOn === null || pair.underway !== null) return [];
+  if (toSwitchOn === null || pair.underway !== null || !facts.arbitration.switchOn) return [];
   if (toSwitchOn.tries > 0) toSwitchOn.tries -= 1;
   else if (now < (toSwitchOn.againAt ?? 0) || now >= toSwitchOn.until) return [];
   else toSwitchOn.againAt = now + 2 * BMC_START.pause;

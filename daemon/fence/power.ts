@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { Logger } from "pino";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
+import { switchesOn } from "../../consensus/ledger/fencepolicy.ts";
 import { isConfirmedOff } from "../../consensus/ledger/shots.ts";
 import type { FenceAttempt, Incarnation, Outlet, StopRecord } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
@@ -169,6 +170,10 @@ export function createPower(deps: PowerDeps): Power {
         log.info({ node }, `${node} is not switched on again, because an operator has switched it off`);
         return { attempts: [], askedAt: null, trouble: "" };
       }
+      // The tries for a BMC that starts can outlast a revision.
+      const isUnwanted = !switchesOn(document()) || !document()?.nodes.some(({ name }) => name === node);
+      if (action === "on" && cause === undefined && isUnwanted)
+        return { attempts: [], askedAt: null, trouble: "" };
       const where = outlets.map((each) => `${each.device} (${each.outlet})`).join(", ");
       // Queries are repeated for as long as a proof is missing.
       const level = action === "status" ? "debug" : "warn";

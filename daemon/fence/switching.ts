@@ -8,7 +8,7 @@ import { freeRecordOf, holdsBack } from "../../consensus/ledger/activemembers.ts
 import { currentSession, nodeSpecOf } from "../../consensus/ledger/query.ts";
 import { awayAndUntested, describeUntested, isConfirmedOff, reachOf } from "../../consensus/ledger/shots.ts";
 import type { Command, Outlet } from "../../consensus/ledger/types.ts";
-import { BMC_START } from "../../fencing/policy.ts";
+import { BMC_START, includes } from "../../fencing/policy.ts";
 import { NEVER_SEEN } from "../../fencing/types.ts";
 import { propose, proposeAndWait } from "../operations/proposal.ts";
 import { watchBystanders } from "./bystanders.ts";
@@ -138,7 +138,7 @@ async function takeBack(
   outlets: readonly Outlet[],
   why: string,
   noted?: Promise<unknown>,
-) {
+): Promise<never> {
   const { node, report } = switching;
   await switchOn({ ...switching, levels: [outlets], requireLatest: undefined }).catch(({ message }: Error) =>
     report("wanted", message),
@@ -188,7 +188,15 @@ export async function switchOff(switching: Switching, levels = switching.levels)
     if (askedAt === null) {
       report("wanted", trouble === "" ? result : `${result} (${trouble})`);
       if (attempts.some(({ status }) => status === "on")) unanswered = { outlets, firedAt };
-      continue;
+      // One of two outlets may have obeyed, and be another node's.
+      const obeyed = attempts.filter(({ action, accepted }) => action === "off" && accepted);
+      const cut = outlets.filter((outlet) => includes(obeyed, outlet));
+      if (cut.length === 0) continue;
+      await sleep(2 * parts.replica.timing.suspectAfter);
+      const hit = (await silencedWithin(BYSTANDER_MS)).join(" and ");
+      if (hit === "") continue;
+      const why = describeMiss(node, cut.map(describeOutlet).join(" and "), false, hit);
+      return await takeBack(switching, cut, why, parts.fencing.findings.note(node, cut, "wrong", document));
     }
     const [isRunning] = await Promise.all([
       keepsRunning(parts, node),
