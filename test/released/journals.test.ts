@@ -56,7 +56,7 @@ for (const release of RELEASES) {
       await new Promise<ReplicaEvent>((feed) => {
         const fencing = createFencing({
           reachability: { listen: () => null },
-          document: () => ({ devices: [device] }) as unknown as ClusterDocument,
+          document: () => ({ nodes: [], devices: [device] }) as unknown as ClusterDocument,
           journal: file,
           log: { warn: () => {} } as unknown as Logger,
           now: () => performance.now(),
