@@ -120,6 +120,8 @@ class Run {
     await watch;
     if (!(await this.#recording.stop()))
       this.#violate("lab", "the recording clients did not end by themselves");
+    await this.#conditions.letRestartsEnd(HEALED_WITHIN_MS);
+    await this.#try("P4", () => this.#cluster.settled(HEALED_WITHIN_MS));
     await this.#leasesComeAgain();
     await this.#try("operator", async () => {
       this.#violations.push(...(await this.#operator.finish()));
@@ -218,7 +220,7 @@ class Run {
     }
   }
 
-  async #try(invariant: string, work: () => Promise<void>): Promise<void> {
+  async #try(invariant: string, work: () => Promise<unknown>): Promise<void> {
     try {
       await work();
     } catch (error) {

@@ -22,6 +22,7 @@ export class Conditions {
   readonly #lanes = new Map<string, Promise<void>>();
   readonly #pulled = new Set<string>();
   readonly #trouble: (text: string) => void;
+  readonly #restarts: { readonly ended: Promise<unknown>; close(): void }[] = [];
   #orders = 0;
 
   /** `trouble` hears of each change of the lab that did not go as it should. */
@@ -138,6 +139,13 @@ export class Conditions {
     return join(this.#cluster.lab.disk(node), "data", "ballast");
   }
 
+  /** A restart that waits for its turn may hand over after the last fault, and its API is away for a moment. */
+  async letRestartsEnd(timeout: number): Promise<void> {
+    const timer = setTimeout(() => this.#restarts.map(({ close }) => close()), timeout);
+    await Promise.all(this.#restarts.map(({ ended }) => ended));
+    clearTimeout(timer);
+  }
+
   /** A request may be refused during faults. */
   async #order(kind: "restart" | "move", node: NodeName): Promise<void> {
     const { lab } = this.#cluster;
@@ -147,8 +155,10 @@ export class Conditions {
       kind === "restart"
         ? via.restart({ node, requestId, by: "chaos" }, () => {})
         : via.move({ group: GROUP, to: node, requestId }, () => {});
-    await Promise.race([asked.catch(() => {}), sleep(ORDER_MS)]);
-    via.close();
+    const ended = asked.catch(() => {}).finally(() => via.close());
+    await Promise.race([ended, sleep(ORDER_MS)]);
+    if (kind === "restart") this.#restarts.push({ ended, close: () => via.close() });
+    else via.close();
     if (kind === "move" || this.#has("kill", node) || !lab.isOn(node)) return;
     // The old process and the new one overlap for a moment.
     await until("one daemon to be left", ORDER_MS, 50, () =>

@@ -139,6 +139,8 @@ describe("three nodes on a WTI", () => {
   });
 
   test("another node's outlet is found by doctor and by the test, without harm", async () => {
+    // It boots after the last test.
+    await shows("alpha", "fence test gamma", /^0 /);
     await plugGammaInto("2");
     await shows("alpha", "doctor", /switches gamma off, fails: the device calls this outlet beta/);
     assert.match(await typed("alpha", "fence test gamma --really"), /^1 .*nothing was switched/s);
