@@ -59,6 +59,30 @@ sub remove_cgroup {
   remove_cgroup("$place/$_") for grep { !/^\.\.?$/ && -d "$place/$_" } readdir($folder);
   rmdir($place);
 }
+# An orphan in a container, as after lxc-attach, goes to that container's first process. Root's job therefore has a
+# tag: its soft limit of the resident set, which Linux passes on and does not enforce. No two jobs have the same.
+my ($RLIMIT_RSS, $TAGS_FROM) = (5, 1 << 62);
+my $tag = $> == 0 ? $TAGS_FROM + (int(rand(1 << 30)) << 22) + $$ : 0;
+sub take_tag {
+  my $limits = "\0" x 16;
+  return if !$tag || syscall(${SYSTEM_CALLS.prlimit}, 0, $RLIMIT_RSS, 0, $limits) != 0;
+  $limits = pack('QQ', $tag, (unpack('QQ', $limits))[1]);
+  syscall(${SYSTEM_CALLS.prlimit}, 0, $RLIMIT_RSS, $limits, 0);
+}
+my ($namespace, @orphans) = readlink('/proc/self/ns/pid');
+sub is_in_container {
+  return readlink("/proc/$_[0]/ns/pid") ne $namespace && get("/proc/$_[0]/limits") =~ /^Max resident set +$tag /m
+    # That first process may never reap.
+    && get("/proc/$_[0]/status") !~ /^State:\s+Z.*^Threads:\s+1$/ms;
+}
+# It searches only when those that it knows are gone, or for a kill.
+sub find_orphans {
+  @orphans = $_[0] ? () : grep { is_in_container($_) } @orphans;
+  if ($tag && !@orphans && opendir(my $folder, '/proc')) {
+    @orphans = grep { /^\d+$/ && is_in_container($_) } readdir($folder);
+  }
+  return scalar(@orphans);
+}
 my ($job, $code);
 # Returns whether a child is left.
 sub reap {
@@ -72,7 +96,8 @@ sub end_job {
   my ($began, $has_reported) = (now(), 0);
   kill_cgroup($cgroup) if $cgroup;
   kill('KILL', -$job, $job) if $job && !defined $code;
-  my $is_left = reap();
+  kill('KILL', grep { is_in_container($_) } @orphans);
+  my $is_left = reap() || find_orphans(1);
   while ($is_left) {
     select(undef, undef, undef, $has_reported ? 0.2 : 0.001);
     kill_cgroup($cgroup) if $cgroup;
@@ -80,7 +105,9 @@ sub end_job {
     # A process that forks cannot outrun a signal to its group. A session that the job has made holds nothing else.
     kill('KILL', $_->{pid}, $_->{session} == $our_session ? () : -$_->{group}) for @left;
     @left = map { $_->{pid} } grep { $_->{state} ne 'Z' } @left;
-    $is_left = reap();
+    $is_left = reap() + find_orphans(1);
+    kill('KILL', @orphans);
+    push(@left, @orphans);
     report('survivors', @left) if $is_left && @left && now() > $began + 2000 && !$has_reported++;
   }
   remove_cgroup($cgroup) if $cgroup;
@@ -151,6 +178,7 @@ if (!$job) {
   close($opener);
   syscall($prctl, $PR_SET_PDEATHSIG, 9, 0, 0, 0);
   put("$cgroup/cgroup.procs", "0\n") if $cgroup;
+  take_tag();
   # With a terminal, the job stays in the shell's process group, as every other command of a pipeline does.
   syscall($setsid) if !$terminal;
   report('started', $$);
@@ -173,11 +201,11 @@ take_precedence() if !$unit_main || get('/proc/self/status') !~ /^Seccomp:\s*2/m
 syswrite($opener, '.');
 # Only a few of its own children, because a search of /proc could delay the kill.
 sub names_of_children {
-  my @children = children_of($$);
+  my @children = (children_of($$), @orphans);
   return map { (get("/proc/$_/comm") || $_) =~ s/\n//r =~ s/[^!-~]/?/gr } splice(@children, 0, 10);
 }
 my ($is_running, $has_exited);
-while (($is_running = reap()) && !$is_ordered && now() < $deadline) {
+while (($is_running = reap() || find_orphans()) && !$is_ordered && now() < $deadline) {
   report('exited', names_of_children()) if defined $code && !$has_exited++;
   listen_until($deadline);
 }

@@ -27,12 +27,12 @@ sub take_precedence { put('/proc/self/oom_score_adj', "-1000\\n"); eval { setpri
 
 /** The numbers of system calls, by the architecture of Node.js. Newer architectures share theirs. */
 const CALLS: Readonly<Record<string, typeof CALLS_ELSEWHERE>> = {
-  x64: { clock: 228, prctl: 157, setsid: 112, inotify: 294, addWatch: 254 },
-  ia32: { clock: 265, prctl: 172, setsid: 66, inotify: 332, addWatch: 292 },
-  arm: { clock: 263, prctl: 172, setsid: 66, inotify: 360, addWatch: 317 },
-  ppc64: { clock: 246, prctl: 171, setsid: 66, inotify: 318, addWatch: 276 },
-  s390x: { clock: 260, prctl: 172, setsid: 66, inotify: 324, addWatch: 285 },
+  x64: { clock: 228, prctl: 157, setsid: 112, inotify: 294, addWatch: 254, prlimit: 302 },
+  ia32: { clock: 265, prctl: 172, setsid: 66, inotify: 332, addWatch: 292, prlimit: 340 },
+  arm: { clock: 263, prctl: 172, setsid: 66, inotify: 360, addWatch: 317, prlimit: 369 },
+  ppc64: { clock: 246, prctl: 171, setsid: 66, inotify: 318, addWatch: 276, prlimit: 325 },
+  s390x: { clock: 260, prctl: 172, setsid: 66, inotify: 324, addWatch: 285, prlimit: 334 },
 };
-const CALLS_ELSEWHERE = { clock: 113, prctl: 167, setsid: 157, inotify: 26, addWatch: 27 };
+const CALLS_ELSEWHERE = { clock: 113, prctl: 167, setsid: 157, inotify: 26, addWatch: 27, prlimit: 261 };
 export const SYSTEM_CALLS = CALLS[process.arch] ?? CALLS_ELSEWHERE;
 export const CLOCK_CALL = String(SYSTEM_CALLS.clock);

@@ -131,6 +131,29 @@ for (const [machine, before] of Object.entries(MACHINES)) {
   });
 }
 
+test("G13: a daemon that a job leaves in a container is gone before the release", {
+  skip: !isRoot && "needs root",
+}, async () => {
+  const container = spawn("unshare", ["--pid", "--kill-child", "sleep", "60"], { stdio: "ignore" });
+  started.push(container);
+  const first = (): string => readFileSync(`/proc/${container.pid}/task/${container.pid}/children`, "utf8");
+  await until("the container runs", () => first() !== "");
+  // As lxc-attach does, it also leaves the job's cgroup. The shared /proc tells its pid outside.
+  const daemon = `read pid rest < /proc/self/stat; : > ${top}/$LEASEHOLD_LEASE.$pid; exec sleep 60`;
+  for (const end of ["exit", "SIGKILL"] as const) {
+    const name = `attached-${end}`;
+    const script = `nsenter -p -t ${first().trim()} sh -c '(${daemon}) &'; read line; true`;
+    const run = lease(name, script, MACHINES.bare);
+    await until("the daemon runs", () => alive(name).length === 1);
+    if (end === "exit") run.child.stdin.end();
+    else run.child.kill(end);
+    await run.exit;
+    await gone(name);
+    if (end === "exit") assert.deepEqual(aliveAtRelease.get(name), []);
+    if (end === "exit") await until("it names it", () => /has left are killed .*sleep/.test(run.said()));
+  }
+});
+
 test("G13: the whole job dies while leasehold's process group is stopped", async () => {
   const { pid, exit, said } = await spread("short");
   process.kill(-pid, "SIGSTOP");
