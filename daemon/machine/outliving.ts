@@ -4,6 +4,7 @@ import type { ApplyVerdict } from "../../configuration/apply.ts";
 import { fieldName, inOrder, type Problem, type Source } from "../../configuration/yaml.ts";
 import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
+import { unitsStartedIn } from "../../services/agents/delegation/askedunits.ts";
 import { lsbProgram } from "../../services/agents/resources/lsb.ts";
 import { mountStepOf } from "../../services/agents/storage/selfmounts.ts";
 import { delegationOf } from "../../services/agents/unguarded.ts";
@@ -58,14 +59,51 @@ export function describeCleanup({ proofs }: GroupSpec, unit: string, state: Unit
 export const describeMountStep = (step: string): string =>
   `it runs "${step}", and no takeover waits for that disk; remove the command, and let a filesystem member mount it`;
 
+type AskUnits = (units: readonly string[]) => Promise<UnitStates>;
+type Commands = readonly (readonly string[])[];
+
 /** A script with hard proofs answers for its storage as an agent does (X1). */
-async function mountStepAnywhere(group: GroupSpec, member: MemberSpec, states: readonly UnitStates[]) {
-  if (member.type === "unit") return states.map((each) => each.get(member.unit)?.mountStep).find(Boolean);
-  if (member.type === "command") return await mountStepOf([member.command]);
-  if (member.type === "resource" && member.subject === "heartbeat:anything")
-    return await mountStepOf([[member.parameters.binfile ?? "", member.parameters.cmdline_options ?? ""]]);
-  const isScript = member.type === "resource" && member.kind === "lsb" && group.proofs !== "hard";
-  return isScript ? await mountStepOf([[lsbProgram(member.subject)]]) : undefined;
+function commandsOf(group: GroupSpec, member: MemberSpec): Commands {
+  if (member.type === "command") return [member.command];
+  if (member.type !== "resource") return [];
+  if (member.subject === "heartbeat:anything")
+    return [[member.parameters.binfile ?? "", member.parameters.cmdline_options ?? ""]];
+  return member.kind === "lsb" && group.proofs !== "hard" ? [[lsbProgram(member.subject)]] : [];
+}
+
+/** A task ends, but the disk that it has mounted or needed stays. */
+async function taskMountFault(group: GroupSpec, commands: Commands, ask: AskUnits): Promise<string | null> {
+  const seen: string[] = [];
+  for (let next = await unitsStartedIn(commands); next.length > 0; ) {
+    seen.push(...next);
+    const tasks = [...(await ask(next))].filter(
+      ([unit, { type }]) => type === "oneshot" || unit.endsWith(".target"),
+    );
+    for (const [unit, state] of tasks) {
+      const fault = mountFault(group, unit, state) ?? (state.mountStep && describeMountStep(state.mountStep));
+      if (fault) return `it starts ${unit}: ${fault}`;
+    }
+    const started = await unitsStartedIn(tasks.flatMap(([, { starts = [] }]) => starts));
+    next = started.filter((unit) => !seen.includes(unit));
+  }
+  return null;
+}
+
+/** Why the member would mount a disk by itself. `states` are those of each node, this one first. */
+async function selfMountFault(
+  group: GroupSpec,
+  member: MemberSpec,
+  states: readonly UnitStates[],
+  ask: AskUnits,
+): Promise<string | null> {
+  const units = member.type === "unit" ? states.map((each) => each.get(member.unit)) : null;
+  const commands = units === null ? commandsOf(group, member) : (units[0]?.starts ?? []);
+  const step =
+    units === null ? await mountStepOf(commands) : units.find((each) => each?.mountStep)?.mountStep;
+  // Without systemd there are no tasks.
+  return step === undefined
+    ? taskMountFault(group, commands, ask).catch(() => null)
+    : describeMountStep(step);
 }
 
 /** An instance such as openvpn@site, which the boot or a person starts, looks like a part and has no lease. */
@@ -152,7 +190,7 @@ export async function withOutlivingChecks(
   verdict: ApplyVerdict,
   source: Source,
   current: ClusterDocument | null,
-  unitStates: (units: readonly string[]) => Promise<UnitStates>,
+  unitStates: AskUnits,
   peers: PeerUnits = new Map(),
   force = false,
 ): Promise<ApplyVerdict> {
@@ -184,11 +222,11 @@ export async function withOutlivingChecks(
         (!isInForce || was?.proofs !== group.proofs) &&
         describeCleanup(group, workOf(member)!, state);
       if (cleanup) warnings.push(`group ${group.name}: ${cleanup}`);
-      const step = isInForce
-        ? undefined
-        : await mountStepAnywhere(group, member, [states, ...peers.values()]);
-      if (step !== undefined) {
-        const text = `${member.name}: ${describeMountStep(step)}`;
+      const mount = isInForce
+        ? null
+        : await selfMountFault(group, member, [states, ...peers.values()], unitStates);
+      if (mount !== null) {
+        const text = `${member.name}: ${mount}`;
         if (force) warnings.push(`group ${group.name}: ${text}`);
         else refuse(`${text}, or add --force if that is no shared disk`);
       }

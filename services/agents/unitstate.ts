@@ -119,12 +119,16 @@ const COMMAND = /^Exec\w+=\{ path=[\s\S]*? ; status=\S+ \}$/gm;
 const BROKEN_STOP =
   /^ExecStop(Post)?=.*( code=(killed|dumped) |ignore_errors=no .* code=exited ; status=[1-9])/m;
 
-/** Splits the output into one paragraph per unit. systemctl prints them in the order of `units`. */
-export function paragraphsOf(units: readonly string[], output: string): Map<string, string> {
-  const paragraphs = output
+/** Splits the output into one paragraph per unit. */
+export const paragraphsIn = (output: string): string[] =>
+  output
     .replace(COMMAND, (command) => command.replace(/\s*\n\s*/g, " "))
     .trim()
     .split(/\n\n+/);
+
+/** systemctl prints them in the order of `units`. */
+export function paragraphsOf(units: readonly string[], output: string): Map<string, string> {
+  const paragraphs = paragraphsIn(output);
   return new Map(
     units.flatMap((unit, i) => {
       const paragraph = paragraphs[i];
@@ -168,7 +172,7 @@ export function allPartsOf(unit: string, outputs: ReadonlyMap<string, string>): 
   }
 }
 
-const commandsIn = (output: string, prefix: string): string[][] =>
+export const commandsIn = (output: string, prefix: string): string[][] =>
   [...output.matchAll(/^(Exec\w+)=.*? argv\[\]=(.*) ; ignore_errors=/gm)].flatMap(([, name, line]) =>
     name!.startsWith(prefix) ? [line!.split(" ")] : [],
   );

@@ -63,6 +63,25 @@ test("G8: a new container outside the guard is refused, and one in force gets a 
   assert.match(inForce.ok ? inForce.warnings.join() : "", /docker runs its container where no guard/);
 });
 
+test("X5: a new command may start no task that leaves a disk mounted", async () => {
+  const task = (unit: string, shown = "") => stateOf(unit, `Type=oneshot\n${shown}`, "/", "", new Map());
+  const all = new Map([
+    ["outer.service", task("outer.service", "ExecStart={ argv[]=systemctl start inner ; ignore_errors=no }")],
+    ["inner.service", { ...task("inner.service"), mounts: ["/srv/app"] }],
+  ]);
+  const check = async (before: string, force = false) => {
+    const yaml = yamlWith(`${before}{command: [sh, -c, "systemctl start outer >/dev/null; exec app"]}`);
+    const ask = async (units: readonly string[]) =>
+      new Map([...all].filter(([unit]) => units.includes(unit)));
+    const source = parseYaml("c.yaml", yaml);
+    const verdict = await withOutlivingChecks(verdictOf(yaml), source, null, ask, new Map(), force);
+    return verdict.ok ? null : verdict.problems[0]?.text;
+  };
+  assert.match((await check("")) ?? "", /inner\.service has systemd mount \/srv\/app.*--force/);
+  assert.equal(await check("", true), null);
+  assert.equal(await check("{filesystem: /dev/sdb, at: /srv/app}, "), null);
+});
+
 test("X5: a unit may need a disk that is mounted on demand only if a member mounts it", () => {
   const faultWith = (members: string) =>
     mountFault(documentOf(yamlWith(`${members}{unit: db.service}`)).groups[0]!, "db.service", {

@@ -1,7 +1,8 @@
 /** The units that a call of systemd starts (G14). */
 import { basename } from "node:path";
 import { systemctl } from "../systemctl.ts";
-import { listProperty, property } from "../unitstate.ts";
+import { commandsIn, listProperty, paragraphsIn, property } from "../unitstate.ts";
+import { isShell, stepsOf, textsOfCommands } from "./texts.ts";
 
 const VERBS = /^(start|restart|reload-or-restart|enable|reenable)$/;
 const METHODS = /(^|\.)(Start|StartTransient|Restart|ReloadOrRestart)Unit$/;
@@ -17,6 +18,27 @@ export function namesToStart([program = "", ...words]: readonly string[]): strin
   const verb = words.findIndex((word) => VERBS.test(word));
   if (verb < 0 || (words[verb]!.endsWith("enable") && !words.includes("--now"))) return [];
   return words.slice(verb + 1).filter((word) => !word.startsWith("-"));
+}
+
+/** Neither a variable nor a template, which would make systemd refuse the whole question. */
+const SPELT_OUT = /^[\w:.\\-]+(@[\w:\\-][\w:.\\-]*)?$/;
+
+/** The units that these command lines, or the shell scripts that they name, have `systemctl` start. */
+export async function unitsStartedIn(commands: readonly (readonly string[])[]): Promise<string[]> {
+  const { run, named } = await textsOfCommands(commands, process.env.PATH ?? "");
+  const names = [...run.filter(isShell), ...named]
+    .flatMap(stepsOf)
+    .flatMap((step) =>
+      namesToStart(
+        /\bsystemctl\s.*/
+          .exec(step.replace(/\d?[<>]+ *\S*/g, ""))?.[0]
+          .trim()
+          .split(/\s+/) ?? [],
+      ),
+    )
+    .filter((name) => SPELT_OUT.test(name));
+  const isWhole = (name: string): boolean => /\.(service|target|socket|path|timer|mount)$/.test(name);
+  return [...new Set(names.map((name) => (isWhole(name) ? name : `${name}.service`)))];
 }
 
 /** The services that the call asks for, also by an alias or a target. Throws if systemd does not answer. */
@@ -35,13 +57,15 @@ export async function servicesAskedBy(call: readonly string[]): Promise<string[]
 const OF_BOOT = ["sysinit.target", "basic.target"];
 const NEEDS = ["Wants", "Requires", "BindsTo", "Upholds", "OnSuccess", "OnFailure", "Triggers"];
 
-/** The services that the units of a call need, however indirectly. */
+/** The services that the units of a call need, however indirectly, and those that a task among them starts. */
 export async function servicesNeededBy(call: readonly string[]): Promise<string[]> {
   const all = [...OF_BOOT];
   for (let next = namesToStart(call); next.length > 0; all.push(...next)) {
-    const output = await systemctl(["show", `--property=${NEEDS}`, "--", ...next]);
-    const named = output.split("\n\n").flatMap((text) => listProperty(text, ...NEEDS));
-    next = [...new Set(named)].filter(
+    const properties = `--property=Id,Type,ExecStartPre,ExecStart,ExecStartPost,${NEEDS}`;
+    const texts = paragraphsIn(await systemctl(["show", properties, "--", ...next]));
+    const tasks = texts.filter((text) => property("Type", text) === "oneshot");
+    const started = await unitsStartedIn(tasks.flatMap((text) => commandsIn(text, "ExecStart")));
+    next = [...new Set([...texts.flatMap((text) => listProperty(text, ...NEEDS)), ...started])].filter(
       (unit) => /\.(service|target|socket|path|timer)$/.test(unit) && !all.includes(unit),
     );
   }
