@@ -11,6 +11,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { recallMain } from "./exec.ts";
 import { filesOf } from "./files.ts";
+import { processOf } from "./resources/strays.ts";
 import { attempt, memberOf, memberWith, userSlice } from "./tags.ts";
 
 /**
@@ -57,6 +58,9 @@ export const escapees = (runtimeDirectory: string): { readonly name: string; rea
     return name === null ? [] : { name, pid };
   });
 
+/** These kill their program 2 s after a SIGTERM, and otherwise end with it. */
+export const isSu = (pid: number): boolean => /^(su|runuser)$/.test(processOf(pid)?.program ?? "");
+
 /** Resolves with whether all have ended in time. */
 export async function endEscapees(
   runtimeDirectory: string,
@@ -72,8 +76,8 @@ export async function endEscapees(
     if (main !== null) left.add(main.pid);
     if (left.size === 0) return true;
     // What a process starts for its orderly end gets no SIGTERM.
-    if (isFirst || signal === "SIGKILL")
-      for (const pid of left) attempt(() => process.kill(pid, signal), false);
+    for (const pid of left)
+      if (signal === "SIGKILL" || (isFirst && !isSu(pid))) attempt(() => process.kill(pid, signal), false);
     if (performance.now() >= end) return false;
     await sleep(POLL_MS);
   }

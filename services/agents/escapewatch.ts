@@ -1,22 +1,23 @@
 /** Gives an escaped process the tag back that it has lost in both forms, as by `chrt` and `runuser` (G14). */
 import { execFile } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { promisify } from "node:util";
 import type { Millis } from "../../consensus/core/types.ts";
 import { messageOf } from "../../errors.ts";
 import { cgroupMount } from "./cgroup.ts";
 import { ownerOf, unmanagedProcesses } from "./escapees.ts";
-import { recallMain } from "./exec.ts";
-import { filesOf } from "./files.ts";
 import { cgroupOf, processOf } from "./resources/strays.ts";
-import { tagOf } from "./tags.ts";
+import { attempt, tagOf } from "./tags.ts";
 
 const LOOK_MS: Millis = 1000;
 
 export interface EscapeOwner {
   readonly name: string;
   cgroups(): readonly string[];
+  /** Its main processes, which may be anywhere and have no tag. */
+  mainPids(): readonly number[];
   isOver(): boolean;
-  warn(text: string): void;
+  refused(why: string): void;
 }
 
 export class EscapeWatch {
@@ -24,6 +25,7 @@ export class EscapeWatch {
   readonly #owners = new Map<string, EscapeOwner>();
   /** The processes of the last look, each with its member. Null for a stranger's. */
   #known = new Map<number, EscapeOwner | null>();
+  #mains = new Map<number, EscapeOwner>();
   #isLooking = false;
 
   constructor(runtimeDirectory: string) {
@@ -47,35 +49,47 @@ export class EscapeWatch {
   async look(): Promise<void> {
     for (const [name, owner] of this.#owners) if (owner.isOver()) this.#owners.delete(name);
     if (this.#owners.size === 0) return;
-    const before = this.#known;
+    const [before, mainsBefore] = [this.#known, this.#mains];
+    this.#mains = new Map(
+      [...this.#owners.values()].flatMap((owner) => owner.mainPids().map((pid) => [pid, owner] as const)),
+    );
+    // systemd names a main process only after it has begun.
+    if ([...this.#mains.keys()].some((pid) => !mainsBefore.has(pid)))
+      for (const [pid, owner] of before) if (owner === null) before.delete(pid);
     this.#known = new Map(
       unmanagedProcesses().map((pid) => [
         pid,
         before.has(pid) ? (before.get(pid) ?? null) : this.#ownerByDescent(pid),
       ]),
     );
-    for (const [pid, owner] of this.#known) {
-      if (owner === null || ownerOf(this.#runtimeDirectory, pid) !== null) continue;
-      const limit = `--locks=${tagOf(this.#runtimeDirectory, owner.name)}:`;
-      await promisify(execFile)("prlimit", [`--pid=${pid}`, limit]).catch((error) => {
-        if (processOf(pid) === null) return;
-        this.#known.set(pid, null);
-        owner.warn(`no guard ends its process ${pid}, which has left its cgroup: ${messageOf(error)}`);
-      });
+    for (const [pid, owner] of this.#known)
+      if (owner !== null && ownerOf(this.#runtimeDirectory, pid) === null) await this.#tag(pid, owner);
+  }
+
+  async #tag(pid: number, owner: EscapeOwner): Promise<void> {
+    const words = [`--pid=${pid}`, `--locks=${tagOf(this.#runtimeDirectory, owner.name)}:`];
+    const run = promisify(execFile);
+    try {
+      // The limit of another user's process needs CAP_SYS_RESOURCE, which a container may lack.
+      await run("prlimit", words).catch(() => run("prlimit", words, idsOf(pid)));
+    } catch (error) {
+      const program = processOf(pid)?.program;
+      if (program === undefined) return;
+      attempt(() => process.kill(pid, "SIGKILL"), false);
+      owner.refused(
+        `no guard ends its process ${program}, which has left its cgroup and lost its tag (${messageOf(error).trim().split("\n").at(-1)}); ` +
+          "change the user by setpriv or User=",
+      );
     }
   }
 
   #ownerByDescent(first: number): EscapeOwner | null {
     const owners = [...this.#owners.values()];
-    for (let pid = first, child = first; pid > 1; [child, pid] = [pid, processOf(pid)?.parent ?? 0]) {
-      // Of this daemon's children, only a command is a member's.
-      if (pid === process.pid)
-        return (
-          owners.find(({ name }) => recallMain(filesOf(this.#runtimeDirectory, name).main)?.pid === child) ??
-          null
-        );
+    // Of this daemon's children, only a main process is a member's.
+    for (let pid = first; pid > 1 && pid !== process.pid; pid = processOf(pid)?.parent ?? 0) {
       const [tagged, place] = [ownerOf(this.#runtimeDirectory, pid), `${cgroupMount()}${cgroupOf(pid)}/`];
       const owner =
+        this.#mains.get(pid) ??
         this.#known.get(pid) ??
         owners.find(
           (each) => each.name === tagged || each.cgroups().some((own) => place.startsWith(`${own}/`)),
@@ -84,4 +98,9 @@ export class EscapeWatch {
     }
     return null;
   }
+}
+
+function idsOf(pid: number): { uid: number; gid: number } {
+  const status = readFileSync(`/proc/${pid}/status`, "utf8");
+  return { uid: Number(/^Uid:\s+(\d+)/m.exec(status)?.[1]), gid: Number(/^Gid:\s+(\d+)/m.exec(status)?.[1]) };
 }

@@ -148,6 +148,18 @@ test("G14: without systemd too, a stop ends a command that has moved to another 
   assert.deepEqual(troubles, []);
 });
 
+test("G14: a stop gives a server under runuser its time, also in another cgroup", async (t) => {
+  const site = join(cgroupMount(), `snap.${NODE}.scope`);
+  mkdirSync(site);
+  t.after(() => emptyCgroup(site, 5000).then(() => removeCgroup(site)));
+  const mark = join(runtimeDirectory, "saving");
+  const server = `trap "sleep 2.5; rm ${mark}; exit" TERM; : > ${mark}; while :; do sleep 0.1; done`;
+  await start(sh(`echo $$ >${site}/cgroup.procs; exec /usr/sbin/runuser -u root -- sh -c '${server}'`));
+  await until("the server", () => existsSync(mark));
+  await runner.stop("web", FAR);
+  assert.ok(!existsSync(mark));
+});
+
 test("G14: a stop and the guard end a command's own process also in the cgroup of a service", async (t) => {
   const other = join(cgroupMount(), `${NODE}.service`);
   mkdirSync(other);

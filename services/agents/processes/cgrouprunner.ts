@@ -13,7 +13,7 @@ import { close, reopen } from "../activators.ts";
 import { createCgroup, emptyCgroup, isPopulated, killAll, signalAll, waitEmpty } from "../cgroup.ts";
 import { type DelegationWatch, refusingPath, watchDelegation } from "../delegation/command.ts";
 import { SessionWatch } from "../delegation/sessions.ts";
-import { endEscapees } from "../escapees.ts";
+import { endEscapees, isSu } from "../escapees.ts";
 import { EscapeWatch } from "../escapewatch.ts";
 import { isAlive, type MainProcess, recallMain } from "../exec.ts";
 import { groupOf, marksOf } from "../files.ts";
@@ -21,7 +21,6 @@ import { endOtherGuards, type ServiceGuard, startGuard } from "../guard.ts";
 import type { Output, ServiceOutputs } from "../output.ts";
 import { leaveInactive, type Runs, runsOf, verifyStops } from "../processless.ts";
 import { type Reservation, Reservations } from "../reserved.ts";
-import { processOf } from "../resources/strays.ts";
 import { ownTurn, Queues } from "../spawnqueue.ts";
 import { moveInside } from "../start-command.ts";
 import { systemctl } from "../systemctl.ts";
@@ -61,6 +60,8 @@ interface RunningService {
   readonly triggers: readonly string[] | null;
   /** For a unit, as systemd prints it. */
   readonly execStart: string;
+  /** Of a unit and its parts, as systemd has last named them. */
+  mainPids: readonly number[];
   /** Null when adopted. */
   child: ChildProcess | null;
   delegation?: DelegationWatch;
@@ -83,6 +84,9 @@ type UnitSpec = Extract<ServiceSpec, { type: "unit" }>;
 
 const covers = ({ cgroups }: RunningService, state: UnitState): boolean =>
   [state, ...state.parts.values()].every(({ cgroup }) => cgroups.includes(cgroup));
+
+const mainPidsOf = (state: UnitState): number[] =>
+  [state, ...state.parts.values()].flatMap(({ mainPid }) => mainPid || []);
 
 export class CgroupRunner implements ServiceRunner {
   readonly #options: RunnerOptions;
@@ -155,6 +159,7 @@ export class CgroupRunner implements ServiceRunner {
       unwatch: [],
       triggers: state?.triggers ?? null,
       execStart: state?.command ?? "",
+      mainPids: [],
       child: null,
       untagged: [],
       over: false,
@@ -270,6 +275,7 @@ export class CgroupRunner implements ServiceRunner {
           await this.#stopInOrder(name, unit, this.#reservations.stopTimeoutOf(unit) ?? KILL_MS);
         throw error;
       });
+      service.mainPids = mainPidsOf(state);
       this.#letStop(
         name,
         service,
@@ -286,6 +292,7 @@ export class CgroupRunner implements ServiceRunner {
     for (const unwatch of service.unwatch.splice(0)) unwatch();
     const changed = (why: string | null): void => this.#unitChanged(name, service, why);
     const running = (state: UnitState): void => {
+      service.mainPids = mainPidsOf(state);
       if (!covers(service, state))
         void this.#queues.inTurn(name, () => this.#follow(spec, granted, service, state));
       else
@@ -331,6 +338,7 @@ export class CgroupRunner implements ServiceRunner {
 
   #unitChanged(name: string, service: RunningService, why: string | null): void {
     service.isDown = why !== null;
+    if (service.isDown) service.mainPids = [];
     if (service.isDown) this.#endings.noteCleanup(name).catch(() => {}); // its stop asks again
     if (service.delegation?.isRefusing() && this.#isGuarded(service)) return; // the refusal is the reason
     if (!this.#isGuarded(service)) this.#ended(name, service, why ?? "its deadline has passed", true);
@@ -366,19 +374,21 @@ export class CgroupRunner implements ServiceRunner {
     // A unit or resource may later run the work of others, as cron does.
     const until =
       spec.type === "command" ? Number.POSITIVE_INFINITY : this.#options.now() + spec.startTimeout;
-    const mainPid = async () =>
-      spec.type === "unit"
-        ? (await unitState(spec.unit)).mainPid
-        : recallMain(this.#places.files(name).main)?.pid;
+    const ofCommand = () => recallMain(this.#places.files(name).main)?.pid;
+    const mainPid = async () => (spec.type === "unit" ? (await unitState(spec.unit)).mainPid : ofCommand());
     const owner = {
       name,
       cgroups: () => service.cgroups,
       isOver: () => service.over,
-      warn: (text: string) => this.#options.onTrouble(name, text),
     };
-    this.#escapes.add(owner);
+    this.#escapes.add({
+      ...owner,
+      mainPids: () => (spec.type === "unit" ? service.mainPids : [ofCommand() ?? []].flat()),
+      refused: (why) => this.#refuse(name, service, why),
+    });
     this.#sessions.add({
       ...owner,
+      warn: (text) => this.#options.onTrouble(name, text),
       isAdopted,
       isMain: async (pid) => pid === (await mainPid()),
       mustBeGuarded: () =>
@@ -519,8 +529,6 @@ export class CgroupRunner implements ServiceRunner {
   }
 
   async #terminate(name: string, cgroups: readonly string[], timeout: Millis): Promise<void> {
-    // These kill their program 2 s after a SIGTERM, and otherwise end with it.
-    const isSu = (pid: number): boolean => /^(su|runuser)$/.test(processOf(pid)?.program ?? "");
     for (const cgroup of cgroups) signalAll(cgroup, "SIGTERM", isSu);
     const escaped = endEscapees(this.#options.runtimeDirectory, name, "SIGTERM", timeout);
     if ((await Promise.all([waitEmpty(cgroups, timeout), escaped])).includes(false))

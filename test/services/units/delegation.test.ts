@@ -187,7 +187,10 @@ test("G14: a stop, a kill and the guard end a process in a cgroup of the site's 
   // As pam_limits does.
   await machine.write("/run/erased", `${UNTAG}; ulimit -Sw unlimited; sh /run/server; :`);
   await machine.run(["systemd-run", "sh", "/run/other"]);
-  await machine.write("/etc/systemd/system/site.service", "[Service]\nExecStart=sh -c 'sh /run/server; :'\n");
+  // Only systemd knows whose this main process is.
+  const asOther = "setpriv --reuid=65534 --regid=65534 --clear-groups sleep 3471";
+  await machine.write("/run/main", `${UNTAG}; ulimit -Sw unlimited; ${inSite(`sh -c '${asOther}; :'`)}`);
+  await machine.write("/etc/systemd/system/site.service", "[Service]\nExecStart=sh /run/main\n");
   const driver = newDriver();
   const once =
     "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=setsid -f sh /run/server\nExecStart=sleep 1\n";
