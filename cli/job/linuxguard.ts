@@ -59,13 +59,13 @@ sub remove_cgroup {
   remove_cgroup("$place/$_") for grep { !/^\.\.?$/ && -d "$place/$_" } readdir($folder);
   rmdir($place);
 }
-# An orphan in a container, as after lxc-attach, goes to that container's first process. Root's job therefore has a
+# An orphan in a container, as after lxc-attach, goes to that container's first process. The job therefore has a
 # tag: its soft limit of the resident set, which Linux passes on and does not enforce. No two jobs have the same.
 my ($RLIMIT_RSS, $TAGS_FROM) = (5, 1 << 62);
-my $tag = $> == 0 ? $TAGS_FROM + (int(rand(1 << 30)) << 22) + $$ : 0;
+my $tag = $TAGS_FROM + (int(rand(1 << 30)) << 22) + $$;
 sub take_tag {
   my $limits = "\0" x 16;
-  return if !$tag || syscall(${SYSTEM_CALLS.prlimit}, 0, $RLIMIT_RSS, 0, $limits) != 0;
+  return if syscall(${SYSTEM_CALLS.prlimit}, 0, $RLIMIT_RSS, 0, $limits) != 0;
   $limits = pack('QQ', $tag, (unpack('QQ', $limits))[1]);
   syscall(${SYSTEM_CALLS.prlimit}, 0, $RLIMIT_RSS, $limits, 0);
 }
@@ -78,7 +78,7 @@ sub is_in_container {
 # It searches only when those that it knows are gone, or for a kill.
 sub find_orphans {
   @orphans = $_[0] ? () : grep { is_in_container($_) } @orphans;
-  if ($tag && !@orphans && opendir(my $folder, '/proc')) {
+  if (!@orphans && opendir(my $folder, '/proc')) {
     @orphans = grep { /^\d+$/ && is_in_container($_) } readdir($folder);
   }
   return scalar(@orphans);
@@ -107,7 +107,7 @@ sub end_job {
     @left = map { $_->{pid} } grep { $_->{state} ne 'Z' } @left;
     $is_left = reap() + find_orphans(1);
     kill('KILL', @orphans);
-    push(@left, @orphans);
+    @left = @orphans if !@left;
     report('survivors', @left) if $is_left && @left && now() > $began + 2000 && !$has_reported++;
   }
   remove_cgroup($cgroup) if $cgroup;
@@ -201,7 +201,8 @@ take_precedence() if !$unit_main || get('/proc/self/status') !~ /^Seccomp:\s*2/m
 syswrite($opener, '.');
 # Only a few of its own children, because a search of /proc could delay the kill.
 sub names_of_children {
-  my @children = (children_of($$), @orphans);
+  my @children = children_of($$);
+  @children = @orphans if !@children;
   return map { (get("/proc/$_/comm") || $_) =~ s/\n//r =~ s/[^!-~]/?/gr } splice(@children, 0, 10);
 }
 my ($is_running, $has_exited);

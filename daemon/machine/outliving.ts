@@ -4,7 +4,8 @@ import type { ApplyVerdict } from "../../configuration/apply.ts";
 import { fieldName, inOrder, type Problem, type Source } from "../../configuration/yaml.ts";
 import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
-import { unitsStartedIn } from "../../services/agents/delegation/askedunits.ts";
+import { unitsStartedBy } from "../../services/agents/delegation/askedunits.ts";
+import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
 import { lsbProgram } from "../../services/agents/resources/lsb.ts";
 import { mountStepOf } from "../../services/agents/storage/selfmounts.ts";
 import { delegationOf } from "../../services/agents/unguarded.ts";
@@ -74,7 +75,7 @@ function commandsOf(group: GroupSpec, member: MemberSpec): Commands {
 /** A task ends, but the disk that it has mounted or needed stays. */
 async function taskMountFault(group: GroupSpec, commands: Commands, ask: AskUnits): Promise<string | null> {
   const seen: string[] = [];
-  for (let next = await unitsStartedIn(commands); next.length > 0; ) {
+  for (let next = unitsStartedBy(await shellStepsIn(commands)); next.length > 0; ) {
     seen.push(...next);
     const tasks = [...(await ask(next))].filter(
       ([unit, { type }]) => type === "oneshot" || unit.endsWith(".target"),
@@ -83,7 +84,7 @@ async function taskMountFault(group: GroupSpec, commands: Commands, ask: AskUnit
       const fault = mountFault(group, unit, state) ?? (state.mountStep && describeMountStep(state.mountStep));
       if (fault) return `it starts ${unit}: ${fault}`;
     }
-    const started = await unitsStartedIn(tasks.flatMap(([, { starts = [] }]) => starts));
+    const started = unitsStartedBy(await shellStepsIn(tasks.flatMap(([, { starts = [] }]) => starts)));
     next = started.filter((unit) => !seen.includes(unit));
   }
   return null;

@@ -8,7 +8,7 @@ import { pino } from "pino";
 import { renderHistory } from "../../cli/fence.ts";
 import { logIndex, type NodeId } from "../../consensus/core/types.ts";
 import { createLedger } from "../../consensus/ledger/apply.ts";
-import { incarnation, type StopRecord } from "../../consensus/ledger/types.ts";
+import { incarnation, type Ledger, type StopRecord } from "../../consensus/ledger/types.ts";
 import {
   hasReturned,
   noteFatalShots,
@@ -74,6 +74,7 @@ async function rack(t: TestContext) {
       ...deps,
       journal,
       document: () => ledger.document,
+      ledger: () => ledger,
       incarnationOf: () => incarnation(5),
       heardAt: () => state.heardAt,
     });
@@ -149,6 +150,29 @@ test("F9: a daemon switches on what the one before has shot, but not after an op
   await boot().fencing.power(order);
   state.wallClock += 3_600_000;
   assert.equal(await recalled(), false);
+});
+
+test("F9: the cluster's later tries end with a confirmation, with switchOn: false, and with the node's removal", async (t) => {
+  const { state, ledger, boot } = await rack(t);
+  const { fencing } = boot();
+  const first = ledger.document!;
+  const isOnAfter = async (changes: Partial<Ledger>): Promise<boolean> => {
+    Object.assign(ledger, { document: first, stops: [] });
+    await fencing.power(order);
+    Object.assign(ledger, changes);
+    await fencing.power({ ...order, action: "on" });
+    return state.isOn;
+  };
+  assert.equal(
+    await isOnAfter({ stops: [{ node: alpha, incarnation: 5, kind: "operator" } as StopRecord] }),
+    false,
+  );
+  assert.equal(await isOnAfter({ document: { ...first, fencePolicy: { switchOn: false } } }), false);
+  assert.equal(
+    await isOnAfter({ document: { ...first, nodes: first.nodes.filter(({ name }) => name !== alpha) } }),
+    false,
+  );
+  assert.equal(await isOnAfter({}), true);
 });
 
 test("F9: only a boot since the order ends an operator's wish that this machine stays off", async (t) => {

@@ -2,7 +2,7 @@
 import { basename } from "node:path";
 import { systemctl } from "../systemctl.ts";
 import { commandsIn, listProperty, paragraphsIn, property } from "../unitstate.ts";
-import { isShell, stepsOf, textsOfCommands } from "./texts.ts";
+import { shellStepsIn } from "./texts.ts";
 
 const VERBS = /^(start|restart|reload-or-restart|enable|reenable)$/;
 const METHODS = /(^|\.)(Start|StartTransient|Restart|ReloadOrRestart)Unit$/;
@@ -23,19 +23,15 @@ export function namesToStart([program = "", ...words]: readonly string[]): strin
 /** Neither a variable nor a template, which would make systemd refuse the whole question. */
 const SPELT_OUT = /^[\w:.\\-]+(@[\w:\\-][\w:.\\-]*)?$/;
 
-/** The units that these command lines, or the shell scripts that they name, have `systemctl` start. */
-export async function unitsStartedIn(commands: readonly (readonly string[])[]): Promise<string[]> {
-  const { run, named } = await textsOfCommands(commands, process.env.PATH ?? "");
-  const names = [...run.filter(isShell), ...named]
-    .flatMap(stepsOf)
-    .flatMap((step) =>
-      namesToStart(
-        /\bsystemctl\s.*/
-          .exec(step.replace(/\d?[<>]+ *\S*/g, ""))?.[0]
-          .trim()
-          .split(/\s+/) ?? [],
-      ),
-    )
+/** The units that these steps of a script have `systemctl` start. Pure. */
+export function unitsStartedBy(steps: readonly string[]): string[] {
+  const wordsOf = (step: string) =>
+    step
+      .replace(/\d?[<>]+ *\S*/g, "")
+      .match(/\bsystemctl\s.*\S/)?.[0]
+      .split(/\s+/);
+  const names = steps
+    .flatMap((step) => namesToStart(wordsOf(step) ?? []))
     .filter((name) => SPELT_OUT.test(name));
   const isWhole = (name: string): boolean => /\.(service|target|socket|path|timer|mount)$/.test(name);
   return [...new Set(names.map((name) => (isWhole(name) ? name : `${name}.service`)))];
@@ -57,17 +53,24 @@ export async function servicesAskedBy(call: readonly string[]): Promise<string[]
 const OF_BOOT = ["sysinit.target", "basic.target"];
 const NEEDS = ["Wants", "Requires", "BindsTo", "Upholds", "OnSuccess", "OnFailure", "Triggers"];
 
-/** The services that the units of a call need, however indirectly, and those that a task among them starts. */
-export async function servicesNeededBy(call: readonly string[]): Promise<string[]> {
-  const all = [...OF_BOOT];
+export interface Needs {
+  readonly services: readonly string[];
+  /** The steps of the tasks among them. */
+  readonly steps: readonly string[];
+}
+
+/** The services that the units of a call need or start, however indirectly. */
+export async function needsOf(call: readonly string[]): Promise<Needs> {
+  const [all, steps] = [[...OF_BOOT], [] as string[]];
+  const properties = `--property=Id,Type,ExecStartPre,ExecStart,ExecStartPost,${NEEDS}`;
   for (let next = namesToStart(call); next.length > 0; all.push(...next)) {
-    const properties = `--property=Id,Type,ExecStartPre,ExecStart,ExecStartPost,${NEEDS}`;
     const texts = paragraphsIn(await systemctl(["show", properties, "--", ...next]));
     const tasks = texts.filter((text) => property("Type", text) === "oneshot");
-    const started = await unitsStartedIn(tasks.flatMap((text) => commandsIn(text, "ExecStart")));
-    next = [...new Set([...texts.flatMap((text) => listProperty(text, ...NEEDS)), ...started])].filter(
+    steps.push(...(await shellStepsIn(tasks.flatMap((text) => commandsIn(text, "ExecStart")))));
+    const named = [...texts.flatMap((text) => listProperty(text, ...NEEDS)), ...unitsStartedBy(steps)];
+    next = [...new Set(named)].filter(
       (unit) => /\.(service|target|socket|path|timer)$/.test(unit) && !all.includes(unit),
     );
   }
-  return all.filter((unit) => unit.endsWith(".service"));
+  return { services: all.filter((unit) => unit.endsWith(".service")), steps };
 }

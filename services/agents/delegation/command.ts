@@ -17,7 +17,7 @@ import { standIns, suFolder } from "../resources/path.ts";
 import { hasSystemd, systemctl } from "../systemctl.ts";
 import { memberOf, tagOf } from "../tags.ts";
 import { monotonicNow, type UnitState, unitStates } from "../unit.ts";
-import { namesToStart, servicesAskedBy, servicesNeededBy } from "./askedunits.ts";
+import { type Needs, namesToStart, needsOf, servicesAskedBy } from "./askedunits.ts";
 import {
   type BegunUnit,
   refuseUnits,
@@ -123,7 +123,7 @@ const isMachinesOwn = (unit: string, { wantedBy }: UnitState): boolean =>
   /^(systemd-(?!\w+spawn@)|dbus[-.]|polkit\.)/.test(unit) || wantedBy.some((each) => AT_BOOT.test(each));
 
 /** As `systemctl.sh`, it lets a command restart a unit that the machine runs anyway. */
-function lookForCall(call: readonly string[], before: UnitRuns, beganAt: Millis): Look {
+function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns, beganAt: Millis): Look {
   const calledAt = monotonicNow() - NEWS_MS;
   const isStartedByCall = ({ active, startedAt, stoppedAt }: UnitState): boolean =>
     stoppedAt < beganAt && (startedAt > calledAt || ["inactive", "failed"].includes(active));
@@ -137,19 +137,29 @@ function lookForCall(call: readonly string[], before: UnitRuns, beganAt: Millis)
     (state.type !== "oneshot" || isPopulated(state.cgroup)) &&
     !isMachinesOwn(unit, state);
   let asked: readonly string[] | undefined;
-  let needed: readonly string[] | undefined;
-  return async () => {
+  let needs: Needs | undefined;
+  return async (isLast) => {
     asked ??= await servicesAskedBy(call);
-    needed ??= (await servicesNeededBy(call)).filter((unit) => !asked?.includes(unit));
-    const [own, pulled] = await Promise.all([unitsAtWork(asked, before), unitsAtWork(needed, before)]);
-    const servers = pulled.filter(isPulledIn);
+    needs ??= await needsOf(call);
+    const steps = needs.steps.filter((step) => STARTS.test(step));
+    const [own, needed, named] = await Promise.all([
+      unitsAtWork(asked, before),
+      unitsAtWork(needs.services, before),
+      // As by `service nginx start` or `systemd-run`.
+      steps.length === 0 ? [] : lookForSteps(watched, steps, before)(isLast),
+    ]);
+    const pulled = new Map([...needed, ...named].map((each) => [each.unit, each]));
+    const servers = [...pulled.values()].filter((each) => !asked?.includes(each.unit) && isPulledIn(each));
     // A socket that has come with the call would start its server again.
     const triggers = servers.flatMap(({ state }) => state?.triggers ?? []);
     const begun =
       triggers.length === 0
         ? []
         : [...(await unitStates(triggers))].filter(([, state]) => state.startedAt > calledAt);
-    if (begun.length > 0) await systemctl(["stop", "--", ...begun.map(([unit]) => unit)]).catch(() => {});
+    if (begun.length > 0)
+      await systemctl(["stop", "--", ...begun.map(([unit]) => unit)]).catch((error: unknown) =>
+        watched.warn(`a socket may start its refused server again: ${messageOf(error)}`),
+      );
     return [...own.filter(isOwn), ...servers];
   };
 }
@@ -258,7 +268,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       if (!asked.has(launcher)) asked.set(launcher, isEarly ? watchedFrom : bootNow() - LAUNCH_MS);
       news.abort();
     } else if (program === "systemd-run") add(text, lookForSteps(watched, [text], before));
-    else if (namesToStart(call).length > 0) add(text, lookForCall(call, before, beganAt));
+    else if (namesToStart(call).length > 0) add(text, lookForCall(watched, call, before, beganAt));
   });
   if (!isWatched) watched.warn(UNWATCHED);
   const steps = spec.type === "command" ? texts.flatMap(startingSteps) : [];

@@ -58,3 +58,9 @@ export async function textsOfCommands(commands: readonly (readonly string[])[], 
 }
 
 export const isShell = (text: string): boolean => !/^#!(?!.*sh\b)/.test(text);
+
+/** The steps of these command lines, and of the shell scripts that they name. */
+export async function shellStepsIn(commands: readonly (readonly string[])[]): Promise<string[]> {
+  const { run, named } = await textsOfCommands(commands, process.env.PATH ?? "");
+  return [...run.filter(isShell), ...named].flatMap(stepsOf);
+}

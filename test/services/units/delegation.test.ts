@@ -396,21 +396,24 @@ test("G14: a command fails if its task pulls a server in", async (t) => {
   assert.equal(await property("ActiveState"), "inactive");
 });
 
-test("G14: a command fails if its task starts a server", async () => {
-  await machine.write(
-    "/run/prepare",
-    "#!/bin/sh\nsystemctl start $NONE getty@.service\nsystemctl start demo 2>&1\n",
-  );
-  await machine.write(
-    "/etc/systemd/system/prepare.service",
-    "[Service]\nType=oneshot\nExecStart=sh /run/prepare\n",
-  );
-  const driver = newDriver();
-  await driver.ask("start", command("systemctl start prepare; sleep 1000"));
-  await until("its failure", () => driver.exits.length > 0);
-  assert.match(driver.exits[0]!.why, INSTEAD);
-  assert.equal(await property("ActiveState"), "inactive");
-});
+for (const start of [
+  "systemctl start demo 2>&1",
+  "sh /run/service demo start",
+  "systemd-run -u other sleep 3481",
+])
+  test(`G14: a command fails if its task runs ${start}`, async () => {
+    await machine.write("/run/service", "systemctl $2 $1");
+    await machine.write("/run/prepare", `#!/bin/sh\nsystemctl start $NONE getty@.service\n${start}\n`);
+    await machine.write(
+      "/etc/systemd/system/prepare.service",
+      "[Service]\nType=oneshot\nExecStart=sh /run/prepare\n",
+    );
+    const driver = newDriver();
+    await driver.ask("start", command("systemctl start prepare; sleep 1000"));
+    await until("its failure", () => driver.exits.length > 0);
+    assert.match(driver.exits[0]!.why, /it has systemd run (demo|other)\.service/);
+    assert.deepEqual([await property("ActiveState"), await isRunning(".*sleep 3481")], ["inactive", false]);
+  });
 
 test("G14: a unit that starts another unit fails", async () => {
   const calls = "while :; do systemctl start demo; sleep 5; done";
