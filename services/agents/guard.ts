@@ -110,6 +110,16 @@ sub stop {
 sub read_spared { $spared{$_} = 1 for grep { !/^${HAD_PROCESS}/ } split(/\\n/, get("$permit${LAPSED}")) }
 # The scopes of a unit without a process hold only its commands. Among several parts, their age tells.
 my $has_only_commands = !@parts && $spared{$cgroup};
+# A unit whose server has escaped only looks as if it had no process.
+sub escaped { return $tag && !$cleans_up ? escapees($users =~ s{/[^/]+$}{}r, $tag) : () }
+# Once the stop command runs, nothing tells it from a worker that such a server has forked since the deadline.
+read_spared();
+kill_cgroup($_) for grep { !$spared{$_} } populated();
+my %killed;
+my @forking = $unit eq '' ? () : escaped();
+if (grep { is_old($_) } @forking) {
+  do { kill('KILL', @forking); @killed{@forking} = () } while @forking = grep { !exists $killed{$_} } escaped();
+}
 my ($stop, $tries) = ($unit eq '' ? 0 : stop(), 0);
 while (1) {
   my @left = populated();
@@ -120,9 +130,8 @@ while (1) {
   read_spared();
   @scopes = grep { has_daemon($_) } @scopes if %spared;
   kill_cgroup($_) for @scopes;
-  # A unit whose server has escaped only looks as if it had no process.
-  my @escaped = $tag && !$cleans_up ? escapees($users =~ s{/[^/]+$}{}r, $tag) : ();
-  # Its stop command may move too.
+  my @escaped = escaped();
+  # The stop command may move too.
   @escaped = grep { is_old($_) } @escaped if %spared;
   # A command's own process ends wherever it is.
   my ($pid, $began) = get($main) =~ /^(\\d+) (\\d+)/;

@@ -177,11 +177,11 @@ test("G14: the guard ends the login sessions of a command, a unit and a script, 
 
 /** As a real-time policy does. */
 const UNTAG = "echo 1000 > /proc/self/timerslack_ns";
+const inSite = (program: string): string =>
+  `site=$(findmnt -nt cgroup2 -o TARGET | head -1)$(sed -n 's,^0::\\(.*\\)/init.scope,\\1,p' /proc/1/cgroup)/site; ` +
+  `mkdir -p $site; echo $$ >$site/cgroup.procs; exec ${program}`;
 
 test("G14: a stop, a kill and the guard end a process in a cgroup of the site's own, and no other there", async () => {
-  const inSite = (program: string): string =>
-    `site=$(findmnt -nt cgroup2 -o TARGET | head -1)$(sed -n 's,^0::\\(.*\\)/init.scope,\\1,p' /proc/1/cgroup)/site; ` +
-    `mkdir -p $site; echo $$ >$site/cgroup.procs; exec ${program}`;
   await machine.write("/run/other", inSite("sleep 3479"));
   await machine.write("/run/server", `${UNTAG}; ${inSite("sleep 3471")}`);
   // As pam_limits does.
@@ -215,6 +215,22 @@ test("G14: a stop, a kill and the guard end a process in a cgroup of the site's 
     }
     assert.deepEqual([end, await isRunning("sleep 3471"), await isRunning("sleep 3479")], [end, false, true]);
   }
+});
+
+test("G14: the guard ends the workers that an escaped server forks at the deadline", async () => {
+  await machine.write(
+    "/run/forking",
+    inSite(
+      "perl -e '$SIG{CHLD} = q(IGNORE); while (1) { push(@all, fork || exec qw(sleep 3473)); kill(9, shift @all) if @all > 20; select(undef, undef, undef, 0.004) }'",
+    ),
+  );
+  const unit =
+    "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=setsid -f sh /run/forking\nExecStart=sleep 0.3\n";
+  await machine.write("/etc/systemd/system/forking.service", unit);
+  assert.equal((await newDriver().ask("start", { unit: "forking.service", deadline: 4000 })).value, null);
+  await until("a worker", () => isRunning("sleep 3473"));
+  await machine.run(["pkill", "-STOP", "-f", "unitdriver"]);
+  await until("the guard", async () => !(await isRunning("sleep 3473")));
 });
 
 test("G14: a command in a login session is adopted, and its stop spares a session that began with it", async (t) => {
