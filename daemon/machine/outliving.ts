@@ -158,35 +158,51 @@ function faultOf(group: GroupSpec, member: MemberSpec, states: UnitStates): stri
   if (member.type === "command") return containerFault(group, member.command.join(" "));
   const state = member.type === "unit" ? states.get(member.unit) : undefined;
   if (member.type !== "unit" || state === undefined) return null;
-  const mount = mountFault(group, member.unit, state);
-  if (mount !== null) return mount;
   return state.endsBy === undefined
     ? (stopCommandFault(group, member.unit, state) ?? containerFault(group, state.command))
     : stopCommandFault(group, member.unit, state);
 }
 
+function neededMountOf(group: GroupSpec, member: MemberSpec, states: UnitStates): string | null {
+  const state = member.type === "unit" ? states.get(member.unit) : undefined;
+  return member.type === "unit" && state !== undefined ? mountFault(group, member.unit, state) : null;
+}
+
 export const unitsOf = ({ groups }: Pick<ClusterDocument, "groups">): string[] =>
   groups.flatMap(({ members }) => members.flatMap((each) => (each.type === "unit" ? each.unit : [])));
 
+type Fault = typeof faultOf;
+
 /** The fault on the first other node that has one. */
-function faultElsewhere(group: GroupSpec, member: MemberSpec, peers: PeerUnits): string | null {
+function faultElsewhere(
+  faultOn: Fault,
+  group: GroupSpec,
+  member: MemberSpec,
+  peers: PeerUnits,
+): string | null {
   for (const [node, states] of member.type === "unit" ? peers : []) {
-    const fault = faultOf(group, member, states);
+    const fault = faultOn(group, member, states);
     if (fault !== null) return `on ${node}, ${fault}`;
   }
   return null;
 }
 
 export const hasFaultElsewhere = ({ groups }: ClusterDocument, peers: PeerUnits): boolean =>
-  groups.some((group) => group.members.some((member) => faultElsewhere(group, member, peers) !== null)) ||
-  [...peers.values()].some((states) => [...states.values()].some(({ mountStep }) => mountStep));
+  groups.some((group) =>
+    group.members.some((member) =>
+      [faultOf, neededMountOf].some((fault) => faultElsewhere(fault, group, member, peers) !== null),
+    ),
+  ) || [...peers.values()].some((states) => [...states.values()].some(({ mountStep }) => mountStep));
 
 function workOf(member: MemberSpec): string | null {
   if (member.type === "resource") return member.subject;
   return member.type === "unit" ? member.unit : member.type === "command" ? member.command.join(" ") : null;
 }
 
-/** A member that is in force with the same fault gets a warning. A group that writes `proofs: any` has decided. */
+/**
+ * A member that is in force with the same fault gets a warning. A group that writes `proofs: any` has decided, but
+ * not about a disk, which would stay mounted for good.
+ */
 export async function withOutlivingChecks(
   verdict: ApplyVerdict,
   source: Source,
@@ -200,8 +216,8 @@ export async function withOutlivingChecks(
   const units = unitsOf(verdict.document);
   // Without an answer, each node's patrol reports the unit later.
   const states: UnitStates = units.length === 0 ? new Map() : await unitStates(units).catch(() => new Map());
-  const anyFault = (group: GroupSpec, member: MemberSpec): string | null =>
-    faultOf(group, member, states) ?? faultElsewhere(group, member, peers);
+  const anywhere = (fault: Fault, group: GroupSpec, member: MemberSpec): string | null =>
+    fault(group, member, states) ?? faultElsewhere(fault, group, member, peers);
   const written = writtenGroups(source);
   const before = new Map(current?.groups.map((group) => [group.name, group]));
   const problems: Problem[] = [];
@@ -211,34 +227,36 @@ export async function withOutlivingChecks(
     const was = before.get(group.name);
     const refuse = (text: string) =>
       problems.push({ line: source.lineOf(["groups", at]), field: fieldName(["groups", at]), text });
-    for (const member of saysAny ? [] : group.members) {
-      const state = member.type === "unit" ? states.get(member.unit) : undefined;
-      const falsePart = state && describeFalseParts(workOf(member)!, state);
-      if (falsePart) warnings.push(`group ${group.name}: ${falsePart}`);
+    for (const member of group.members) {
+      const wasSame = (fault: Fault): boolean =>
+        was?.members.some((old) => workOf(old) === workOf(member) && anywhere(fault, was, old)) === true;
       const isInForce =
         was?.members.some((old) => workOf(old) === workOf(member)) &&
         (reliesOnGuard(was) || !reliesOnGuard(group));
+      const needed = anywhere(neededMountOf, group, member);
+      const mount =
+        needed ??
+        (isInForce ? null : await selfMountFault(group, member, [states, ...peers.values()], unitStates));
+      if (mount !== null) {
+        const text = `${member.name}: ${mount}`;
+        if (force || (isInForce && wasSame(neededMountOf))) warnings.push(`group ${group.name}: ${text}`);
+        else refuse(`${text}, or add --force if that is no shared disk`);
+      }
+      if (saysAny) continue;
+      const state = member.type === "unit" ? states.get(member.unit) : undefined;
+      const falsePart = state && describeFalseParts(workOf(member)!, state);
+      if (falsePart) warnings.push(`group ${group.name}: ${falsePart}`);
       const cleanup =
         state &&
         (!isInForce || was?.proofs !== group.proofs) &&
         describeCleanup(group, workOf(member)!, state);
       if (cleanup) warnings.push(`group ${group.name}: ${cleanup}`);
-      const mount = isInForce
-        ? null
-        : await selfMountFault(group, member, [states, ...peers.values()], unitStates);
-      if (mount !== null) {
-        const text = `${member.name}: ${mount}`;
-        if (force) warnings.push(`group ${group.name}: ${text}`);
-        else refuse(`${text}, or add --force if that is no shared disk`);
-      }
       if (!force && losesProofsOfPair(was, group) && member.type === "resource" && member.kind === "lsb")
         refuse(`${member.name}: ${NEEDS_CHOICE}`);
-      const fault = anyFault(group, member);
+      const fault = anywhere(faultOf, group, member);
       if (fault === null) continue;
       const text = `${member.name}: ${fault}${group.proofs !== "hard" ? `, or ${OR_ANY}` : ""}`;
-      const isKnown = was?.members.some((old) => workOf(old) === workOf(member) && anyFault(was, old));
-      if (isKnown && (reliesOnGuard(was!) || !reliesOnGuard(group)))
-        warnings.push(`group ${group.name}: ${text}`);
+      if (isInForce && wasSame(faultOf)) warnings.push(`group ${group.name}: ${text}`);
       else refuse(text);
     }
   }

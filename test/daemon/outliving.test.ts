@@ -63,6 +63,21 @@ test("G8: a new container outside the guard is refused, and one in force gets a 
   assert.match(inForce.ok ? inForce.warnings.join() : "", /docker runs its container where no guard/);
 });
 
+test("X5: proofs: any does not let a new member mount a disk", async () => {
+  const needing = { ...stateOf("db.service", "", "/", "", new Map()), mounts: ["/srv/app"] };
+  for (const member of ["{unit: db.service}", "{command: [sh, -c, 'mount /dev/sdb /a; app']}"]) {
+    const yaml = yamlWith(member, "proofs: any");
+    const check = (current: ReturnType<typeof documentOf> | null) =>
+      withOutlivingChecks(
+        verdictOf(yaml),
+        parseYaml("c.yaml", yaml),
+        current,
+        async () => new Map([["db.service", needing]]),
+      );
+    assert.deepEqual([(await check(null)).ok, (await check(documentOf(yaml))).ok], [false, true], member);
+  }
+});
+
 test("X5: a new command may start no task that leaves a disk mounted", async () => {
   const task = (unit: string, shown = "") => stateOf(unit, `Type=oneshot\n${shown}`, "/", "", new Map());
   const all = new Map([

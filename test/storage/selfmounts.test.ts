@@ -21,6 +21,11 @@ test("X5: a mount of a disk is found in its usual spellings", async () => {
     "mount -va",
     "mount -t xfs -o noatime $1 /a",
     "zpool import tank",
+    "systemctl start /srv/app",
+    "systemctl enable --now srv-app.mount",
+    "$SYSTEMCTL reload-or-restart srv-app.automount",
+    "M=srv-app.mount; systemctl start $M",
+    'systemctl start "$(systemd-escape -p --suffix=mount /srv/app)"',
   ])
     assert.ok(await stepIn(script), script);
   assert.equal(await stepIn("/bin/systemctl start srv-app.mount; app"), "/bin/systemctl start srv-app.mount");
@@ -39,6 +44,8 @@ test("X5: a query, a message and a mount without a disk are not", async () => {
     "mount -t hugetlbfs none /dev/hugepages",
     "mount nas:/a /a",
     "mount -o remount,rw /a",
+    "/bin/systemctl start $TASK > /var/log/task 2>/dev/null",
+    "systemctl is-active srv-app.mount && systemctl restart rsyslog",
   ])
     assert.equal(await stepIn(script), undefined, script);
   assert.equal(await mountStepOf([["mount", "--bind", "/a", "/b"]], [["umount", "/b"]]), undefined);

@@ -34,6 +34,7 @@ for word; do
         # The machine runs this one anyway.
         { ! has 'ActiveState=(inactive|failed)' && ! has UnitFileState=disabled; } && continue
       unit=$(printf '%s\n' "$state" | sed -n 's/^Id=//p')
+      case $unit in *.mount | *.automount) refuse "$unit" "a filesystem member" ;; esac
       refuse "$unit" "{unit: $unit}"
       ;;
   esac

@@ -41,6 +41,16 @@ const shellStepsOf = (text: string): string[] => stepsOf(text.replace(MESSAGES, 
 export const diskMountsIn = (text: string): string[][] =>
   shellStepsOf(text).map(mountCallIn).filter(mountsDisk);
 
+const STARTS_UNIT = /systemctl\b.*\s((reload-or-)?(re)?start|--now)(\s|$)/i;
+const MOUNT_UNIT = /(\.|--suffix[= ])(auto)?mount\b/;
+
+/** systemctl also takes the mount point for the unit. A variable counts if the text names a mount unit. */
+const startsMountUnit = (step: string, steps: readonly string[]): boolean =>
+  STARTS_UNIT.test(step) &&
+  (MOUNT_UNIT.test(step) ||
+    /[\s-](re)?start\s(.*\s)?\/(?!dev\/)\S*(?<!\.service)(\s|$)/.test(step.replace(/\d?[<>]+ *\S*/g, "")) ||
+    (/\s\$/.test(step.replace(/.*systemctl/i, "")) && steps.some((each) => MOUNT_UNIT.test(each))));
+
 /** In these command lines, or in the shell scripts that they name. */
 export async function mountStepOf(starts: Commands, stops: Commands = []): Promise<string | undefined> {
   const { run, named } = await textsOfCommands(starts, process.env.PATH ?? "");
@@ -51,7 +61,7 @@ export async function mountStepOf(starts: Commands, stops: Commands = []): Promi
     calls.length > 0 ? [] : stops.map((each) => each.join(" ")).filter((line) => /\bumount /.test(line));
   return (
     calls.find(mountsDisk)?.join(" ") ??
-    steps.find((step) => /\bzpool import |\bsystemctl\b.* (re)?start .*\.mount\b/.test(step))?.trim() ??
+    steps.find((step) => /\bzpool import /.test(step) || startsMountUnit(step, steps))?.trim() ??
     unmounts[0]
   );
 }
