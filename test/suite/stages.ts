@@ -59,7 +59,8 @@ export function lanesOf(files: readonly string[], tools: readonly Job[]): Lane[]
     [{ width: 2, jobs: computing }],
     [{ width: 2, jobs: at("ordinary") }],
     [
-      { width: 3, jobs: [...at("root"), ...at("longBeside")] },
+      // The first files by name are short, so they fill the gaps at the stage's end.
+      { width: 3, jobs: [...at("root"), ...at("longBeside").toReversed()] },
       { width: 1, jobs: [...at("longAlone"), ...tools.filter((job) => job === VIRTUAL_MACHINE)] },
     ],
   ];
