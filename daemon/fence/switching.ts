@@ -8,6 +8,7 @@ import { freeRecordOf, holdsBack } from "../../consensus/ledger/activemembers.ts
 import { currentSession, nodeSpecOf } from "../../consensus/ledger/query.ts";
 import { awayAndUntested, describeUntested, isConfirmedOff, reachOf } from "../../consensus/ledger/shots.ts";
 import type { Command, Outlet } from "../../consensus/ledger/types.ts";
+import { messageOf } from "../../errors.ts";
 import { BMC_START, includes } from "../../fencing/policy.ts";
 import { NEVER_SEEN } from "../../fencing/types.ts";
 import { propose, proposeAndWait } from "../operations/proposal.ts";
@@ -173,30 +174,54 @@ export async function switchOff(switching: Switching, levels = switching.levels)
   await wish(true);
   if (switching.staysOff) await awaitPowerOn(switching);
   let unanswered: Fired | null = null;
+  /** What a level that has failed has left off. A test switches all on by itself. */
+  let leftOff: Outlet[] = [];
+  const andLeftOff = (outlets: readonly Outlet[]) => [
+    ...outlets,
+    ...leftOff.filter((each) => !includes(outlets, each)),
+  ];
+  const fail = async (why: string): Promise<never> => {
+    await wish(false);
+    if (leftOff.length === 0 || switching.isTest) throw new Error(why);
+    const isWished = wasWished || isConfirmedOff(parts.replica.ledger, node);
+    const isBack =
+      !isWished &&
+      (!switching.staysOff || isHeard(parts, node)) &&
+      (await switchOn({ ...switching, levels: [leftOff] }).then(
+        () => true,
+        () => false,
+      ));
+    const state = isBack ? "has its power back" : `stays off until: leasehold fence ${node} --on`;
+    throw new Error(`${why}. ${leftOff.map(describeOutlet).join(" and ")} ${state}`);
+  };
   for (const outlets of levels) {
     const where = outlets.map(describeOutlet).join(" and ");
     report("wanted", `switching ${node} off by ${where}`);
     const others = namesOf(parts).filter((name) => name !== node && isHeard(parts, name));
     const silencedWithin = await watchBystanders(switching, outlets, others);
     const { attempts, askedAt, trouble, firedAt, before } = await fire(switching, outlets).catch(
-      async (error: unknown) => {
-        await wish(false);
-        throw error;
-      },
+      (error: unknown) => fail(messageOf(error)),
     );
     const result = describeAttempts(attempts) || "the journal of shots cannot be written";
     if (askedAt === null) {
       report("wanted", trouble === "" ? result : `${result} (${trouble})`);
       if (attempts.some(({ status }) => status === "on")) unanswered = { outlets, firedAt };
       // One of two outlets may have obeyed, and be another node's.
-      const obeyed = attempts.filter(({ action, accepted }) => action === "off" && accepted);
+      const readOff = attempts.filter(({ status }) => status === "off");
+      const obeyed = [...readOff, ...attempts.filter(({ action, accepted }) => action === "off" && accepted)];
       const cut = outlets.filter((outlet) => includes(obeyed, outlet));
+      leftOff = andLeftOff(cut.filter((outlet) => includes(readOff, outlet)));
       if (cut.length === 0) continue;
       await sleep(2 * parts.replica.timing.suspectAfter);
       const hit = (await silencedWithin(BYSTANDER_MS)).join(" and ");
       if (hit === "") continue;
       const why = describeMiss(node, cut.map(describeOutlet).join(" and "), false, hit);
-      return await takeBack(switching, cut, why, parts.fencing.findings.note(node, cut, "wrong", document));
+      return await takeBack(
+        switching,
+        andLeftOff(cut),
+        why,
+        parts.fencing.findings.note(node, cut, "wrong", document),
+      );
     }
     const [isRunning] = await Promise.all([
       keepsRunning(parts, node),
@@ -228,13 +253,17 @@ export async function switchOff(switching: Switching, levels = switching.levels)
         document,
       );
     const noted = parts.fencing.findings.note(node, outlets, "wrong", document);
-    await takeBack(switching, outlets, describeMiss(node, where, isRunning, silenced.join(" and ")), noted);
+    await takeBack(
+      switching,
+      andLeftOff(outlets),
+      describeMiss(node, where, isRunning, silenced.join(" and ")),
+      noted,
+    );
   }
   if (unanswered !== null && switching.isTest) await awaitLateShot(switching, unanswered);
-  await wish(false);
-  throw new Error(
+  return await fail(
     `no device has shown ${node} to be off. An order that was accepted may still act, and the cluster may then ` +
-      `switch it on again. If you have seen that it is off, run: leasehold fence confirm ${node}`,
+      `switch it on again${isHeard(parts, node) ? "" : `. If you have seen that it is off, run: leasehold fence confirm ${node}`}`,
   );
 }
 

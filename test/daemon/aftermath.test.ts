@@ -23,6 +23,7 @@ import type { Switching } from "../../daemon/fence/operator.ts";
 import { testBySwitching } from "../../daemon/fence/outlettest.ts";
 import { checkOwnOutlets } from "../../daemon/fence/ownoutlets.ts";
 import { createPower } from "../../daemon/fence/power.ts";
+import { switchOff } from "../../daemon/fence/switching.ts";
 import type { NodeParts } from "../../daemon/parts.ts";
 import { bootId } from "../../services/agents/storage/kernelfiles.ts";
 import { until } from "../lab/shell.ts";
@@ -250,6 +251,45 @@ test("the history tells an order that is under way from one whose daemon has end
   assert.deepEqual(await actions(), ["off FAILED", "off FAILED"]);
 });
 
+/** Gives the daemon what an operator's order needs. */
+function hear(parts: NodeParts, isUp: (node: NodeId) => boolean): void {
+  const get = (node: NodeId) => {
+    const receivedAt = isUp(node) ? Number.MAX_SAFE_INTEGER : -1;
+    return { heard: { receivedAt, newest: { incarnation: 5, bootId: "same" } }, unproven: null };
+  };
+  Object.assign(parts.replica, {
+    liveness: { peers: { get } },
+    timing: { suspectAfter: 1, ttl: 1 },
+    arbitration: { peer: null },
+    configurations: [],
+    beforeShotAt: () => null,
+    turnAgainst: () => ({ mine: true, at: Number.MAX_SAFE_INTEGER }),
+    shotFacts: () => ({ newId: () => "", reachOf: () => 0 }),
+  });
+}
+
+test("F9: an order that fails halfway gives the power back, and names another node that it has hit", async (t) => {
+  const dead = { device: "dead", outlet: "1" };
+  for (const [fed, staysOff, said] of [
+    [[], false, /no device has shown alpha to be off.*pdu \(1\) has its power back/],
+    [[], true, /pdu \(1\) has its power back/],
+    [[alpha], false, /fence confirm alpha. pdu \(1\) has its power back/],
+    [[alpha], true, /pdu \(1\) stays off until: leasehold fence alpha --on/],
+    [[gamma], true, /gamma fell silent/],
+  ] as [NodeId[], boolean, RegExp][]) {
+    const { state, ledger, boot } = await rack(t);
+    const pdu = { ...ledger.document!.devices![0]!, bound: 60_000, timeout: 2000 };
+    Object.assign(ledger.document!, {
+      devices: [pdu, { ...pdu, name: "dead", socket: "/nowhere", timeout: 200 }],
+    });
+    const parts = boot();
+    hear(parts, (node) => state.isOn || !fed.includes(node));
+    const switching = { parts, node: alpha, levels: [[outlet, dead]], cause: {}, staysOff, report: () => {} };
+    await assert.rejects(switchOff(switching as unknown as Switching), said);
+    assert.equal(state.isOn, !(staysOff && fed.includes(alpha)), `${said}`);
+  }
+});
+
 test("F10: --really fails if the node returns without a boot, or if another goes off with it", async (t) => {
   for (const [fed, said] of [
     [[alpha], /back without a boot/],
@@ -260,18 +300,7 @@ test("F10: --really fails if the node returns without a boot, or if another goes
     ledger.standby.set(alpha, {} as never);
     // An order that has switched nothing does not explain gamma's silence.
     parts.fencing.requested.set(gamma, "root");
-    const get = (node: NodeId) => {
-      const receivedAt = state.isOn || !fed.includes(node) ? Number.MAX_SAFE_INTEGER : -1;
-      return { heard: { receivedAt, newest: { incarnation: 5, bootId: "same" } }, unproven: null };
-    };
-    Object.assign(parts.replica, {
-      liveness: { peers: { get } },
-      timing: { suspectAfter: 1, ttl: 1 },
-      arbitration: { peer: null },
-      configurations: [],
-      turnAgainst: () => ({ mine: true, at: Number.MAX_SAFE_INTEGER }),
-      shotFacts: () => ({ newId: () => "", reachOf: () => 0 }),
-    });
+    hear(parts, (node) => state.isOn || !fed.includes(node));
     Object.assign(ledger.document!.devices![0]!, { bound: 60_000, timeout: 60_000 });
     const switching = { parts, node: alpha, levels: [[outlet]], cause: {}, isTest: true, report: () => {} };
     await assert.rejects(testBySwitching(switching as unknown as Switching), said);
