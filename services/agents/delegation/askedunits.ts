@@ -1,5 +1,6 @@
 /** The units that a call of systemd starts (G14). */
 import { basename } from "node:path";
+import type { Millis } from "../../../consensus/core/types.ts";
 import { systemctl } from "../systemctl.ts";
 import { commandsIn, listProperty, paragraphsIn, property } from "../unitstate.ts";
 import { shellStepsIn } from "./texts.ts";
@@ -51,7 +52,25 @@ export async function servicesAskedBy(call: readonly string[]): Promise<string[]
 
 /** Each unit needs these, and they need most of the machine. */
 const OF_BOOT = ["sysinit.target", "basic.target"];
-const NEEDS = ["Wants", "Requires", "BindsTo", "Upholds", "OnSuccess", "OnFailure", "Triggers"];
+const NEEDS = ["Wants", "Requires", "BindsTo", "Upholds"];
+const HANDLERS = ["OnSuccess", "OnFailure"];
+const OF_TRIGGER = ["Triggers", "WantedBy", "ActiveEnterTimestampMonotonic", "ActiveState"];
+
+/** What the unit of this paragraph brings up for a call at `since`. Pure. */
+function broughtUpBy(text: string, since: Millis): string[] {
+  // As in OnFailure=alert@%n.service, which reports on the task and is no server.
+  const name = property("Id", text).replace(/\.\w+$/, "");
+  const isReport = (unit: string): boolean => unit.includes(`@${name}.`);
+  // Anybody may connect to a socket that the machine has anyway.
+  const isMachines =
+    listProperty(text, "WantedBy").some((each) => /^(sockets|timers|paths|multi-user)\.target$/.test(each)) ||
+    (property("ActiveState", text) === "active" &&
+      Number(property("ActiveEnterTimestampMonotonic", text)) < 1000 * since);
+  return [
+    ...listProperty(text, ...NEEDS, ...(isMachines ? [] : ["Triggers"])),
+    ...listProperty(text, ...HANDLERS).filter((unit) => !isReport(unit)),
+  ];
+}
 
 export interface Needs {
   readonly services: readonly string[];
@@ -60,14 +79,14 @@ export interface Needs {
 }
 
 /** The services that the units of a call need or start, however indirectly. */
-export async function needsOf(call: readonly string[]): Promise<Needs> {
+export async function needsOf(call: readonly string[], since: Millis): Promise<Needs> {
   const [all, steps] = [[...OF_BOOT], [] as string[]];
-  const properties = `--property=Id,Type,ExecStartPre,ExecStart,ExecStartPost,${NEEDS}`;
+  const properties = `--property=Id,Type,ExecStartPre,ExecStart,ExecStartPost,${NEEDS},${HANDLERS},${OF_TRIGGER}`;
   for (let next = namesToStart(call); next.length > 0; all.push(...next)) {
     const texts = paragraphsIn(await systemctl(["show", properties, "--", ...next]));
     const tasks = texts.filter((text) => property("Type", text) === "oneshot");
     steps.push(...(await shellStepsIn(tasks.flatMap((text) => commandsIn(text, "ExecStart")))));
-    const named = [...texts.flatMap((text) => listProperty(text, ...NEEDS)), ...unitsStartedBy(steps)];
+    const named = [...texts.flatMap((text) => broughtUpBy(text, since)), ...unitsStartedBy(steps)];
     next = [...new Set(named)].filter(
       (unit) => /\.(service|target|socket|path|timer)$/.test(unit) && !all.includes(unit),
     );

@@ -99,8 +99,10 @@ export async function refuseUnits(
   const parts = units.flatMap(({ state }) => [...(state?.parts.keys() ?? [])]);
   const own = units.filter(({ unit, isTransient }) => !isTransient && !parts.includes(unit));
   const instead = own.length === 0 ? ITSELF : own.map(({ unit }) => `{unit: ${unit}}`).join(", ");
+  const mayBeTask = own.some(({ state }) => state?.file === "static" && state.type === "simple");
   return (
     `it has systemd run ${names.join(", ")}, where no guard ends it with the lease; write ${instead} in its place` +
+    (mayBeTask ? ", or give that unit Type=oneshot if it ends by itself" : "") +
     (unstopped.length === 0 ? "" : `, and run: systemctl stop ${unstopped.join(" ")}`)
   );
 }

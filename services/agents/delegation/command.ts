@@ -140,7 +140,7 @@ function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns
   let needs: Needs | undefined;
   return async (isLast) => {
     asked ??= await servicesAskedBy(call);
-    needs ??= await needsOf(call);
+    needs ??= await needsOf(call, calledAt);
     const steps = needs.steps.filter((step) => STARTS.test(step));
     const [own, needed, named] = await Promise.all([
       unitsAtWork(asked, before),

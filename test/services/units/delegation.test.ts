@@ -431,6 +431,31 @@ for (const start of [
     assert.deepEqual([await property("ActiveState"), await isRunning(".*sleep 3481")], ["inactive", false]);
   });
 
+test("a command's task may want a socket of the machine, and report its failure", async (t) => {
+  const write = (unit: string, text: string) => machine.write(`/etc/systemd/system/${unit}`, text);
+  await write("own.socket", "[Socket]\nListenStream=/run/own.sock\n[Install]\nWantedBy=sockets.target\n");
+  await write("own.service", "[Service]\nExecStart=sleep 3483\n");
+  await write("alert@.service", "[Service]\nExecStart=sleep 3484\n");
+  await write(
+    "tidy.service",
+    "[Unit]\nWants=own.socket\nOnFailure=alert@%n.service\n[Service]\nType=oneshot\nExecStart=false\n",
+  );
+  await machine.run(["systemctl", "enable", "--now", "own.socket"]);
+  t.after(() =>
+    machine.run(["sh", "-c", "systemctl disable own.socket; systemctl stop own.socket own 'alert@*'"]),
+  );
+  const driver = newDriver();
+  await driver.ask(
+    "start",
+    command("systemctl start tidy; until [ -e /run/enough ]; do sleep 0.1; done; exit 9"),
+  );
+  await until("the alert", () => isRunning("sleep 3484"));
+  await machine.run(["sh", "-c", "systemctl start own; : > /run/enough"]);
+  await until("its end", () => driver.exits.length > 0);
+  assert.match(driver.exits[0]!.why, /status 9/);
+  assert.deepEqual([await isRunning("sleep 3483"), await isRunning("sleep 3484")], [true, true]);
+});
+
 test("G14: a unit that starts another unit fails", async () => {
   const calls = "while :; do systemctl start demo; sleep 5; done";
   await machine.write("/etc/systemd/system/wrapper.service", `[Service]\nExecStart=sh -c '${calls}'\n`);
