@@ -110,16 +110,9 @@ sub stop {
 sub read_spared { $spared{$_} = 1 for grep { !/^${HAD_PROCESS}/ } split(/\\n/, get("$permit${LAPSED}")) }
 # The scopes of a unit without a process hold only its commands. Among several parts, their age tells.
 my $has_only_commands = !@parts && $spared{$cgroup};
-# A unit whose server has escaped only looks as if it had no process.
-sub escaped { return $tag && !$cleans_up ? escapees($users =~ s{/[^/]+$}{}r, $tag) : () }
-# Once the stop command runs, nothing tells it from a worker that such a server has forked since the deadline.
-read_spared();
-kill_cgroup($_) for grep { !$spared{$_} } populated();
-my %killed;
-my @forking = $unit eq '' ? () : escaped();
-if (grep { is_old($_) } @forking) {
-  do { kill('KILL', @forking); @killed{@forking} = () } while @forking = grep { !exists $killed{$_} } escaped();
-}
+# systemd gives only stop commands this variable. Neither file has a text during an exec.
+sub has_result { return get("/proc/$_[0]/environ") =~ /(^|\\0)SERVICE_RESULT=/ }
+sub is_stop_command { return has_result(@_) || get("/proc/$_[0]/cmdline") eq '' || has_result(@_) }
 my ($stop, $tries) = ($unit eq '' ? 0 : stop(), 0);
 while (1) {
   my @left = populated();
@@ -130,9 +123,10 @@ while (1) {
   read_spared();
   @scopes = grep { has_daemon($_) } @scopes if %spared;
   kill_cgroup($_) for @scopes;
-  my @escaped = escaped();
-  # The stop command may move too.
-  @escaped = grep { is_old($_) } @escaped if %spared;
+  # A unit whose server has escaped only looks as if it had no process.
+  my @escaped = $tag && !$cleans_up ? escapees($users =~ s{/[^/]+$}{}r, $tag) : ();
+  # Its stop command may move too.
+  @escaped = grep { !is_stop_command($_) } @escaped if %spared;
   # A command's own process ends wherever it is.
   my ($pid, $began) = get($main) =~ /^(\\d+) (\\d+)/;
   push(@escaped, $pid) if $pid && get("/proc/$pid/stat") =~ /.*\\) [^ZX] (?:\\S+ ){18}$began /s;

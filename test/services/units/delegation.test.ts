@@ -1,6 +1,7 @@
 /** Scripts and commands that have systemd run their service (G14). */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { LAPSED } from "../../../services/agents/files.ts";
 import { resourceSpecOf } from "../../../services/resources.ts";
 import { groupWith } from "../resources/documents.ts";
 import { has, machine, newDriver, property, until } from "./machine.ts";
@@ -231,6 +232,23 @@ test("G14: the guard ends the workers that an escaped server forks at the deadli
   await until("a worker", () => isRunning("sleep 3473"));
   await machine.run(["pkill", "-STOP", "-f", "unitdriver"]);
   await until("the guard", async () => !(await isRunning("sleep 3473")));
+});
+
+test("G8: the guard spares a stop command that has moved to another cgroup before the deadline", async () => {
+  const waits = "until [ -e /run/late ]; do sleep 0.05; done; sleep 0.5; rm /run/late";
+  await machine.write("/run/unexport", inSite(`sh -c ': > /run/begun; ${waits}'`));
+  const unit = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=true\nExecStop=sh /run/unexport\n";
+  await machine.write("/etc/systemd/system/moving.service", unit);
+  assert.equal(
+    (await newDriver().ask("start", { unit: "moving.service", deadline: 5000, renewed: true })).value,
+    null,
+  );
+  await machine.run(["sh", "-c", "pkill -STOP -f 'unitdrive[r]'; systemctl stop --no-block moving"]);
+  await until("the stop command", () => has("/run/begun"));
+  const hasFired = async () => (await machine.run(["find", "/run", "-name", `*${LAPSED}`])) !== "";
+  await until("the deadline", hasFired);
+  await machine.run(["sh", "-c", ": > /run/late; systemctl stop moving"]);
+  assert.equal(await has("/run/late"), false);
 });
 
 test("G14: a command in a login session is adopted, and its stop spares a session that began with it", async (t) => {
