@@ -171,7 +171,9 @@ export function createPower(deps: PowerDeps): Power {
         return { attempts: [], askedAt: null, trouble: "" };
       }
       // The tries for a BMC that starts can outlast a revision.
-      const isUnwanted = !switchesOn(document()) || !document()?.nodes.some(({ name }) => name === node);
+      const isUnwanted =
+        !switchesOn(document()) ||
+        !document()?.nodes.some(({ name, power }) => name === node && power?.length);
       if (action === "on" && cause === undefined && isUnwanted)
         return { attempts: [], askedAt: null, trouble: "" };
       const where = outlets.map((each) => `${each.device} (${each.outlet})`).join(", ");

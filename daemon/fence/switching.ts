@@ -261,9 +261,10 @@ export async function switchOff(switching: Switching, levels = switching.levels)
     );
   }
   if (unanswered !== null && switching.isTest) await awaitLateShot(switching, unanswered);
+  const advice = `. If you have seen that it is off, run: leasehold fence confirm ${node}`;
   return await fail(
     `no device has shown ${node} to be off. An order that was accepted may still act, and the cluster may then ` +
-      `switch it on again${isHeard(parts, node) ? "" : `. If you have seen that it is off, run: leasehold fence confirm ${node}`}`,
+      `switch it on again${isHeard(parts, node) ? "" : advice}`,
   );
 }
 

@@ -6,8 +6,10 @@ import type { Millis } from "../../consensus/core/types.ts";
 import { messageOf } from "../../errors.ts";
 import { cgroupMount } from "./cgroup.ts";
 import { ownerOf, unmanagedProcesses } from "./escapees.ts";
+import { groupOf } from "./files.ts";
 import { cgroupOf, processOf } from "./resources/strays.ts";
-import { attempt, tagOf } from "./tags.ts";
+import { attempt, hasDefaultSlack, tagOf } from "./tags.ts";
+import { unguardedOf } from "./unguarded.ts";
 
 const LOOK_MS: Millis = 1000;
 
@@ -21,6 +23,7 @@ export interface EscapeOwner {
 }
 
 export class EscapeWatch {
+  readonly #node: string;
   readonly #runtimeDirectory: string;
   readonly #owners = new Map<string, EscapeOwner>();
   /** The processes of the last look, each with its member. Null for a stranger's. */
@@ -28,12 +31,15 @@ export class EscapeWatch {
   #mains = new Map<number, EscapeOwner>();
   #isLooking = false;
 
-  constructor(runtimeDirectory: string) {
+  constructor({ node, runtimeDirectory }: { readonly node: string; readonly runtimeDirectory: string }) {
+    this.#node = node;
     this.#runtimeDirectory = runtimeDirectory;
   }
 
   /** Watches the member until it is over. */
   add(owner: EscapeOwner): void {
+    // The youngest comes last.
+    this.#owners.delete(owner.name);
     this.#owners.set(owner.name, owner);
     if (!this.#isLooking) this.#lookLater();
   }
@@ -62,8 +68,23 @@ export class EscapeWatch {
         before.has(pid) ? (before.get(pid) ?? null) : this.#ownerByDescent(pid),
       ]),
     );
+    const known = this.#known;
+    const orphans = [...known.keys()].filter(
+      (pid) => !before.has(pid) && !known.get(pid) && !hasDefaultSlack(pid),
+    );
+    if (orphans.length > 0)
+      for (const [pid, owner] of await this.#ownersByMarks(orphans)) this.#known.set(pid, owner);
     for (const [pid, owner] of this.#known)
       if (owner !== null && ownerOf(this.#runtimeDirectory, pid) === null) await this.#tag(pid, owner);
+  }
+
+  /** A daemon has lost its parent too. Its environment names only the group, whose youngest member then gets it. */
+  async #ownersByMarks(pids: readonly number[]): Promise<[number, EscapeOwner][]> {
+    const owners = [...this.#owners.values()];
+    return (await unguardedOf(this.#node, [])).flatMap(({ pid, group }) => {
+      const owner = owners.findLast(({ name }) => groupOf(name) === group);
+      return owner !== undefined && pids.includes(pid) ? [[pid, owner]] : [];
+    });
   }
 
   async #tag(pid: number, owner: EscapeOwner): Promise<void> {
@@ -76,8 +97,9 @@ export class EscapeWatch {
       const program = processOf(pid)?.program;
       if (program === undefined) return;
       attempt(() => process.kill(pid, "SIGKILL"), false);
+      const cause = messageOf(error).trim().split("\n").at(-1);
       owner.refused(
-        `no guard ends its process ${program}, which has left its cgroup and lost its tag (${messageOf(error).trim().split("\n").at(-1)}); ` +
+        `no guard ends its process ${program}, which has left its cgroup and lost its tag (${cause}); ` +
           "change the user by setpriv or User=",
       );
     }

@@ -48,11 +48,15 @@ export function tagOf(runtimeDirectory: string, name: string): number {
   );
 }
 
+const slackOf = (pid: number): number =>
+  attempt(() => Number(readFileSync(`/proc/${pid}/timerslack_ns`, "utf8")), 0);
+
+/** A process that loses its tag by a real-time policy or a slack of its own has another. */
+export const hasDefaultSlack = (pid: number): boolean => slackOf(pid) === DEFAULT_SLACK_NS;
+
 /** The member from which a process descends. */
-export function memberOf(runtimeDirectory: string, pid: number): string | null {
-  const slack = attempt(() => Number(readFileSync(`/proc/${pid}/timerslack_ns`, "utf8")), 0);
-  return memberWith(runtimeDirectory, slack);
-}
+export const memberOf = (runtimeDirectory: string, pid: number): string | null =>
+  memberWith(runtimeDirectory, slackOf(pid));
 
 /** The slack of any other process needs CAP_SYS_NICE. */
 export const canReadTags = (): boolean =>

@@ -153,7 +153,7 @@ test("F9: a daemon switches on what the one before has shot, but not after an op
   assert.equal(await recalled(), false);
 });
 
-test("F9: the cluster's later tries end with a confirmation, with switchOn: false, and with the node's removal", async (t) => {
+test("F9: a confirmation, switchOn: false and the node's removal end the cluster's later tries", async (t) => {
   const { state, ledger, boot } = await rack(t);
   const { fencing } = boot();
   const first = ledger.document!;

@@ -110,7 +110,7 @@ export class CgroupRunner implements ServiceRunner {
     this.#endings = places.endings;
     this.#outputs = outputs;
     this.#sessions = new SessionWatch(options.runtimeDirectory);
-    this.#escapes = new EscapeWatch(options.runtimeDirectory);
+    this.#escapes = new EscapeWatch(options);
     this.#reservations = new Reservations(options.runtimeDirectory);
     createCgroup(this.#places.guards); // fails early on a machine that forbids cgroups
   }

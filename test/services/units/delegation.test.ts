@@ -191,17 +191,19 @@ test("G14: a stop, a kill and the guard end a process in a cgroup of the site's 
   // Only systemd knows whose this main process is.
   const asOther = "setpriv --reuid=65534 --regid=65534 --clear-groups sleep 3471";
   await machine.write("/run/main", `${UNTAG}; ulimit -Sw unlimited; ${inSite(`sh -c '${asOther}; :'`)}`);
-  await machine.write("/etc/systemd/system/site.service", "[Service]\nExecStart=sh /run/main\n");
+  await machine.write("/etc/systemd/system/site.service", "[Service]\nExecStart=env -i /bin/sh /run/main\n");
   const driver = newDriver();
   const once =
     "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=setsid -f sh /run/server\nExecStart=sleep 1\n";
   await machine.write("/etc/systemd/system/left.service", once);
-  const members = {
-    stop: command("sh /run/erased; :"),
-    kill: { unit: "site.service" },
-    guard: { unit: "left.service" },
-  };
-  for (const [end, member] of Object.entries(members)) {
+  const members = [
+    ["stop", command("sh /run/erased; :")],
+    // Only its environment tells whose this daemon is.
+    ["stop", command(`(${UNTAG}; ulimit -Sw unlimited; setsid -f sh /run/server); exec sleep 1000`)],
+    ["kill", { unit: "site.service" }],
+    ["guard", { unit: "left.service" }],
+  ] as const;
+  for (const [end, member] of members) {
     const order = { ...member, deadline: 5000, renewed: true };
     assert.equal((await driver.ask("start", order)).value, null);
     await until("both", async () => (await isRunning("sleep 3471")) && isRunning("sleep 3479"));
@@ -222,7 +224,8 @@ test("G14: the guard ends the workers that an escaped server forks at the deadli
   await machine.write(
     "/run/forking",
     inSite(
-      "perl -e '$SIG{CHLD} = q(IGNORE); while (1) { push(@all, fork || exec qw(sleep 3473)); kill(9, shift @all) if @all > 20; select(undef, undef, undef, 0.004) }'",
+      "perl -e '$SIG{CHLD} = q(IGNORE); while (1) { push(@all, fork || exec qw(sleep 3473)); " +
+        "kill(9, shift @all) if @all > 20; select(undef, undef, undef, 0.004) }'",
     ),
   );
   const unit =
