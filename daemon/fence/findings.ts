@@ -110,9 +110,12 @@ export class Findings {
   }
 }
 
+export const adviceAboutOff = (node: NodeId): string =>
+  `check that it feeds ${node}. If it is one of two supplies, run: leasehold fence ${node} --on`;
+
 export const describeDoubt = (node: NodeId, doubt: "off" | "wrong"): string =>
   doubt === "off"
-    ? `the outlet also read as off while its node ran; check that it feeds ${node}`
+    ? `the outlet also read as off while its node ran; ${adviceAboutOff(node)}`
     : `${node} has kept running when this outlet was off, or a shot by it was late, only pressed the power ` +
       `button, or hit another machine. Correct the document or the cabling, and prove that: ` +
       `leasehold fence test ${node} --really`;

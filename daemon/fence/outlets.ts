@@ -10,7 +10,7 @@ import { openDevice } from "../../fencing/devices/open.ts";
 import type { DeviceFacts } from "../../fencing/failoverreadiness.ts";
 import type { Inspection } from "../../fencing/port.ts";
 import type { NodeParts } from "../parts.ts";
-import { describeDoubt } from "./findings.ts";
+import { adviceAboutOff, describeDoubt } from "./findings.ts";
 
 export const INSPECT = "fence-inspect";
 const RELAY_MS = 2000;
@@ -96,7 +96,7 @@ export async function inspectOutlet(parts: NodeParts, node: NodeId, outlet: Outl
   if (read.status === "on") void findings.note(node, [outlet], "on", document);
   else if (before === running() && (await keepsRunning(parts, node))) {
     await findings.note(node, [outlet], "off", document);
-    return failed(`the outlet reads as off while ${node} runs; check that it feeds ${node}`);
+    return failed(`the outlet reads as off while ${node} runs; ${adviceAboutOff(node)}`);
   } else if (findings.of(node, outlet) === "off") return failed(describeDoubt(node, "off"));
   return read;
 }

@@ -74,6 +74,8 @@ export function createPower(deps: PowerDeps): Power {
     },
     (error) => log.warn(`the journal of shots cannot be read: ${messageOf(error)}`),
   );
+  /** The supplies that this daemon's own failed shots have left off. */
+  const halfCut = new Map<NodeId, readonly Outlet[]>();
   const underWay: string[] = [];
   const keptOff = new Map<NodeId, () => boolean>();
   const isKeptOff = (node: NodeId): boolean => keptOff.get(node)?.() === true;
@@ -157,7 +159,10 @@ export function createPower(deps: PowerDeps): Power {
       if (order.isTest && action === "off") offSince.delete(node);
       // Only an operator's "on" may end the doubt about an outlet (F10).
       const isLeftOff = (outlet: Outlet): boolean =>
-        action === "on" && cause === undefined && findings.of(node, outlet) === "off";
+        action === "on" &&
+        cause === undefined &&
+        findings.of(node, outlet) === "off" &&
+        !includes(halfCut.get(node) ?? [], outlet);
       const outlets = order.outlets.filter((outlet) => !isLeftOff(outlet));
       if (outlets.length === 0) return { attempts: [], askedAt: null, trouble: "" };
       const ledger = deps.ledger?.();
@@ -212,6 +217,14 @@ export function createPower(deps: PowerDeps): Power {
       underWay.splice(underWay.indexOf(key), 1);
       if (action === "off" && askedAt !== null && incarnation !== undefined)
         readAsOff.set(node, { node, incarnation, attempts });
+      // An outlet that was in doubt before has not read as off here.
+      const cut =
+        action === "off" && askedAt === null && !order.isTest
+          ? attempts.filter(({ status }) => status === "off")
+          : [];
+      const restored = attempts.filter((each) => each.action === "on" && each.accepted);
+      const left = (halfCut.get(node) ?? []).filter((each) => !includes([...cut, ...restored], each));
+      halfCut.set(node, [...left, ...cut]);
       const before = readingsOf(node);
       const isNew = !before.some((each) => isDeepStrictEqual(each.outlets, outlets));
       if (action !== "on" && askedAt !== null && incarnation !== undefined && isNew)
