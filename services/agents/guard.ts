@@ -110,9 +110,16 @@ sub stop {
 sub read_spared { $spared{$_} = 1 for grep { !/^${HAD_PROCESS}/ } split(/\\n/, get("$permit${LAPSED}")) }
 # The scopes of a unit without a process hold only its commands. Among several parts, their age tells.
 my $has_only_commands = !@parts && $spared{$cgroup};
-# systemd gives only stop commands this variable. Neither file has a text during an exec.
-sub has_result { return get("/proc/$_[0]/environ") =~ /(^|\\0)SERVICE_RESULT=/ }
-sub is_stop_command { return has_result(@_) || get("/proc/$_[0]/cmdline") eq '' || has_result(@_) }
+# systemd gives only stop commands this variable, and sudo keeps it from its child.
+sub has_result {
+  for (my $pid = $_[0]; $pid && $pid > 1; ($pid) = get("/proc/$pid/stat") =~ /.*\\) \\S (\\d+)/s) {
+    return 1 if get("/proc/$pid/environ") =~ /(^|\\0)SERVICE_RESULT=/;
+  }
+  return 0;
+}
+# Neither file has a text during an exec, nor once the first thread has ended.
+sub is_in_exec { return get("/proc/$_[0]/cmdline") eq '' && get("/proc/$_[0]/status") !~ /^State:\\s+Z/m }
+sub is_stop_command { return has_result(@_) || is_in_exec(@_) || has_result(@_) }
 my ($stop, $tries) = ($unit eq '' ? 0 : stop(), 0);
 while (1) {
   my @left = populated();

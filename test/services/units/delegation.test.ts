@@ -239,8 +239,9 @@ test("G14: the guard ends the workers that an escaped server forks at the deadli
 
 test("G8: the guard spares a stop command that has moved to another cgroup before the deadline", async () => {
   const waits = "until [ -e /run/late ]; do sleep 0.05; done; sleep 0.5; rm /run/late";
-  await machine.write("/run/unexport", inSite(`sh -c ': > /run/begun; ${waits}'`));
-  const unit = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=true\nExecStop=sh /run/unexport\n";
+  await machine.write("/run/unexport", inSite(`env -i /bin/sh -c ': > /run/begun; ${waits}'`));
+  const unit =
+    "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=true\nExecStop=sh -c 'sh /run/unexport; :'\n";
   await machine.write("/etc/systemd/system/moving.service", unit);
   assert.equal(
     (await newDriver().ask("start", { unit: "moving.service", deadline: 5000, renewed: true })).value,
