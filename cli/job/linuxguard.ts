@@ -59,21 +59,28 @@ sub remove_cgroup {
   remove_cgroup("$place/$_") for grep { !/^\.\.?$/ && -d "$place/$_" } readdir($folder);
   rmdir($place);
 }
-# An orphan in a container, as after lxc-attach, goes to that container's first process. The job therefore has a
-# tag: its soft limit of the resident set, which Linux passes on and does not enforce. No two jobs have the same.
-my ($RLIMIT_RSS, $TAGS_FROM) = (5, 1 << 62);
-my $tag = $TAGS_FROM + (int(rand(1 << 30)) << 22) + $$;
+# An orphan in a container, as after lxc-attach, goes to that container's first process. The job therefore has a tag
+# in two forms. One is its soft limit of the resident set, which Linux does not enforce. The other is its timer slack,
+# which outlasts su. A slack that it has inherited may be the tag of another job or a member (tags.ts), and stays.
+my ($RLIMIT_RSS, $PR_SET_TIMERSLACK) = (5, 29);
+my $limit = (1 << 62) + (int(rand(1 << 30)) << 22) + $$;
+my $slack = get('/proc/self/timerslack_ns') == 50000 ? 50002 + 10 * ($$ % 4999) + 2 * (int($$ / 4999) % 4) : -1;
 sub take_tag {
+  syscall($prctl, $PR_SET_TIMERSLACK, $slack, 0, 0, 0) if $slack > 0;
   my $limits = "\0" x 16;
   return if syscall(${SYSTEM_CALLS.prlimit}, 0, $RLIMIT_RSS, 0, $limits) != 0;
-  $limits = pack('QQ', $tag, (unpack('QQ', $limits))[1]);
+  $limits = pack('QQ', $limit, (unpack('QQ', $limits))[1]);
   syscall(${SYSTEM_CALLS.prlimit}, 0, $RLIMIT_RSS, $limits, 0);
 }
-my ($namespace, @orphans) = readlink('/proc/self/ns/pid');
+sub birth_of { return (get("/proc/$_[0]/stat") =~ /.*\) (?:\S+ ){19}(\d+)/s)[0] }
+my ($namespace, $born, @orphans) = (readlink('/proc/self/ns/pid') // '', birth_of($$));
 sub is_in_container {
-  return readlink("/proc/$_[0]/ns/pid") ne $namespace && get("/proc/$_[0]/limits") =~ /^Max resident set +$tag /m
+  my ($pid) = @_;
+  return readlink("/proc/$pid/ns/pid") ne $namespace
+    && (get("/proc/$pid/limits") =~ /^Max resident set +$limit /m || get("/proc/$pid/timerslack_ns") eq "$slack\n")
+    && birth_of($pid) >= $born
     # That first process may never reap.
-    && get("/proc/$_[0]/status") !~ /^State:\s+Z.*^Threads:\s+1$/ms;
+    && get("/proc/$pid/status") !~ /^State:\s+Z.*^Threads:\s+1$/ms;
 }
 # It searches only when those that it knows are gone, or for a kill.
 sub find_orphans {

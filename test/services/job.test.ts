@@ -142,7 +142,9 @@ test("G13: a daemon that a job leaves in a container is gone before the release"
   const daemon = `read pid rest < /proc/self/stat; : > ${top}/$LEASEHOLD_LEASE.$pid; exec sleep 60`;
   for (const end of ["exit", "SIGKILL"] as const) {
     const name = `attached-${end}`;
-    const script = `nsenter -p -t ${first().trim()} sh -c '(${daemon}) &'; read line; true`;
+    // Each run has only one form of the tag.
+    const erase = end === "exit" ? "ulimit -m unlimited" : "echo 1000 > /proc/self/timerslack_ns";
+    const script = `${erase}; nsenter -p -t ${first().trim()} sh -c '(${daemon}) &'; read line; true`;
     const run = lease(name, script, MACHINES.bare);
     await until("the daemon runs", () => alive(name).length === 1);
     if (end === "exit") run.child.stdin.end();
