@@ -11,7 +11,7 @@ import {
   type Stats,
   writeSync,
 } from "node:fs";
-import { dirname } from "node:path";
+import { resolve } from "node:path";
 import { LeaseholdError } from "../errors.ts";
 
 /** Read or write by group or others: any of these bits makes a secret public. */
@@ -80,8 +80,9 @@ export function loadSecretFile(path: string): string {
       throw new LeaseholdError("secret-not-private", `${path} must be a regular file to be used as a secret`);
     }
     // systemd's LoadCredential= grants access by an ACL, whose mask shows as the bits of the group root.
+    const folders = [process.env.CREDENTIALS_DIRECTORY || [], "/run/credentials"].flat();
     const isCredential =
-      mode === 0o440 && found.gid === 0 && dirname(path) === process.env.CREDENTIALS_DIRECTORY;
+      mode === 0o440 && found.gid === 0 && folders.some((folder) => resolve(path).startsWith(`${folder}/`));
     if ((mode & OTHERS) !== 0 && !isCredential) {
       throw new LeaseholdError(
         "secret-not-private",
