@@ -87,7 +87,7 @@ export async function endEscapees(
 export const PERL_ESCAPEES = String.raw`sub escapees {
   my ($place, $tag) = @_;
   opendir(my $folder, $place) or return;
-  my @inner = grep { !/^\./ && $_ !~ m'${MANAGED}' && -d "$place/$_" } readdir($folder);
+  my @inner = grep { !/^\.\.?$/ && $_ !~ m'${MANAGED}' && -d "$place/$_" } readdir($folder);
   my @here = grep { get("/proc/$_/timerslack_ns") eq "$tag\n" || get("/proc/$_/limits") =~ /^Max file locks +$tag /m }
     get("$place/cgroup.procs") =~ /([1-9]\d*)\n/g;
   return (@here, map { escapees("$place/$_", $tag) } @inner);

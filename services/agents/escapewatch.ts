@@ -6,7 +6,6 @@ import type { Millis } from "../../consensus/core/types.ts";
 import { messageOf } from "../../errors.ts";
 import { cgroupMount } from "./cgroup.ts";
 import { ownerOf, unmanagedProcesses } from "./escapees.ts";
-import { groupOf } from "./files.ts";
 import { cgroupOf, processOf } from "./resources/strays.ts";
 import { attempt, hasDefaultSlack, tagOf } from "./tags.ts";
 import { unguardedOf } from "./unguarded.ts";
@@ -18,7 +17,6 @@ export interface EscapeOwner {
   cgroups(): readonly string[];
   /** Its main processes, which may be anywhere and have no tag. */
   mainPids(): readonly number[];
-  isOver(): boolean;
   refused(why: string): void;
 }
 
@@ -29,6 +27,7 @@ export class EscapeWatch {
   /** The processes of the last look, each with its member. Null for a stranger's. */
   #known = new Map<number, EscapeOwner | null>();
   #mains = new Map<number, EscapeOwner>();
+  #tagging: Promise<void> = Promise.resolve();
   #isLooking = false;
 
   constructor({ node, runtimeDirectory }: { readonly node: string; readonly runtimeDirectory: string }) {
@@ -36,12 +35,18 @@ export class EscapeWatch {
     this.#runtimeDirectory = runtimeDirectory;
   }
 
-  /** Watches the member until it is over. */
+  /** Watches the member until `remove`. A start script ends before its daemon is found. */
   add(owner: EscapeOwner): void {
-    // The youngest comes last.
-    this.#owners.delete(owner.name);
     this.#owners.set(owner.name, owner);
     if (!this.#isLooking) this.#lookLater();
+  }
+
+  has(name: string): boolean {
+    return this.#owners.has(name);
+  }
+
+  remove(name: string): void {
+    this.#owners.delete(name);
   }
 
   #lookLater(): void {
@@ -53,7 +58,6 @@ export class EscapeWatch {
 
   /** Call it also before a stop, which ends the parents. It has read the descent when it returns its promise. */
   async look(): Promise<void> {
-    for (const [name, owner] of this.#owners) if (owner.isOver()) this.#owners.delete(name);
     if (this.#owners.size === 0) return;
     const [before, mainsBefore] = [this.#known, this.#mains];
     this.#mains = new Map(
@@ -72,17 +76,25 @@ export class EscapeWatch {
     const orphans = [...known.keys()].filter(
       (pid) => !before.has(pid) && !known.get(pid) && !hasDefaultSlack(pid),
     );
+    // A stop must also wait for what an earlier look is still tagging.
+    const again = (): Promise<void> => this.#tagAll(orphans);
+    this.#tagging = this.#tagging.then(again, again);
+    await this.#tagging;
+  }
+
+  async #tagAll(orphans: readonly number[]): Promise<void> {
     if (orphans.length > 0)
       for (const [pid, owner] of await this.#ownersByMarks(orphans)) this.#known.set(pid, owner);
     for (const [pid, owner] of this.#known)
-      if (owner !== null && ownerOf(this.#runtimeDirectory, pid) === null) await this.#tag(pid, owner);
+      if (owner !== null && this.has(owner.name) && ownerOf(this.#runtimeDirectory, pid) === null)
+        await this.#tag(pid, owner);
   }
 
-  /** A daemon has lost its parent too. Its environment names only the group, whose youngest member then gets it. */
+  /** A daemon has lost its parent too. Its environment may still name its member. */
   async #ownersByMarks(pids: readonly number[]): Promise<[number, EscapeOwner][]> {
-    const owners = [...this.#owners.values()];
-    return (await unguardedOf(this.#node, [])).flatMap(({ pid, group }) => {
-      const owner = owners.findLast(({ name }) => groupOf(name) === group);
+    const owners = new Map(this.#owners);
+    return (await unguardedOf(this.#node, [])).flatMap(({ pid, member }) => {
+      const owner = owners.get(member);
       return owner !== undefined && pids.includes(pid) ? [[pid, owner]] : [];
     });
   }

@@ -90,6 +90,7 @@ export const groupOf = (name: string): string => name.split(".")[0] ?? name;
 export const marksOf = (node: string, name: string, token: bigint): Readonly<Record<string, string>> => ({
   LEASEHOLD_NODE: node,
   LEASEHOLD_GROUP: groupOf(name),
+  LEASEHOLD_MEMBER: name,
   LEASEHOLD_TOKEN: token.toString(),
 });
 

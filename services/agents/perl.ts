@@ -17,7 +17,7 @@ sub get { open(my $f, '<', $_[0]) or return ''; my $n = sysread($f, my $text, 65
 sub processes {
   my ($place) = @_;
   opendir(my $folder, $place) or return;
-  my @inner = grep { !/^\\./ && -d "$place/$_" } readdir($folder);
+  my @inner = grep { !/^\\.\\.?$/ && -d "$place/$_" } readdir($folder);
   return (get("$place/cgroup.procs") =~ /([1-9]\\d*)\\n/g, map { processes("$place/$_") } @inner);
 }
 sub is_populated { return get("$_[0]/cgroup.events") =~ /^populated 1$/m ? 1 : 0 }

@@ -117,5 +117,5 @@ export const PERL_SCOPES = String.raw`sub scopes {
     return (grep { get("/proc/$_/timerslack_ns") eq "$tag\n" } splice(@pids, 0, $count)) ? $place : ();
   }
   opendir(my $folder, $place) or return;
-  return map { scopes("$place/$_", $tag) } grep { !/^\./ && -d "$place/$_" } readdir($folder);
+  return map { scopes("$place/$_", $tag) } grep { !/^\.\.?$/ && -d "$place/$_" } readdir($folder);
 }`;

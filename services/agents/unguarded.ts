@@ -40,6 +40,8 @@ export function delegationOf(text: string): string | null {
 export interface UnguardedProcess {
   readonly pid: number;
   readonly group: string;
+  /** "GROUP.MEMBER". Empty if an earlier release has started it. */
+  readonly member: string;
   readonly program: string;
 }
 
@@ -50,11 +52,11 @@ export interface UnguardedProcess {
 const FIND = `
 sub get { open(my $f, '<', $_[0]) or return ''; local $/; my $text = <$f>; return defined $text ? $text : '' }
 for my $process (glob '/proc/[0-9]*') {
-  my %marks = map { split(/=/, $_, 2) } grep { /^LEASEHOLD_(NODE|GROUP)=./ } split(/\\0/, get("$process/environ"));
-  next unless ($marks{LEASEHOLD_NODE} // '') eq $ARGV[0] && defined $marks{LEASEHOLD_GROUP};
+  my %marks = map { /^LEASEHOLD_(NODE|GROUP|MEMBER)=(.+)/ } split(/\\0/, get("$process/environ"));
+  next unless ($marks{NODE} // '') eq $ARGV[0] && defined $marks{GROUP};
   my ($cgroup) = get("$process/cgroup") =~ /^0::(.*)$/m or next;
   my ($program) = get("$process/comm") =~ /(.*)/;
-  print join("\\t", $process =~ /([0-9]+)/, $marks{LEASEHOLD_GROUP}, $cgroup, $program), "\\n";
+  print join("\\t", $process =~ /([0-9]+)/, $marks{GROUP}, $marks{MEMBER} // '', $cgroup, $program), "\\n";
 }
 `;
 const FIND_MS = 10_000;
@@ -75,8 +77,8 @@ export function unguardedOf(node: string, cgroups: readonly string[]): Promise<U
       const lines = error === null ? output.split("\n").filter(Boolean) : [];
       resolve(
         lines.flatMap((line) => {
-          const [pid = "", group = "", cgroup = "", program = ""] = line.split("\t");
-          return isInside(cgroup) ? [] : [{ pid: Number(pid), group, program }];
+          const [pid = "", group = "", member = "", cgroup = "", program = ""] = line.split("\t");
+          return isInside(cgroup) ? [] : [{ pid: Number(pid), group, member, program }];
         }),
       );
     });

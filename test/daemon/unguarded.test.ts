@@ -39,7 +39,12 @@ test("containers and work delegated to systemd are reported, with a link to the 
 });
 
 test("a process outside its service's cgroup is reported once, and so is its exit", async () => {
-  let there: UnguardedProcess[] = [1, 2].map((pid) => ({ pid, group: "db", program: "postgres" }));
+  let there: UnguardedProcess[] = [1, 2].map((pid) => ({
+    pid,
+    group: "db",
+    member: "db.main",
+    program: "postgres",
+  }));
   const told: string[][] = [];
   const watch = watchUnguarded(
     { outsiders: async () => there },

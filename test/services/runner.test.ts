@@ -442,9 +442,13 @@ test("a process that a service starts outside its cgroup is reported as unguarde
   await until("the other process", () => processesIn(elsewhere).length > 0);
   const [pid] = processesIn(elsewhere);
   const said = async () => (await runner.outsiders()).map(({ program, ...rest }) => rest);
-  assert.deepEqual(await said(), [{ pid, group: "web" }]);
+  assert.deepEqual(await said(), [{ pid, group: "web", member: "web" }]);
   await runner.stop("web", 1_000);
-  assert.deepEqual(await said(), [{ pid, group: "web" }], "all the more when its group is somewhere else");
+  assert.deepEqual(
+    await said(),
+    [{ pid, group: "web", member: "web" }],
+    "all the more when its group is somewhere else",
+  );
   await emptyCgroup(elsewhere, 5_000);
   assert.deepEqual(await said(), []);
 });

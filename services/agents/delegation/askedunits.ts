@@ -2,7 +2,7 @@
 import { basename } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { systemctl } from "../systemctl.ts";
-import { commandsIn, listProperty, paragraphsIn, property } from "../unitstate.ts";
+import { commandsIn, listProperty, paragraphsIn, property, type UnitState } from "../unitstate.ts";
 import { shellStepsIn } from "./texts.ts";
 
 const VERBS = /^(start|restart|reload-or-restart|enable|reenable)$/;
@@ -24,7 +24,13 @@ export function namesToStart([program = "", ...words]: readonly string[]): strin
 /** Neither a variable nor a template, which would make systemd refuse the whole question. */
 const SPELT_OUT = /^[\w:.\\-]+(@[\w:\\-][\w:.\\-]*)?$/;
 
-/** The units that these steps of a script have `systemctl` start. Pure. */
+const BY_SERVICE = /(?:^|[\s/])(?:service|invoke-rc\.d) +(\S+) +(?:re)?start\b/;
+const AT_BOOT = /^(sysinit|basic|multi-user|graphical|default|network|network-online|remote-fs)\.target$/;
+
+export const startsAtBoot = ({ wantedBy }: Pick<UnitState, "wantedBy">): boolean =>
+  wantedBy.some((each) => AT_BOOT.test(each));
+
+/** The units that these steps of a script have systemd start. Pure. */
 export function unitsStartedBy(steps: readonly string[]): string[] {
   const wordsOf = (step: string) =>
     step
@@ -32,7 +38,7 @@ export function unitsStartedBy(steps: readonly string[]): string[] {
       .match(/\bsystemctl\s.*\S/)?.[0]
       .split(/\s+/);
   const names = steps
-    .flatMap((step) => namesToStart(wordsOf(step) ?? []))
+    .flatMap((step) => BY_SERVICE.exec(step)?.[1] ?? namesToStart(wordsOf(step) ?? []))
     .filter((name) => SPELT_OUT.test(name));
   const isWhole = (name: string): boolean => /\.(service|target|socket|path|timer|mount)$/.test(name);
   return [...new Set(names.map((name) => (isWhole(name) ? name : `${name}.service`)))];
@@ -52,8 +58,7 @@ export async function servicesAskedBy(call: readonly string[]): Promise<string[]
 
 /** Each unit needs these, and they need most of the machine. */
 const OF_BOOT = ["sysinit.target", "basic.target"];
-const NEEDS = ["Wants", "Requires", "BindsTo", "Upholds"];
-const HANDLERS = ["OnSuccess", "OnFailure"];
+const NEEDS = ["Wants", "Requires", "BindsTo", "Upholds", "OnSuccess"];
 const OF_TRIGGER = ["Triggers", "WantedBy", "ActiveEnterTimestampMonotonic", "ActiveState"];
 
 /** What the unit of this paragraph brings up for a call at `since`. Pure. */
@@ -68,7 +73,7 @@ function broughtUpBy(text: string, since: Millis): string[] {
       Number(property("ActiveEnterTimestampMonotonic", text)) < 1000 * since);
   return [
     ...listProperty(text, ...NEEDS, ...(isMachines ? [] : ["Triggers"])),
-    ...listProperty(text, ...HANDLERS).filter((unit) => !isReport(unit)),
+    ...listProperty(text, "OnFailure").filter((unit) => !isReport(unit)),
   ];
 }
 
@@ -81,10 +86,13 @@ export interface Needs {
 /** The services that the units of a call need or start, however indirectly. */
 export async function needsOf(call: readonly string[], since: Millis): Promise<Needs> {
   const [all, steps] = [[...OF_BOOT], [] as string[]];
-  const properties = `--property=Id,Type,ExecStartPre,ExecStart,ExecStartPost,${NEEDS},${HANDLERS},${OF_TRIGGER}`;
+  const properties = `--property=Id,Type,ExecStartPre,ExecStart,ExecStartPost,${NEEDS},OnFailure,${OF_TRIGGER}`;
   for (let next = namesToStart(call); next.length > 0; all.push(...next)) {
     const texts = paragraphsIn(await systemctl(["show", properties, "--", ...next]));
-    const tasks = texts.filter((text) => property("Type", text) === "oneshot");
+    const tasks = texts.filter(
+      (text) =>
+        property("Type", text) === "oneshot" && !startsAtBoot({ wantedBy: listProperty(text, "WantedBy") }),
+    );
     steps.push(...(await shellStepsIn(tasks.flatMap((text) => commandsIn(text, "ExecStart")))));
     const named = [...texts.flatMap((text) => broughtUpBy(text, since)), ...unitsStartedBy(steps)];
     next = [...new Set(named)].filter(

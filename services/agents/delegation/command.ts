@@ -17,7 +17,7 @@ import { standIns, suFolder } from "../resources/path.ts";
 import { hasSystemd, systemctl } from "../systemctl.ts";
 import { memberOf, tagOf } from "../tags.ts";
 import { monotonicNow, type UnitState, unitStates } from "../unit.ts";
-import { type Needs, namesToStart, needsOf, servicesAskedBy } from "./askedunits.ts";
+import { type Needs, namesToStart, needsOf, servicesAskedBy, startsAtBoot } from "./askedunits.ts";
 import {
   type BegunUnit,
   refuseUnits,
@@ -117,10 +117,8 @@ function lookForSteps({ spec, runtimeDirectory }: Watched, steps: readonly strin
   return async () => (await unitsBegunSince(before)).filter(isOwn);
 }
 
-const AT_BOOT = /^(sysinit|basic|multi-user|graphical|default|network|network-online|remote-fs)\.target$/;
-
-const isMachinesOwn = (unit: string, { wantedBy }: UnitState): boolean =>
-  /^(systemd-(?!\w+spawn@)|dbus[-.]|polkit\.)/.test(unit) || wantedBy.some((each) => AT_BOOT.test(each));
+const isMachinesOwn = (unit: string, state: UnitState): boolean =>
+  /^(systemd-(?!\w+spawn@)|dbus[-.]|polkit\.)/.test(unit) || startsAtBoot(state);
 
 /** As `systemctl.sh`, it lets a command restart a unit that the machine runs anyway. */
 function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns, beganAt: Millis): Look {
@@ -136,6 +134,11 @@ function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns
     isStartedByCall(state) &&
     (state.type !== "oneshot" || isPopulated(state.cgroup)) &&
     !isMachinesOwn(unit, state);
+  // A variable may name any unit.
+  const lookForTask = (steps: readonly string[], isLast: boolean): Promise<BegunUnit[]> =>
+    steps.some((step) => /\bsystemctl\b.*\$|\bservice +\$/.test(step))
+      ? unitsBegunSince(before).then((all) => all.filter(({ unit }) => unit.endsWith(".service")))
+      : lookForSteps(watched, steps, before)(isLast);
   let asked: readonly string[] | undefined;
   let needs: Needs | undefined;
   return async (isLast) => {
@@ -146,7 +149,7 @@ function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns
       unitsAtWork(asked, before),
       unitsAtWork(needs.services, before),
       // As by `service nginx start` or `systemd-run`.
-      steps.length === 0 ? [] : lookForSteps(watched, steps, before)(isLast),
+      steps.length === 0 ? [] : lookForTask(steps, isLast),
     ]);
     const pulled = new Map([...needed, ...named].map((each) => [each.unit, each]));
     const servers = [...pulled.values()].filter((each) => !asked?.includes(each.unit) && isPulledIn(each));

@@ -379,7 +379,6 @@ export class CgroupRunner implements ServiceRunner {
     const owner = {
       name,
       cgroups: () => service.cgroups,
-      isOver: () => service.over,
     };
     this.#escapes.add({
       ...owner,
@@ -388,6 +387,7 @@ export class CgroupRunner implements ServiceRunner {
     });
     this.#sessions.add({
       ...owner,
+      isOver: () => service.over,
       warn: (text) => this.#options.onTrouble(name, text),
       isAdopted,
       isMain: async (pid) => pid === (await mainPid()),
@@ -504,7 +504,8 @@ export class CgroupRunner implements ServiceRunner {
 
   /** Closes pipes and watches, and removes empty cgroups. Services and their guards keep running. */
   close(): void {
-    for (const service of this.#services.values()) {
+    for (const [name, service] of this.#services) {
+      this.#escapes.remove(name);
       this.#stopWatching(service);
       service.child?.unref();
     }
@@ -525,6 +526,7 @@ export class CgroupRunner implements ServiceRunner {
 
   #stopWatching(service: RunningService): void {
     service.over = true;
+    service.mainPids = [];
     for (const unwatch of service.unwatch.splice(0)) unwatch();
   }
 
@@ -563,6 +565,7 @@ export class CgroupRunner implements ServiceRunner {
   /** Clears the way for a start. Throws if the last run is refused, which may show only after its end (G14). */
   async #discard(name: string): Promise<void> {
     const delegation = this.#services.get(name)?.delegation;
+    if (this.#escapes.has(name)) await this.#escapes.look();
     await this.#letStopEnd(name);
     await this.#clear(name).finally(async () => {
       const refusal = (await delegation?.end()) ?? this.#places.leftWork.refusalOf(name);
@@ -606,6 +609,7 @@ export class CgroupRunner implements ServiceRunner {
     this.#places.leftWork.verifyEnded(name);
     await this.#services.get(name)?.guard.end();
     this.#services.delete(name);
+    this.#escapes.remove(name);
     await endOtherGuards(cgroups[0], this.#places.guards, null, this.#guardsOfOthers(name));
     this.#places.forget(name, place);
   }

@@ -26,4 +26,5 @@ set -- $options ${shell:+-s "$shell"} -- "$user" ${login:+-l} ${script+-c "$scri
 home=$(getent passwd "$user" | cut -d: -f6)
 cd "$home" 2> /dev/null
 exec env -i PATH=/usr/local/bin:/usr/bin:/bin HOME="$home" USER="$user" LOGNAME="$user" \
-  LEASEHOLD_NODE="$LEASEHOLD_NODE" LEASEHOLD_GROUP="$LEASEHOLD_GROUP" LEASEHOLD_TOKEN="$LEASEHOLD_TOKEN" $real "$@"
+  LEASEHOLD_NODE="$LEASEHOLD_NODE" LEASEHOLD_GROUP="$LEASEHOLD_GROUP" LEASEHOLD_TOKEN="$LEASEHOLD_TOKEN" \
+    LEASEHOLD_MEMBER="$LEASEHOLD_MEMBER" $real "$@"

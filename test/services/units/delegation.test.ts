@@ -179,7 +179,8 @@ test("G14: the guard ends the login sessions of a command, a unit and a script, 
 /** As a real-time policy does. */
 const UNTAG = "echo 1000 > /proc/self/timerslack_ns";
 const inSite = (program: string): string =>
-  `site=$(findmnt -nt cgroup2 -o TARGET | head -1)$(sed -n 's,^0::\\(.*\\)/init.scope,\\1,p' /proc/1/cgroup)/site; ` +
+  "top=$(findmnt -nt cgroup2 -o TARGET | head -1); " +
+  `site=$top$(sed -n 's,^0::\\(.*\\)/init.scope,\\1,p' /proc/1/cgroup)/site/.inner; ` +
   `mkdir -p $site; echo $$ >$site/cgroup.procs; exec ${program}`;
 
 test("G14: a stop, a kill and the guard end a process in a cgroup of the site's own, and no other there", async () => {
@@ -218,6 +219,15 @@ test("G14: a stop, a kill and the guard end a process in a cgroup of the site's 
     }
     assert.deepEqual([end, await isRunning("sleep 3471"), await isRunning("sleep 3479")], [end, false, true]);
   }
+});
+
+test("G14: a daemon without a tag ends with the start script that has left it", async () => {
+  await machine.write("/run/daemon", `${UNTAG}; ulimit -Sw unlimited; ${inSite("setsid -f sleep 3475")}`);
+  const driver = newDriver();
+  await driver.ask("start", command("sh /run/daemon"));
+  await until("its end", async () => driver.exits.length > 0 && isRunning("sleep 3475"));
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.equal(await isRunning("sleep 3475"), false);
 });
 
 test("G14: the guard ends the workers that an escaped server forks at the deadline", async () => {
@@ -437,11 +447,12 @@ test("G14: a command fails if its task pulls a server in", async (t) => {
 for (const start of [
   "systemctl start demo 2>&1",
   "sh /run/service demo start",
+  "U=de; systemctl start $U''mo",
   "systemd-run -u other sleep 3481",
 ])
   test(`G14: a command fails if its task runs ${start}`, async () => {
     await machine.write("/run/service", "systemctl $2 $1");
-    await machine.write("/run/prepare", `#!/bin/sh\nsystemctl start $NONE getty@.service\n${start}\n`);
+    await machine.write("/run/prepare", `#!/bin/sh\nsystemctl start getty@.service\n${start}\n`);
     await machine.write(
       "/etc/systemd/system/prepare.service",
       "[Service]\nType=oneshot\nExecStart=sh /run/prepare\n",
