@@ -205,6 +205,10 @@ function unfitHere({ foreign, probed, basis, localGroups }: Holder): { readonly 
   for (const { group, text, cause = "other", advice } of foreign)
     if (group !== null && !advice && basis.view.groups.has(group) && !unfit.has(group))
       add(group, text, cause);
+  // No other finding may hide that the guard is no proof for the group (X12).
+  for (const { group, text, cause } of foreign)
+    if (group !== null && cause === "unguarded" && basis.view.groups.get(group)?.accepts.includes("guard"))
+      add(group, text, cause);
   // A probe passes over what this node has started, also after a false proof has given the group to another (X9).
   for (const { group, specs } of resourcesIn(document)) {
     const holder = basis.view.leases.get(group)?.holder?.node;

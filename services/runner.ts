@@ -10,6 +10,7 @@ import type { Reservation } from "./agents/reserved.ts";
 import { ResourceRunner } from "./agents/resources/resourcerunner.ts";
 import type { ReservedDisks } from "./agents/storage/reserveddisks.ts";
 import { createSurveyor } from "./agents/storage/survey.ts";
+import { type UnnamedDisk, UnnamedDisks } from "./agents/storage/unnameddisks.ts";
 import { hasSystemd } from "./agents/systemctl.ts";
 import type { UnguardedProcess } from "./agents/unguarded.ts";
 import { unitStates } from "./agents/unit.ts";
@@ -39,7 +40,9 @@ export interface Runner extends ServiceRunner, Pick<ResourceRunner, "probe" | "r
 }
 
 /** Throws LeaseholdError "service" when this machine cannot contain services. */
-export function createRunner(options: RunnerOptions): Runner {
+export function createRunner(
+  options: RunnerOptions & { readonly onUnnamedDisks?: (disks: readonly UnnamedDisk[]) => void },
+): Runner {
   const places = new ServicePlaces(options.node, options.runtimeDirectory);
   const outputs = new ServiceOutputs(options.runtimeDirectory, options.onOutput);
   const processes = new CgroupRunner(options, places, outputs);
@@ -50,13 +53,17 @@ export function createRunner(options: RunnerOptions): Runner {
     hasServices: (group) => places.hasServicesOf(group),
   });
   const survey = createSurveyor({ ...options, home: places.home, outputs });
+  const unnamed = new UnnamedDisks({ ...options, isInUse: (group) => services.isInUse(group) });
   return {
-    start: (...start) => services.start(...start),
+    start(spec, token, deadline, adopt) {
+      const start = () => services.start(spec, token, deadline, adopt);
+      return adopt ? start() : unnamed.during(spec, start);
+    },
     extend: (name, deadline) => services.extend(name, deadline),
     announced: (group, ip) => services.announced(group, ip),
-    stop: (name, timeout) => services.stop(name, timeout),
-    kill: (name) => services.kill(name),
-    running: () => services.running(),
+    stop: (name, timeout) => services.stop(name, timeout).then(() => unnamed.require(name)),
+    kill: (name) => services.kill(name).then(() => unnamed.require(name)),
+    running: () => services.running().then((names) => [...names, ...unnamed.unstopped(names)]),
     onExit: (listener) => services.onExit(listener),
     probe: (...asked) => services.probe(...asked),
     // A disk that is found free after its reservation stays free until the holder has mounted it.
@@ -70,6 +77,7 @@ export function createRunner(options: RunnerOptions): Runner {
     reserveDisks: (disks) => services.disks.set(disks),
     retune: (specs) => services.retune(specs),
     reserve: async (units, reloadAfter, resources = []) => {
+      unnamed.follow(resources);
       await Promise.all([
         processes.reserve(units, reloadAfter),
         keepBlocksOf(resources, options.runtimeDirectory),
@@ -87,6 +95,7 @@ export function createRunner(options: RunnerOptions): Runner {
     outsiders: () => places.outsiders(),
     onReturn: (listener) => processes.onReturn(listener),
     close: () => {
+      unnamed.close();
       services.close();
       processes.close();
     },

@@ -11,6 +11,7 @@ import {
   currentSession,
   groupSpecOf,
   hasEnded,
+  hasUnguardedDisk,
   heldBy,
   nodeSpecOf,
   promisedTo,
@@ -240,7 +241,8 @@ function vacate(
   const { state, cause } = lease.report ?? {};
   const hasEscaped =
     (state === "stop-failed" && cause === "found-active") ||
-    (state === "restarting" && cause === "unguarded");
+    (state === "restarting" && cause === "unguarded") ||
+    hasUnguardedDisk(session, lease.group);
   const enough = !hasEscaped && acceptedFor(lease, groupSpecOf(ledger, lease.group)).includes(proof.kind);
   if (armed && enough) {
     return afterHolder(ledger, lease, proof);

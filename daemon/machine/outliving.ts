@@ -4,7 +4,7 @@ import type { ApplyVerdict } from "../../configuration/apply.ts";
 import { fieldName, inOrder, type Problem, type Source } from "../../configuration/yaml.ts";
 import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
-import { unitsStartedBy } from "../../services/agents/delegation/askedunits.ts";
+import { startsAtBoot, unitsStartedBy } from "../../services/agents/delegation/askedunits.ts";
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
 import { lsbProgram } from "../../services/agents/resources/lsb.ts";
 import { mountStepOf } from "../../services/agents/storage/selfmounts.ts";
@@ -77,9 +77,7 @@ async function taskMountFault(group: GroupSpec, commands: Commands, ask: AskUnit
   const seen: string[] = [];
   for (let next = unitsStartedBy(await shellStepsIn(commands)); next.length > 0; ) {
     seen.push(...next);
-    const tasks = [...(await ask(next))].filter(
-      ([unit, { type }]) => type === "oneshot" || unit.endsWith(".target"),
-    );
+    const tasks = [...(await ask(next))].filter(([, state]) => !startsAtBoot(state));
     for (const [unit, state] of tasks) {
       const fault = mountFault(group, unit, state) ?? (state.mountStep && describeMountStep(state.mountStep));
       if (fault) return `it starts ${unit}: ${fault}`;
@@ -240,7 +238,7 @@ export async function withOutlivingChecks(
       if (mount !== null) {
         const text = `${member.name}: ${mount}`;
         if (force || (isInForce && wasSame(neededMountOf))) warnings.push(`group ${group.name}: ${text}`);
-        else refuse(`${text}, or add --force if that is no shared disk`);
+        else refuse(`${text}, or add --force if that is no disk, or one that the boot mounts`);
       }
       if (saysAny) continue;
       const state = member.type === "unit" ? states.get(member.unit) : undefined;

@@ -6,7 +6,7 @@ import type { NodeFile } from "../../configuration/node.ts";
 import type { Entry, Millis } from "../../consensus/core/types.ts";
 import { isDisk } from "../../consensus/ledger/disks.ts";
 import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
-import { addressesOf, type Batch } from "../../consensus/ledger/types.ts";
+import { addressesOf, type Batch, groupName } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
 import { createAddressBlock } from "../../network/addressblock.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
@@ -83,7 +83,7 @@ interface View {
 export async function patrol(
   file: NodeFile,
   { document, ledger, validUntil }: View,
-  thread: Pick<MachineThread, "call" | "onRestart">,
+  thread: Pick<MachineThread, "call" | "onRestart" | "onUnnamedDisks">,
   ours: OwnAddresses,
   watched: () => Iterable<string>,
   loop: EventLoop,
@@ -225,6 +225,9 @@ export async function patrol(
     outside = [...watches.set(watch, findings).values()].flat();
     report();
   };
+  thread.onUnnamedDisks((disks) =>
+    foundBy("disks")(disks.map(({ group, text }) => ({ group: groupName(group), text, cause: "unguarded" }))),
+  );
   const outsiders = watchUnguarded({ outsiders: () => thread.call("outsiders") }, foundBy("unguarded"));
   const fenceable = await watchFenceable({
     self: file.node,

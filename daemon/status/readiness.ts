@@ -4,7 +4,13 @@ import type { Outlook, Pair } from "../../api/messages.ts";
 import { fencePolicyWarnings } from "../../configuration/fencepolicy.ts";
 import { isVoter } from "../../consensus/core/config.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
-import { acceptedFor, currentSession, groupSpecOf, maintainedBy } from "../../consensus/ledger/query.ts";
+import {
+  acceptedFor,
+  currentSession,
+  groupSpecOf,
+  hasUnguardedDisk,
+  maintainedBy,
+} from "../../consensus/ledger/query.ts";
 import { awayAndUntested, lostBesidePair } from "../../consensus/ledger/shots.ts";
 import { atOnce, eachGroup, type Steps } from "../../consensus/ledger/steps.ts";
 import type { Lease, Ledger, SessionId } from "../../consensus/ledger/types.ts";
@@ -165,7 +171,9 @@ function* groupsOf(
       failing,
       awaited,
       others,
-      hard: ![spec.accepts, acceptedFor(lease, spec)].every((kinds) => kinds.includes("guard")),
+      hard:
+        ![spec.accepts, acceptedFor(lease, spec)].every((kinds) => kinds.includes("guard")) ||
+        (holder !== null && hasUnguardedDisk(currentSession(ledger, holder), spec.name)),
     });
   });
   return facts;

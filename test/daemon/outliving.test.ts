@@ -82,10 +82,10 @@ test("X5: a new command may start no task that leaves a disk mounted", async () 
   const task = (unit: string, shown = "") => stateOf(unit, `Type=oneshot\n${shown}`, "/", "", new Map());
   const all = new Map([
     ["outer.service", task("outer.service", "ExecStart={ argv[]=systemctl start inner ; ignore_errors=no }")],
-    ["inner.service", { ...task("inner.service"), mounts: ["/srv/app"] }],
+    ["inner.service", { ...task("inner.service"), type: "simple", mounts: ["/srv/app"] }],
   ]);
   const check = async (before: string, force = false) => {
-    const yaml = yamlWith(`${before}{command: [sh, -c, "systemctl start outer >/dev/null; exec app"]}`);
+    const yaml = yamlWith(`${before}{command: [sh, -c, "service outer start >/dev/null; exec app"]}`);
     const ask = async (units: readonly string[]) =>
       new Map([...all].filter(([unit]) => units.includes(unit)));
     const source = parseYaml("c.yaml", yaml);

@@ -66,6 +66,7 @@ function open(
       log("warn", `${service}: ${text}`, { service });
       feed({ type: "service-trouble", ...serviceOf(service), text });
     },
+    onUnnamedDisks: (disks) => post({ type: "unnamed-disks", disks }),
     now: bootNow,
   });
   runner.onExit((name, why, byGuard, cause = "other") =>

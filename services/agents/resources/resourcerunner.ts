@@ -50,6 +50,8 @@ interface Wanted extends Marked {
 
 export class ResourceRunner implements ServiceRunner {
   readonly disks: ReservedDisks;
+  /** Whether a member of the group runs, or has a stop to come. */
+  readonly isInUse: (group: string) => boolean;
   readonly #processes: ServiceRunner;
   readonly #deps: StepDeps;
   readonly #records: ResourceRecords;
@@ -82,10 +84,11 @@ export class ResourceRunner implements ServiceRunner {
       unstopped: new UnstoppedResources(deps.dataDirectory),
       freeDisks: (group) => this.disks.follow(group),
     };
+    this.isInUse = (group) =>
+      this.#records.all().some(({ spec }) => groupOf(spec.name) === group) || deps.hasServices(group);
     this.disks = new ReservedDisks({
       ...deps,
-      isInUse: (group) =>
-        this.#records.all().some(({ spec }) => groupOf(spec.name) === group) || deps.hasServices(group),
+      isInUse: this.isInUse,
       warn: deps.onTrouble,
     });
     this.#returned = new ReturnedDisks({

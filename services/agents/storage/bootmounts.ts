@@ -133,6 +133,10 @@ export function disksOnDemand(etc = "/etc"): string[] {
   );
 }
 
+/** The mount points that this machine mounts by itself. */
+export const mountedAtBoot = (etc = "/etc"): string[] =>
+  allMounts(etc).flatMap(({ where, remedy }) => (remedy === null ? [] : where));
+
 const isImageOrLink = ({ what, options }: BootMount): boolean =>
   !namesDisk(what) && /^\/[^/]/.test(what) && !options.some((each) => /^r?bind$/.test(each));
 

@@ -1,4 +1,5 @@
 /** Finds the disks that systemd would mount for a unit, and leave mounted after its stop (X5). */
+import { startsAtBoot } from "../delegation/askedunits.ts";
 import { systemctl } from "../systemctl.ts";
 import { type UnitState, unitStates } from "../unit.ts";
 import { disksOnDemand } from "./bootmounts.ts";
@@ -13,7 +14,7 @@ export async function unitStatesWithMounts(units: readonly string[]): Promise<Ma
     // One that the boot starts has a disk of this machine.
     const pulled = (state.onlyStarts ?? [])
       .flatMap((each) => others?.get(each) ?? [])
-      .filter(({ file }) => file !== "enabled");
+      .filter((each) => !startsAtBoot(each));
     const all = [state, ...state.parts.values(), ...pulled];
     const commands = (kind: "starts" | "stops") => all.flatMap((each) => each[kind] ?? []);
     states.set(unit, { ...state, mountStep: await mountStepOf(commands("starts"), commands("stops")) });
