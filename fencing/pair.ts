@@ -146,9 +146,7 @@ export function onPowerReport(
   if (underway?.id !== answer.id) return;
   pair.underway = null;
   if (underway.action === "on") {
-    if (!answer.attempts.every(({ accepted }) => accepted)) return;
-    pair.toSwitchOn = null;
-    if (pair.halfCut?.outlets.every((each) => includes(underway.outlets, each))) pair.halfCut = null;
+    if (pair.toSwitchOn !== null && answer.attempts.every(({ accepted }) => accepted)) pair.toSwitchOn = null;
     return;
   }
   if (underway.about !== undefined) {
@@ -181,10 +179,6 @@ export function onPowerReport(
     if (pair.shots.length > 50) pair.shots.shift();
     pair.shown = verifiedOff ? { outlets: underway.outlets, incarnation } : null;
     pair.overdue.set(level, afterQuery(null, answer.attempts, now));
-    const cut = facts.levels
-      .flat()
-      .filter((each) => includes(pair.halfCut?.outlets ?? [], each) || (!verifiedOff && off(each)));
-    if (cut.length > 0) pair.halfCut = { outlets: cut, tries: 3 };
   }
   // The outlets no longer read as off, so the peer may be shot again.
   if (underway.action === "status" && !verifiedOff) {
@@ -256,12 +250,7 @@ export function considerPair(pair: Pair, facts: PairFacts, now: Millis): PairAct
     case "together":
       pair.met = true;
       pair.splits = whileTogether(pair.splits, facts, now);
-      return [
-        ...acts,
-        ...certifyAct(pair, facts, now),
-        ...surrenderActs(pair, facts, now),
-        ...restoreAct(pair, facts),
-      ];
+      return [...acts, ...certifyAct(pair, facts, now), ...surrenderActs(pair, facts, now)];
     case "apart":
       pair.apartSince ??= Math.min(now, noticedAt(pair, facts, now));
       pair.splits = whileApart(pair.splits, turnFactsOf(facts), pair.apartSince, now);
@@ -340,16 +329,6 @@ export function certifyAct(pair: Pair, facts: PairFacts, now: Millis): PairAct[]
   const question: Question = { node, incarnation, challenge: facts.heard.seq, response: facts.random() };
   pair.open = { question, at: now };
   return [{ type: "ask", question }];
-}
-
-/** A peer that is back must not run on one of its two supplies. */
-function restoreAct(pair: Pair, facts: PairFacts): PairAct[] {
-  const { halfCut } = pair;
-  if (halfCut === null || pair.underway !== null || pair.evidence !== null) return [];
-  if (halfCut.tries-- > 0 && facts.arbitration.switchOn && facts.switchOn)
-    return [power(pair, "on", halfCut.outlets, Number.MAX_SAFE_INTEGER)];
-  pair.halfCut = null;
-  return [];
 }
 
 // ---------------------------------------------------------------- apart

@@ -89,8 +89,6 @@ export interface Pair {
     tries: number;
     againAt?: Millis;
   } | null;
-  /** The supplies that failed shots have left off, and the tries left to switch them on (F9). */
-  halfCut: { readonly outlets: readonly Outlet[]; tries: number } | null;
   inquiry: Inquiry | null;
   acts: number;
 }
@@ -127,7 +125,6 @@ export const createPair = (now: Millis): Pair => ({
   attempts: [],
   proven: null,
   toSwitchOn: null,
-  halfCut: null,
   inquiry: null,
   acts: 0,
 });

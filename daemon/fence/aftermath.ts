@@ -1,4 +1,5 @@
 /** What follows a shot when its order has long ended: a target that runs on (F10), or that was left off (F9). */
+import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { LogIndex } from "../../consensus/core/types.ts";
 import { switchesOn } from "../../consensus/ledger/fencepolicy.ts";
@@ -10,8 +11,10 @@ import type { NodeParts } from "../parts.ts";
 import { leftOff, unfinishedShots } from "./journal.ts";
 import { isHeard, keepsRunning } from "./outlets.ts";
 import { checkOwnOutlets } from "./ownoutlets.ts";
+import { restoreSupplies } from "./supplies.ts";
 
 const LOOK_MS = 1000;
+const SUPPLIES_MS = 5000;
 /** After a longer time, a person may have switched the machine off. */
 const RECALL_MS = 30 * 60_000;
 
@@ -124,5 +127,20 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
   };
   const timer = setInterval(tick, LOOK_MS).unref();
   tick();
-  return () => clearInterval(timer);
+  // On its own, because a dead device takes its whole timeout.
+  const over = new AbortController();
+  void (async () => {
+    for (
+      const settled = new Set<string>();
+      !over.signal.aborted;
+      await sleep(SUPPLIES_MS, null, { ref: false })
+    )
+      await restoreSupplies(parts, parts.wallClock() - RECALL_MS, settled).catch((error: Error) =>
+        parts.log.warn(`the supplies of failed shots could not be followed up: ${error.message}`),
+      );
+  })();
+  return () => {
+    clearInterval(timer);
+    over.abort();
+  };
 }

@@ -2,6 +2,7 @@
 import { open } from "node:fs/promises";
 import type { FenceRecord } from "../../api/fence.ts";
 import type { FenceAttempt, Incarnation, Outlet } from "../../consensus/ledger/types.ts";
+import { includes } from "../../fencing/policy.ts";
 import { bootId } from "../../services/agents/storage/kernelfiles.ts";
 import { describeOutlet } from "./outlets.ts";
 
@@ -14,6 +15,8 @@ interface Line {
   /** The operator wants the machine on again. */
   readonly returns?: boolean;
   readonly outlets?: readonly Outlet[];
+  /** Those of them that had read as off before the order (F10). */
+  readonly doubted?: readonly Outlet[];
   readonly outcome?: readonly FenceAttempt[];
   readonly off?: boolean;
   readonly trouble?: string;
@@ -71,6 +74,32 @@ export async function leftOff(path: string, since: number): Promise<Set<string>>
     else if (isOrder || (action === "on" && outcome?.every(({ accepted }) => accepted))) nodes.delete(node);
   }
   return nodes;
+}
+
+export interface CutSupplies {
+  readonly node: string;
+  readonly at: number;
+  readonly level: readonly Outlet[];
+  /** Those that it may have cut, and that have accepted no "on" since. */
+  readonly outlets: readonly Outlet[];
+}
+
+/** For each level of several outlets: its last shot, if that has failed since `since`. */
+export async function cutSupplies(path: string, since: number): Promise<CutSupplies[]> {
+  const shots = new Map<string, CutSupplies>();
+  for (const { at, node, action, outlets: level = [], doubted = [], outcome, off } of await linesOf(path)) {
+    const key = JSON.stringify([node, level]);
+    if (action === "off" && outcome === undefined && level.length > 1 && at > since) {
+      // The doubt may come from this node's last shot.
+      const own = shots.get(key)?.outlets ?? [];
+      const outlets = level.filter((each) => !includes(doubted, each) || includes(own, each));
+      shots.set(key, { node, at, level, outlets });
+    } else if (off === true) shots.delete(key);
+    const restored = action === "on" ? (outcome ?? []).filter(({ accepted }) => accepted) : [];
+    for (const [each, shot] of restored.length > 0 ? shots : [])
+      shots.set(each, { ...shot, outlets: shot.outlets.filter((outlet) => !includes(restored, outlet)) });
+  }
+  return [...shots.values()].filter(({ outlets }) => outlets.length > 0);
 }
 
 /** What has read as off, oldest first (F10). */

@@ -74,8 +74,6 @@ export function createPower(deps: PowerDeps): Power {
     },
     (error) => log.warn(`the journal of shots cannot be read: ${messageOf(error)}`),
   );
-  /** The supplies that this daemon's own failed shots have left off. */
-  const halfCut = new Map<NodeId, readonly Outlet[]>();
   const underWay: string[] = [];
   const keptOff = new Map<NodeId, () => boolean>();
   const isKeptOff = (node: NodeId): boolean => keptOff.get(node)?.() === true;
@@ -159,10 +157,7 @@ export function createPower(deps: PowerDeps): Power {
       if (order.isTest && action === "off") offSince.delete(node);
       // Only an operator's "on" may end the doubt about an outlet (F10).
       const isLeftOff = (outlet: Outlet): boolean =>
-        action === "on" &&
-        cause === undefined &&
-        findings.of(node, outlet) === "off" &&
-        !includes(halfCut.get(node) ?? [], outlet);
+        action === "on" && cause === undefined && findings.of(node, outlet) === "off";
       const outlets = order.outlets.filter((outlet) => !isLeftOff(outlet));
       if (outlets.length === 0) return { attempts: [], askedAt: null, trouble: "" };
       const ledger = deps.ledger?.();
@@ -194,6 +189,7 @@ export function createPower(deps: PowerDeps): Power {
           )
           .join("; ");
       const incarnation = deps.incarnationOf?.(node);
+      const doubted = outlets.filter((outlet) => ["off", "wrong"].includes(findings.of(node, outlet) ?? ""));
       const key = keyOfOrder(node, action, cause?.by);
       underWay.push(key);
       const { attempts, askedAt } = await carryOut(
@@ -208,6 +204,7 @@ export function createPower(deps: PowerDeps): Power {
               ...line,
               ...cause,
               ...(line.off && { incarnation, outlets }),
+              ...(action === "off" && doubted.length > 0 && { doubted }),
               trouble: troubleOf(line.outcome) || undefined,
             });
           },
@@ -217,14 +214,6 @@ export function createPower(deps: PowerDeps): Power {
       underWay.splice(underWay.indexOf(key), 1);
       if (action === "off" && askedAt !== null && incarnation !== undefined)
         readAsOff.set(node, { node, incarnation, attempts });
-      // An outlet that was in doubt before has not read as off here.
-      const cut =
-        action === "off" && askedAt === null && !order.isTest
-          ? attempts.filter(({ status }) => status === "off")
-          : [];
-      const restored = attempts.filter((each) => each.action === "on" && each.accepted);
-      const left = (halfCut.get(node) ?? []).filter((each) => !includes([...cut, ...restored], each));
-      halfCut.set(node, [...left, ...cut]);
       const before = readingsOf(node);
       const isNew = !before.some((each) => isDeepStrictEqual(each.outlets, outlets));
       if (action !== "on" && askedAt !== null && incarnation !== undefined && isNew)

@@ -23,6 +23,7 @@ import type { Switching } from "../../daemon/fence/operator.ts";
 import { testBySwitching } from "../../daemon/fence/outlettest.ts";
 import { checkOwnOutlets } from "../../daemon/fence/ownoutlets.ts";
 import { createPower } from "../../daemon/fence/power.ts";
+import { restoreSupplies } from "../../daemon/fence/supplies.ts";
 import { switchOff } from "../../daemon/fence/switching.ts";
 import type { NodeParts } from "../../daemon/parts.ts";
 import { bootId } from "../../services/agents/storage/kernelfiles.ts";
@@ -287,6 +288,35 @@ test("F9: an order that fails halfway gives the power back, and names another no
     const switching = { parts, node: alpha, levels: [[outlet, dead]], cause: {}, staysOff, report: () => {} };
     await assert.rejects(switchOff(switching as unknown as Switching), said);
     assert.equal(state.isOn, !(staysOff && fed.includes(alpha)), `${said}`);
+  }
+});
+
+test("F9: the next daemon gives a supply back that a failed shot has cut, once the node is heard", async (t) => {
+  const dead = { device: "dead", outlet: "1" };
+  for (const wasInDoubt of [false, true]) {
+    const { state, pdu, ledger, boot } = await rack(t);
+    const { nodes, devices: [device] = [] } = ledger.document!;
+    Object.assign(ledger.document!, {
+      nodes: nodes.map((node) => (node.name === alpha ? { ...node, power: [[outlet, dead]] } : node)),
+      devices: [
+        { ...device!, timeout: 2000 },
+        { ...device!, name: "dead", socket: "/nowhere", timeout: 200 },
+      ],
+    });
+    const { fencing } = boot();
+    if (wasInDoubt) await fencing.findings.note(alpha, [outlet], "off");
+    await fencing.power({ ...order, outlets: [outlet, dead] });
+    const [next, settled] = [boot(), new Set<string>()];
+    const isOnAfter = async (heard: number | null, type: "dead" | "obeys"): Promise<boolean> => {
+      state.heard = heard;
+      await pdu.behave({ type, delay: 0 });
+      await restoreSupplies(next, -1, settled);
+      return state.isOn;
+    };
+    assert.deepEqual(
+      [await isOnAfter(null, "obeys"), await isOnAfter(5, "dead"), await isOnAfter(5, "obeys")],
+      [false, false, !wasInDoubt],
+    );
   }
 });
 

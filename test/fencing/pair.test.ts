@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, nodeId } from "../../consensus/core/types.ts";
-import { type FenceAttempt, incarnation, type Outlet } from "../../consensus/ledger/types.ts";
+import { incarnation } from "../../consensus/ledger/types.ts";
 import { onConfirmation, onContact, onPowerReport, onStall } from "../../fencing/pair.ts";
 import { SURRENDERED } from "../../fencing/surrender.ts";
 import { a, b, Scene, TARGETS, types } from "./scene.ts";
@@ -23,33 +23,6 @@ test("a takeover shoots, reads off, goes solo, commits the proof, and switches t
   scene.set({ stops: [{ ...proven, index: logIndex(12), at: 0, node: a, by: b }] });
   const [on] = scene.consider();
   assert.ok(on?.type === "power" && on.action === "on" && on.outlets[0]?.device === "left");
-});
-
-test("F9: a supply that a failed shot has cut is switched on when the peer is back", () => {
-  const [cut, dead] = ["left", "right"].map((device) => ({ device, outlet: "1" })) as [Outlet, Outlet];
-  const scene = new Scene().set({ levels: [[cut, dead]] }).lost();
-  const answer = (id: number, attempts: object[]) =>
-    onPowerReport(
-      scene.pair,
-      { id, attempts: attempts as FenceAttempt[], askedAt: null },
-      scene.facts,
-      scene.now,
-    );
-  const orders = () =>
-    scene
-      .heard()
-      .consider()
-      .filter((act) => act.type === "power");
-  const shot = scene.shoots();
-  assert.ok(shot?.type === "power");
-  answer(shot.id, [
-    { ...cut, action: "status", accepted: true, status: "off" },
-    { ...dead, action: "off", accepted: false, status: null },
-  ]);
-  const [on] = orders();
-  assert.deepEqual([on?.action, on?.outlets], ["on", [cut]]);
-  answer(on!.id, [{ ...cut, action: "on", accepted: true, status: null }]);
-  assert.deepEqual(orders(), []);
 });
 
 test("an isolated node does not shoot, and probes from before the silence do not count", () => {

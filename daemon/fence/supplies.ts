@@ -1,0 +1,53 @@
+/** A failed shot may have cut one of two supplies. Its node must not run on the other alone (F9). */
+import type { NodeId } from "../../consensus/core/types.ts";
+import { switchesOn } from "../../consensus/ledger/fencepolicy.ts";
+import { reachOf } from "../../consensus/ledger/shots.ts";
+import type { Outlet } from "../../consensus/ledger/types.ts";
+import { includes } from "../../fencing/policy.ts";
+import type { NodeParts } from "../parts.ts";
+import { cutSupplies } from "./journal.ts";
+import { inspectHere, inspectOutlet, isHeard } from "./outlets.ts";
+
+const CAUSE = { by: "", reason: "a failed shot has left one supply off" };
+
+function mayRestore(parts: NodeParts, node: NodeId): boolean {
+  const { fencing, replica } = parts;
+  const { document, shots } = replica.ledger;
+  const isWished = fencing.isKeptOff(node) || shots.get(node)?.staysOff === true;
+  const isBusy = fencing.requested.has(node) || fencing.underWay.length > 0;
+  return (
+    switchesOn(document) &&
+    document?.arbitration?.switchOn !== false &&
+    isHeard(parts, node) &&
+    !isWished &&
+    !isBusy
+  );
+}
+
+/** Follows up the orders in the journal since `since`. `settled` keeps those that have left nothing off. */
+export async function restoreSupplies(parts: NodeParts, since: number, settled: Set<string>): Promise<void> {
+  const { fencing, replica } = parts;
+  const nodes =
+    replica.ledger.document?.nodes.filter(({ power }) => power?.some(({ length }) => length > 1)) ?? [];
+  const orders = nodes.length === 0 ? [] : await cutSupplies(fencing.journal, since);
+  for (const { node: name, at, level, outlets } of orders) {
+    const node = nodes.find((each) => each.name === name)?.name;
+    const key = JSON.stringify([name, at, level]);
+    if (node === undefined || settled.has(key) || !mayRestore(parts, node)) continue;
+    const hasLanded = parts.wallClock() > at + reachOf(replica.ledger, node);
+    const read = await Promise.all(level.map((outlet) => inspectHere(parts, outlet)));
+    const statusOf = (outlet: Outlet) => read[level.findIndex((each) => includes([each], outlet))]?.status;
+    const off = outlets.filter((outlet) => statusOf(outlet) === "off");
+    // A node that runs while all are off has other supplies, and F10 must see that.
+    const isWrong = read.every(({ status }) => status === "off");
+    if (isWrong || (hasLanded && outlets.every((outlet) => statusOf(outlet) === "on"))) settled.add(key);
+    if (isWrong || off.length === 0 || !mayRestore(parts, node)) continue;
+    const { attempts } = await fencing.power(
+      { node, action: "on", outlets: off, until: Number.MAX_SAFE_INTEGER },
+      CAUSE,
+    );
+    if (!attempts.every(({ accepted }) => accepted)) continue;
+    // That ends a doubt which a query has raised meanwhile.
+    for (const outlet of off) await inspectOutlet(parts, node, outlet);
+  }
+}
