@@ -4,7 +4,7 @@ import { stat } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import { fieldName, type Problem, type Source } from "../../configuration/yaml.ts";
-import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
+import type { FenceDeviceSpec, RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import { findingOf, type OutletRecord } from "../../consensus/ledger/outlets.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
@@ -13,6 +13,7 @@ import { type Metadata, metadataOf } from "./agent/metadata.ts";
 import { type Objection, objectionsTo, objectionsToAddress, presetOf } from "./agent/parameters.ts";
 import { findAgent } from "./agent/run.ts";
 import { launchOf } from "./agent/strict.ts";
+import { keysOn, OutletOwners } from "./sameoutlet.ts";
 import { readSecret } from "./secret.ts";
 
 const METADATA_MS = 15_000;
@@ -28,13 +29,25 @@ export async function withDeviceChecks(
   const problems: Problem[] = [];
   const warnings = [...verdict.warnings];
   const untested: string[] = [];
+  const owners = new OutletOwners();
+  const isInForce = (spec: FenceDeviceSpec): boolean =>
+    current?.devices?.some((each) => isDeepStrictEqual(each, spec)) === true &&
+    isDeepStrictEqual(outletsOn(current, spec.name), outletsOn(verdict.document, spec.name));
+  const placeOf = (i: number, field: Objection["field"]) => {
+    const path = ["fencing", "devices", i, ...field];
+    return { line: source.lineOf(path), field: fieldName(path) };
+  };
   for (const [i, spec] of (verdict.document.devices ?? []).entries()) {
     if (spec.type === "lab") continue;
     const outlets = outletsOn(verdict.document, spec.name);
-    const unchanged =
-      current?.devices?.some((each) => isDeepStrictEqual(each, spec)) &&
-      isDeepStrictEqual(outletsOn(current, spec.name), outlets);
-    const { objections, isKnown } = await examineAgent(spec, outlets);
+    const unchanged = isInForce(spec);
+    const { objections, isKnown, metadata } = await examineAgent(spec, outlets);
+    const keyOf = metadata === undefined ? null : keysOn(spec, metadata);
+    const shared = keyOf && owners.add(verdict.document, spec.name, keyOf);
+    // Either of the two may be the new one.
+    if (shared && verdict.document.devices?.every(isInForce))
+      warnings.push(`fence device ${spec.name} ${shared}`);
+    else if (shared) problems.push({ ...placeOf(i, []), text: shared });
     const isUntested = objections.length === 0 && !isProven(records, verdict.document, spec.name);
     if (isUntested && isKnown && !unchanged) untested.push(spec.name);
     if (isUntested && !isKnown)
@@ -43,9 +56,8 @@ export async function withDeviceChecks(
           "Prove each of its outlets: leasehold fence test NODE --really",
       );
     for (const { field, text } of objections) {
-      const path = ["fencing", "devices", i, ...field];
-      if (unchanged) warnings.push(`${fieldName(path)}: ${text}`);
-      else problems.push({ line: source.lineOf(path), field: fieldName(path), text });
+      if (unchanged) warnings.push(`${placeOf(i, field).field}: ${text}`);
+      else problems.push({ ...placeOf(i, field), text });
     }
     for (const file of [spec.passwordFile ?? [], Object.values(spec.secretFiles ?? {})].flat()) {
       const doubt = await doubtAbout(file).catch(messageOf);
@@ -75,15 +87,19 @@ const outletsOn = ({ nodes }: ClusterDocument, name: string): string[] =>
 async function examineAgent(
   spec: RemoteDeviceSpec,
   outlets: readonly string[],
-): Promise<{ readonly objections: Objection[]; readonly isKnown: boolean }> {
-  if (spec.type === "wti") return { objections: objectionsToAddress(spec), isKnown: true };
+): Promise<{
+  readonly objections: Objection[];
+  readonly isKnown: boolean;
+  readonly metadata?: Metadata | null;
+}> {
+  if (spec.type === "wti") return { objections: objectionsToAddress(spec), isKnown: true, metadata: null };
   try {
     const deadline = { signal: AbortSignal.timeout(METADATA_MS), left: () => METADATA_MS };
     const path = await findAgent(presetOf(spec).agent);
     const metadata = await metadataOf(path, deadline);
     await launchOf(path, metadata.name);
     const objections = [...objectionsTo(spec, metadata, outlets), ...unusedLogin(spec, metadata)];
-    return { objections, isKnown: KNOWN_AGENTS.has(metadata.name) };
+    return { objections, isKnown: KNOWN_AGENTS.has(metadata.name), metadata };
   } catch (error) {
     const objections = [{ field: [spec.type === "agent" ? "agent" : "type"], text: messageOf(error) }];
     return { objections, isKnown: false };

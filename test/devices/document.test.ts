@@ -81,6 +81,24 @@ const REFUSED: readonly [string, string, RegExp][] = [
     /already used by fence device d/,
   ],
   [
+    "one BMC by two entries that differ",
+    documentWith(
+      `${IPMI}}\n    - {name: e, ${IPMI}, port: 623, options: {cipher: 3}`,
+      "{device: d}",
+      "{device: e}",
+    ),
+    /same outlet for beta as d has for alpha/,
+  ],
+  [
+    "one outlet by two entries for its switch",
+    documentWith(
+      `type: apc, ${LOGIN}}\n    - {name: e, type: apc, ${LOGIN}`,
+      undefined,
+      "{device: e, outlet: 01}",
+    ),
+    /same outlet for beta as d has for alpha/,
+  ],
+  [
     "two words",
     documentWith(`type: agent, agent: fence_apc, ${LOGIN}`, "{device: d, outlet: 1 2}"),
     /without spaces/,

@@ -1,0 +1,42 @@
+/** Finds an outlet that two nodes have by two entries for one device, as after a copied line. Pure. */
+import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
+import type { ClusterDocument } from "../../consensus/ledger/types.ts";
+import type { Metadata } from "./agent/metadata.ts";
+import { plugOf } from "./agent/parameters.ts";
+
+/** These say how to talk to a device. Any other option may choose a machine behind it. */
+const MANNER =
+  /^(ip|ipaddr|ipport|cipher|lanplus|privlvl|auth|ssl\w*|ssh\w*|\w*timeout|delay|power_wait|retry_on)$/;
+
+/** Returns what an outlet of the device has in common with itself under another entry. Null without an address. */
+export function keysOn(
+  spec: RemoteDeviceSpec,
+  metadata: Metadata | null,
+): ((outlet: string) => string) | null {
+  const { options = {} } = spec;
+  const address = spec.address ?? options.ip ?? options.ipaddr;
+  if (address === undefined) return null;
+  const port = spec.port ?? options.ipport ?? metadata?.parameters.get("ipport")?.default ?? "";
+  const choices = Object.entries(options).filter(([name]) => !MANNER.test(name));
+  // Each user of libvirt may have domains of their own.
+  const user = metadata?.name === "fence_virsh" ? spec.user : "";
+  const device = [metadata?.name, address.toLowerCase(), String(port), choices, user];
+  const isBmc = metadata !== null && plugOf(spec, metadata) === undefined;
+  return (outlet) => JSON.stringify([device, isBmc ? "" : outlet.toLowerCase().replace(/^0+(?=\d)/, "")]);
+}
+
+export class OutletOwners {
+  readonly #owners = new Map<string, { readonly node: string; readonly device: string }>();
+
+  /** Records the device's outlets. Returns why one of them cannot be its node's, or null. */
+  add({ nodes }: ClusterDocument, name: string, keyOf: (outlet: string) => string): string | null {
+    for (const { name: node, power = [] } of nodes)
+      for (const { outlet } of power.flat().filter(({ device }) => device === name)) {
+        const other = this.#owners.get(keyOf(outlet));
+        if (other !== undefined && other.node !== node && other.device !== name)
+          return `has the same outlet for ${node} as ${other.device} has for ${other.node}; correct one`;
+        this.#owners.set(keyOf(outlet), { node, device: name });
+      }
+    return null;
+  }
+}
