@@ -323,11 +323,14 @@ export async function switchOn(switching: Switching): Promise<void> {
   let isUnanswered = false;
   const attempt = async (): Promise<void> => {
     requireLatest();
-    const on = { node, action: "on", outlets: left, until: Number.MAX_SAFE_INTEGER } as const;
-    ({ trouble } = await parts.fencing.power(on, cause));
+    const order = { node, action: "on", outlets: left, until: Number.MAX_SAFE_INTEGER } as const;
+    ({ trouble } = await parts.fencing.power(order, cause));
     const read = await Promise.all(left.map((outlet) => inspectHere(parts, outlet)));
     isUnanswered = read.every(({ status }) => status !== "off");
-    left = left.filter((_, i) => read[i]?.status !== "on");
+    const on = left.filter((_, i) => read[i]?.status === "on");
+    // A query may have found one of two supplies off meanwhile (F10).
+    void parts.fencing.findings.note(node, on, "on");
+    left = left.filter((outlet) => !on.includes(outlet));
     requireLatest();
   };
   for (let tries = 0; tries < ON_TRIES && left.length > 0; tries++) {
