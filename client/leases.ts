@@ -169,8 +169,21 @@ async function follow(
       if (!isTransient(error)) throw error;
     }
     // Pause after a clean end too: a node that is shutting down ends every watch at once.
-    if (!signal.aborted) await pause(RETRY_MS);
+    if (!signal.aborted) await pauseWithOthers(endpoints);
   }
+}
+
+/** How many watches of each client wait for their next try. */
+const pausing = new Map<Endpoints, number>();
+const CLIENTS_AT_FULL_RATE = 4;
+
+/** A program with more clients than its key may connect must not use up the handshakes of its address (K6). */
+async function pauseWithOthers(endpoints: Endpoints): Promise<void> {
+  pausing.set(endpoints, (pausing.get(endpoints) ?? 0) + 1);
+  await pause(RETRY_MS * Math.max(1, pausing.size / CLIENTS_AT_FULL_RATE));
+  const left = pausing.get(endpoints)! - 1;
+  if (left === 0) pausing.delete(endpoints);
+  else pausing.set(endpoints, left);
 }
 
 const isTransient = (error: unknown): error is LeaseholdError =>

@@ -275,7 +275,11 @@ export class Wire {
     // A stream that was never sent reports only its cancellation. The cause has the connection's error.
     const why = error.cause instanceof Error ? error.cause : error;
     if (why instanceof LeaseholdError) return why;
-    const text = `${this.target}: ${why.message}; is leaseholdd running there, and may you open it?`;
+    const isReset = (why as NodeJS.ErrnoException).code === "ECONNRESET" && !this.target.startsWith("unix:");
+    const hint = isReset
+      ? " A node also resets connections that come too fast from one address, or of one key."
+      : "";
+    const text = `${this.target}: ${why.message}; is leaseholdd running there, and may you open it?${hint}`;
     return new LeaseholdError("unreachable", text, { cause: error });
   }
 }
