@@ -1,9 +1,10 @@
 /** A disk that is mounted while a group starts, and that no member names (X12). */
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { mountedAtBoot } from "../../services/agents/storage/bootmounts.ts";
 import { type Mount, mountIn } from "../../services/agents/storage/mounts.ts";
 import { type UnnamedDisk, UnnamedDisks } from "../../services/agents/storage/unnameddisks.ts";
 import type { ResourceSpec, ServiceSpec } from "../../services/port.ts";
@@ -11,7 +12,7 @@ import { resourceSpecOf } from "../../services/resources.ts";
 import { groupWith } from "../services/resources/documents.ts";
 
 const UNIT: ServiceSpec = { type: "unit", name: "web.app", unit: "app.service", startTimeout: 30_000 };
-const mountOf = (at: string, number = "8:16", rest = "rw - ext4"): Mount =>
+const mountOf = (at: string, number = "4001:16", rest = "rw - ext4"): Mount =>
   mountIn(`30 1 ${number} / ${at} ${rest} /dev/shared rw`);
 
 function resourceOf(member: string): ResourceSpec {
@@ -22,7 +23,11 @@ function resourceOf(member: string): ResourceSpec {
 
 function node(t: TestContext) {
   const runtimeDirectory = mkdtempSync(join(tmpdir(), "leasehold-unnamed-"));
-  t.after(() => rmSync(runtimeDirectory, { recursive: true }));
+  const daemons: UnnamedDisks[] = [];
+  t.after(() => {
+    for (const each of daemons) each.close();
+    rmSync(runtimeDirectory, { recursive: true });
+  });
   const state = { now: 0, isInUse: false, table: [mountOf("/", "8:1")], said: [] as readonly UnnamedDisk[] };
   const boot = (): UnnamedDisks => {
     const deps = {
@@ -33,7 +38,7 @@ function node(t: TestContext) {
       isInUse: () => state.isInUse,
     };
     const disks = new UnnamedDisks(deps, () => state.table);
-    t.after(() => disks.close());
+    daemons.push(disks);
     return disks;
   };
   const mounts =
@@ -78,6 +83,41 @@ test("X12: a mount after the start's end counts within startTimeout, and no late
     state.said.map(({ group }) => group),
     ["web"],
   );
+});
+
+test("X12: neither a restart in place nor another group's agent hides a mount", async (t) => {
+  const { state, boot, mounts } = node(t);
+  const first = boot();
+  await first.during(UNIT, mounts());
+  first.close();
+  await boot().during(resourceOf("{ocf: my:slow}"), mounts(mountOf("/srv/app")));
+  assert.deepEqual(
+    state.said.map(({ group }) => group),
+    ["web"],
+  );
+});
+
+test("X12: a mount that waits for a service or an access is not the boot's", (t) => {
+  const etc = join(mkdtempSync(join(tmpdir(), "leasehold-unnamed-")), "etc");
+  t.after(() => rmSync(dirname(etc), { recursive: true }));
+  for (const [folder, place] of [
+    ["local-fs.target.wants", "unit"],
+    ["app.service.requires", "app"],
+  ]) {
+    mkdirSync(join(etc, "systemd/system", folder!), { recursive: true });
+    writeFileSync(
+      join(etc, "systemd/system", folder!, `${place}.mount`),
+      `[Mount]\nWhat=/dev/sdb\nWhere=/${place}\n`,
+    );
+  }
+  const options = { line: "nofail", idle: "noauto", access: "x-systemd.automount" };
+  writeFileSync(
+    join(etc, "fstab"),
+    Object.entries(options)
+      .map(([at, list]) => `/dev/sdc /${at} ext4 ${list}\n`)
+      .join(""),
+  );
+  assert.deepEqual(mountedAtBoot(etc), ["/line", "/unit"]);
 });
 
 test("X12: neither a member's disk counts, nor what may be mounted twice, nor a disk from before", async (t) => {

@@ -133,9 +133,19 @@ export function disksOnDemand(etc = "/etc"): string[] {
   );
 }
 
-/** The mount points that this machine mounts by itself. */
-export const mountedAtBoot = (etc = "/etc"): string[] =>
-  allMounts(etc).flatMap(({ where, remedy }) => (remedy === null ? [] : where));
+const WANTED_AT_BOOT =
+  /\/(sysinit|basic|(local|remote)-fs|multi-user|graphical|default)\.target\.\w+\/[^/]+\.mount$/;
+
+/** The mount points that the boot itself mounts. One that waits for a unit or an access is not among them. */
+export function mountedAtBoot(etc = "/etc"): string[] {
+  const lines = inFstab(etc).filter(
+    ({ remedy, options }) => remedy !== null && !options.some((each) => OVERRULES_NOAUTO.test(each)),
+  );
+  const enabled = enabledUnits(etc).flatMap((path) => (WANTED_AT_BOOT.test(path) ? basename(path) : []));
+  return [...lines, ...inUnits(etc).filter(({ where }) => enabled.includes(mountUnitOf(where)))].map(
+    ({ where }) => where,
+  );
+}
 
 const isImageOrLink = ({ what, options }: BootMount): boolean =>
   !namesDisk(what) && /^\/[^/]/.test(what) && !options.some((each) => /^r?bind$/.test(each));

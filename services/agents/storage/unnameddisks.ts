@@ -2,8 +2,8 @@
  * Notices a disk that is mounted while a group starts, and that the document does not name (X12). The kernel does not
  * record who has mounted, so it counts for every group that was starting then.
  */
-import { readFileSync, renameSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import { mountedNameOf, mountOf } from "../../disknames.ts";
@@ -12,7 +12,7 @@ import { ResourceError } from "../../resources.ts";
 import { groupOf } from "../files.ts";
 import { mountedAtBoot } from "./bootmounts.ts";
 import { devicesOf, knownDisk } from "./disks.ts";
-import { bootId } from "./kernelfiles.ts";
+import { bootId, namesIn, realPathOf } from "./kernelfiles.ts";
 import { listMounts, type Mount } from "./mounts.ts";
 import { notedMount } from "./ownmount.ts";
 
@@ -40,6 +40,25 @@ interface Deps {
 interface Suspect {
   readonly member: string;
   readonly disk: string;
+  /** Its last mount. */
+  readonly mount: Mount;
+  /** A folder that the kernel has until it lets go of the file system. Null if the type has none. */
+  readonly trace: string | null;
+}
+
+/** What a daemon leaves to the next. */
+interface Kept {
+  readonly suspects: readonly Suspect[];
+  readonly starting?: readonly [string, Millis][];
+  readonly seen?: readonly string[];
+}
+
+/** After a lazy unmount, or with a copy in another namespace, a disk is mounted although the table has no line. */
+function traceOf(mount: Mount): string | null {
+  const name = basename(realPathOf(`/sys/dev/block/${devicesOf(mount)[0]}`) ?? "none");
+  const folders = namesIn("/sys/fs/btrfs").map((uuid) => `btrfs/${uuid}/devices`);
+  const paths = ["ext4", "xfs", "f2fs", ...folders].map((folder) => `/sys/fs/${folder}/${name}`);
+  return paths.find((path) => existsSync(path)) ?? null;
 }
 
 /** One that two nodes must not have at once. */
@@ -55,8 +74,8 @@ export class UnnamedDisks {
   readonly #deps: Deps;
   readonly #list: () => Mount[];
   /** By member: until when a new disk counts for it. */
-  readonly #starting = new Map<string, Millis>();
-  /** The starts of agents that answer for what they mount (X1), until the look after their end. */
+  readonly #starting: Map<string, Millis>;
+  /** The starts of agents that may import a pool, and answer for it (X1), until the look after their end. */
   #answering = 0;
   #resources: readonly ResourceSpec[] = [];
   #suspects: readonly Suspect[];
@@ -67,8 +86,12 @@ export class UnnamedDisks {
   constructor(deps: Deps, list = listMounts) {
     this.#deps = deps;
     this.#list = list;
-    this.#suspects = recall(join(deps.runtimeDirectory, FILE));
-    if (this.#suspects.length > 0) this.#look();
+    const { suspects, starting = [], seen = [] } = recall(join(deps.runtimeDirectory, FILE));
+    this.#suspects = suspects;
+    this.#starting = new Map(starting.filter(([, until]) => until > deps.now()));
+    this.#seen.disks = new Set(seen);
+    if (suspects.length > 0) this.#look();
+    else this.#lookLater();
   }
 
   /** Takes the document's resources. */
@@ -111,6 +134,13 @@ export class UnnamedDisks {
 
   close(): void {
     clearTimeout(this.#timer);
+    const [member] = this.#starting.keys();
+    if (member !== undefined)
+      this.#write(member, {
+        suspects: this.#suspects,
+        starting: [...this.#starting],
+        seen: [...this.#seen.disks],
+      });
   }
 
   #lookLater(): void {
@@ -124,20 +154,26 @@ export class UnnamedDisks {
   #look(): UnnamedDisk[] {
     const at = this.#deps.now();
     const table = this.#list().filter(isExclusive);
-    const disks = new Set(table.map(diskOf));
-    const fresh = this.#answering > 0 ? [] : [...disks].filter((disk) => !this.#seen.disks.has(disk));
-    this.#seen = { disks, at };
+    const disks = new Map(table.toReversed().map((mount) => [diskOf(mount), mount]));
+    const fresh = [...disks].filter(
+      ([disk, { type }]) => !this.#seen.disks.has(disk) && !(type === "zfs" && this.#answering > 0),
+    );
+    this.#seen = { disks: new Set(disks.keys()), at };
     const all = [
-      ...this.#suspects.filter(({ disk }) => disks.has(disk)),
-      ...fresh.flatMap((disk) => [...this.#starting.keys()].map((member) => ({ member, disk }))),
+      ...this.#suspects
+        .filter(({ disk, trace }) => disks.has(disk) || (trace !== null && existsSync(trace)))
+        .map((each) => ({ ...each, mount: disks.get(each.disk) ?? each.mount })),
+      ...fresh.flatMap(([disk, mount]) =>
+        [...this.#starting.keys()].map((member) => ({ member, disk, mount, trace: traceOf(mount) })),
+      ),
     ];
     for (const [member, until] of this.#starting) if (at > until) this.#starting.delete(member);
-    const unnamed = this.#unnamed(table, new Set(all.map(({ disk }) => disk)));
-    this.#record(all.filter(({ disk }) => unnamed.has(disk)));
+    const named = all.length === 0 ? [] : this.#named(table);
+    this.#record(all.filter(({ disk }) => !named.includes(disk)));
     const texts = new Map(
       this.#suspects
         .toReversed()
-        .map(({ member, disk }) => [groupOf(member), describe(member, unnamed.get(disk)!)]),
+        .map(({ member, disk, mount }) => [groupOf(member), describe(member, mount, disks.has(disk))]),
     );
     const found = [...texts].map(([group, text]) => ({ group, text }));
     if (JSON.stringify(found) !== this.#said) this.#deps.onUnnamedDisks?.(found);
@@ -146,9 +182,8 @@ export class UnnamedDisks {
     return found;
   }
 
-  /** A mount of each of these disks that belongs neither to a member nor to the machine. */
-  #unnamed(table: readonly Mount[], disks: ReadonlySet<string>): Map<string, Mount> {
-    if (disks.size === 0) return new Map();
+  /** The disks that belong to a member or to the machine. */
+  #named(table: readonly Mount[]): string[] {
     const { runtimeDirectory } = this.#deps;
     const members = this.#resources.filter((spec) => mountOf(spec) !== null);
     const places = [...mountedAtBoot(), ...members.map((spec) => mountOf(spec)!.at.replace(/\/+$/, ""))];
@@ -158,23 +193,22 @@ export class UnnamedDisks {
     ]);
     const isNamed = (mount: Mount): boolean =>
       places.includes(mount.at) || [mount.number, ...devicesOf(mount)].some((each) => devices.includes(each));
-    const mounts = table.filter((mount) => disks.has(diskOf(mount)));
-    const named = new Set(mounts.filter(isNamed).map(diskOf));
-    return new Map(
-      mounts.toReversed().flatMap((mount) => (named.has(diskOf(mount)) ? [] : [[diskOf(mount), mount]])),
-    );
+    return table.filter(isNamed).map(diskOf);
   }
 
   #record(suspects: readonly Suspect[]): void {
     const before = this.#suspects;
     this.#suspects = suspects;
-    if (JSON.stringify(suspects) === JSON.stringify(before)) return;
+    if (JSON.stringify(suspects) !== JSON.stringify(before))
+      this.#write((suspects[0] ?? before[0]!).member, { suspects });
+  }
+
+  #write(member: string, kept: Kept): void {
     const file = join(this.#deps.runtimeDirectory, FILE);
     try {
-      writeFileSync(`${file}.new`, JSON.stringify({ boot: bootId(), suspects }), { mode: 0o600 });
+      writeFileSync(`${file}.new`, JSON.stringify({ boot: bootId(), ...kept }), { mode: 0o600 });
       renameSync(`${file}.new`, file);
     } catch (error) {
-      const { member } = suspects[0] ?? before[0]!;
       this.#deps.onTrouble(
         member,
         `the next daemon would not know of the disks at its start: ${messageOf(error)}`,
@@ -183,17 +217,19 @@ export class UnnamedDisks {
   }
 }
 
-const describe = (member: string, { source, at }: Mount): string =>
+const describe = (member: string, { source, at }: Mount, isListed: boolean): string =>
   `${source} was mounted at ${at} while ${groupOf(member)} started, and no member names it, so the group cannot ` +
-  `leave this node before: umount ${at}. Give a shared disk a filesystem member, and a local one a line in ` +
-  "/etc/fstab without noauto";
+  (isListed
+    ? `leave this node before: umount ${at}. `
+    : "leave this node while a process or a container uses it. ") +
+  "Give a shared disk a filesystem member, and a local one a line in /etc/fstab without noauto or automount";
 
-function recall(file: string): Suspect[] {
+function recall(file: string): Kept {
   try {
-    const { boot, suspects } = JSON.parse(readFileSync(file, "utf8"));
-    return boot === bootId() ? suspects : [];
+    const { boot, ...kept } = JSON.parse(readFileSync(file, "utf8"));
+    return boot === bootId() ? kept : { suspects: [] };
   } catch {
     // Most nodes never write it.
-    return [];
+    return { suspects: [] };
   }
 }
