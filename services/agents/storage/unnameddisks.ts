@@ -56,8 +56,10 @@ interface Kept {
 /** After a lazy unmount, or with a copy in another namespace, a disk is mounted although the table has no line. */
 function traceOf(mount: Mount): string | null {
   const name = basename(realPathOf(`/sys/dev/block/${devicesOf(mount)[0]}`) ?? "none");
-  const folders = namesIn("/sys/fs/btrfs").map((uuid) => `btrfs/${uuid}/devices`);
-  const paths = ["ext4", "xfs", "f2fs", ...folders].map((folder) => `/sys/fs/${folder}/${name}`);
+  const folders = namesIn("/sys/fs/btrfs").map((uuid) => `/sys/fs/btrfs/${uuid}/devices`);
+  const paths = ["/proc/fs/ext4", "/proc/fs/f2fs", "/sys/fs/xfs", ...folders].map((folder) =>
+    join(folder, name),
+  );
   return paths.find((path) => existsSync(path)) ?? null;
 }
 
