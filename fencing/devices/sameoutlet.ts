@@ -1,6 +1,6 @@
 /** Finds an outlet that two nodes have by two entries for one device, as after a copied line. Pure. */
 import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
-import type { ClusterDocument } from "../../consensus/ledger/types.ts";
+import type { ClusterDocument, Outlet } from "../../consensus/ledger/types.ts";
 import type { Metadata } from "./agent/metadata.ts";
 import { plugOf } from "./agent/parameters.ts";
 
@@ -35,6 +35,10 @@ export class OutletOwners {
         const other = this.#owners.get(keyOf(outlet));
         if (other !== undefined && other.node !== node && other.device !== name)
           return `has the same outlet for ${node} as ${other.device} has for ${other.node}; correct one`;
+        const isBeside = (level: readonly Outlet[]): boolean =>
+          [name, other?.device].every((each) => level.some(({ device }) => device === each));
+        if (other?.node === node && other.device !== name && power.some(isBeside))
+          return `has the same outlet as ${other.device}, so a shot would leave a supply of ${node} on; correct one`;
         this.#owners.set(keyOf(outlet), { node, device: name });
       }
     return null;

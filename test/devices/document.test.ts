@@ -99,6 +99,14 @@ const REFUSED: readonly [string, string, RegExp][] = [
     /same outlet for beta as d has for alpha/,
   ],
   [
+    "one outlet for both supplies",
+    documentWith(
+      `type: apc, ${LOGIN}}\n    - {name: e, type: apc, ${LOGIN}`,
+      "[{device: d, outlet: 1}, {device: e, outlet: 1}]",
+    ),
+    /would leave a supply of alpha on/,
+  ],
+  [
     "two words",
     documentWith(`type: agent, agent: fence_apc, ${LOGIN}`, "{device: d, outlet: 1 2}"),
     /without spaces/,
