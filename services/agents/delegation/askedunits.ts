@@ -25,7 +25,8 @@ export function namesToStart([program = "", ...words]: readonly string[]): strin
 const SPELT_OUT = /^[\w:.\\-]+(@[\w:\\-][\w:.\\-]*)?$/;
 
 const BY_SERVICE = /(?:^|[\s/])(?:service|invoke-rc\.d) +(\S+) +(?:re)?start\b/;
-const AT_BOOT = /^(sysinit|basic|multi-user|graphical|default|network|network-online|remote-fs)\.target$/;
+const AT_BOOT =
+  /^(sysinit|basic|multi-user|graphical|default|network|network-online|(local|remote)-fs)\.target$/;
 
 export const startsAtBoot = ({ wantedBy }: Pick<UnitState, "wantedBy">): boolean =>
   wantedBy.some((each) => AT_BOOT.test(each));

@@ -134,22 +134,23 @@ function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns
     isStartedByCall(state) &&
     (state.type !== "oneshot" || isPopulated(state.cgroup)) &&
     !isMachinesOwn(unit, state);
-  // A variable may name any unit.
-  const lookForTask = (steps: readonly string[], isLast: boolean): Promise<BegunUnit[]> =>
-    steps.some((step) => /\bsystemctl\b.*\$|\bservice +\$/.test(step))
-      ? unitsBegunSince(before).then((all) => all.filter(({ unit }) => unit.endsWith(".service")))
-      : lookForSteps(watched, steps, before)(isLast);
   let asked: readonly string[] | undefined;
   let needs: Needs | undefined;
   return async (isLast) => {
     asked ??= await servicesAskedBy(call);
     needs ??= await needsOf(call, calledAt);
-    const steps = needs.steps.filter((step) => STARTS.test(step));
+    const starts = needs.steps.filter((step) => STARTS.test(step));
+    // A variable may name the unit.
+    const isUsed = (step: string): boolean => {
+      const name = /^\s*(?:\w+ +)?(\w+)=/.exec(step)?.[1];
+      return name !== undefined && starts.some((each) => new RegExp(`\\$\\{?${name}\\b`).test(each));
+    };
+    const steps = [...starts, ...needs.steps.filter(isUsed)];
     const [own, needed, named] = await Promise.all([
       unitsAtWork(asked, before),
       unitsAtWork(needs.services, before),
       // As by `service nginx start` or `systemd-run`.
-      steps.length === 0 ? [] : lookForTask(steps, isLast),
+      steps.length === 0 ? [] : lookForSteps(watched, steps, before)(isLast),
     ]);
     const pulled = new Map([...needed, ...named].map((each) => [each.unit, each]));
     const servers = [...pulled.values()].filter((each) => !asked?.includes(each.unit) && isPulledIn(each));

@@ -14,7 +14,7 @@ export async function unitStatesWithMounts(units: readonly string[]): Promise<Ma
     // One that the boot starts has a disk of this machine.
     const pulled = (state.onlyStarts ?? [])
       .flatMap((each) => others?.get(each) ?? [])
-      .filter((each) => !startsAtBoot(each));
+      .filter((each) => !startsAtBoot(each) && !(each.file === "enabled" && each.active === "active"));
     const all = [state, ...state.parts.values(), ...pulled];
     const commands = (kind: "starts" | "stops") => all.flatMap((each) => each[kind] ?? []);
     states.set(unit, { ...state, mountStep: await mountStepOf(commands("starts"), commands("stops")) });

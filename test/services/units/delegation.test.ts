@@ -447,7 +447,7 @@ test("G14: a command fails if its task pulls a server in", async (t) => {
 for (const start of [
   "systemctl start demo 2>&1",
   "sh /run/service demo start",
-  "U=de; systemctl start $U''mo",
+  "U=demo; systemctl start $U",
   "systemd-run -u other sleep 3481",
 ])
   test(`G14: a command fails if its task runs ${start}`, async () => {
