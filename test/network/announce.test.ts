@@ -207,7 +207,9 @@ test("an IPv6 probe is sent from the unspecified address, and returns the owner'
   const own = openPacketSocket(INTERFACE, 0);
   const announcer = createAnnouncer();
   assert.equal(await announcer.probe(INTERFACE, FLOATING6, 10), null, "nobody has it");
-  const [probe] = frames(peer, 1, (frame) => frame[54] === 135 && frame.toString("hex", 6, 12) === mac(own));
+  // The kernel probes its own link-local address in the same way.
+  const isProbe = (frame: Buffer): boolean => frame[54] === 135 && frame.toString("hex", 62, 64) !== "fe80";
+  const [probe] = frames(peer, 1, (frame) => isProbe(frame) && frame.toString("hex", 6, 12) === mac(own));
   assert.deepEqual(parseNeighbour(Buffer.from(probe ?? "", "hex")), {
     type: "solicitation",
     from: own.mac,
