@@ -80,7 +80,8 @@ export function judged(system: System, world: () => World): System {
       const replica = system.createReplica(options, start, at);
       const handle = replica.handle.bind(replica);
       const underway = new Map<number, Power>();
-      const failed: string[] = [];
+      /** Each failed shot, with the devices that have answered nothing. */
+      let failed: { readonly node: string; readonly deaf: readonly string[] }[] = [];
       const met = new Set<string>();
       rules.started(options.core.self, options.incarnation);
       const ordered = (order: Power, now: number): void => {
@@ -89,14 +90,24 @@ export function judged(system: System, world: () => World): System {
           world().judge.broken("F2", `${options.core.self} gives a device two orders at once`);
         underway.set(order.id, order);
         if (order.action === "off")
-          rules.fired(replica, order, failed.filter((node) => node === order.node).length, now);
+          rules.fired(replica, order, failed.filter(({ node }) => node === order.node).length, now);
       };
       replica.handle = (event, now) => {
         if (event.type === "powered") {
           const { action, node, outlets } = underway.get(event.id)!;
           const isLastLevel = outlets.some(({ device }) => device === "left");
+          const answered = event.attempts.filter(({ accepted }) => accepted).map(({ device }) => device);
           if (action === "off" && isLastLevel && event.attempts.length > 0 && event.askedAt === null)
-            failed.push(node);
+            failed.push({
+              node,
+              deaf: outlets.map(({ device }) => device).filter((each) => !answered.includes(each)),
+            });
+          // Such a shot stops counting once that device reads the outlet as on.
+          const on = event.attempts.filter(({ status }) => status === "on").map(({ device }) => device);
+          if (action === "status")
+            failed = failed.filter(
+              (each) => each.node !== node || !each.deaf.some((device) => on.includes(device)),
+            );
           underway.delete(event.id);
         }
         const effects = handle(event, now);
