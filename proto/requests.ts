@@ -12,6 +12,7 @@ import { cidrFromWire, cidrToWire } from "./document.ts";
 import { watchdogCommandFromWire, watchdogCommandToWire } from "./fencepolicy.ts";
 import type { leasehold } from "./generated/leasehold.js";
 import { keyCommandFromWire, keyCommandToWire } from "./keys.ts";
+import { mountsFromWire, mountsToWire } from "./mounts.ts";
 import { sessionFromWire, sessionToWire } from "./session.ts";
 import { outletFromWire, outletToWire, shotFromWire, shotToWire } from "./shots.ts";
 import {
@@ -45,6 +46,7 @@ const KINDS = [
   "may-switch-on",
   "outlet",
   "free-disks",
+  "mounts",
   "recover",
   "raise-level",
   "key",
@@ -88,6 +90,8 @@ export function requestToWire(c: RequestCommand): leasehold.v1.LedgerCommand.$Pr
       return { shotOutlived: { node: c.node, index: toUint64(c.index, "a log index") } };
     case "may-switch-on":
       return { maySwitchOn: name(c.node, "a node's name") };
+    case "mounts":
+      return { mounts: mountsToWire(c) };
     case "free-disks":
       return { freeDisks: { group: name(c.group, "a group's name"), session: sessionToWire(c.session) } };
     case "outlet":
@@ -180,6 +184,8 @@ export function requestFromWire(wire: leasehold.v1.LedgerCommand): RequestComman
     }
     case "maySwitchOn":
       return { type: "may-switch-on", node: nodeId(name(body(wire.maySwitchOn), "a node's name")) };
+    case "mounts":
+      return { type: "mounts", ...mountsFromWire(body(wire.mounts)) };
     case "freeDisks": {
       const { group, session } = body(wire.freeDisks);
       return {

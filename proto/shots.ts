@@ -45,11 +45,12 @@ export const shotFromWire = (wire: leasehold.v1.LedgerShot): [NodeId, ShotRecord
 ];
 
 export const outletToWire = (record: OutletRecord): leasehold.v1.LedgerOutletRecord.$Properties => {
-  const { node, device, outlet, place, finding } = record;
-  return { node, device, outlet, place, finding: findings.toWire(finding) };
+  const { node, device, outlet, place, finding, beside = [] } = record;
+  return { node, device, outlet, place, finding: findings.toWire(finding), beside: [...beside] };
 };
 
 export const outletFromWire = (wire: leasehold.v1.LedgerOutletRecord): OutletRecord => {
   const { node, device, outlet, place, finding } = wire;
-  return { node: nodeOf(node), device, outlet, place, finding: findings.fromWire(finding) };
+  const beside = wire.beside.length > 0 && { beside: [...wire.beside] };
+  return { node: nodeOf(node), device, outlet, place, finding: findings.fromWire(finding), ...beside };
 };

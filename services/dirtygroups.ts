@@ -67,6 +67,8 @@ function inputsChanged(holder: Holder, now: Millis): boolean {
   record(inputs, down || probes || dirty.unwell.size > 0 ? view.peers : null);
   record(inputs, probes ? view.sessions : null);
   record(inputs, view.active);
+  record(inputs, view.mounts);
+  record(inputs, holder.mounts);
   record(inputs, probes ? view.expected : null);
   record(inputs, down ? view.cards : null);
   const { changed } = inputs;

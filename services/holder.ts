@@ -44,6 +44,7 @@ import {
   releaseStopped,
   repeatReleases,
   reportInterfaces,
+  reportMounts,
   reportReady,
   reportState,
   reportStranded,
@@ -196,6 +197,9 @@ function applyEvent(holder: Holder, event: HolderEvent, now: Millis): HolderActi
       holder.answered = event.answered ?? holder.answered;
       holder.disks = event.disks ?? holder.disks;
       return takeForeign(holder, event.findings);
+    case "mounts":
+      holder.mounts = event.mounts;
+      return [];
     case "suspended":
       return gateSlept(gating, event.ms, now);
     case "shutdown":
@@ -399,6 +403,7 @@ function evaluate(
   actions.push(...extendServices(holder, now), ...keepTables(holder, now, nextId));
   const reporting = { holder, now, nextId };
   actions.push(...adopt(reporting), ...reportReady(reporting), ...reportInterfaces(reporting));
+  actions.push(...reportMounts(reporting));
   for (const local of deferredNow(reporting)) evaluated.add(local);
   actions.push(...reportAll(reporting, inOrder(evaluated)));
   const drained = isDrained(reporting);

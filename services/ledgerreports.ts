@@ -45,6 +45,7 @@ import {
 } from "./servingright.ts";
 import type { Holder, Inherited, ReportKind } from "./state.ts";
 import type { HolderAction } from "./types.ts";
+import { barsSuccessor, isOnRecord, mountsDue } from "./unnamedmounts.ts";
 import { type LeaseView, type LedgerView, openRecord } from "./view.ts";
 
 export interface ReportContext {
@@ -205,10 +206,6 @@ function unfitHere({ foreign, probed, basis, localGroups }: Holder): { readonly 
   for (const { group, text, cause = "other", advice } of foreign)
     if (group !== null && !advice && basis.view.groups.has(group) && !unfit.has(group))
       add(group, text, cause);
-  // No other finding may hide that the guard is no proof for the group (X12).
-  for (const { group, text, cause } of foreign)
-    if (group !== null && cause === "unguarded" && basis.view.groups.get(group)?.accepts.includes("guard"))
-      add(group, text, cause);
   // A probe passes over what this node has started, also after a false proof has given the group to another (X9).
   for (const { group, specs } of resourcesIn(document)) {
     const holder = basis.view.leases.get(group)?.holder?.node;
@@ -240,6 +237,13 @@ export function reportInterfaces(context: ReportContext): HolderAction[] {
   if (interfaces === null) return [];
   const content = interfaces.map(({ name, up, polled }) => `${name} ${up}${polledText(polled)}`).join();
   return propose(context, "cards", content, [{ type: "cards", session: record.id, cards: interfaces }]);
+}
+
+export function reportMounts(context: ReportContext): HolderAction[] {
+  const due = mountsDue(context.holder);
+  if (due !== null) return propose(context, "mounts", JSON.stringify(due), [due]);
+  settled(context.holder.proposals, "mounts");
+  return [];
 }
 
 /** Logs once that a group stays here although its interface is down. */
@@ -344,7 +348,7 @@ export function releaseStopped(context: ReportContext, localGroups: readonly Loc
 
 /** The handoff is sent once (S2). If it is lost, the successor waits for the Release. */
 function sendHandoff({ of: { heir } }: LeaseView, release: Handoff["release"]): HolderAction[] {
-  if (heir === null || heir.lost) return [];
+  if (heir === null || heir.lost || release.cause === "not-clear") return [];
   const { session, token } = heir;
   return [{ type: "let-go", to: session.node, word: { release, successor: session, token } }];
 }
@@ -403,6 +407,10 @@ function releaseOf(
   if (local.release?.token === lease.token) return [local.release];
   const leave = lease.of.state === "orphaned" ? SESSION_ENDED : leaving(basis, group, local, lease);
   if (leave === null || !isClear(holder, local)) return null;
+  const endsPromise = barsSuccessor(holder, lease);
+  // An earlier daemon may have sent the handoff, so only this one can end the Promise (S4).
+  const mayEndPromise = session.incarnation === basis.session?.incarnation;
+  if (!isOnRecord(holder, group) || (endsPromise && !mayEndPromise)) return null;
   // The planner must first learn that the interface is down, or it would place the group here again.
   if (leave.card !== null && isKnownUp(basis, leave.card)) return null;
   const evidence =
@@ -416,7 +424,7 @@ function releaseOf(
     token: lease.token,
     failed: leave.failed,
     evidence: `${evidence}; ${leave.why}`,
-    ...causeOfRelease(basis.view, leave.cause),
+    ...causeOfRelease(basis.view, endsPromise ? "not-clear" : leave.cause),
   };
   const record = openRecord(basis.view, basis.session);
   const regranted = basis.draining && holder.drainTokens?.get(group) !== lease.token;

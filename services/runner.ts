@@ -10,18 +10,21 @@ import type { Reservation } from "./agents/reserved.ts";
 import { ResourceRunner } from "./agents/resources/resourcerunner.ts";
 import type { ReservedDisks } from "./agents/storage/reserveddisks.ts";
 import { createSurveyor } from "./agents/storage/survey.ts";
-import { type UnnamedDisk, UnnamedDisks } from "./agents/storage/unnameddisks.ts";
+import { UnnamedDisks } from "./agents/storage/unnameddisks.ts";
 import { hasSystemd } from "./agents/systemctl.ts";
 import type { UnguardedProcess } from "./agents/unguarded.ts";
 import { unitStates } from "./agents/unit.ts";
 import { mountedNameOf } from "./disknames.ts";
 import type { ResourceSpec, ServiceRunner } from "./port.ts";
+import type { FoundMounts } from "./types.ts";
 
 export interface Runner extends ServiceRunner, Pick<ResourceRunner, "probe" | "retune"> {
   /** Looks at a member's disk beside its probe (X10). */
   readonly survey: ReturnType<typeof createSurveyor>;
   /** Keeps the disks of other holders from being mounted here (X11). */
   readonly reserveDisks: ReservedDisks["set"];
+  /** Looks for the unnamed disks of other nodes (X12). */
+  readonly seekDisks: UnnamedDisks["seek"];
   /** Reserves the document's units, so only Leasehold starts them (R15). Throws LeaseholdError "service". */
   reserve(
     units: readonly Reservation[],
@@ -41,7 +44,7 @@ export interface Runner extends ServiceRunner, Pick<ResourceRunner, "probe" | "r
 
 /** Throws LeaseholdError "service" when this machine cannot contain services. */
 export function createRunner(
-  options: RunnerOptions & { readonly onUnnamedDisks?: (disks: readonly UnnamedDisk[]) => void },
+  options: RunnerOptions & { readonly onMounts?: (mounts: FoundMounts) => void },
 ): Runner {
   const places = new ServicePlaces(options.node, options.runtimeDirectory);
   const outputs = new ServiceOutputs(options.runtimeDirectory, options.onOutput);
@@ -53,17 +56,15 @@ export function createRunner(
     hasServices: (group) => places.hasServicesOf(group),
   });
   const survey = createSurveyor({ ...options, home: places.home, outputs });
-  const unnamed = new UnnamedDisks({ ...options, isInUse: (group) => services.isInUse(group) });
+  const unnamed = new UnnamedDisks(options);
   return {
-    start(spec, token, deadline, adopt) {
-      const start = () => services.start(spec, token, deadline, adopt);
-      return adopt ? start() : unnamed.during(spec, start);
-    },
+    start: (spec, token, deadline, adopt) =>
+      unnamed.during(spec, adopt === true, () => services.start(spec, token, deadline, adopt)),
     extend: (name, deadline) => services.extend(name, deadline),
     announced: (group, ip) => services.announced(group, ip),
-    stop: (name, timeout) => services.stop(name, timeout).then(() => unnamed.require(name)),
-    kill: (name) => services.kill(name).then(() => unnamed.require(name)),
-    running: () => services.running().then((names) => [...names, ...unnamed.unstopped(names)]),
+    stop: (name, timeout) => services.stop(name, timeout).then(() => unnamed.stopped(name)),
+    kill: (name) => services.kill(name).then(() => unnamed.stopped(name)),
+    running: () => services.running(),
     onExit: (listener) => services.onExit(listener),
     probe: (...asked) => services.probe(...asked),
     // A disk that is found free after its reservation stays free until the holder has mounted it.
@@ -75,6 +76,7 @@ export function createRunner(
       return seen;
     },
     reserveDisks: (disks) => services.disks.set(disks),
+    seekDisks: (ids) => unnamed.seek(ids),
     retune: (specs) => services.retune(specs),
     reserve: async (units, reloadAfter, resources = []) => {
       unnamed.follow(resources);

@@ -12,7 +12,7 @@ import { newServedAddresses, type ServedAddresses } from "./servedaddresses.ts";
 import type { ServingBasis } from "./servingright.ts";
 import { newStartBudget, type StartBudget, type StartKind } from "./startlimits.ts";
 import type { Stray } from "./strays.ts";
-import type { Finding, FoundAddress, HandedOver } from "./types.ts";
+import type { Finding, FoundAddress, FoundMounts, HandedOver } from "./types.ts";
 import { emptyView, type LeaseView, type LedgerView } from "./view.ts";
 
 export interface HolderOptions {
@@ -158,6 +158,8 @@ export interface Holder {
   answered: readonly ProbeRound[];
   /** What they have found under the names of disks (X10). */
   disks: readonly FoundDisk[];
+  /** The disks that no member names (X12). Null until the machine thread has looked. */
+  mounts: FoundMounts | null;
   strays: readonly Stray[];
   /** Service guards hold this deadline at least. */
   extendedTo: Millis;
@@ -204,6 +206,7 @@ export function createHolder(options: HolderOptions): Holder {
     probed: new Set(),
     answered: [],
     disks: [],
+    mounts: null,
     strays: [],
     extendedTo: Number.NEGATIVE_INFINITY,
     drainTokens: null,

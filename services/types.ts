@@ -2,6 +2,7 @@
 
 import type { Millis, NodeId } from "../consensus/core/types.ts";
 import type { Cause } from "../consensus/ledger/causes.ts";
+import type { Mounts } from "../consensus/ledger/ties.ts";
 import type {
   Check,
   Command,
@@ -65,6 +66,12 @@ export interface Finding {
   readonly cause?: Cause;
   /** Only a warning: the node may still get the group. */
   readonly advice?: true;
+}
+
+/** The disks that no member names, as the machine thread has found them (X12). */
+export interface FoundMounts extends Mounts {
+  /** The groups of a disk whose id is still being read. */
+  readonly unread: readonly GroupName[];
 }
 
 export type HolderEvent =
@@ -149,6 +156,7 @@ export type HolderEvent =
       readonly answered?: readonly ProbeRound[];
       readonly disks?: readonly FoundDisk[];
     }
+  | { readonly type: "mounts"; readonly mounts: FoundMounts }
   /** The machine was suspended: the kernel's timers stood still while our clock went on (T1). */
   | { readonly type: "suspended"; readonly ms: Millis }
   /** SIGTERM: stop everything in reverse, release, then say `drained`. */

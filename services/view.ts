@@ -75,6 +75,7 @@ export interface LedgerView {
   readonly cards: readonly InterfaceFact[] | null;
   readonly peers: readonly Peer[];
   readonly active: Ledger["active"];
+  readonly mounts: Ledger["mounts"];
   /** The peer whose session has ended in the gap of a restart. */
   readonly expected: NodeId | null;
 }
@@ -95,6 +96,7 @@ export const emptyView: LedgerView = {
   cards: null,
   peers: [],
   active: [],
+  mounts: [],
   expected: null,
 };
 
@@ -128,6 +130,7 @@ export function viewOf(
     cards: ledger.cards.get(self) ?? null,
     peers: peersOf(ledger, self, before.peers),
     active: ledger.active.length + before.active.length === 0 ? before.active : ledger.active,
+    mounts: ledger.mounts.length + before.mounts.length === 0 ? before.mounts : ledger.mounts,
     expected: expectedPeer(ledger, self),
   };
   return { view: sameView(view, before) ? before : view, changed };
@@ -147,6 +150,7 @@ const sameView = (a: LedgerView, b: LedgerView): boolean =>
   a.cards === b.cards &&
   a.peers === b.peers &&
   a.active === b.active &&
+  a.mounts === b.mounts &&
   a.expected === b.expected;
 
 function expectedPeer(ledger: Ledger, self: NodeId): NodeId | null {

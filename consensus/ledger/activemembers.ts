@@ -6,6 +6,7 @@ import type { LogIndex, NodeId } from "../core/types.ts";
 import { CAUSES_FROM, hasCause, memberFoundActive } from "./causes.ts";
 import { currentSession, groupSpecOf, isProvenStopped, isWitness, nodeSpecOf } from "./query.ts";
 import { shapeOf } from "./resources.ts";
+import { knownTies } from "./ties.ts";
 import {
   type ClusterDocument,
   type GroupName,
@@ -174,6 +175,9 @@ const resourcesOf = (spec: GroupSpec | undefined): string[] =>
  * lets an operator correct a resource while its node is heard. The ledger does not learn of that flag.
  */
 export function activeFault(ledger: Ledger, next: ClusterDocument, { force = true } = {}): string | null {
+  const tie = knownTies(ledger).find(({ node }) => !next.nodes.some(({ name }) => name === node));
+  if (tie !== undefined)
+    return `without ${tie.node}, another node would start ${tie.groups[0]}, but ${tie.text}`;
   for (const record of ledger.active) {
     const { node, group } = record;
     const resources = resourcesOf(groupSpecOf(ledger, group) ?? undefined);

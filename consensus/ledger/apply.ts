@@ -24,6 +24,7 @@ import { clear, expire, open, ready, suspect } from "./sessions.ts";
 import { applyShot } from "./shots.ts";
 import { proveStop } from "./stops.ts";
 import { certify, readmit } from "./stores.ts";
+import { recordMounts } from "./ties.ts";
 import type { Batch, Command, DecidedEvent, Decision, Ledger, LedgerEvent } from "./types.ts";
 import { recordWatchdog } from "./watchdogs.ts";
 
@@ -56,6 +57,7 @@ export const createLedger = (epoch = 0): Ledger => ({
   shots: new Map(),
   outlets: [],
   active: [],
+  mounts: [],
   applied: logIndex(0),
   appliedTerm: term(0),
   history: [],
@@ -192,6 +194,8 @@ function applyOne(ledger: Ledger, at: EntryPosition, command: Command): LedgerEv
     case "shot-outlived":
     case "may-switch-on":
       return applyShot(ledger, at, command);
+    case "mounts":
+      return recordMounts(ledger, command);
     case "free-disks":
       return freeDisks(ledger, at, command);
     case "outlet":

@@ -10,14 +10,14 @@ export type Cause =
   | "not-probed"
   /** A resource is active on the node without a lease (X3). */
   | "found-active"
-  /** A probe has not found a resource stopped, or another group has its disk (X9). Only from level 4 on. */
+  /**
+   * A probe has not found a resource stopped, or another group has its disk (X9). In a Release: a disk is left, so no
+   * handoff was sent (X12). Only from level 4 on.
+   */
   | "not-clear"
   /** An agent cannot work on this node, so a restart there is in vain. */
   | "wrong-here"
-  /**
-   * A member has run work outside its guard, and each start would do so again (G14). In an Unfit, it may have mounted
-   * a disk (X12). Only from level 4 on.
-   */
+  /** A member has run work outside its guard, and each start would do so again (G14). Only from level 4 on. */
   | "unguarded"
   /** An agent rejects its parameters, so a start is in vain on every node. */
   | "wrong-everywhere"

@@ -8,6 +8,7 @@ import type { KeyCommand } from "./keys.ts";
 import type { OutletCommand } from "./outlets.ts";
 import type { ShotCommand } from "./shots.ts";
 import type { ClusterDocument, WatchdogSpec } from "./spec.ts";
+import type { MountsCommand } from "./ties.ts";
 
 /** A group that a node must not be granted, because a member of it is there without a lease (R15). */
 export interface Unfit {
@@ -346,6 +347,7 @@ export type Command =
     }
   | ShotCommand
   | FreeDisksCommand
+  | MountsCommand
   | OutletCommand
   /** Puts a level in force that every node supports. `by` is empty if the leader did so after a day. */
   | { readonly type: "raise-level"; readonly to: number; readonly by: string }

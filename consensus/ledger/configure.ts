@@ -12,6 +12,7 @@ import { putLease } from "./records.ts";
 import { type CommandOf, type EntryPosition, refuse } from "./refuse.ts";
 import { shapeOf } from "./resources.ts";
 import { sameAddressKey } from "./subnet.ts";
+import { forgetMounts } from "./ties.ts";
 import {
   type ClusterDocument,
   type GroupName,
@@ -137,6 +138,7 @@ function reconcile(
   }
   ledger.outlets = ledger.outlets.filter(({ node }) => nodes.has(node));
   forgetActive(ledger, ({ node, group }) => !nodes.has(node) || !ledger.leases.has(group));
+  forgetMounts(ledger, ({ node }) => !nodes.has(node));
   // No probe might end such a record.
   forgetActive(
     ledger,

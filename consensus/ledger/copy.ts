@@ -26,6 +26,7 @@ export const copyLedger = (ledger: Ledger, history: Decision[] = [...ledger.hist
   shots: new Map(ledger.shots),
   outlets: [...ledger.outlets],
   active: [...ledger.active],
+  mounts: [...ledger.mounts],
   applied: ledger.applied,
   appliedTerm: ledger.appliedTerm,
   history,

@@ -10,6 +10,7 @@ import { forDisplay } from "./display.ts";
 import { describeKeyChange } from "./keys.ts";
 import { describeFinding } from "./outlets.ts";
 import { describeShot } from "./shots.ts";
+import { describeMounts } from "./ties.ts";
 import type { GroupName, Ledger, LedgerEvent, Proof, StopKind } from "./types.ts";
 
 /** Removes the final full stop, so that the text fits inside a sentence. */
@@ -141,6 +142,8 @@ export function describe(event: LedgerEvent, ledger: Ledger): string {
     case "shot-outlived":
     case "may-switch-on":
       return describeShot(event);
+    case "mounts":
+      return describeMounts(event);
     case "disks-freed":
       return `The disks of ${event.group} are free on ${event.node} for work by hand.`;
     case "outlet-found":

@@ -7,6 +7,7 @@ import type { GroupName, Incarnation, SessionId, Token } from "./ids.ts";
 import type { KeyEvent } from "./keys.ts";
 import type { OutletEvent } from "./outlets.ts";
 import type { ShotEvent } from "./shots.ts";
+import type { MountsEvent } from "./ties.ts";
 
 export type RefusalCode =
   | "unknown-session"
@@ -170,6 +171,7 @@ export type LedgerEvent =
   | { readonly type: "watchdog-recorded"; readonly node: NodeId; readonly timeout: number | null }
   | ShotEvent
   | FreeDisksEvent
+  | MountsEvent
   | OutletEvent
   | { readonly type: "readmitted"; readonly node: NodeId; readonly generation: string; readonly by: string }
   | { readonly type: "level-raised"; readonly level: number; readonly by: string }

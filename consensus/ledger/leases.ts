@@ -4,6 +4,7 @@ import { forgetActive, recordStart } from "./activemembers.ts";
 import { exclusiveTo } from "./addressoptions.ts";
 import { hasCause } from "./causes.ts";
 import { acceptedUnder, disksOf } from "./disks.ts";
+import { forgetTimings } from "./forget.ts";
 import { afterHolder } from "./promises.ts";
 import {
   acceptsProof,
@@ -18,6 +19,7 @@ import { putLease } from "./records.ts";
 import { type CommandOf, type EntryPosition, liveOr, nameOf, refuse } from "./refuse.ts";
 import { closeSuperseded } from "./sessions.ts";
 import { staleToken, successorFor, unknownGroup } from "./succession.ts";
+import { tieAgainst } from "./ties.ts";
 import {
   compareSessions,
   type Lease,
@@ -81,7 +83,7 @@ export function grant(ledger: Ledger, at: EntryPosition, command: CommandOf<"gra
       `${lease.group} is claimed by ${claimed}, not by ${nameOf(command.session)}.`,
     );
   }
-  const unready = unreadiness(ledger, record, spec);
+  const unready = unreadiness(ledger, record, spec) ?? tieAgainst(ledger, lease.group, record.id);
   if (unready !== null) return refuse(command, "not-ready", `${record.id.node} ${unready}.`);
   const proof = lease.stopped;
   if (proof === null || !acceptsProof(spec, proof)) {
@@ -156,7 +158,10 @@ export function release(ledger: Ledger, at: EntryPosition, command: CommandOf<"r
   const failures = failed ? new Map(lease.failures).set(session.node, token) : lease.failures;
   if (proof.kind === "released" && hasCause(proof, "found-active")) recordStart(ledger, lease.group, session);
   const refusal = command.cause === "unguarded" && { refusedOn: [...(lease.refusedOn ?? []), session.node] };
-  const succession = afterHolder(ledger, { ...lease, failures, ...refusal }, proof);
+  // The holder has sent no handoff, so the planned successor has not served (S4).
+  const heir = command.cause === "not-clear" ? null : lease.heir;
+  const succession = afterHolder(ledger, { ...lease, failures, heir, ...refusal }, proof);
+  if (heir !== lease.heir) forgetTimings(ledger);
   return [
     { type: "released", group: lease.group, session, token, failed },
     ...succession,

@@ -14,6 +14,7 @@ import { FENCE_POLICY_FROM, hasFencePolicy } from "./fencepolicy.ts";
 import { KEYS_FROM_LEVEL, OF_NODE, REQUESTER_FROM_LEVEL, REVOCATION_FROM_LEVEL } from "./keys.ts";
 import { type CommandOf, refuse } from "./refuse.ts";
 import { SHOTS_FROM } from "./shots.ts";
+import { TIES_FROM } from "./ties.ts";
 import type { Command, Ledger, LedgerEvent } from "./types.ts";
 
 /** The level of the first release. A node or record that names no level has this one. */
@@ -46,6 +47,8 @@ export function levelNeeded(command: Command): number {
       return SHOTS_FROM;
     case "free-disks":
       return ROUNDS_FROM;
+    case "mounts":
+      return TIES_FROM;
     case "watchdog":
       return FENCE_POLICY_FROM;
     case "configure":

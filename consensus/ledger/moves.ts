@@ -4,6 +4,7 @@ import { currentSession, groupSpecOf, interfaceFault, leaseOf, nodeSpecOf, unrea
 import { putLease } from "./records.ts";
 import { type CommandOf, refuse } from "./refuse.ts";
 import { unknownGroup, unwantedThere } from "./succession.ts";
+import { tieAgainst } from "./ties.ts";
 import type { Ledger, LedgerEvent } from "./types.ts";
 
 /** The first release accepts a move to a node whose interface is down, and all replicas must agree. */
@@ -46,7 +47,7 @@ export function move(ledger: Ledger, command: CommandOf<"move">): LedgerEvent[] 
     const since = session.suspect.index;
     return refuse(command, "not-ready", `${to} cannot take ${group}: it is suspected since ${since}.`);
   }
-  const unready = unreadiness(ledger, session, spec);
+  const unready = unreadiness(ledger, session, spec) ?? tieAgainst(ledger, group, session.id);
   if (unready !== null) return refuse(command, "not-ready", `${to} cannot take ${group}: it ${unready}.`);
   const fault =
     levelOf(ledger) < INTERFACES_COUNT_FROM_LEVEL ? null : interfaceFault(ledger, spec, to, "card");

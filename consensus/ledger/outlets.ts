@@ -16,6 +16,8 @@ export interface OutletRecord extends Outlet {
   /** The device's address, and on a second line its other settings. Its name and its times are left out. */
   readonly place: string;
   readonly finding: Finding;
+  /** The other outlets that the test has switched with it. Without them, the node may have run on. */
+  readonly beside?: readonly string[];
 }
 
 export type OutletCommand = { readonly type: "outlet" } & OutletRecord;
@@ -34,6 +36,27 @@ export function recordOf(
 ): OutletRecord {
   const spec = document?.devices?.find(({ name }) => name === device);
   return { node, device, outlet, place: spec === undefined ? device : placeOf(spec), finding };
+}
+
+const keyOf = ({ outlet, place }: OutletRecord): string => `${outlet}\n${place}`;
+
+/** The records of a level that has passed a test. */
+export function proofsOf(
+  document: ClusterDocument | null,
+  node: NodeId,
+  level: readonly Outlet[],
+): OutletRecord[] {
+  const records = level.map((outlet) => recordOf(document, node, outlet, "proven"));
+  if (records.length === 1) return records;
+  return records.map((own) => ({ ...own, beside: records.filter((each) => each !== own).map(keyOf) }));
+}
+
+/** Whether each level with this outlet also has those that were switched with it. */
+function isAsTested(document: ClusterDocument | null, proof: OutletRecord): boolean {
+  const { node, beside = [] } = proof;
+  return (document?.nodes.find(({ name }) => name === node)?.power ?? [])
+    .map((level) => level.map((outlet) => keyOf(recordOf(document, node, outlet, "on"))))
+    .every((keys) => !keys.includes(keyOf(proof)) || beside.every((other) => keys.includes(other)));
 }
 
 /** An option can choose a system behind one address, and a login an account in a cloud. */
@@ -83,7 +106,8 @@ function verdictOn(
   const known = recordsFor(records, document, asked);
   for (const doubt of ["wrong", "off"] as const)
     if (known.some(({ finding }) => finding === doubt)) return doubt;
-  return known.some((each) => each.finding === "proven" && isSameOutlet(each, asked)) ? "proven" : null;
+  const own = known.find((each) => isSameOutlet(each, asked));
+  return own?.finding === "proven" && isAsTested(document, own) ? "proven" : null;
 }
 
 /** What counts for the outlet. */

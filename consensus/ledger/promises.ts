@@ -9,6 +9,7 @@ import { groupSpecOf, leaseOf, tokenOf, unreadiness } from "./query.ts";
 import { putLease } from "./records.ts";
 import { type CommandOf, type EntryPosition, nameOf, refuse } from "./refuse.ts";
 import { staleToken, successorFor, unknownGroup } from "./succession.ts";
+import { tieAgainst } from "./ties.ts";
 import type {
   GroupSpec,
   Lease,
@@ -46,7 +47,7 @@ export function promise(ledger: Ledger, at: EntryPosition, command: CommandOf<"p
   }
   const fit = successorFor(ledger, command, successor);
   if ("refusal" in fit) return fit.refusal;
-  const unready = unreadiness(ledger, fit.record, spec);
+  const unready = unreadiness(ledger, fit.record, spec) ?? tieAgainst(ledger, group, successor);
   if (unready !== null) return refuse(command, "not-ready", `${successor.node} ${unready}.`);
   if (!mayBePromised(spec)) {
     const accepted = spec.accepts.join(", ") || "none";

@@ -178,10 +178,6 @@ export const sameRounds = (a: ProbeRounds, b: ProbeRounds): boolean =>
   (a.asked === b.asked && a.answered === b.answered && a.disks === b.disks) ||
   roundsText(a) === roundsText(b);
 
-/** Whether the session has a disk mounted that may be the group's, and that no guard unmounts (X12). */
-export const hasUnguardedDisk = (record: SessionRecord | null, name: GroupName): boolean =>
-  record?.ready?.unfit?.some(({ group, cause }) => group === name && cause === "unguarded") === true;
-
 /** Returns why the session is not ready for the group, as a phrase after its node's name, or null. */
 export function unreadiness(ledger: Ledger, record: SessionRecord, spec: GroupSpec): string | null {
   const because = record.ready?.reason ? ` (${record.ready.reason})` : "";

@@ -11,7 +11,6 @@ import {
   currentSession,
   groupSpecOf,
   hasEnded,
-  hasUnguardedDisk,
   heldBy,
   nodeSpecOf,
   promisedTo,
@@ -23,6 +22,7 @@ import { putLease } from "./records.ts";
 import { type CommandOf, type EntryPosition, liveOr, nameOf, refuse } from "./refuse.ts";
 import { excuseBystander } from "./shots.ts";
 import { contradiction, describeContradiction, recordStart } from "./stores.ts";
+import { leavesDisk } from "./ties.ts";
 import {
   compareSessions,
   type Lease,
@@ -237,12 +237,12 @@ function vacate(
     evidence: command.evidence,
   };
   const armed = session.ready?.guard === true;
-  // The holder has said that a part of the group is out of its guard's reach (G14). Only level 4 has causes.
+  // The holder has said that a part of the group is out of its guard's reach (G14, X12). Only level 4 has causes.
   const { state, cause } = lease.report ?? {};
   const hasEscaped =
     (state === "stop-failed" && cause === "found-active") ||
     (state === "restarting" && cause === "unguarded") ||
-    hasUnguardedDisk(session, lease.group);
+    leavesDisk(ledger, session.id.node, lease.group);
   const enough = !hasEscaped && acceptedFor(lease, groupSpecOf(ledger, lease.group)).includes(proof.kind);
   if (armed && enough) {
     return afterHolder(ledger, lease, proof);

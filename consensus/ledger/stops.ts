@@ -9,6 +9,7 @@ import { acceptedFor, acceptsProof, groupSpecOf, nodeSpecOf } from "./query.ts";
 import { putLease } from "./records.ts";
 import { type CommandOf, type EntryPosition, refuse } from "./refuse.ts";
 import { SHOTS_FROM } from "./shots.ts";
+import { forgetMounts } from "./ties.ts";
 import {
   compareSessions,
   type GroupName,
@@ -84,6 +85,7 @@ export function proveStop(
     }
   }
   forgetActive(ledger, (record) => record.node === node && record.incarnation <= incarnation);
+  forgetMounts(ledger, covered);
   ledger.stops.push({ index: at.index, at: at.at, node, incarnation, kind, by, evidence, attempts });
   if (ledger.stops.length > STOPS_LIMIT) ledger.stops.shift();
   dropClaims(ledger);

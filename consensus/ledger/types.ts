@@ -22,6 +22,7 @@ import type { KeyRecord } from "./keys.ts";
 import type { OutletRecord } from "./outlets.ts";
 import type { ShotRecord } from "./shots.ts";
 import type { ClusterDocument, ProofKind, WatchdogSpec } from "./spec.ts";
+import type { MountsRecord } from "./ties.ts";
 
 export * from "./checks.ts";
 export * from "./commands.ts";
@@ -150,6 +151,8 @@ export interface Ledger {
   outlets: readonly OutletRecord[];
   /** In snapshots from level 4 on (X3). The list is replaced, never changed. */
   active: readonly ActiveRecord[];
+  /** The disks that no member names, by node (X12). The list is replaced, never changed. */
+  mounts: readonly MountsRecord[];
   applied: LogIndex;
   appliedTerm: Term;
   /** The newest decisions, oldest first, bounded; for `leasehold log` and `explain`. */

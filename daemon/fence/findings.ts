@@ -5,6 +5,7 @@ import {
   findingOf,
   isSameOutlet,
   type OutletRecord,
+  proofsOf,
   recordOf,
   withFinding,
 } from "../../consensus/ledger/outlets.ts";
@@ -44,7 +45,8 @@ export class Findings {
     asked = this.#deps.document(),
   ): Promise<boolean> {
     const { document } = this.#deps;
-    for (const outlet of outlets) this.#add(recordOf(asked, node, outlet, finding));
+    if (finding === "proven") for (const proof of proofsOf(asked, node, outlets)) this.#add(proof);
+    else for (const outlet of outlets) this.#add(recordOf(asked, node, outlet, finding));
     // One of two supplies may be off. If all are, they do not feed the node, whatever they read later.
     const isOff = (outlet: Outlet): boolean => this.of(node, outlet) === "off";
     const { power = [] } = document()?.nodes.find(({ name }) => name === node) ?? {};

@@ -6,7 +6,7 @@ import type { NodeFile } from "../../configuration/node.ts";
 import type { Entry, Millis } from "../../consensus/core/types.ts";
 import { isDisk } from "../../consensus/ledger/disks.ts";
 import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
-import { addressesOf, type Batch, groupName } from "../../consensus/ledger/types.ts";
+import { addressesOf, type Batch } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
 import { createAddressBlock } from "../../network/addressblock.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
@@ -27,6 +27,7 @@ import { FreeDisks } from "../resources/freedisks.ts";
 import { watchNewMounts } from "../resources/newmounts.ts";
 import { blockedJobs, enabledPackageUnits } from "../resources/packageunits.ts";
 import { ResourceProbes } from "../resources/probes.ts";
+import { followSoughtDisks } from "../resources/soughtdisks.ts";
 import { disksTakenFrom } from "../resources/takendisks.ts";
 import type { Inheritance } from "../restart/nextprocess.ts";
 import { watchFenceable } from "./fenceable.ts";
@@ -83,7 +84,7 @@ interface View {
 export async function patrol(
   file: NodeFile,
   { document, ledger, validUntil }: View,
-  thread: Pick<MachineThread, "call" | "onRestart" | "onUnnamedDisks">,
+  thread: Pick<MachineThread, "call" | "onRestart">,
   ours: OwnAddresses,
   watched: () => Iterable<string>,
   loop: EventLoop,
@@ -144,9 +145,12 @@ export async function patrol(
     () => document().timing.ttl,
   );
   thread.onRestart(reserved.repeat);
+  const sought = followSoughtDisks(ledger, file.node, (ids) => thread.call("seekDisks", ids));
+  thread.onRestart(sought.repeat);
   const follow = (): void => {
     // Before the probes, which wait for it.
     reserved.look();
+    sought.look();
     probes.followStarts(ledger);
     probes.followReports();
     probes.followRounds(ledger, (group) => free.roundOf(group));
@@ -225,9 +229,6 @@ export async function patrol(
     outside = [...watches.set(watch, findings).values()].flat();
     report();
   };
-  thread.onUnnamedDisks((disks) =>
-    foundBy("disks")(disks.map(({ group, text }) => ({ group: groupName(group), text, cause: "unguarded" }))),
-  );
   const outsiders = watchUnguarded({ outsiders: () => thread.call("outsiders") }, foundBy("unguarded"));
   const fenceable = await watchFenceable({
     self: file.node,

@@ -5,8 +5,9 @@ import type { OperatorRequest } from "../../api/port.ts";
 import { type NodeId, nodeId } from "../../consensus/core/types.ts";
 import { describeLeftActive, freeRecordOf } from "../../consensus/ledger/activemembers.ts";
 import { nodeForFreeDisks, nodeMeantForDisks } from "../../consensus/ledger/freedisks.ts";
-import { currentSession, groupSpecOf } from "../../consensus/ledger/query.ts";
+import { currentSession, groupSpecOf, isWitness } from "../../consensus/ledger/query.ts";
 import { longestStartAndStopOf } from "../../consensus/ledger/spec.ts";
+import { knownTies, tieAgainst } from "../../consensus/ledger/ties.ts";
 import { type GroupName, groupName, type Lease, type Ledger } from "../../consensus/ledger/types.ts";
 import { describeFailure, describeFailureHistory } from "../../services/placement/failures.ts";
 import { failedOn } from "../../services/placement/place.ts";
@@ -39,12 +40,32 @@ export function operate(
 ): () => void {
   const { requestId } = request;
   const refusal =
-    "group" in request ? whyNotAlone(proposer.ledger(), request.group ?? "", request.type) : null;
+    "group" in request
+      ? whyNotAlone(proposer.ledger(), request.group ?? "", request.type)
+      : request.type === "standby"
+        ? whyTied(proposer.ledger(), nodeId(request.node))
+        : null;
   if (refusal !== null) {
     report({ requestId, ...undone(refusal) });
     return () => {};
   }
   return follow(proposer, planOf(request, why, proposer.ledger()), (step) => report({ requestId, ...step }));
+}
+
+/** A group that no stop can free from its node would only go down (X12). */
+function whyTied(ledger: Ledger, node: NodeId): string | null {
+  const others = [...ledger.sessions.values()].filter(
+    ({ id }) => id.node !== node && !isWitness(ledger, id.node),
+  );
+  for (const group of ledger.mounts.length === 0 ? [] : heldOn(ledger, node)) {
+    const ties = others.map(({ id }) => tieAgainst(ledger, group, id));
+    if (ties.length > 0 && ties.every(Boolean) && !isMaintained(ledger, group))
+      return (
+        `${node} is not put on standby: every other node ${ties[0]}. ` +
+        `Unmount that disk, or first run: leasehold stop ${group}`
+      );
+  }
+  return null;
 }
 
 function planOf(request: PlainRequest, why: WhyNowhere, ledger: Ledger): OperationPlan<Stage> {
@@ -81,6 +102,12 @@ function standby(node: NodeId, by: string): OperationPlan<Stage> {
       const kept = held.filter((group) => isMaintained(ledger, group));
       const leaving = held.filter((group) => !isMaintained(ledger, group));
       if (leaving.length > 0) return going("moving", `${list(leaving)} still on ${node}`);
+      const tie = knownTies(ledger).find((each) => each.node === node);
+      const down = tie?.groups.find(
+        (group) => ledger.leases.get(group)?.state === "vacant" && !ledger.stopped.has(group),
+      );
+      if (down !== undefined)
+        return undone(`${node} is on standby, but ${down} runs nowhere, because ${tie?.text}`);
       if (kept.length === 0) return done("done", `${node} is on standby and holds nothing`);
       return done("done", `${node} is on standby; it keeps ${list(kept)}, under maintenance`);
     },
@@ -239,7 +266,10 @@ export function move(
         if (lease.failures.has(to) && lease.failures.get(to) !== failedBefore)
           return undone(`${group} failed on ${to}${describeFailureHistory(ledger, lease, to)}; ${now}`);
         if (arrived) return undone(`${to} lost ${group} before it ran there; ${now}`);
-        return undone(`${group} stays on ${lease.holder?.node ?? "nobody"}: the move was taken back`);
+        const tie = knownTies(ledger).find(({ groups }) => groups.includes(group));
+        return undone(
+          `${group} stays on ${lease.holder?.node ?? "nobody"}: ${tie?.text ?? "the move was taken back"}`,
+        );
       }
       if (lease.state === "vacant") {
         const why = whyHeldBack(ledger, group);

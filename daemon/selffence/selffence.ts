@@ -2,8 +2,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { fencesItself } from "../../consensus/ledger/fencepolicy.ts";
-import { currentSession, hasUnguardedDisk } from "../../consensus/ledger/query.ts";
-import type { GroupName } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
 import { hopelessStop, type Stop } from "../../fencing/selffence.ts";
 import { type Armed, wantedWatchdog } from "../../fencing/watchdog.ts";
@@ -152,12 +150,9 @@ export class SelfFence {
 
   #hopeless(at: Millis): string | null {
     const stops: Stop[] = [];
-    const { ledger, session } = this.#deps.replica;
-    // That disk may be an operator's, and an unmount ends the wait (X12).
-    const waitsForDisk = (name: GroupName): boolean =>
-      hasUnguardedDisk(currentSession(ledger, session.node), name);
+    const { ledger } = this.#deps.replica;
     for (const { name, spec, phase, since, why } of this.#deps.groups())
-      if ((phase === "stopping" || phase === "stop-failed") && !waitsForDisk(name))
+      if (phase === "stopping" || phase === "stop-failed")
         stops.push({ group: name, started: spec, failed: phase === "stop-failed", since, why });
     return hopelessStop(ledger, stops, at);
   }

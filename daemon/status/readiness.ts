@@ -4,15 +4,10 @@ import type { Outlook, Pair } from "../../api/messages.ts";
 import { fencePolicyWarnings } from "../../configuration/fencepolicy.ts";
 import { isVoter } from "../../consensus/core/config.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
-import {
-  acceptedFor,
-  currentSession,
-  groupSpecOf,
-  hasUnguardedDisk,
-  maintainedBy,
-} from "../../consensus/ledger/query.ts";
+import { acceptedFor, currentSession, groupSpecOf, maintainedBy } from "../../consensus/ledger/query.ts";
 import { awayAndUntested, lostBesidePair } from "../../consensus/ledger/shots.ts";
 import { atOnce, eachGroup, type Steps } from "../../consensus/ledger/steps.ts";
+import { leavesDisk, tieWarnings } from "../../consensus/ledger/ties.ts";
 import type { Lease, Ledger, SessionId } from "../../consensus/ledger/types.ts";
 import { heardOf } from "../../consensus/sessions/liveness.ts";
 import { heardByMajority } from "../../consensus/sessions/suspicion.ts";
@@ -96,6 +91,7 @@ export const fencingTroubles = ({ replica, selfFence, wallClock }: NodeParts): s
   ...(selfFence?.troubles() ?? []),
   ...proofWarnings(replica.ledger, wallClock()),
   ...leftActiveWarnings(replica.ledger),
+  ...tieWarnings(replica.ledger),
   ...replica.shotWarnings,
 ];
 
@@ -173,7 +169,7 @@ function* groupsOf(
       others,
       hard:
         ![spec.accepts, acceptedFor(lease, spec)].every((kinds) => kinds.includes("guard")) ||
-        (holder !== null && hasUnguardedDisk(currentSession(ledger, holder), spec.name)),
+        (holder !== null && leavesDisk(ledger, holder, spec.name)),
     });
   });
   return facts;

@@ -6,7 +6,14 @@ import { plugOf } from "./agent/parameters.ts";
 
 /** These say how to talk to a device. Any other option may choose a machine behind it. */
 const MANNER =
-  /^(ip|ipaddr|ipport|cipher|lanplus|privlvl|auth|ssl\w*|ssh\w*|\w*timeout|delay|power_wait|retry_on)$/;
+  /^(ip|ipaddr|ipport|cipher|lanplus|privlvl|auth|ssl\w*|ssh|method|\w*timeout|delay|power_wait|retry_on)$/;
+
+/** One device may answer on several of these, and to several agents. */
+const USUAL_PORT = /^(22|23|80|161|443|623)$/;
+
+/** An IPv6 address has several spellings. */
+const hostOf = (address: string): string =>
+  URL.canParse(`x://[${address}]`) ? new URL(`x://[${address}]`).hostname : address.toLowerCase();
 
 /** Returns what an outlet of the device has in common with itself under another entry. Null without an address. */
 export function keysOn(
@@ -16,11 +23,13 @@ export function keysOn(
   const { options = {} } = spec;
   const address = spec.address ?? options.ip ?? options.ipaddr;
   if (address === undefined) return null;
-  const port = spec.port ?? options.ipport ?? metadata?.parameters.get("ipport")?.default ?? "";
-  const choices = Object.entries(options).filter(([name]) => !MANNER.test(name));
+  const port = String(spec.port ?? options.ipport ?? "").replace(USUAL_PORT, "");
+  const choices = Object.entries(options)
+    .filter(([name]) => !MANNER.test(name))
+    .sort();
   // Each user of libvirt may have domains of their own.
   const user = metadata?.name === "fence_virsh" ? spec.user : "";
-  const device = [metadata?.name, address.toLowerCase(), String(port), choices, user];
+  const device = [hostOf(address), port, choices, user];
   const isBmc = metadata !== null && plugOf(spec, metadata) === undefined;
   return (outlet) => JSON.stringify([device, isBmc ? "" : outlet.toLowerCase().replace(/^0+(?=\d)/, "")]);
 }

@@ -3737,7 +3737,8 @@ export const leasehold = $root.leasehold = (() => {
              * @property {string|null} [maySwitchOn] LedgerCommand maySwitchOn
              * @property {leasehold.v1.LedgerOutletRecord.$Properties|null} [outlet] LedgerCommand outlet
              * @property {leasehold.v1.LedgerCommand.FreeDisks.$Properties|null} [freeDisks] LedgerCommand freeDisks
-             * @property {"configure"|"open"|"ready"|"suspect"|"clear"|"expire"|"claim"|"grant"|"release"|"adopt"|"report"|"move"|"cancelMove"|"forgive"|"standby"|"want"|"maintain"|"restart"|"cards"|"acquire"|"yield"|"lapse"|"proveStop"|"recover"|"certify"|"readmit"|"promise"|"raiseLevel"|"key"|"watchdog"|"shot"|"shotOutlived"|"maySwitchOn"|"outlet"|"freeDisks"} [body] LedgerCommand body
+             * @property {leasehold.v1.LedgerMounts.$Properties|null} [mounts] LedgerCommand mounts
+             * @property {"configure"|"open"|"ready"|"suspect"|"clear"|"expire"|"claim"|"grant"|"release"|"adopt"|"report"|"move"|"cancelMove"|"forgive"|"standby"|"want"|"maintain"|"restart"|"cards"|"acquire"|"yield"|"lapse"|"proveStop"|"recover"|"certify"|"readmit"|"promise"|"raiseLevel"|"key"|"watchdog"|"shot"|"shotOutlived"|"maySwitchOn"|"outlet"|"freeDisks"|"mounts"} [body] LedgerCommand body
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -3787,9 +3788,10 @@ export const leasehold = $root.leasehold = (() => {
              *   maySwitchOn?: string|null;
              *   outlet?: leasehold.v1.LedgerOutletRecord.$Shape|null;
              *   freeDisks?: leasehold.v1.LedgerCommand.FreeDisks.$Shape|null;
+             *   mounts?: leasehold.v1.LedgerMounts.$Shape|null;
              *   $unknowns?: Array.<Uint8Array>;
              * } & (
-             *   ({ body?: undefined; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "configure"; configure: leasehold.v1.LedgerCommand.Configure.$Shape; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "open"; configure?: null; open: leasehold.v1.LedgerCommand.Open.$Shape; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "ready"; configure?: null; open?: null; ready: leasehold.v1.LedgerCommand.Ready.$Shape; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "suspect"; configure?: null; open?: null; ready?: null; suspect: leasehold.v1.LedgerCommand.Suspect.$Shape; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "clear"; configure?: null; open?: null; ready?: null; suspect?: null; clear: leasehold.v1.LedgerCommand.Clear.$Shape; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "expire"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire: leasehold.v1.LedgerCommand.Expire.$Shape; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "claim"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim: leasehold.v1.LedgerCommand.Claim.$Shape; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "grant"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant: leasehold.v1.LedgerCommand.Grant.$Shape; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "release"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release: leasehold.v1.LedgerCommand.Release.$Shape; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "adopt"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt: leasehold.v1.LedgerCommand.Adopt.$Shape; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "report"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report: leasehold.v1.LedgerCommand.Report.$Shape; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "move"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move: leasehold.v1.LedgerCommand.Move.$Shape; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "cancelMove"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove: leasehold.v1.LedgerCommand.CancelMove.$Shape; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "forgive"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive: leasehold.v1.LedgerCommand.Forgive.$Shape; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "standby"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby: leasehold.v1.LedgerCommand.Standby.$Shape; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "want"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want: leasehold.v1.LedgerCommand.Want.$Shape; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "maintain"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain: leasehold.v1.LedgerCommand.Maintain.$Shape; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "restart"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart: leasehold.v1.LedgerCommand.Restart.$Shape; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "cards"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards: leasehold.v1.LedgerCommand.Cards.$Shape; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "acquire"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire: leasehold.v1.LedgerCommand.Acquire.$Shape; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "yield"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield": leasehold.v1.LedgerCommand.Yield.$Shape; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "lapse"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse: leasehold.v1.LedgerCommand.Lapse.$Shape; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "proveStop"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop: leasehold.v1.LedgerCommand.ProveStop.$Shape; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "recover"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover: leasehold.v1.LedgerCommand.Recover.$Shape; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "certify"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify: leasehold.v1.LedgerCommand.Certify.$Shape; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "readmit"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit: leasehold.v1.LedgerCommand.Readmit.$Shape; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "promise"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise: leasehold.v1.LedgerCommand.Promise.$Shape; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "raiseLevel"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel: leasehold.v1.LedgerCommand.RaiseLevel.$Shape; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "key"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key: leasehold.v1.LedgerKeyChange.$Shape; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "watchdog"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog: leasehold.v1.LedgerWatchdogCommand.$Shape; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "shot"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot: leasehold.v1.LedgerShot.$Shape; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "shotOutlived"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived: leasehold.v1.LedgerCommand.ShotOutlived.$Shape; maySwitchOn?: null; outlet?: null; freeDisks?: null }|{ body?: "maySwitchOn"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn: string; outlet?: null; freeDisks?: null }|{ body?: "outlet"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet: leasehold.v1.LedgerOutletRecord.$Shape; freeDisks?: null }|{ body?: "freeDisks"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks: leasehold.v1.LedgerCommand.FreeDisks.$Shape })
+             *   ({ body?: undefined; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "configure"; configure: leasehold.v1.LedgerCommand.Configure.$Shape; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "open"; configure?: null; open: leasehold.v1.LedgerCommand.Open.$Shape; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "ready"; configure?: null; open?: null; ready: leasehold.v1.LedgerCommand.Ready.$Shape; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "suspect"; configure?: null; open?: null; ready?: null; suspect: leasehold.v1.LedgerCommand.Suspect.$Shape; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "clear"; configure?: null; open?: null; ready?: null; suspect?: null; clear: leasehold.v1.LedgerCommand.Clear.$Shape; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "expire"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire: leasehold.v1.LedgerCommand.Expire.$Shape; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "claim"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim: leasehold.v1.LedgerCommand.Claim.$Shape; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "grant"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant: leasehold.v1.LedgerCommand.Grant.$Shape; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "release"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release: leasehold.v1.LedgerCommand.Release.$Shape; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "adopt"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt: leasehold.v1.LedgerCommand.Adopt.$Shape; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "report"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report: leasehold.v1.LedgerCommand.Report.$Shape; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "move"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move: leasehold.v1.LedgerCommand.Move.$Shape; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "cancelMove"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove: leasehold.v1.LedgerCommand.CancelMove.$Shape; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "forgive"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive: leasehold.v1.LedgerCommand.Forgive.$Shape; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "standby"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby: leasehold.v1.LedgerCommand.Standby.$Shape; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "want"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want: leasehold.v1.LedgerCommand.Want.$Shape; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "maintain"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain: leasehold.v1.LedgerCommand.Maintain.$Shape; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "restart"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart: leasehold.v1.LedgerCommand.Restart.$Shape; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "cards"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards: leasehold.v1.LedgerCommand.Cards.$Shape; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "acquire"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire: leasehold.v1.LedgerCommand.Acquire.$Shape; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "yield"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield": leasehold.v1.LedgerCommand.Yield.$Shape; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "lapse"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse: leasehold.v1.LedgerCommand.Lapse.$Shape; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "proveStop"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop: leasehold.v1.LedgerCommand.ProveStop.$Shape; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "recover"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover: leasehold.v1.LedgerCommand.Recover.$Shape; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "certify"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify: leasehold.v1.LedgerCommand.Certify.$Shape; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "readmit"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit: leasehold.v1.LedgerCommand.Readmit.$Shape; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "promise"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise: leasehold.v1.LedgerCommand.Promise.$Shape; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "raiseLevel"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel: leasehold.v1.LedgerCommand.RaiseLevel.$Shape; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "key"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key: leasehold.v1.LedgerKeyChange.$Shape; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "watchdog"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog: leasehold.v1.LedgerWatchdogCommand.$Shape; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "shot"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot: leasehold.v1.LedgerShot.$Shape; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "shotOutlived"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived: leasehold.v1.LedgerCommand.ShotOutlived.$Shape; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "maySwitchOn"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn: string; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "outlet"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet: leasehold.v1.LedgerOutletRecord.$Shape; freeDisks?: null; mounts?: null }|{ body?: "freeDisks"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks: leasehold.v1.LedgerCommand.FreeDisks.$Shape; mounts?: null }|{ body?: "mounts"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts: leasehold.v1.LedgerMounts.$Shape })
              * )} leasehold.v1.LedgerCommand.$Shape
              */
 
@@ -4088,17 +4090,25 @@ export const leasehold = $root.leasehold = (() => {
              */
             LedgerCommand.prototype.freeDisks = null;
 
+            /**
+             * LedgerCommand mounts.
+             * @member {leasehold.v1.LedgerMounts|null} mounts
+             * @memberof leasehold.v1.LedgerCommand
+             * @instance
+             */
+            LedgerCommand.prototype.mounts = null;
+
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
 
             /**
              * LedgerCommand body.
-             * @member {"configure"|"open"|"ready"|"suspect"|"clear"|"expire"|"claim"|"grant"|"release"|"adopt"|"report"|"move"|"cancelMove"|"forgive"|"standby"|"want"|"maintain"|"restart"|"cards"|"acquire"|"yield"|"lapse"|"proveStop"|"recover"|"certify"|"readmit"|"promise"|"raiseLevel"|"key"|"watchdog"|"shot"|"shotOutlived"|"maySwitchOn"|"outlet"|"freeDisks"|undefined} body
+             * @member {"configure"|"open"|"ready"|"suspect"|"clear"|"expire"|"claim"|"grant"|"release"|"adopt"|"report"|"move"|"cancelMove"|"forgive"|"standby"|"want"|"maintain"|"restart"|"cards"|"acquire"|"yield"|"lapse"|"proveStop"|"recover"|"certify"|"readmit"|"promise"|"raiseLevel"|"key"|"watchdog"|"shot"|"shotOutlived"|"maySwitchOn"|"outlet"|"freeDisks"|"mounts"|undefined} body
              * @memberof leasehold.v1.LedgerCommand
              * @instance
              */
             $Object.defineProperty(LedgerCommand.prototype, "body", {
-                get: $util.oneOfGetter($oneOfFields = ["configure", "open", "ready", "suspect", "clear", "expire", "claim", "grant", "release", "adopt", "report", "move", "cancelMove", "forgive", "standby", "want", "maintain", "restart", "cards", "acquire", "yield", "lapse", "proveStop", "recover", "certify", "readmit", "promise", "raiseLevel", "key", "watchdog", "shot", "shotOutlived", "maySwitchOn", "outlet", "freeDisks"]),
+                get: $util.oneOfGetter($oneOfFields = ["configure", "open", "ready", "suspect", "clear", "expire", "claim", "grant", "release", "adopt", "report", "move", "cancelMove", "forgive", "standby", "want", "maintain", "restart", "cards", "acquire", "yield", "lapse", "proveStop", "recover", "certify", "readmit", "promise", "raiseLevel", "key", "watchdog", "shot", "shotOutlived", "maySwitchOn", "outlet", "freeDisks", "mounts"]),
                 set: $oneOfSetter($oneOfFields)
             });
 
@@ -4204,6 +4214,8 @@ export const leasehold = $root.leasehold = (() => {
                     $root.leasehold.v1.LedgerOutletRecord.encode(message.outlet, writer.uint32(/* id 63, wireType 2 =*/506).fork(), _depth + 1).ldelim();
                 if (message.freeDisks != null && $Object.hasOwnProperty.call(message, "freeDisks"))
                     $root.leasehold.v1.LedgerCommand.FreeDisks.encode(message.freeDisks, writer.uint32(/* id 64, wireType 2 =*/514).fork(), _depth + 1).ldelim();
+                if (message.mounts != null && $Object.hasOwnProperty.call(message, "mounts"))
+                    $root.leasehold.v1.LedgerMounts.encode(message.mounts, writer.uint32(/* id 65, wireType 2 =*/522).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -4493,6 +4505,13 @@ export const leasehold = $root.leasehold = (() => {
                             message.body = "freeDisks";
                             continue;
                         }
+                    case 65: {
+                            if (wireType !== 2)
+                                break;
+                            message.mounts = $root.leasehold.v1.LedgerMounts.decode(reader, reader.size(), $undefined, _depth + 1, message.mounts);
+                            message.body = "mounts";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -4700,6 +4719,11 @@ export const leasehold = $root.leasehold = (() => {
                         throw $TypeError(".leasehold.v1.LedgerCommand.freeDisks: object expected");
                     message.freeDisks = $root.leasehold.v1.LedgerCommand.FreeDisks.fromObject(object.freeDisks, _depth + 1);
                 }
+                if (object.mounts != null) {
+                    if (!$util.isObject(object.mounts))
+                        throw $TypeError(".leasehold.v1.LedgerCommand.mounts: object expected");
+                    message.mounts = $root.leasehold.v1.LedgerMounts.fromObject(object.mounts, _depth + 1);
+                }
                 return message;
             };
 
@@ -4894,6 +4918,11 @@ export const leasehold = $root.leasehold = (() => {
                     object.freeDisks = $root.leasehold.v1.LedgerCommand.FreeDisks.toObject(message.freeDisks, options, _depth + 1);
                     if (options.oneofs)
                         object.body = "freeDisks";
+                }
+                if (message.mounts != null && $Object.hasOwnProperty.call(message, "mounts")) {
+                    object.mounts = $root.leasehold.v1.LedgerMounts.toObject(message.mounts, options, _depth + 1);
+                    if (options.oneofs)
+                        object.body = "mounts";
                 }
                 return object;
             };
@@ -18496,6 +18525,7 @@ export const leasehold = $root.leasehold = (() => {
              * @property {string} [outlet] LedgerOutletRecord outlet
              * @property {string} [place] LedgerOutletRecord place
              * @property {leasehold.v1.LedgerFinding} [finding] LedgerOutletRecord finding
+             * @property {Array.<string>} [beside] LedgerOutletRecord beside
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -18521,6 +18551,7 @@ export const leasehold = $root.leasehold = (() => {
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
             const LedgerOutletRecord = function (properties) {
+                this.beside = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -18568,6 +18599,14 @@ export const leasehold = $root.leasehold = (() => {
             LedgerOutletRecord.prototype.finding = 0;
 
             /**
+             * LedgerOutletRecord beside.
+             * @member {Array.<string>} beside
+             * @memberof leasehold.v1.LedgerOutletRecord
+             * @instance
+             */
+            LedgerOutletRecord.prototype.beside = $util.emptyArray;
+
+            /**
              * Creates a new LedgerOutletRecord instance using the specified properties.
              * @function create
              * @memberof leasehold.v1.LedgerOutletRecord
@@ -18609,6 +18648,9 @@ export const leasehold = $root.leasehold = (() => {
                     writer.uint32(/* id 4, wireType 2 =*/34).string(message.place);
                 if (message.finding != null && $Object.hasOwnProperty.call(message, "finding") && message.finding !== 0)
                     writer.uint32(/* id 5, wireType 0 =*/40).int32(message.finding);
+                if (message.beside != null && message.beside.length)
+                    for (let i = 0; i < message.beside.length; ++i)
+                        writer.uint32(/* id 6, wireType 2 =*/50).string(message.beside[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -18698,6 +18740,14 @@ export const leasehold = $root.leasehold = (() => {
                                 delete message.finding;
                             continue;
                         }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.beside && message.beside.length))
+                                message.beside = [];
+                            message.beside.push(reader.stringVerify());
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -18771,6 +18821,13 @@ export const leasehold = $root.leasehold = (() => {
                         if (typeof object.finding === "number" && (object.finding | 0) === object.finding)
                             message.finding = object.finding;
                     }
+                if (object.beside) {
+                    if (!$Array.isArray(object.beside))
+                        throw $TypeError(".leasehold.v1.LedgerOutletRecord.beside: array expected");
+                    message.beside = $Array(object.beside.length);
+                    for (let i = 0; i < object.beside.length; ++i)
+                        message.beside[i] = $String(object.beside[i]);
+                }
                 return message;
             };
 
@@ -18791,6 +18848,8 @@ export const leasehold = $root.leasehold = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let object = {};
+                if (options.arrays || options.defaults)
+                    object.beside = [];
                 if (options.defaults) {
                     object.node = "";
                     object.device = "";
@@ -18808,6 +18867,11 @@ export const leasehold = $root.leasehold = (() => {
                     object.place = message.place;
                 if (message.finding != null && $Object.hasOwnProperty.call(message, "finding"))
                     object.finding = options.enums === $String ? $root.leasehold.v1.LedgerFinding[message.finding] === $undefined ? message.finding : $root.leasehold.v1.LedgerFinding[message.finding] : message.finding;
+                if (message.beside && message.beside.length) {
+                    object.beside = $Array(message.beside.length);
+                    for (let j = 0; j < message.beside.length; ++j)
+                        object.beside[j] = message.beside[j];
+                }
                 return object;
             };
 
@@ -18823,6 +18887,631 @@ export const leasehold = $root.leasehold = (() => {
             };
 
             return LedgerOutletRecord;
+        })();
+
+        v1.LedgerMounts = (function() {
+
+            /**
+             * Properties of a LedgerMounts.
+             * @typedef {Object} leasehold.v1.LedgerMounts.$Properties
+             * @property {leasehold.v1.LedgerSession.$Properties} [session] LedgerMounts session
+             * @property {Array.<leasehold.v1.LedgerMounts.Disk.$Properties>} [disks] LedgerMounts disks
+             * @property {Array.<string>} [seen] LedgerMounts seen
+             * @property {Array.<string>} [unseen] LedgerMounts unseen
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a LedgerMounts.
+             * @memberof leasehold.v1
+             * @interface ILedgerMounts
+             * @augments leasehold.v1.LedgerMounts.$Properties
+             * @deprecated Use leasehold.v1.LedgerMounts.$Properties instead.
+             */
+
+            /**
+             * Shape of a LedgerMounts.
+             * @typedef {leasehold.v1.LedgerMounts.$Properties} leasehold.v1.LedgerMounts.$Shape
+             */
+
+            /**
+             * Constructs a new LedgerMounts.
+             * @memberof leasehold.v1
+             * @classdesc Represents a LedgerMounts.
+             * @constructor
+             * @param {leasehold.v1.LedgerMounts.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const LedgerMounts = function (properties) {
+                this.disks = [];
+                this.seen = [];
+                this.unseen = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * LedgerMounts session.
+             * @member {leasehold.v1.LedgerSession} session
+             * @memberof leasehold.v1.LedgerMounts
+             * @instance
+             */
+            LedgerMounts.prototype.session = null;
+
+            /**
+             * LedgerMounts disks.
+             * @member {Array.<leasehold.v1.LedgerMounts.Disk>} disks
+             * @memberof leasehold.v1.LedgerMounts
+             * @instance
+             */
+            LedgerMounts.prototype.disks = $util.emptyArray;
+
+            /**
+             * LedgerMounts seen.
+             * @member {Array.<string>} seen
+             * @memberof leasehold.v1.LedgerMounts
+             * @instance
+             */
+            LedgerMounts.prototype.seen = $util.emptyArray;
+
+            /**
+             * LedgerMounts unseen.
+             * @member {Array.<string>} unseen
+             * @memberof leasehold.v1.LedgerMounts
+             * @instance
+             */
+            LedgerMounts.prototype.unseen = $util.emptyArray;
+
+            /**
+             * Creates a new LedgerMounts instance using the specified properties.
+             * @function create
+             * @memberof leasehold.v1.LedgerMounts
+             * @static
+             * @param {leasehold.v1.LedgerMounts.$Properties=} [properties] Properties to set
+             * @returns {leasehold.v1.LedgerMounts} LedgerMounts instance
+             * @type {{
+             *   (properties: leasehold.v1.LedgerMounts.$Shape): leasehold.v1.LedgerMounts & leasehold.v1.LedgerMounts.$Shape;
+             *   (properties?: leasehold.v1.LedgerMounts.$Properties): leasehold.v1.LedgerMounts;
+             * }}
+             */
+            LedgerMounts.create = function(properties) {
+                return new LedgerMounts(properties);
+            };
+
+            /**
+             * Encodes the specified LedgerMounts message. Does not implicitly {@link leasehold.v1.LedgerMounts.verify|verify} messages.
+             * @function encode
+             * @memberof leasehold.v1.LedgerMounts
+             * @static
+             * @param {leasehold.v1.LedgerMounts.$Properties} message LedgerMounts message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            LedgerMounts.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.session != null && $Object.hasOwnProperty.call(message, "session"))
+                    $root.leasehold.v1.LedgerSession.encode(message.session, writer.uint32(/* id 1, wireType 2 =*/10).fork(), _depth + 1).ldelim();
+                if (message.disks != null && message.disks.length)
+                    for (let i = 0; i < message.disks.length; ++i)
+                        $root.leasehold.v1.LedgerMounts.Disk.encode(message.disks[i], writer.uint32(/* id 2, wireType 2 =*/18).fork(), _depth + 1).ldelim();
+                if (message.seen != null && message.seen.length)
+                    for (let i = 0; i < message.seen.length; ++i)
+                        writer.uint32(/* id 3, wireType 2 =*/26).string(message.seen[i]);
+                if (message.unseen != null && message.unseen.length)
+                    for (let i = 0; i < message.unseen.length; ++i)
+                        writer.uint32(/* id 4, wireType 2 =*/34).string(message.unseen[i]);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a LedgerMounts message from the specified reader or buffer.
+             * @function decode
+             * @memberof leasehold.v1.LedgerMounts
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {leasehold.v1.LedgerMounts & leasehold.v1.LedgerMounts.$Shape} LedgerMounts
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            LedgerMounts.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.leasehold.v1.LedgerMounts();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            message.session = $root.leasehold.v1.LedgerSession.decode(reader, reader.size(), $undefined, _depth + 1, message.session);
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.disks && message.disks.length))
+                                message.disks = [];
+                            message.disks.push($root.leasehold.v1.LedgerMounts.Disk.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.seen && message.seen.length))
+                                message.seen = [];
+                            message.seen.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.unseen && message.unseen.length))
+                                message.unseen = [];
+                            message.unseen.push(reader.stringVerify());
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Creates a LedgerMounts message from a plain object. Also converts values to their respective internal types.
+             * @function fromObject
+             * @memberof leasehold.v1.LedgerMounts
+             * @static
+             * @param {Object.<string,*>} object Plain object
+             * @returns {leasehold.v1.LedgerMounts} LedgerMounts
+             */
+            LedgerMounts.fromObject = function (object, _depth) {
+                if (object instanceof $root.leasehold.v1.LedgerMounts)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".leasehold.v1.LedgerMounts: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.leasehold.v1.LedgerMounts();
+                if (object.session != null) {
+                    if (!$util.isObject(object.session))
+                        throw $TypeError(".leasehold.v1.LedgerMounts.session: object expected");
+                    message.session = $root.leasehold.v1.LedgerSession.fromObject(object.session, _depth + 1);
+                }
+                if (object.disks) {
+                    if (!$Array.isArray(object.disks))
+                        throw $TypeError(".leasehold.v1.LedgerMounts.disks: array expected");
+                    message.disks = $Array(object.disks.length);
+                    for (let i = 0; i < object.disks.length; ++i) {
+                        if (!$util.isObject(object.disks[i]))
+                            throw $TypeError(".leasehold.v1.LedgerMounts.disks: object expected");
+                        message.disks[i] = $root.leasehold.v1.LedgerMounts.Disk.fromObject(object.disks[i], _depth + 1);
+                    }
+                }
+                if (object.seen) {
+                    if (!$Array.isArray(object.seen))
+                        throw $TypeError(".leasehold.v1.LedgerMounts.seen: array expected");
+                    message.seen = $Array(object.seen.length);
+                    for (let i = 0; i < object.seen.length; ++i)
+                        message.seen[i] = $String(object.seen[i]);
+                }
+                if (object.unseen) {
+                    if (!$Array.isArray(object.unseen))
+                        throw $TypeError(".leasehold.v1.LedgerMounts.unseen: array expected");
+                    message.unseen = $Array(object.unseen.length);
+                    for (let i = 0; i < object.unseen.length; ++i)
+                        message.unseen[i] = $String(object.unseen[i]);
+                }
+                return message;
+            };
+
+            /**
+             * Creates a plain object from a LedgerMounts message. Also converts values to other types if specified.
+             * @function toObject
+             * @memberof leasehold.v1.LedgerMounts
+             * @static
+             * @param {leasehold.v1.LedgerMounts} message LedgerMounts
+             * @param {$protobuf.IConversionOptions} [options] Conversion options
+             * @returns {Object.<string,*>} Plain object
+             */
+            LedgerMounts.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.arrays || options.defaults) {
+                    object.disks = [];
+                    object.seen = [];
+                    object.unseen = [];
+                }
+                if (options.defaults)
+                    object.session = null;
+                if (message.session != null && $Object.hasOwnProperty.call(message, "session"))
+                    object.session = $root.leasehold.v1.LedgerSession.toObject(message.session, options, _depth + 1);
+                if (message.disks && message.disks.length) {
+                    object.disks = $Array(message.disks.length);
+                    for (let j = 0; j < message.disks.length; ++j)
+                        object.disks[j] = $root.leasehold.v1.LedgerMounts.Disk.toObject(message.disks[j], options, _depth + 1);
+                }
+                if (message.seen && message.seen.length) {
+                    object.seen = $Array(message.seen.length);
+                    for (let j = 0; j < message.seen.length; ++j)
+                        object.seen[j] = message.seen[j];
+                }
+                if (message.unseen && message.unseen.length) {
+                    object.unseen = $Array(message.unseen.length);
+                    for (let j = 0; j < message.unseen.length; ++j)
+                        object.unseen[j] = message.unseen[j];
+                }
+                return object;
+            };
+
+            /**
+             * Converts this LedgerMounts to JSON.
+             * @function toJSON
+             * @memberof leasehold.v1.LedgerMounts
+             * @instance
+             * @returns {Object.<string,*>} JSON object
+             */
+            LedgerMounts.prototype.toJSON = function() {
+                return LedgerMounts.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            LedgerMounts.Disk = (function() {
+
+                /**
+                 * Properties of a Disk.
+                 * @typedef {Object} leasehold.v1.LedgerMounts.Disk.$Properties
+                 * @property {string} [id] Disk id
+                 * @property {string} [text] Disk text
+                 * @property {Array.<string>} [groups] Disk groups
+                 * @property {Array.<string>} [owners] Disk owners
+                 * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+                 */
+
+                /**
+                 * Properties of a Disk.
+                 * @memberof leasehold.v1.LedgerMounts
+                 * @interface IDisk
+                 * @augments leasehold.v1.LedgerMounts.Disk.$Properties
+                 * @deprecated Use leasehold.v1.LedgerMounts.Disk.$Properties instead.
+                 */
+
+                /**
+                 * Shape of a Disk.
+                 * @typedef {leasehold.v1.LedgerMounts.Disk.$Properties} leasehold.v1.LedgerMounts.Disk.$Shape
+                 */
+
+                /**
+                 * Constructs a new Disk.
+                 * @memberof leasehold.v1.LedgerMounts
+                 * @classdesc Represents a Disk.
+                 * @constructor
+                 * @param {leasehold.v1.LedgerMounts.Disk.$Properties=} [properties] Properties to set
+                 * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+                 */
+                const Disk = function (properties) {
+                    this.groups = [];
+                    this.owners = [];
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                /**
+                 * Disk id.
+                 * @member {string} id
+                 * @memberof leasehold.v1.LedgerMounts.Disk
+                 * @instance
+                 */
+                Disk.prototype.id = "";
+
+                /**
+                 * Disk text.
+                 * @member {string} text
+                 * @memberof leasehold.v1.LedgerMounts.Disk
+                 * @instance
+                 */
+                Disk.prototype.text = "";
+
+                /**
+                 * Disk groups.
+                 * @member {Array.<string>} groups
+                 * @memberof leasehold.v1.LedgerMounts.Disk
+                 * @instance
+                 */
+                Disk.prototype.groups = $util.emptyArray;
+
+                /**
+                 * Disk owners.
+                 * @member {Array.<string>} owners
+                 * @memberof leasehold.v1.LedgerMounts.Disk
+                 * @instance
+                 */
+                Disk.prototype.owners = $util.emptyArray;
+
+                /**
+                 * Creates a new Disk instance using the specified properties.
+                 * @function create
+                 * @memberof leasehold.v1.LedgerMounts.Disk
+                 * @static
+                 * @param {leasehold.v1.LedgerMounts.Disk.$Properties=} [properties] Properties to set
+                 * @returns {leasehold.v1.LedgerMounts.Disk} Disk instance
+                 * @type {{
+                 *   (properties: leasehold.v1.LedgerMounts.Disk.$Shape): leasehold.v1.LedgerMounts.Disk & leasehold.v1.LedgerMounts.Disk.$Shape;
+                 *   (properties?: leasehold.v1.LedgerMounts.Disk.$Properties): leasehold.v1.LedgerMounts.Disk;
+                 * }}
+                 */
+                Disk.create = function(properties) {
+                    return new Disk(properties);
+                };
+
+                /**
+                 * Encodes the specified Disk message. Does not implicitly {@link leasehold.v1.LedgerMounts.Disk.verify|verify} messages.
+                 * @function encode
+                 * @memberof leasehold.v1.LedgerMounts.Disk
+                 * @static
+                 * @param {leasehold.v1.LedgerMounts.Disk.$Properties} message Disk message or plain object to encode
+                 * @param {$protobuf.Writer} [writer] Writer to encode to
+                 * @returns {$protobuf.Writer} Writer
+                 */
+                Disk.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.id != null && $Object.hasOwnProperty.call(message, "id") && message.id !== "")
+                        writer.uint32(/* id 1, wireType 2 =*/10).string(message.id);
+                    if (message.text != null && $Object.hasOwnProperty.call(message, "text") && message.text !== "")
+                        writer.uint32(/* id 2, wireType 2 =*/18).string(message.text);
+                    if (message.groups != null && message.groups.length)
+                        for (let i = 0; i < message.groups.length; ++i)
+                            writer.uint32(/* id 3, wireType 2 =*/26).string(message.groups[i]);
+                    if (message.owners != null && message.owners.length)
+                        for (let i = 0; i < message.owners.length; ++i)
+                            writer.uint32(/* id 4, wireType 2 =*/34).string(message.owners[i]);
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                /**
+                 * Decodes a Disk message from the specified reader or buffer.
+                 * @function decode
+                 * @memberof leasehold.v1.LedgerMounts.Disk
+                 * @static
+                 * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+                 * @param {number} [length] Message length if known beforehand
+                 * @returns {leasehold.v1.LedgerMounts.Disk & leasehold.v1.LedgerMounts.Disk.$Shape} Disk
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                Disk.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message, value;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.leasehold.v1.LedgerMounts.Disk();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        let wireType = tag & 7;
+                        switch (tag >>>= 3) {
+                        case 1: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.id = value;
+                                else
+                                    delete message.id;
+                                continue;
+                            }
+                        case 2: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.text = value;
+                                else
+                                    delete message.text;
+                                continue;
+                            }
+                        case 3: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.groups && message.groups.length))
+                                    message.groups = [];
+                                message.groups.push(reader.stringVerify());
+                                continue;
+                            }
+                        case 4: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.owners && message.owners.length))
+                                    message.owners = [];
+                                message.owners.push(reader.stringVerify());
+                                continue;
+                            }
+                        }
+                        reader.skipType(wireType, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                /**
+                 * Creates a Disk message from a plain object. Also converts values to their respective internal types.
+                 * @function fromObject
+                 * @memberof leasehold.v1.LedgerMounts.Disk
+                 * @static
+                 * @param {Object.<string,*>} object Plain object
+                 * @returns {leasehold.v1.LedgerMounts.Disk} Disk
+                 */
+                Disk.fromObject = function (object, _depth) {
+                    if (object instanceof $root.leasehold.v1.LedgerMounts.Disk)
+                        return object;
+                    if (!$util.isObject(object))
+                        throw $TypeError(".leasehold.v1.LedgerMounts.Disk: object expected");
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let message = new $root.leasehold.v1.LedgerMounts.Disk();
+                    if (object.id != null)
+                        if (typeof object.id !== "string" || object.id.length)
+                            message.id = $String(object.id);
+                    if (object.text != null)
+                        if (typeof object.text !== "string" || object.text.length)
+                            message.text = $String(object.text);
+                    if (object.groups) {
+                        if (!$Array.isArray(object.groups))
+                            throw $TypeError(".leasehold.v1.LedgerMounts.Disk.groups: array expected");
+                        message.groups = $Array(object.groups.length);
+                        for (let i = 0; i < object.groups.length; ++i)
+                            message.groups[i] = $String(object.groups[i]);
+                    }
+                    if (object.owners) {
+                        if (!$Array.isArray(object.owners))
+                            throw $TypeError(".leasehold.v1.LedgerMounts.Disk.owners: array expected");
+                        message.owners = $Array(object.owners.length);
+                        for (let i = 0; i < object.owners.length; ++i)
+                            message.owners[i] = $String(object.owners[i]);
+                    }
+                    return message;
+                };
+
+                /**
+                 * Creates a plain object from a Disk message. Also converts values to other types if specified.
+                 * @function toObject
+                 * @memberof leasehold.v1.LedgerMounts.Disk
+                 * @static
+                 * @param {leasehold.v1.LedgerMounts.Disk} message Disk
+                 * @param {$protobuf.IConversionOptions} [options] Conversion options
+                 * @returns {Object.<string,*>} Plain object
+                 */
+                Disk.toObject = function (message, options, _depth) {
+                    if (!options)
+                        options = {};
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let object = {};
+                    if (options.arrays || options.defaults) {
+                        object.groups = [];
+                        object.owners = [];
+                    }
+                    if (options.defaults) {
+                        object.id = "";
+                        object.text = "";
+                    }
+                    if (message.id != null && $Object.hasOwnProperty.call(message, "id"))
+                        object.id = message.id;
+                    if (message.text != null && $Object.hasOwnProperty.call(message, "text"))
+                        object.text = message.text;
+                    if (message.groups && message.groups.length) {
+                        object.groups = $Array(message.groups.length);
+                        for (let j = 0; j < message.groups.length; ++j)
+                            object.groups[j] = message.groups[j];
+                    }
+                    if (message.owners && message.owners.length) {
+                        object.owners = $Array(message.owners.length);
+                        for (let j = 0; j < message.owners.length; ++j)
+                            object.owners[j] = message.owners[j];
+                    }
+                    return object;
+                };
+
+                /**
+                 * Converts this Disk to JSON.
+                 * @function toJSON
+                 * @memberof leasehold.v1.LedgerMounts.Disk
+                 * @instance
+                 * @returns {Object.<string,*>} JSON object
+                 */
+                Disk.prototype.toJSON = function() {
+                    return Disk.toObject(this, $protobuf.util.toJSONOptions);
+                };
+
+                return Disk;
+            })();
+
+            return LedgerMounts;
         })();
 
         v1.LedgerWatchdogRecord = (function() {
@@ -25645,7 +26334,8 @@ export const leasehold = $root.leasehold = (() => {
              * @property {leasehold.v1.LedgerStateRecord.ActiveMember.$Properties|null} [active] LedgerStateRecord active
              * @property {leasehold.v1.LedgerShot.$Properties|null} [shot] LedgerStateRecord shot
              * @property {leasehold.v1.LedgerOutletRecord.$Properties|null} [outlet] LedgerStateRecord outlet
-             * @property {"revision"|"timing"|"standby"|"stopped"|"maintained"|"cards"|"appLease"|"restart"|"session"|"ended"|"lease"|"decision"|"retired"|"store"|"end"|"stop"|"key"|"watchdog"|"active"|"shot"|"outlet"} [body] LedgerStateRecord body
+             * @property {leasehold.v1.LedgerMounts.$Properties|null} [mounts] LedgerStateRecord mounts
+             * @property {"revision"|"timing"|"standby"|"stopped"|"maintained"|"cards"|"appLease"|"restart"|"session"|"ended"|"lease"|"decision"|"retired"|"store"|"end"|"stop"|"key"|"watchdog"|"active"|"shot"|"outlet"|"mounts"} [body] LedgerStateRecord body
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -25681,9 +26371,10 @@ export const leasehold = $root.leasehold = (() => {
              *   active?: leasehold.v1.LedgerStateRecord.ActiveMember.$Shape|null;
              *   shot?: leasehold.v1.LedgerShot.$Shape|null;
              *   outlet?: leasehold.v1.LedgerOutletRecord.$Shape|null;
+             *   mounts?: leasehold.v1.LedgerMounts.$Shape|null;
              *   $unknowns?: Array.<Uint8Array>;
              * } & (
-             *   ({ body?: undefined; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null }|{ body?: "revision"; revision: leasehold.v1.LedgerStateRecord.Revision.$Shape; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null }|{ body?: "timing"; revision?: null; timing: leasehold.v1.LedgerStateRecord.Timing.$Shape; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null }|{ body?: "standby"; revision?: null; timing?: null; standby: leasehold.v1.LedgerStateRecord.NodeWord.$Shape; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null }|{ body?: "stopped"; revision?: null; timing?: null; standby?: null; stopped: leasehold.v1.LedgerStateRecord.GroupWord.$Shape; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null }|{ body?: "maintained"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained: leasehold.v1.LedgerStateRecord.GroupWord.$Shape; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null }|{ body?: "cards"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards: leasehold.v1.LedgerStateRecord.NodeCards.$Shape; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null }|{ body?: "appLease"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease: leasehold.v1.LedgerStateRecord.AppLease.$Shape; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null }|{ body?: "restart"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart: leasehold.v1.LedgerStateRecord.NodeRestart.$Shape; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null }|{ body?: "session"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session: leasehold.v1.LedgerStateRecord.SessionState.$Shape; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null }|{ body?: "ended"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended: leasehold.v1.LedgerSession.$Shape; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null }|{ body?: "lease"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease: leasehold.v1.LedgerStateRecord.LeaseState.$Shape; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null }|{ body?: "decision"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision: leasehold.v1.LedgerStateRecord.Decision.$Shape; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null }|{ body?: "retired"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired: string; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null }|{ body?: "store"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store: leasehold.v1.LedgerStateRecord.NodeStore.$Shape; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null }|{ body?: "end"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end: Long; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null }|{ body?: "stop"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop: leasehold.v1.LedgerStateRecord.Stop.$Shape; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null }|{ body?: "key"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key: leasehold.v1.LedgerKey.$Shape; watchdog?: null; active?: null; shot?: null; outlet?: null }|{ body?: "watchdog"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog: leasehold.v1.LedgerWatchdogRecord.$Shape; active?: null; shot?: null; outlet?: null }|{ body?: "active"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active: leasehold.v1.LedgerStateRecord.ActiveMember.$Shape; shot?: null; outlet?: null }|{ body?: "shot"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot: leasehold.v1.LedgerShot.$Shape; outlet?: null }|{ body?: "outlet"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet: leasehold.v1.LedgerOutletRecord.$Shape })
+             *   ({ body?: undefined; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "revision"; revision: leasehold.v1.LedgerStateRecord.Revision.$Shape; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "timing"; revision?: null; timing: leasehold.v1.LedgerStateRecord.Timing.$Shape; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "standby"; revision?: null; timing?: null; standby: leasehold.v1.LedgerStateRecord.NodeWord.$Shape; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "stopped"; revision?: null; timing?: null; standby?: null; stopped: leasehold.v1.LedgerStateRecord.GroupWord.$Shape; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "maintained"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained: leasehold.v1.LedgerStateRecord.GroupWord.$Shape; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "cards"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards: leasehold.v1.LedgerStateRecord.NodeCards.$Shape; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "appLease"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease: leasehold.v1.LedgerStateRecord.AppLease.$Shape; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "restart"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart: leasehold.v1.LedgerStateRecord.NodeRestart.$Shape; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "session"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session: leasehold.v1.LedgerStateRecord.SessionState.$Shape; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "ended"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended: leasehold.v1.LedgerSession.$Shape; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "lease"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease: leasehold.v1.LedgerStateRecord.LeaseState.$Shape; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "decision"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision: leasehold.v1.LedgerStateRecord.Decision.$Shape; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "retired"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired: string; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "store"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store: leasehold.v1.LedgerStateRecord.NodeStore.$Shape; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "end"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end: Long; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "stop"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop: leasehold.v1.LedgerStateRecord.Stop.$Shape; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "key"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key: leasehold.v1.LedgerKey.$Shape; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "watchdog"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog: leasehold.v1.LedgerWatchdogRecord.$Shape; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "active"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active: leasehold.v1.LedgerStateRecord.ActiveMember.$Shape; shot?: null; outlet?: null; mounts?: null }|{ body?: "shot"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot: leasehold.v1.LedgerShot.$Shape; outlet?: null; mounts?: null }|{ body?: "outlet"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet: leasehold.v1.LedgerOutletRecord.$Shape; mounts?: null }|{ body?: "mounts"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts: leasehold.v1.LedgerMounts.$Shape })
              * )} leasehold.v1.LedgerStateRecord.$Shape
              */
 
@@ -25870,17 +26561,25 @@ export const leasehold = $root.leasehold = (() => {
              */
             LedgerStateRecord.prototype.outlet = null;
 
+            /**
+             * LedgerStateRecord mounts.
+             * @member {leasehold.v1.LedgerMounts|null} mounts
+             * @memberof leasehold.v1.LedgerStateRecord
+             * @instance
+             */
+            LedgerStateRecord.prototype.mounts = null;
+
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
 
             /**
              * LedgerStateRecord body.
-             * @member {"revision"|"timing"|"standby"|"stopped"|"maintained"|"cards"|"appLease"|"restart"|"session"|"ended"|"lease"|"decision"|"retired"|"store"|"end"|"stop"|"key"|"watchdog"|"active"|"shot"|"outlet"|undefined} body
+             * @member {"revision"|"timing"|"standby"|"stopped"|"maintained"|"cards"|"appLease"|"restart"|"session"|"ended"|"lease"|"decision"|"retired"|"store"|"end"|"stop"|"key"|"watchdog"|"active"|"shot"|"outlet"|"mounts"|undefined} body
              * @memberof leasehold.v1.LedgerStateRecord
              * @instance
              */
             $Object.defineProperty(LedgerStateRecord.prototype, "body", {
-                get: $util.oneOfGetter($oneOfFields = ["revision", "timing", "standby", "stopped", "maintained", "cards", "appLease", "restart", "session", "ended", "lease", "decision", "retired", "store", "end", "stop", "key", "watchdog", "active", "shot", "outlet"]),
+                get: $util.oneOfGetter($oneOfFields = ["revision", "timing", "standby", "stopped", "maintained", "cards", "appLease", "restart", "session", "ended", "lease", "decision", "retired", "store", "end", "stop", "key", "watchdog", "active", "shot", "outlet", "mounts"]),
                 set: $oneOfSetter($oneOfFields)
             });
 
@@ -25958,6 +26657,8 @@ export const leasehold = $root.leasehold = (() => {
                     $root.leasehold.v1.LedgerShot.encode(message.shot, writer.uint32(/* id 60, wireType 2 =*/482).fork(), _depth + 1).ldelim();
                 if (message.outlet != null && $Object.hasOwnProperty.call(message, "outlet"))
                     $root.leasehold.v1.LedgerOutletRecord.encode(message.outlet, writer.uint32(/* id 61, wireType 2 =*/490).fork(), _depth + 1).ldelim();
+                if (message.mounts != null && $Object.hasOwnProperty.call(message, "mounts"))
+                    $root.leasehold.v1.LedgerMounts.encode(message.mounts, writer.uint32(/* id 62, wireType 2 =*/498).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -26149,6 +26850,13 @@ export const leasehold = $root.leasehold = (() => {
                             message.body = "outlet";
                             continue;
                         }
+                    case 62: {
+                            if (wireType !== 2)
+                                break;
+                            message.mounts = $root.leasehold.v1.LedgerMounts.decode(reader, reader.size(), $undefined, _depth + 1, message.mounts);
+                            message.body = "mounts";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -26290,6 +26998,11 @@ export const leasehold = $root.leasehold = (() => {
                         throw $TypeError(".leasehold.v1.LedgerStateRecord.outlet: object expected");
                     message.outlet = $root.leasehold.v1.LedgerOutletRecord.fromObject(object.outlet, _depth + 1);
                 }
+                if (object.mounts != null) {
+                    if (!$util.isObject(object.mounts))
+                        throw $TypeError(".leasehold.v1.LedgerStateRecord.mounts: object expected");
+                    message.mounts = $root.leasehold.v1.LedgerMounts.fromObject(object.mounts, _depth + 1);
+                }
                 return message;
             };
 
@@ -26419,6 +27132,11 @@ export const leasehold = $root.leasehold = (() => {
                     object.outlet = $root.leasehold.v1.LedgerOutletRecord.toObject(message.outlet, options, _depth + 1);
                     if (options.oneofs)
                         object.body = "outlet";
+                }
+                if (message.mounts != null && $Object.hasOwnProperty.call(message, "mounts")) {
+                    object.mounts = $root.leasehold.v1.LedgerMounts.toObject(message.mounts, options, _depth + 1);
+                    if (options.oneofs)
+                        object.body = "mounts";
                 }
                 return object;
             };

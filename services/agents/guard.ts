@@ -111,15 +111,27 @@ sub read_spared { $spared{$_} = 1 for grep { !/^${HAD_PROCESS}/ } split(/\\n/, g
 # The scopes of a unit without a process hold only its commands. Among several parts, their age tells.
 my $has_only_commands = !@parts && $spared{$cgroup};
 # systemd gives only stop commands this variable, and sudo keeps it from its child.
+my %is_control;
 sub has_result {
   for (my $pid = $_[0]; $pid && $pid > 1; ($pid) = get("/proc/$pid/stat") =~ /.*\\) \\S (\\d+)/s) {
-    return 1 if get("/proc/$pid/environ") =~ /(^|\\0)SERVICE_RESULT=/;
+    return 1 if $is_control{$pid} || get("/proc/$pid/environ") =~ /(^|\\0)SERVICE_RESULT=/;
   }
   return 0;
 }
 # Neither file has a text during an exec, nor once the first thread has ended.
 sub is_in_exec { return get("/proc/$_[0]/cmdline") eq '' && get("/proc/$_[0]/status") !~ /^State:\\s+Z/m }
 sub is_stop_command { return has_result(@_) || is_in_exec(@_) || has_result(@_) }
+# One may have overwritten its environment. The doubtful ones stand still while systemd is asked.
+sub without_stop_commands {
+  my @doubtful = grep { !is_stop_command($_) } @_ or return;
+  kill('STOP', @doubtful);
+  my @ask = (qw(timeout 1 systemctl show -pControlPID -pSubState --), units(keys %spared));
+  if (open(my $states, '-|', @ask)) {
+    local $/ = '';
+    /^SubState=stop(-post)?$/m && /^ControlPID=(\\d+)/m and $is_control{$1} = 1 for <$states>;
+  }
+  return grep { !(has_result($_) && kill('CONT', $_)) } @doubtful;
+}
 my ($stop, $tries) = ($unit eq '' ? 0 : stop(), 0);
 while (1) {
   my @left = populated();
@@ -133,7 +145,7 @@ while (1) {
   # A unit whose server has escaped only looks as if it had no process.
   my @escaped = $tag && !$cleans_up ? escapees($users =~ s{/[^/]+$}{}r, $tag) : ();
   # Its stop command may move too.
-  @escaped = grep { !is_stop_command($_) } @escaped if %spared;
+  @escaped = without_stop_commands(@escaped) if %spared;
   # A command's own process ends wherever it is.
   my ($pid, $began) = get($main) =~ /^(\\d+) (\\d+)/;
   push(@escaped, $pid) if $pid && get("/proc/$pid/stat") =~ /.*\\) [^ZX] (?:\\S+ ){18}$began /s;

@@ -15,6 +15,7 @@ import {
   RESTART_TURN,
   unreadiness,
 } from "../../consensus/ledger/query.ts";
+import { tieAgainst } from "../../consensus/ledger/ties.ts";
 import {
   type GroupName,
   type GroupSpec,
@@ -64,6 +65,7 @@ function sessionFitness(
   if (!alive(record.id)) return unfit("is not heard by a majority now");
   const unready =
     unreadiness(ledger, record, spec) ??
+    tieAgainst(ledger, spec.name, record.id) ??
     interfaceFault(ledger, spec, node) ??
     probeObjection(ledger, spec, node, alive);
   return unready === null ? { ok: true, session: record.id } : unfit(unreadinessForDisplay(unready));

@@ -7,9 +7,7 @@
 import type { LogIndex, Millis, NodeId, Term } from "../../consensus/core/types.ts";
 import { mayBePromised } from "../../consensus/ledger/promises.ts";
 import {
-  currentSession,
   groupSpecOf,
-  hasUnguardedDisk,
   isHandingOver,
   isWitness,
   maintainedBy,
@@ -350,8 +348,6 @@ class Round {
     if (!isHealthy(lease) || unwantedOn(this.ledger, lease.group, lease.holder.node)) return;
     if (isPinned(this.ledger, lease)) return;
     const { group } = lease;
-    // Its stop may fail (X12).
-    if (hasUnguardedDisk(currentSession(this.ledger, lease.holder.node), group)) return;
     for (const node of betterThan(spec, rankOf(spec, lease.holder.node))) {
       const fitness = fitnessOf(this.ledger, spec, lease, node, this.context.alive);
       if (!fitness.ok) continue;

@@ -17,6 +17,7 @@ import {
   isWitness,
 } from "../../consensus/ledger/query.ts";
 import { answerOf, openRound } from "../../consensus/ledger/rounds.ts";
+import { knownTies } from "../../consensus/ledger/ties.ts";
 import type {
   GroupName,
   GroupSpec,
@@ -72,6 +73,8 @@ function reportAgainst(ledger: Ledger, spec: GroupSpec, node: NodeId): string | 
 /** The report, in its node's words, that keeps a vacant group from every node; or null. */
 export function describeHoldBack(ledger: Ledger, name: GroupName): string | null {
   const spec = groupSpecOf(ledger, name);
+  const tie = knownTies(ledger).find(({ groups }) => groups.includes(name));
+  if (tie !== undefined) return tie.text;
   if (spec?.proofs !== "hard") return null;
   const nodes = ledger.document?.nodes ?? [];
   const reported = nodes.map((node) => wordsAgainst(ledger, spec, node.name)).find((why) => why !== null);

@@ -198,23 +198,6 @@ test("F7: after a failed stop the watchdog is left to fire, and sysrq follows if
   assert.deepEqual(await node.live(1), ["sysrq"]);
 });
 
-test("X12: a stop that waits for an unnamed disk resets no machine", async () => {
-  const node = new Node(ASKED);
-  const unfit = [{ group: web, reason: "a disk", cause: "unguarded" }] as const;
-  const { ledger } = node.world;
-  ledger.level = 4;
-  node.world.done({
-    type: "ready",
-    session: session("alpha"),
-    revision: ledger.revision,
-    guard: true,
-    reason: "",
-    unfit,
-  });
-  node.phase = "stop-failed";
-  assert.deepEqual(await node.live(100), []);
-});
-
 test("F7: a surrender that does not end leads to sysrq, but not under maintenance", async () => {
   const node = new Node(ASKED);
   node.phase = "stopping";

@@ -99,6 +99,16 @@ const REFUSED: readonly [string, string, RegExp][] = [
     /same outlet for beta as d has for alpha/,
   ],
   [
+    "one outlet by two agents, ports and spellings",
+    documentWith(
+      `type: apc, ${LOGIN.replace(/address: [^,]+/, "address: '2001:db8::1'")}}\n    - {name: e, type: agent, ` +
+        `agent: fence_wti, port: 22, ${LOGIN.replace(/address: [^,]+/, "address: '2001:DB8:0::1'")}`,
+      undefined,
+      "{device: e, outlet: 1}",
+    ),
+    /same outlet for beta as d has for alpha/,
+  ],
+  [
     "one outlet for both supplies",
     documentWith(
       `type: apc, ${LOGIN}}\n    - {name: e, type: apc, ${LOGIN}`,

@@ -156,16 +156,3 @@ test("G14: a refusal does not stand if the member has changed before the release
   world.pass(10 * TTL);
   assert.deepEqual([world.lease().failures.has(SELF), world.lease().refusedOn], [true, undefined]);
 });
-
-test("X12: the guard is no proof while a disk from the group's start is mounted, whatever else is found", () => {
-  const disk: Finding = { group, text: "/dev/sdb was mounted", cause: "unguarded" };
-  const afterExpiry = (...changes: Finding[][]): string => {
-    const world = serving(4, withServer());
-    for (const findings of changes) probe(world, { group, text: "a unit is enabled" }, ...findings);
-    world.pass(TTL);
-    assert.equal(world.lease().report?.state, "running");
-    world.expire();
-    return world.lease().state;
-  };
-  assert.deepEqual([afterExpiry([disk]), afterExpiry([disk], [])], ["orphaned", "vacant"]);
-});

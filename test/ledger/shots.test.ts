@@ -5,10 +5,10 @@ import { test } from "node:test";
 import { PROFILES } from "../../configuration/profiles.ts";
 import { logIndex, type NodeId, nodeId, term } from "../../consensus/core/types.ts";
 import { createLedger } from "../../consensus/ledger/apply.ts";
-import { type Finding, findingOf, recordOf, recordOutlet } from "../../consensus/ledger/outlets.ts";
+import { type Finding, findingOf, proofsOf, recordOf, recordOutlet } from "../../consensus/ledger/outlets.ts";
 import { applyShot, awayAndUntested, type ShotCommand } from "../../consensus/ledger/shots.ts";
 import { proveStop } from "../../consensus/ledger/stops.ts";
-import type { ClusterDocument } from "../../consensus/ledger/types.ts";
+import type { ClusterDocument, Outlet } from "../../consensus/ledger/types.ts";
 import { incarnation } from "../../consensus/ledger/types.ts";
 import { firesByClaim } from "../../consensus/ledger/unproven.ts";
 import { alpha, beta, gamma, readyWorld, session } from "./world.ts";
@@ -132,6 +132,22 @@ test("F10: doubt follows a device through a new name or address, and a proof onl
   assert.equal(known("rack"), "proven");
   rename("pdu", "192.0.2.10");
   assert.equal(known(), null);
+});
+
+test("F10: a test of two supplies proves neither of them alone", () => {
+  const { ledger, known } = cluster(3);
+  const [one, two] = ["1", "2"].map((outlet) => ({ device: "pdu", outlet })) as [Outlet, Outlet];
+  const knownWith = (...power: Outlet[][]) => {
+    const document = ledger.document!;
+    ledger.document = { ...document, nodes: document.nodes.map((node) => ({ ...node, power })) };
+    return known();
+  };
+  for (const proof of proofsOf(ledger.document, a, [one, two]))
+    recordOutlet(ledger, { type: "outlet", ...proof });
+  assert.deepEqual(
+    [knownWith([two, one]), knownWith([one]), knownWith([one], [two])],
+    ["proven", null, null],
+  );
 });
 
 test("F8: a forced shot is recorded whatever is in the way, and is then in the way of others", () => {

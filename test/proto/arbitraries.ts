@@ -123,6 +123,13 @@ export const commands: {
   "shot-outlived": record({ type: fc.constant("shot-outlived"), node: anyNode, index: anyIndex }),
   "may-switch-on": record({ type: fc.constant("may-switch-on"), node: anyNode }),
   "free-disks": record({ type: fc.constant("free-disks"), group: anyGroup, session: anySession }),
+  mounts: record({
+    type: fc.constant("mounts"),
+    session: anySession,
+    disks: fc.array(record({ id: text, text, groups: fc.array(anyGroup), owners: fc.array(anyGroup) })),
+    seen: fc.array(text),
+    unseen: fc.array(text),
+  }),
   outlet: record({
     type: fc.constant("outlet"),
     node: anyNode,

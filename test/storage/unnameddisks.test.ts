@@ -1,19 +1,29 @@
-/** A disk that is mounted while a group starts, and that no member names (X12). */
+/** What a node finds of disks that no member names, and which groups they tie (X12). */
 import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { mountedAtBoot } from "../../services/agents/storage/bootmounts.ts";
+import { setImmediate as turn } from "node:timers/promises";
+import { ANYWHERE } from "../../consensus/ledger/ties.ts";
+import { mountsOfMachine } from "../../services/agents/storage/bootmounts.ts";
 import { type Mount, mountIn } from "../../services/agents/storage/mounts.ts";
-import { type UnnamedDisk, UnnamedDisks } from "../../services/agents/storage/unnameddisks.ts";
+import { UnnamedDisks } from "../../services/agents/storage/unnameddisks.ts";
 import type { ResourceSpec, ServiceSpec } from "../../services/port.ts";
 import { resourceSpecOf } from "../../services/resources.ts";
+import type { FoundMounts } from "../../services/types.ts";
 import { groupWith } from "../services/resources/documents.ts";
 
-const UNIT: ServiceSpec = { type: "unit", name: "web.app", unit: "app.service", startTimeout: 30_000 };
+const unit = (group: string): ServiceSpec => ({
+  type: "unit",
+  name: `${group}.app`,
+  unit: `${group}.service`,
+  startTimeout: 30_000,
+});
 const mountOf = (at: string, number = "4001:16", rest = "rw - ext4"): Mount =>
   mountIn(`30 1 ${number} / ${at} ${rest} /dev/shared rw`);
+const ROOT = mountOf("/", "8:1");
+const nothing = async (): Promise<void> => {};
 
 function resourceOf(member: string): ResourceSpec {
   const group = groupWith(member);
@@ -28,17 +38,33 @@ function node(t: TestContext) {
     for (const each of daemons) each.close();
     rmSync(runtimeDirectory, { recursive: true });
   });
-  const state = { now: 0, isInUse: false, table: [mountOf("/", "8:1")], said: [] as readonly UnnamedDisk[] };
-  const boot = (): UnnamedDisks => {
+  const state = {
+    now: 0,
+    table: [ROOT],
+    isRemote: false,
+    tasks: [] as string[],
+    devices: [] as string[],
+    said: null as FoundMounts | null,
+  };
+  const boot = (resources: ResourceSpec[] = []): UnnamedDisks => {
     const deps = {
       runtimeDirectory,
       now: () => state.now,
       onTrouble: (_: string, text: string) => assert.fail(text),
-      onUnnamedDisks: (said: readonly UnnamedDisk[]) => void Object.assign(state, { said }),
-      isInUse: () => state.isInUse,
+      onMounts: (said: FoundMounts) => void Object.assign(state, { said }),
     };
-    const disks = new UnnamedDisks(deps, () => state.table);
+    const disks = new UnnamedDisks(deps, {
+      listMounts: () => state.table,
+      mountsOfMachine: () => [{ what: "LABEL=local", where: "/local" }],
+      pathOf: (number) => (number === "9:9" ? undefined : "/dev/shared"),
+      identify: async ({ number }) => ({ id: number, isRemote: state.isRemote }),
+      canReach: async (id) => state.devices.includes(id),
+      devicesNow: () => state.devices.join(),
+      tasksLeftBy: async () => state.tasks,
+      startingServices: async () => state.tasks,
+    });
     daemons.push(disks);
+    disks.follow(resources);
     return disks;
   };
   const mounts =
@@ -47,57 +73,132 @@ function node(t: TestContext) {
       state.now += 1000;
       state.table = [...state.table, ...more];
     };
-  return { state, boot, mounts };
+  /** For each disk: the groups that it ties, and its owners. */
+  const ties = async (disks: UnnamedDisks): Promise<string[]> => {
+    await disks.tick();
+    await turn();
+    return state.said?.disks.map(({ groups, owners }) => `${groups} / ${owners}`) ?? [];
+  };
+  const outlast = async (disks: UnnamedDisks): Promise<void> => {
+    state.now += 60_000;
+    await disks.tick();
+  };
+  return { state, boot, mounts, ties, outlast };
 }
 
-test("X12: the group's last stop fails until the disk is unmounted, also for the next daemon", async (t) => {
-  const { state, boot, mounts } = node(t);
+test("X12: a disk belongs to the group that was starting until it outlasts its stop, also for the next daemon", async (t) => {
+  const { state, boot, mounts, ties, outlast } = node(t);
   const first = boot();
-  await first.during(UNIT, mounts(mountOf("/srv/app")));
-  assert.match(state.said[0]?.text ?? "", /^\/dev\/shared was mounted at \/srv\/app while web started/);
-  // An earlier member may still unmount it.
-  state.isInUse = true;
-  first.require("web.app");
-  state.isInUse = false;
-  assert.throws(() => first.require("web.other"), { cause: "found-active" });
+  await first.during(unit("old"), false, nothing);
+  await outlast(first);
+  await first.during(unit("web"), false, mounts(mountOf("/srv/app")));
+  assert.deepEqual(await ties(first), ["web / web"]);
+  assert.equal(state.said?.disks[0]?.text, "/dev/shared mounted at /srv/app");
   first.close();
-  state.said = [];
   const next = boot();
-  assert.deepEqual([state.said.length, next.unstopped([])], [1, ["web.app"]]);
-  state.table = [mountOf("/", "8:1"), mountOf("/mnt")];
-  assert.throws(() => next.require("web.app"), /umount \/mnt/);
-  state.table = [mountOf("/", "8:1")];
-  next.require("web.app");
-  assert.deepEqual([state.said, next.unstopped([])], [[], []]);
+  await next.during(unit("old"), true, nothing);
+  assert.deepEqual(await ties(next), ["web / web"]);
+  next.stopped("web.app");
+  assert.deepEqual(await ties(next), ["old,web / "]);
+  state.table = [ROOT];
+  assert.deepEqual(await ties(next), []);
 });
 
-test("X12: a mount after the start's end counts within startTimeout, and no later one", async (t) => {
+test("X12: a disk from before a start, or from long after it, ties every group that runs meanwhile", async (t) => {
+  const { boot, mounts, ties, outlast } = node(t);
+  const disks = boot();
+  await mounts(mountOf("/before"))();
+  await disks.during(unit("web"), false, nothing);
+  await outlast(disks);
+  await mounts(mountOf("/after", "4001:32"))();
+  assert.deepEqual(await ties(disks), ["web / ", "web / "]);
+});
+
+test("X12: a stop makes its group wait for a disk that no tick has found yet", async (t) => {
   const { state, boot, mounts } = node(t);
   const disks = boot();
-  await disks.during(UNIT, mounts());
-  await disks.during({ ...UNIT, name: "late.app", startTimeout: 1 }, mounts());
   await mounts(mountOf("/srv/app"))();
-  disks.require("late.app");
-  assert.throws(() => disks.require("web.app"));
+  disks.stopped("web.app");
+  assert.deepEqual(state.said?.unread, ["web"]);
+});
+
+test("X12: an adopted group owns a disk that came while no daemon watched", async (t) => {
+  const { boot, mounts, ties } = node(t);
+  await mounts(mountOf("/srv/app"))();
+  const disks = boot();
+  await disks.during(unit("web"), true, nothing);
+  assert.deepEqual(await ties(disks), ["web / web"]);
+});
+
+test("X12: an agent's disk ties no group, unless one was starting too", async (t) => {
+  const { boot, mounts, ties } = node(t);
+  const disks = boot();
+  const agent = resourceOf("{ocf: my:slow}");
+  await disks.during(agent, false, mounts(mountOf("/own")));
+  await disks.during(unit("web"), false, nothing);
+  assert.deepEqual(await ties(disks), [" / db"]);
+  await disks.during(agent, false, mounts(mountOf("/srv/app", "4001:32")));
+  assert.deepEqual(await ties(disks), [" / db", "web / db,web"]);
+});
+
+test("X12: any node may attach a disk on the network that a start has brought, but not a backup's", async (t) => {
+  const { state, boot, mounts, ties, outlast } = node(t);
+  state.isRemote = true;
+  const disks = boot();
+  await disks.during(unit("web"), false, mounts(mountOf("/srv/app")));
+  await outlast(disks);
+  await mounts(mountOf("/backup", "4001:32"))();
+  await ties(disks);
   assert.deepEqual(
-    state.said.map(({ group }) => group),
-    ["web"],
+    state.said?.disks.map(({ id }) => id),
+    [ANYWHERE, "4001:32"],
   );
 });
 
-test("X12: neither a restart in place nor another group's agent hides a mount", async (t) => {
-  const { state, boot, mounts } = node(t);
-  const first = boot();
-  await first.during(UNIT, mounts());
-  first.close();
-  await boot().during(resourceOf("{ocf: my:slow}"), mounts(mountOf("/srv/app")));
-  assert.deepEqual(
-    state.said.map(({ group }) => group),
-    ["web"],
-  );
+test("X12: a task that a failed start has left ties the group, and then the disk that it mounts", async (t) => {
+  const { state, boot, mounts, ties } = node(t);
+  const disks = boot();
+  state.tasks = ["fsck.service"];
+  await assert.rejects(disks.during(unit("web"), false, () => Promise.reject(new Error("late"))));
+  disks.stopped("web.app");
+  assert.deepEqual([await ties(disks), state.said?.disks[0]?.id], [["web / "], ANYWHERE]);
+  await mounts(mountOf("/srv/app"))();
+  state.tasks = [];
+  assert.deepEqual([await ties(disks), state.said?.disks[0]?.id], [["web / "], "4001:16"]);
 });
 
-test("X12: a mount that waits for a service or an access is not the boot's", (t) => {
+test("X12: a node looks again for another's disk when it gets a device", async (t) => {
+  const { state, boot } = node(t);
+  const disks = boot();
+  await disks.seek(["a", "b"]);
+  assert.deepEqual([state.said?.seen, state.said?.unseen], [[], ["a", "b"]]);
+  state.devices = ["b"];
+  await disks.tick();
+  assert.deepEqual([state.said?.seen, state.said?.unseen], [["b"], ["a"]]);
+});
+
+test("X12: neither a member's disk counts, nor the machine's, nor what may be mounted twice", async (t) => {
+  const { boot, mounts, ties } = node(t);
+  const disks = boot([
+    resourceOf("{filesystem: /dev/nowhere, at: /srv/data}"),
+    resourceOf("{ocf: heartbeat:ZFS, params: {pool: tank}}"),
+  ]);
+  const harmless = [
+    mountOf("/bound", "8:1"),
+    mountOf("/local", "8:2"),
+    mountOf("/srv/data"),
+    mountOf("/volume", "9:9"),
+    mountOf("/var/lib/kubelet/pods/1/volumes/data", "8:48"),
+    mountIn("30 1 0:60 / /tank rw - zfs tank/data rw"),
+    mountOf("/snap", "7:0", "ro - squashfs"),
+    mountOf("/both", "8:32", "rw - ocfs2"),
+    mountOf("/nas", "0:50", "rw - nfs4"),
+  ];
+  await disks.during(unit("web"), false, mounts(...harmless));
+  assert.deepEqual(await ties(disks), []);
+});
+
+test("X12: a mount that waits for a service or an access is not the machine's, unless fstab says so", (t) => {
   const etc = join(mkdtempSync(join(tmpdir(), "leasehold-unnamed-")), "etc");
   t.after(() => rmSync(dirname(etc), { recursive: true }));
   for (const [folder, place] of [
@@ -110,30 +211,20 @@ test("X12: a mount that waits for a service or an access is not the boot's", (t)
       `[Mount]\nWhat=/dev/sdb\nWhere=/${place}\n`,
     );
   }
-  const options = { line: "nofail", idle: "noauto", access: "x-systemd.automount" };
+  const options = {
+    line: "nofail",
+    idle: "noauto",
+    access: "x-systemd.automount",
+    backup: "noauto,x-leasehold.ignore",
+  };
   writeFileSync(
     join(etc, "fstab"),
     Object.entries(options)
       .map(([at, list]) => `/dev/sdc /${at} ext4 ${list}\n`)
       .join(""),
   );
-  assert.deepEqual(mountedAtBoot(etc), ["/line", "/unit"]);
-});
-
-test("X12: neither a member's disk counts, nor what may be mounted twice, nor a disk from before", async (t) => {
-  const { state, boot, mounts } = node(t);
-  const disks = boot();
-  const member = resourceOf("{filesystem: /dev/nowhere, at: /srv/data}");
-  disks.follow([member]);
-  const harmless = [
-    mountOf("/bound", "8:1"),
-    mountOf("/snap", "7:0", "ro - squashfs"),
-    mountOf("/both", "8:32", "rw - ocfs2"),
-    mountOf("/nas", "0:50", "rw - nfs4"),
-  ];
-  await disks.during(UNIT, mounts(...harmless));
-  await disks.during(member, mounts(mountOf("/srv/data")));
-  await disks.during(resourceOf("{ocf: my:pool}"), mounts(mountOf("/tank", "0:60", "rw - zfs")));
-  disks.require("web.app");
-  assert.deepEqual(state.said, []);
+  assert.deepEqual(
+    mountsOfMachine(etc).map(({ where }) => where),
+    ["/line", "/backup", "/unit"],
+  );
 });

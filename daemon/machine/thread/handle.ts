@@ -6,7 +6,6 @@ import { SHARE_ENV, Worker } from "node:worker_threads";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { LeaseholdError, messageOf } from "../../../errors.ts";
 import type { PollingReport } from "../../../network/standby/types.ts";
-import type { UnnamedDisk } from "../../../services/agents/storage/unnameddisks.ts";
 import type { HolderEvent } from "../../../services/types.ts";
 import type { FromMachine, MachineCalls, MachineSettings, ToMachine } from "./protocol.ts";
 import { Signals } from "./signals.ts";
@@ -50,8 +49,6 @@ export class MachineThread {
   readonly #calls = new Map<number, Call>();
   readonly #restartListeners: (() => void)[] = [];
   #onPolled: (report: PollingReport) => void = () => {};
-  #unnamedDisks: readonly UnnamedDisk[] = [];
-  #onUnnamedDisks: (disks: readonly UnnamedDisk[]) => void = () => {};
   #worker!: Worker;
   #lastCall = 0;
   #sent = 0;
@@ -95,12 +92,6 @@ export class MachineThread {
 
   onPolled(listener: (report: PollingReport) => void): void {
     this.#onPolled = listener;
-  }
-
-  /** Calls back at once if there are any, because an earlier daemon may have found them. */
-  onUnnamedDisks(listener: (disks: readonly UnnamedDisk[]) => void): void {
-    this.#onUnnamedDisks = listener;
-    if (this.#unnamedDisks.length > 0) listener(this.#unnamedDisks);
   }
 
   /** Detects a thread that takes no messages. The renewals of a holder drive this, so it needs no timer. */
@@ -150,10 +141,6 @@ export class MachineThread {
         return;
       case "polled":
         this.#onPolled(message.report);
-        return;
-      case "unnamed-disks":
-        this.#unnamedDisks = message.disks;
-        this.#onUnnamedDisks(message.disks);
         return;
       case "returned":
         this.#answered(message.id)?.resolve(message.value);

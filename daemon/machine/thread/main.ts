@@ -66,7 +66,7 @@ function open(
       log("warn", `${service}: ${text}`, { service });
       feed({ type: "service-trouble", ...serviceOf(service), text });
     },
-    onUnnamedDisks: (disks) => post({ type: "unnamed-disks", disks }),
+    onMounts: (mounts) => feed({ type: "mounts", mounts }),
     now: bootNow,
   });
   runner.onExit((name, why, byGuard, cause = "other") =>
@@ -125,6 +125,7 @@ function open(
     running: () => runner.running(),
     reserve: (...wanted) => runner.reserve(...wanted),
     reserveDisks: runner.reserveDisks,
+    seekDisks: runner.seekDisks,
     units: () => runner.units(),
     foreignUnits: runner.foreignUnits,
     outsiders: () => runner.outsiders(),

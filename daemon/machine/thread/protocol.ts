@@ -3,7 +3,6 @@
 import type { MacTakeover, Neighbour, NetworkInterface } from "../../../network/port.ts";
 import type { PollingReport } from "../../../network/standby/types.ts";
 import type { activatorsOf } from "../../../services/agents/activators.ts";
-import type { UnnamedDisk } from "../../../services/agents/storage/unnameddisks.ts";
 import type { unitStates } from "../../../services/agents/unit.ts";
 import type { Runner } from "../../../services/runner.ts";
 import type { HolderEvent } from "../../../services/types.ts";
@@ -28,6 +27,7 @@ export interface MachineCalls
     | "running"
     | "reserve"
     | "reserveDisks"
+    | "seekDisks"
     | "units"
     | "foreignUnits"
     | "outsiders"
@@ -59,7 +59,6 @@ export type FromMachine =
   | { readonly type: "loaded" }
   | { readonly type: "events"; readonly events: readonly HolderEvent[] }
   | { readonly type: "polled"; readonly report: PollingReport }
-  | { readonly type: "unnamed-disks"; readonly disks: readonly UnnamedDisk[] }
   | { readonly type: "returned"; readonly id: number; readonly value: unknown }
   | { readonly type: "threw"; readonly id: number; readonly message: string }
   | {

@@ -117,6 +117,22 @@ function lookForSteps({ spec, runtimeDirectory }: Watched, steps: readonly strin
   return async () => (await unitsBegunSince(before)).filter(isOwn);
 }
 
+/** A task's steps that start something, with those that set their variables. `isComputed`: the text does not say what. */
+function startsAmong(all: readonly string[]): { readonly steps: string[]; readonly isComputed: boolean } {
+  const starts = all.filter((step) => STARTS.test(step));
+  const settingsOf = (name: string) => all.filter((step) => /^\s*(?:\w+ +)?(\w+)=/.exec(step)?.[1] === name);
+  const variablesIn = (step: string) => [...step.matchAll(/\$\{?(\w*)/g)].map(([, name = ""]) => name);
+  const isKnown = (name: string): boolean =>
+    settingsOf(name).length > 0 && settingsOf(name).every((step) => /^[^$`]*=[^$`]+$/.test(step));
+  const isComputed = (step: string): boolean =>
+    /\b(systemctl|service|invoke-rc\.d)\s/i.test(step.replace(/[{}]/g, "")) &&
+    (/`|\bxargs\b|\$\{\w+[^\w}]/.test(step) || !variablesIn(step).every(isKnown));
+  return {
+    steps: [...starts, ...starts.flatMap(variablesIn).flatMap(settingsOf)],
+    isComputed: starts.some(isComputed),
+  };
+}
+
 const isMachinesOwn = (unit: string, state: UnitState): boolean =>
   /^(systemd-(?!\w+spawn@)|dbus[-.]|polkit\.)/.test(unit) || startsAtBoot(state);
 
@@ -136,23 +152,25 @@ function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns
     !isMachinesOwn(unit, state);
   let asked: readonly string[] | undefined;
   let needs: Needs | undefined;
+  let tasksEndedAt = Number.POSITIVE_INFINITY;
   return async (isLast) => {
     asked ??= await servicesAskedBy(call);
     needs ??= await needsOf(call, calledAt);
-    const starts = needs.steps.filter((step) => STARTS.test(step));
-    // A variable may name the unit.
-    const isUsed = (step: string): boolean => {
-      const name = /^\s*(?:\w+ +)?(\w+)=/.exec(step)?.[1];
-      return name !== undefined && starts.some((each) => new RegExp(`\\$\\{?${name}\\b`).test(each));
-    };
-    const steps = [...starts, ...needs.steps.filter(isUsed)];
+    const { steps, isComputed } = startsAmong(needs.steps);
     const [own, needed, named] = await Promise.all([
       unitsAtWork(asked, before),
       unitsAtWork(needs.services, before),
       // As by `service nginx start` or `systemd-run`.
       steps.length === 0 ? [] : lookForSteps(watched, steps, before)(isLast),
     ]);
-    const pulled = new Map([...needed, ...named].map((each) => [each.unit, each]));
+    const hasTask = [...own, ...needed].some(({ state }) => state?.type === "oneshot" && state.busy);
+    // systemd may not have the call yet.
+    if (hasTask || monotonicNow() < calledAt + NEWS_MS + LAUNCH_MS) tasksEndedAt = Number.POSITIVE_INFINITY;
+    else tasksEndedAt = Math.min(tasksEndedAt, monotonicNow());
+    const meanwhile = (isComputed ? await unitsBegunSince(before) : []).filter(
+      ({ unit, state }) => unit.endsWith(".service") && state !== undefined && state.startedAt < tasksEndedAt,
+    );
+    const pulled = new Map([...needed, ...named, ...meanwhile].map((each) => [each.unit, each]));
     const servers = [...pulled.values()].filter((each) => !asked?.includes(each.unit) && isPulledIn(each));
     // A socket that has come with the call would start its server again.
     const triggers = servers.flatMap(({ state }) => state?.triggers ?? []);

@@ -136,15 +136,19 @@ export function disksOnDemand(etc = "/etc"): string[] {
 const WANTED_AT_BOOT =
   /\/(sysinit|basic|(local|remote)-fs|multi-user|graphical|default)\.target\.\w+\/[^/]+\.mount$/;
 
-/** The mount points that the boot itself mounts. One that waits for a unit or an access is not among them. */
-export function mountedAtBoot(etc = "/etc"): string[] {
+/**
+ * What the boot itself mounts, and what fstab says that no group uses (X12). A mount that waits for a unit or an access
+ * is not the boot's.
+ */
+export function mountsOfMachine(etc = "/etc"): readonly Pick<BootMount, "what" | "where">[] {
   const lines = inFstab(etc).filter(
-    ({ remedy, options }) => remedy !== null && !options.some((each) => OVERRULES_NOAUTO.test(each)),
+    ({ remedy, options }) =>
+      options.includes("x-leasehold.ignore") ||
+      (remedy !== null && !options.some((each) => OVERRULES_NOAUTO.test(each))),
   );
   const enabled = enabledUnits(etc).flatMap((path) => (WANTED_AT_BOOT.test(path) ? basename(path) : []));
-  return [...lines, ...inUnits(etc).filter(({ where }) => enabled.includes(mountUnitOf(where)))].map(
-    ({ where }) => where,
-  );
+  const units = enabled.length === 0 ? [] : inUnits(etc);
+  return [...lines, ...units.filter(({ where }) => enabled.includes(mountUnitOf(where)))];
 }
 
 const isImageOrLink = ({ what, options }: BootMount): boolean =>

@@ -9,7 +9,7 @@ export type Extent = readonly string[];
 const UNNAMED = "device ";
 
 /** A device that lacks an attribute, or is going away, answers with one of several errors. */
-function attribute(file: string): string {
+export function attribute(file: string): string {
   try {
     return readFileSync(file, "utf8").trim();
   } catch {

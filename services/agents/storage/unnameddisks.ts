@@ -1,66 +1,70 @@
 /**
- * Notices a disk that is mounted while a group starts, and that the document does not name (X12). The kernel does not
- * record who has mounted, so it counts for every group that was starting then.
+ * Finds the writable disks that no member names, and the groups that each ties to this node (X12). The kernel does not
+ * record who has mounted. A disk therefore counts for the groups that were starting when it appeared, or else for all.
  */
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
+import { ANYWHERE } from "../../../consensus/ledger/ties.ts";
+import { type GroupName, groupName } from "../../../consensus/ledger/types.ts";
 import { messageOf } from "../../../errors.ts";
 import { mountedNameOf, mountOf } from "../../disknames.ts";
 import type { ResourceSpec, ServiceSpec } from "../../port.ts";
-import { ResourceError } from "../../resources.ts";
+import type { FoundMounts } from "../../types.ts";
 import { groupOf } from "../files.ts";
-import { mountedAtBoot } from "./bootmounts.ts";
+import { startingServices, tasksLeftBy } from "../leftjobs.ts";
+import { mountsOfMachine } from "./bootmounts.ts";
 import { devicesOf, knownDisk } from "./disks.ts";
 import { bootId, namesIn, realPathOf } from "./kernelfiles.ts";
 import { listMounts, type Mount } from "./mounts.ts";
 import { notedMount } from "./ownmount.ts";
+import { canReach, devicesNow, identify, pathOf, poolOf } from "./signatures.ts";
 
-const LOOK_MS: Millis = 500;
+const LOOK_MS: Millis = 1000;
 /** A takeover of many groups reads the table once. */
 const FRESH_MS: Millis = 50;
 const FILE = "@unnamed-disks";
-
-export interface UnnamedDisk {
-  readonly group: string;
-  readonly text: string;
-}
+/** Kubernetes attaches each of its volumes to one node. */
+const OF_KUBERNETES = /\/kubelet\/(pods|plugins)\//;
 
 interface Deps {
   readonly runtimeDirectory: string;
   readonly now: () => Millis;
   readonly onTrouble: (name: string, text: string) => void;
-  /** Gets all that count, after each change. */
-  readonly onUnnamedDisks?: ((disks: readonly UnnamedDisk[]) => void) | undefined;
-  /** Whether a member of the group runs, or has a stop to come. */
-  readonly isInUse: (group: string) => boolean;
+  /** Gets all that was found, at first and after each change. */
+  readonly onMounts?: ((mounts: FoundMounts) => void) | undefined;
 }
 
-/** A disk that has come during a start of this member. */
-interface Suspect {
-  readonly member: string;
-  readonly disk: string;
-  /** Its last mount. */
-  readonly mount: Mount;
-  /** A folder that the kernel has until it lets go of the file system. Null if the type has none. */
-  readonly trace: string | null;
-}
+const MACHINE = {
+  listMounts,
+  mountsOfMachine,
+  pathOf,
+  identify,
+  canReach,
+  devicesNow,
+  tasksLeftBy,
+  startingServices,
+};
 
-/** What a daemon leaves to the next. */
-interface Kept {
-  readonly suspects: readonly Suspect[];
-  readonly starting?: readonly [string, Millis][];
-  readonly seen?: readonly string[];
+/** A disk, or a task that may still mount one. */
+interface Noted {
+  text: string;
+  /** Null while it is being read. */
+  id: string | null;
+  groups: GroupName[];
+  owners: GroupName[];
+  /** A folder that the kernel has until it lets go of the file system. */
+  readonly trace?: string | undefined;
+  readonly isTask?: true;
 }
 
 /** After a lazy unmount, or with a copy in another namespace, a disk is mounted although the table has no line. */
-function traceOf(mount: Mount): string | null {
+function traceOf(mount: Mount): string | undefined {
   const name = basename(realPathOf(`/sys/dev/block/${devicesOf(mount)[0]}`) ?? "none");
   const folders = namesIn("/sys/fs/btrfs").map((uuid) => `/sys/fs/btrfs/${uuid}/devices`);
-  const paths = ["/proc/fs/ext4", "/proc/fs/f2fs", "/sys/fs/xfs", ...folders].map((folder) =>
-    join(folder, name),
-  );
-  return paths.find((path) => existsSync(path)) ?? null;
+  return ["/proc/fs/ext4", "/proc/fs/f2fs", "/sys/fs/xfs", ...folders]
+    .map((folder) => join(folder, name))
+    .find((path) => existsSync(path));
 }
 
 /** One that two nodes must not have at once. */
@@ -70,168 +74,280 @@ const isExclusive = ({ number, type, options }: Mount): boolean =>
   !options.includes("ro");
 
 /** It is the same for each place where the disk is mounted, and for the datasets of one pool. */
-const diskOf = ({ type, source, number }: Mount): string => (type === "zfs" ? source.split("/")[0]! : number);
+const diskOf = (mount: Mount): string => poolOf(mount) ?? mount.number;
+
+/** An agent with hard proofs answers for what it mounts (X1). */
+const answersForItself = (spec: ServiceSpec): boolean =>
+  spec.type === "resource" && spec.reliesOnGuard !== true;
+
+const groupsOf = (members: Iterable<string>): GroupName[] => [
+  ...new Set([...members].map((member) => groupName(groupOf(member)))),
+];
+
+const joined = (a: readonly GroupName[], b: readonly GroupName[]): GroupName[] =>
+  [...new Set([...a, ...b])].sort();
 
 export class UnnamedDisks {
   readonly #deps: Deps;
-  readonly #list: () => Mount[];
-  /** By member: until when a new disk counts for it. */
-  readonly #starting: Map<string, Millis>;
-  /** The starts of agents that may import a pool, and answer for it (X1), until the look after their end. */
-  #answering = 0;
-  #resources: readonly ResourceSpec[] = [];
-  #suspects: readonly Suspect[];
-  #seen = { disks: new Set<string>(), at: Number.NEGATIVE_INFINITY };
-  #said = "[]";
+  readonly #machine: typeof MACHINE;
+  readonly #noted: Map<string, Noted>;
+  /** The members between their start and their stop, and whether a disk can tie each. */
+  readonly #members = new Map<string, boolean>();
+  /** By member: until when a new disk is its own. */
+  readonly #starting = new Map<string, Millis>();
+  /** The mounted disks that belong to a member or to the machine. */
+  readonly #named = new Set<string>();
+  /** Those that came while no daemon watched. An adopted member may have mounted them. */
+  #unexplained: Noted[] | null = null;
+  readonly #adopted = new Set<string>();
+  /** Null until the document is known. */
+  #resources: readonly ResourceSpec[] | null = null;
+  #sought: readonly string[] = [];
+  #answers = { to: "", seen: [] as string[], unseen: [] as string[] };
+  #lookedAt = Number.NEGATIVE_INFINITY;
+  #said = "";
+  #warned = "";
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(deps: Deps, list = listMounts) {
+  constructor(deps: Deps, machine = MACHINE) {
     this.#deps = deps;
-    this.#list = list;
-    const { suspects, starting = [], seen = [] } = recall(join(deps.runtimeDirectory, FILE));
-    this.#suspects = suspects;
-    this.#starting = new Map(starting.filter(([, until]) => until > deps.now()));
-    this.#seen.disks = new Set(seen);
-    if (suspects.length > 0) this.#look();
-    else this.#lookLater();
+    this.#machine = machine;
+    this.#noted = recall(join(deps.runtimeDirectory, FILE));
   }
 
   /** Takes the document's resources. */
   follow(resources: readonly ResourceSpec[]): void {
     this.#resources = resources;
+    this.#timer ??= setInterval(
+      () => this.tick().catch((error) => this.#warn("look for", error)),
+      LOOK_MS,
+    ).unref();
+    this.#look();
   }
 
-  /** Runs the start of a member. */
-  async during(spec: ServiceSpec, start: () => Promise<void>): Promise<void> {
+  /** Takes the ids of the other nodes' disks. */
+  async seek(ids: readonly string[]): Promise<void> {
+    this.#sought = ids;
+    await this.#answer();
+  }
+
+  /** Runs the start or the adoption of a member. */
+  async during(spec: ServiceSpec, isAdopted: boolean, start: () => Promise<void>): Promise<void> {
+    const { name } = spec;
     if (spec.type === "resource" && mountOf(spec) !== null) return await start();
-    const isAnswering = spec.type === "resource" && spec.reliesOnGuard !== true;
-    if (this.#deps.now() > this.#seen.at + FRESH_MS) this.#look();
-    if (isAnswering) this.#answering += 1;
-    else this.#starting.set(spec.name, this.#deps.now() + spec.startTimeout);
-    this.#lookLater();
+    if (this.#deps.now() > this.#lookedAt + FRESH_MS) this.#look();
+    this.#members.set(name, !answersForItself(spec));
+    if (isAdopted) this.#adopted.add(name);
+    else this.#starting.set(name, this.#deps.now() + spec.startTimeout);
+    if (this.#noted.size > 0) this.#look();
     try {
       await start();
+    } catch (error) {
+      if (spec.type === "unit") await this.#noteTasks(name, spec.unit);
+      throw error;
     } finally {
-      if (isAnswering || this.#deps.now() > this.#seen.at + FRESH_MS) this.#look();
-      if (isAnswering) this.#answering -= 1;
+      if (answersForItself(spec) || this.#deps.now() > this.#lookedAt + FRESH_MS) this.#look();
+      if (answersForItself(spec)) this.#starting.delete(name);
     }
   }
 
-  /** Call it after each stop or kill of a member. Throws after the last of its group, while such a disk is mounted. */
-  require(member: string): void {
-    const group = groupOf(member);
-    if (!this.#starting.has(member) && !this.#suspects.some((each) => groupOf(each.member) === group)) return;
-    const found = this.#look().find((each) => each.group === group);
-    this.#starting.delete(member);
-    if (found !== undefined && !this.#deps.isInUse(group))
-      throw new ResourceError(found.text, "found-active");
+  /** Call it after each stop or kill, before its result is passed on. The group's Release may follow at once. */
+  stopped(member: string): void {
+    const group = groupName(groupOf(member));
+    const resource = this.#resources?.find(({ name }) => name === member);
+    // An earlier daemon may have started it.
+    if (!this.#members.has(member))
+      this.#members.set(member, resource === undefined || !answersForItself(resource));
+    this.#look();
+    for (const known of [this.#members, this.#starting, this.#adopted]) known.delete(member);
+    if (this.#noted.size === 0 || groupsOf(this.#members.keys()).includes(group)) return;
+    for (const noted of this.#noted.values()) noted.owners = noted.owners.filter((owner) => owner !== group);
+    this.#say();
   }
 
-  /** A member of each group whose stop has not ended, although it has none of these `running`. */
-  unstopped(running: readonly string[]): string[] {
-    const groups = new Set(running.map(groupOf));
-    const members = new Map(this.#suspects.map(({ member }) => [groupOf(member), member]));
-    return [...members].flatMap(([group, member]) => (groups.has(group) ? [] : member));
+  /** Runs each second. */
+  async tick(): Promise<void> {
+    this.#look();
+    const tasks = [...this.#noted].filter(([, { isTask }]) => isTask);
+    // The next tick asks again.
+    const starting = tasks.length === 0 ? null : await this.#machine.startingServices().catch(() => null);
+    if (starting !== null) {
+      // What a task has mounted is noted before the task is dropped.
+      this.#look();
+      for (const [unit] of tasks) if (!starting.includes(unit)) this.#noted.delete(unit);
+      this.#say();
+    }
+    await this.#answer();
   }
 
   close(): void {
-    clearTimeout(this.#timer);
-    const [member] = this.#starting.keys();
-    if (member !== undefined)
-      this.#write(member, {
-        suspects: this.#suspects,
-        starting: [...this.#starting],
-        seen: [...this.#seen.disks],
+    clearInterval(this.#timer);
+  }
+
+  async #noteTasks(member: string, unit: string): Promise<void> {
+    const tasks = await this.#machine.tasksLeftBy(unit).catch((error: unknown) => {
+      this.#deps.onTrouble(member, `its start may have left a task that mounts a disk: ${messageOf(error)}`);
+      return [];
+    });
+    for (const task of tasks) {
+      const groups = joined(this.#noted.get(task)?.groups ?? [], groupsOf([member]));
+      const text = `${task} still starting (to end it: systemctl stop ${task}), and it may mount a disk`;
+      this.#noted.set(task, { text, id: ANYWHERE, groups, owners: [], isTask: true });
+    }
+    this.#say();
+  }
+
+  #look(): void {
+    if (this.#resources === null) return;
+    this.#lookedAt = this.#deps.now();
+    const all = this.#machine.listMounts();
+    const table = all.filter(isExclusive);
+    const mounted = new Map(table.toReversed().map((mount) => [diskOf(mount), mount]));
+    for (const disk of this.#named) if (!mounted.has(disk)) this.#named.delete(disk);
+    const unnamed = table.filter((mount) => !this.#named.has(diskOf(mount)));
+    for (const mount of this.#namedAmong(unnamed, this.#resources)) this.#named.add(diskOf(mount));
+    for (const [disk, noted] of this.#noted) {
+      if (noted.isTask) continue;
+      const isLeft = noted.trace !== undefined && existsSync(noted.trace);
+      // A table that has the disk read-only explains its trace.
+      const isHidden = isLeft && !all.some((mount) => diskOf(mount) === disk);
+      if (this.#named.has(disk) || !(mounted.has(disk) || isHidden)) this.#noted.delete(disk);
+      else if (isHidden)
+        noted.text = noted.text.replace(/ mounted at .*/s, " in use by a process or a container");
+    }
+    const fresh = [...mounted].flatMap(([disk, mount]) => {
+      if (this.#named.has(disk)) return [];
+      const text = `${mount.source} mounted at ${mount.at}`;
+      const known = this.#noted.get(disk);
+      if (known === undefined) return this.#note(disk, mount, text, all);
+      known.text = text;
+      return [];
+    });
+    this.#unexplained ??= fresh;
+    for (const [member, until] of this.#starting) if (this.#lookedAt > until) this.#starting.delete(member);
+    this.#tie();
+    this.#say();
+  }
+
+  #note(disk: string, mount: Mount, text: string, table: readonly Mount[]): Noted {
+    const ofTasks = [...this.#noted.values()].flatMap(({ isTask, groups }) => (isTask ? groups : []));
+    const starting = [...this.#starting.keys()];
+    const groups = joined(ofTasks, this.#tiedAmong(starting));
+    const noted: Noted = {
+      text,
+      id: null,
+      groups,
+      owners: joined([], groupsOf(starting)),
+      trace: traceOf(mount),
+    };
+    this.#noted.set(disk, noted);
+    const mayBeAttached = groups.length > 0;
+    void this.#machine
+      .identify(mount, table)
+      .catch(() => ({ id: "none", isRemote: true }))
+      .then(({ id, isRemote }) => {
+        noted.id = isRemote && mayBeAttached ? ANYWHERE : id;
+        this.#say();
       });
+    return noted;
   }
 
-  #lookLater(): void {
-    if (this.#starting.size + this.#suspects.length === 0) return;
-    this.#timer ??= setTimeout(() => {
-      this.#timer = undefined;
-      this.#look();
-    }, LOOK_MS).unref();
+  #tiedAmong(members: Iterable<string>): GroupName[] {
+    return groupsOf([...members].filter((member) => this.#members.get(member)));
   }
 
-  #look(): UnnamedDisk[] {
-    const at = this.#deps.now();
-    const table = this.#list().filter(isExclusive);
-    const disks = new Map(table.toReversed().map((mount) => [diskOf(mount), mount]));
-    const fresh = [...disks].filter(
-      ([disk, { type }]) => !this.#seen.disks.has(disk) && !(type === "zfs" && this.#answering > 0),
-    );
-    this.#seen = { disks: new Set(disks.keys()), at };
-    const all = [
-      ...this.#suspects
-        .filter(({ disk, trace }) => disks.has(disk) || (trace !== null && existsSync(trace)))
-        .map((each) => ({ ...each, mount: disks.get(each.disk) ?? each.mount })),
-      ...fresh.flatMap(([disk, mount]) =>
-        [...this.#starting.keys()].map((member) => ({ member, disk, mount, trace: traceOf(mount) })),
-      ),
-    ];
-    for (const [member, until] of this.#starting) if (at > until) this.#starting.delete(member);
-    const named = all.length === 0 ? [] : this.#named(table);
-    this.#record(all.filter(({ disk }) => !named.includes(disk)));
-    const texts = new Map(
-      this.#suspects
-        .toReversed()
-        .map(({ member, disk, mount }) => [groupOf(member), describe(member, mount, disks.has(disk))]),
-    );
-    const found = [...texts].map(([group, text]) => ({ group, text }));
-    if (JSON.stringify(found) !== this.#said) this.#deps.onUnnamedDisks?.(found);
-    this.#said = JSON.stringify(found);
-    this.#lookLater();
-    return found;
+  #tie(): void {
+    for (const noted of this.#noted.values()) {
+      if (noted.isTask) continue;
+      if (this.#unexplained?.includes(noted)) {
+        noted.owners = joined(noted.owners, groupsOf(this.#adopted));
+        noted.groups = joined(noted.groups, this.#tiedAmong(this.#adopted));
+      }
+      if (noted.owners.length === 0)
+        noted.groups = joined(noted.groups, this.#tiedAmong(this.#members.keys()));
+    }
   }
 
-  /** The disks that belong to a member or to the machine. */
-  #named(table: readonly Mount[]): string[] {
+  #namedAmong(table: readonly Mount[], resources: readonly ResourceSpec[]): Mount[] {
+    if (table.length === 0) return [];
     const { runtimeDirectory } = this.#deps;
-    const members = this.#resources.filter((spec) => mountOf(spec) !== null);
-    const places = [...mountedAtBoot(), ...members.map((spec) => mountOf(spec)!.at.replace(/\/+$/, ""))];
-    const devices = members.flatMap((spec) => [
-      knownDisk(mountedNameOf(spec))?.number,
-      notedMount({ name: spec.name, runtimeDirectory })?.number,
-    ]);
+    const members = resources.filter((spec) => mountOf(spec) !== null);
+    const places = ["/", ...members.map((spec) => mountOf(spec)!.at.replace(/\/+$/, ""))];
+    const disks = [
+      ...resources.map(({ parameters }) => parameters.pool),
+      ...members.map((spec) => knownDisk(mountedNameOf(spec))?.number),
+      ...members.map(({ name }) => notedMount({ name, runtimeDirectory })?.number),
+    ];
     const isNamed = (mount: Mount): boolean =>
-      places.includes(mount.at) || [mount.number, ...devicesOf(mount)].some((each) => devices.includes(each));
-    return table.filter(isNamed).map(diskOf);
+      places.includes(mount.at) ||
+      [diskOf(mount), ...devicesOf(mount)].some((each) => disks.includes(each)) ||
+      OF_KUBERNETES.test(mount.at) ||
+      (poolOf(mount) === null && !devicesOf(mount).some(this.#machine.pathOf));
+    // A member's own mount comes during a takeover, which should not wait for the files of the boot.
+    if (table.every(isNamed)) return [...table];
+    for (const { what, where } of this.#machine.mountsOfMachine()) {
+      places.push(where);
+      disks.push(knownDisk(what)?.number);
+    }
+    return table.filter(isNamed);
   }
 
-  #record(suspects: readonly Suspect[]): void {
-    const before = this.#suspects;
-    this.#suspects = suspects;
-    if (JSON.stringify(suspects) !== JSON.stringify(before))
-      this.#write((suspects[0] ?? before[0]!).member, { suspects });
+  async #answer(): Promise<void> {
+    const ids = this.#sought;
+    const table = ids.length === 0 ? [] : this.#machine.listMounts().filter(isExclusive);
+    const to = ids.length === 0 ? "" : [ids, this.#machine.devicesNow(), table.map(diskOf)].join("\n");
+    if (to === this.#answers.to) return;
+    this.#answers.to = to;
+    const reached = await Promise.all(ids.map((id) => this.#machine.canReach(id, table).catch(() => true)));
+    if (to !== this.#answers.to) return;
+    this.#answers = { to, seen: ids.filter((_, i) => reached[i]), unseen: ids.filter((_, i) => !reached[i]) };
+    this.#say();
   }
 
-  #write(member: string, kept: Kept): void {
+  #say(): void {
+    if (this.#resources === null) return;
+    const all = [...this.#noted.values()];
+    const { seen, unseen } = this.#answers;
+    const found: FoundMounts = {
+      disks: all.flatMap(({ id, text, groups, owners }) => (id === null ? [] : { id, text, groups, owners })),
+      unread: all.flatMap(({ id, groups }) => (id === null ? groups : [])),
+      seen,
+      unseen,
+    };
+    const said = JSON.stringify(found);
+    if (said === this.#said) return;
+    this.#said = said;
+    this.#write();
+    this.#deps.onMounts?.(found);
+  }
+
+  #write(): void {
     const file = join(this.#deps.runtimeDirectory, FILE);
+    const noted = [...this.#noted].filter(([, { id }]) => id !== null);
+    if (noted.length === 0 && !existsSync(file)) return;
     try {
-      writeFileSync(`${file}.new`, JSON.stringify({ boot: bootId(), ...kept }), { mode: 0o600 });
+      writeFileSync(`${file}.new`, JSON.stringify({ boot: bootId(), noted }), { mode: 0o600 });
       renameSync(`${file}.new`, file);
     } catch (error) {
-      this.#deps.onTrouble(
-        member,
-        `the next daemon would not know of the disks at its start: ${messageOf(error)}`,
-      );
+      this.#warn("tell its next daemon of", error);
     }
+  }
+
+  #warn(verb: string, error: unknown): void {
+    const [member] = this.#members.keys();
+    const text = `this node cannot ${verb} disks that no member names: ${messageOf(error)}`;
+    if (member !== undefined && text !== this.#warned) this.#deps.onTrouble(member, text);
+    this.#warned = text;
   }
 }
 
-const describe = (member: string, { source, at }: Mount, isListed: boolean): string =>
-  `${source} was mounted at ${at} while ${groupOf(member)} started, and no member names it, so the group cannot ` +
-  (isListed
-    ? `leave this node before: umount ${at}. `
-    : "leave this node while a process or a container uses it. ") +
-  "Give a shared disk a filesystem member, and a local one a line in /etc/fstab without noauto or automount";
-
-function recall(file: string): Kept {
+/** A disk that is missing here is found again, unless it was unmounted lazily. */
+function recall(file: string): Map<string, Noted> {
   try {
-    const { boot, ...kept } = JSON.parse(readFileSync(file, "utf8"));
-    return boot === bootId() ? kept : { suspects: [] };
+    const { boot, noted } = JSON.parse(readFileSync(file, "utf8"));
+    return new Map(boot === bootId() ? noted : []);
   } catch {
     // Most nodes never write it.
-    return { suspects: [] };
+    return new Map();
   }
 }

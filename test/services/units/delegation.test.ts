@@ -247,23 +247,27 @@ test("G14: the guard ends the workers that an escaped server forks at the deadli
   await until("the guard", async () => !(await isRunning("sleep 3473")));
 });
 
-test("G8: the guard spares a stop command that has moved to another cgroup before the deadline", async () => {
-  const waits = "until [ -e /run/late ]; do sleep 0.05; done; sleep 0.5; rm /run/late";
-  await machine.write("/run/unexport", inSite(`env -i /bin/sh -c ': > /run/begun; ${waits}'`));
-  const unit =
-    "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=true\nExecStop=sh -c 'sh /run/unexport; :'\n";
-  await machine.write("/etc/systemd/system/moving.service", unit);
-  assert.equal(
-    (await newDriver().ask("start", { unit: "moving.service", deadline: 5000, renewed: true })).value,
-    null,
-  );
-  await machine.run(["sh", "-c", "pkill -STOP -f 'unitdrive[r]'; systemctl stop --no-block moving"]);
-  await until("the stop command", () => has("/run/begun"));
-  const hasFired = async () => (await machine.run(["find", "/run", "-name", `*${LAPSED}`])) !== "";
-  await until("the deadline", hasFired);
-  await machine.run(["sh", "-c", ": > /run/late; systemctl stop moving"]);
-  assert.equal(await has("/run/late"), false);
-});
+for (const [how, stop] of [
+  ["below its first process", "sh -c 'sh /run/unexport; :'"],
+  ["without its environment", "env -i PATH=/usr/bin:/bin sh /run/unexport"],
+])
+  test(`G8: the guard spares a stop command that has moved to another cgroup, ${how}`, async () => {
+    await machine.run(["sh", "-c", `rm -f /run/begun; find /run -name '*${LAPSED}' -delete`]);
+    const waits = "until [ -e /run/late ]; do sleep 0.05; done; sleep 0.5; rm /run/late";
+    await machine.write("/run/unexport", inSite(`env -i /bin/sh -c ': > /run/begun; ${waits}'`));
+    const unit = `[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=true\nExecStop=${stop}\n`;
+    await machine.write("/etc/systemd/system/moving.service", unit);
+    assert.equal(
+      (await newDriver().ask("start", { unit: "moving.service", deadline: 5000, renewed: true })).value,
+      null,
+    );
+    await machine.run(["sh", "-c", "pkill -STOP -f 'unitdrive[r]'; systemctl stop --no-block moving"]);
+    await until("the stop command", () => has("/run/begun"));
+    const hasFired = async () => (await machine.run(["find", "/run", "-name", `*${LAPSED}`])) !== "";
+    await until("the deadline", hasFired);
+    await machine.run(["sh", "-c", ": > /run/late; systemctl stop moving"]);
+    assert.equal(await has("/run/late"), false);
+  });
 
 test("G14: a command in a login session is adopted, and its stop spares a session that began with it", async (t) => {
   if (!(await hasLogind())) return t.skip("no logind");
@@ -448,6 +452,8 @@ for (const start of [
   "systemctl start demo 2>&1",
   "sh /run/service demo start",
   "U=demo; systemctl start $U",
+  'for u in demo; do systemctl start "$u"; done',
+  "systemctl start $(echo demo)",
   "systemd-run -u other sleep 3481",
 ])
   test(`G14: a command fails if its task runs ${start}`, async () => {

@@ -1,0 +1,145 @@
+/**
+ * A mounted disk that no member names ties groups to its node: they start on no other that can reach the disk (X12).
+ * The record outlasts the node's daemon, as the mount does.
+ */
+import type { NodeId } from "../core/types.ts";
+import { mountsDisk } from "./disks.ts";
+import { currentSession, groupSpecOf } from "./query.ts";
+import { liveOr, refuse } from "./refuse.ts";
+import type { GroupName, Incarnation, Ledger, LedgerEvent, SessionId } from "./types.ts";
+
+export const TIES_FROM = 4;
+
+/** The id of a disk that any node may attach. */
+export const ANYWHERE = "";
+
+export interface UnnamedDisk {
+  /** What other nodes look for. Only they read it. */
+  readonly id: string;
+  /** Completes "beta has ...". */
+  readonly text: string;
+  /** Those that it ties. */
+  readonly groups: readonly GroupName[];
+  /** Those that were starting when it appeared, so that their stop may unmount it. */
+  readonly owners: readonly GroupName[];
+}
+
+export interface Mounts {
+  readonly disks: readonly UnnamedDisk[];
+  /** Of the other nodes' disks, the ids that this node has looked for. */
+  readonly seen: readonly string[];
+  readonly unseen: readonly string[];
+}
+
+export interface MountsRecord extends Mounts {
+  readonly session: SessionId;
+}
+
+export type MountsCommand = { readonly type: "mounts" } & MountsRecord;
+
+export type MountsEvent = {
+  readonly type: "mounts";
+  readonly node: NodeId;
+  readonly texts: readonly string[];
+  /** The node has the same disks as before, so the history gets no line. */
+  readonly repeated?: true;
+};
+
+export const isEmpty = ({ disks, seen, unseen }: Mounts): boolean =>
+  disks.length + seen.length + unseen.length === 0;
+
+export const mountsOn = (records: readonly MountsRecord[], node: NodeId): MountsRecord | undefined =>
+  records.find(({ session }) => session.node === node);
+
+export function recordMounts(ledger: Ledger, command: MountsCommand): LedgerEvent[] {
+  const { session, disks, seen, unseen } = command;
+  const { node } = session;
+  const live = liveOr(ledger, command, session);
+  if ("refusal" in live) return live.refusal;
+  if (currentSession(ledger, node) !== live.record)
+    return refuse(command, "session-not-current", `${node} has a newer session.`);
+  const before = mountsOn(ledger.mounts, node);
+  const others = ledger.mounts.filter((record) => record !== before);
+  ledger.mounts = isEmpty(command) ? others : [...others, { session, disks, seen, unseen }];
+  const texts = disks.map(({ text }) => text);
+  const isSame = texts.join("\n") === (before?.disks ?? []).map(({ text }) => text).join("\n");
+  return [{ type: "mounts", node, texts, ...(isSame && { repeated: true }) }];
+}
+
+export const describeMounts = ({ node, texts }: MountsEvent): string =>
+  texts.length === 0
+    ? `${node} no longer has a disk that no member names.`
+    : `${node} has ${texts.join(" and ")}, which no member names.`;
+
+export function forgetMounts(ledger: Ledger, isOver: (session: SessionId) => boolean): void {
+  if (ledger.mounts.some(({ session }) => isOver(session)))
+    ledger.mounts = ledger.mounts.filter(({ session }) => !isOver(session));
+}
+
+/** An earlier daemon's answer does not count, because the machine may have booted with other disks. */
+export function mayReach(
+  records: readonly MountsRecord[],
+  { node, incarnation }: { readonly node: NodeId; readonly incarnation: Incarnation },
+  { id }: UnnamedDisk,
+): boolean {
+  const record = mountsOn(records, node);
+  return record?.session.incarnation !== incarnation || !record.unseen.includes(id);
+}
+
+const isShared = ({ mounts }: Ledger, { id }: UnnamedDisk): boolean =>
+  id === ANYWHERE || mounts.some(({ seen }) => seen.includes(id));
+
+/** A group that has never run may be the service that somebody has run by hand, with that disk. */
+function ties(ledger: Ledger, { groups, owners }: UnnamedDisk, group: GroupName): boolean {
+  if (groups.includes(group)) return true;
+  if (ledger.leases.get(group)?.stopped?.kind !== "never-held") return false;
+  const spec = groupSpecOf(ledger, group);
+  const mayMount = spec?.members.some(({ type }) => type !== "address") === true && !mountsDisk(spec);
+  return mayMount && !owners.some((owner) => ledger.leases.has(owner));
+}
+
+/** Whether the end of the node's session would leave a disk mounted that another node could mount for the group. */
+export const leavesDisk = (ledger: Ledger, node: NodeId, group: GroupName): boolean =>
+  mountsOn(ledger.mounts, node)?.disks.some(
+    (disk) => disk.groups.includes(group) && isShared(ledger, disk),
+  ) === true;
+
+const describeTie = (ledger: Ledger, node: NodeId, { text }: UnnamedDisk): string =>
+  currentSession(ledger, node) === null
+    ? `${node} had ${text}, which no member names, when it was last heard ` +
+      `(start its daemon; if it is off: leasehold fence confirm ${node})`
+    : `${node} has ${text}, which no member names`;
+
+/** Why the session may not get the group, as a phrase after its node's name; or null. */
+export function tieAgainst(ledger: Ledger, group: GroupName, to: SessionId): string | null {
+  for (const { session, disks } of ledger.mounts) {
+    if (session.node === to.node) continue;
+    const lease = ledger.leases.get(group);
+    // The holder's stop shows whether such a disk stays. Its Release waits for the record of that.
+    const mayUnmount = ({ owners }: UnnamedDisk): boolean =>
+      lease?.state === "held" && lease.holder?.node === session.node && owners.includes(group);
+    const disk = disks.find(
+      (each) => ties(ledger, each, group) && !mayUnmount(each) && mayReach(ledger.mounts, to, each),
+    );
+    if (disk !== undefined) return `must wait, because ${describeTie(ledger, session.node, disk)}`;
+  }
+  return null;
+}
+
+/** The disks that another node is known to reach, with the groups that they tie. */
+export const knownTies = (ledger: Ledger) =>
+  ledger.mounts.flatMap(({ session: { node }, disks }) =>
+    disks.flatMap((disk) => {
+      const groups = isShared(ledger, disk) ? [...ledger.leases.keys()] : [];
+      const tied = groups.filter((group) => ties(ledger, disk, group));
+      return tied.length === 0 ? [] : { node, disk, groups: tied, text: describeTie(ledger, node, disk) };
+    }),
+  );
+
+export const tieWarnings = (ledger: Ledger): string[] =>
+  knownTies(ledger).map(
+    ({ node, groups, text }) =>
+      `${text}. Another node could mount that disk too, so ${groups.slice(0, 3).join(", ")}` +
+      `${groups.length > 3 ? " and more" : ""} cannot leave ${node} until it is unmounted. Give it a filesystem ` +
+      "member. If no group uses it, give it a line in /etc/fstab with the option x-leasehold.ignore",
+  );

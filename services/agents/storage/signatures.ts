@@ -1,0 +1,134 @@
+/** Gives a mounted disk an id by which another node can tell whether it has a device that leads there (X12). */
+import { execFile } from "node:child_process";
+import { basename } from "node:path";
+import type { Millis } from "../../../consensus/core/types.ts";
+import { devicesOf, knownDisk } from "./disks.ts";
+import { namesIn, realPathOf } from "./kernelfiles.ts";
+import { attribute, extentOf } from "./media.ts";
+import { type Mount, mountsToward } from "./mounts.ts";
+
+const READ_MS: Millis = 3000;
+/** The direct read comes first, because a program that is killed in a cached read blocks every later open. */
+const READ = `[ -f "$0" ] || dd if="$0" of=/dev/null iflag=direct bs=4096 count=1 status=none || exit
+blkid --probe --output export "$0"`;
+const ON_NETWORK = /^(nfs4?|cifs|smb3|ceph|gfs2|ocfs2|9p|virtiofs|fuse\..*)$/;
+
+const of = (number: string, name: string): string => attribute(`/sys/dev/block/${number}/${name}`);
+const nameOf = (number: string): string => basename(realPathOf(`/sys/dev/block/${number}`) ?? "none");
+
+/** Undefined in a container that has a volume on the device, but not the device. */
+export const pathOf = (number: string): string | undefined =>
+  (knownDisk(`/dev/${nameOf(number)}`) ?? knownDisk(`/dev/mapper/${of(number, "dm/name")}`))?.path;
+
+/** The device and all below it. What lies below DRBD belongs to this machine alone. */
+function stackOf(number: string): string[] {
+  if (nameOf(number).startsWith("drbd")) return [number];
+  const slaves = namesIn(`/sys/dev/block/${number}/slaves`).map((name) => of(number, `slaves/${name}/dev`));
+  return [number, ...(of(number, "partition") ? [of(number, "../dev")] : slaves).flatMap(stackOf)];
+}
+
+const wwidsIn = (devices: readonly string[]): string[] =>
+  devices.flatMap((number) => /^wwid (\S+)/.exec(extentOf(number)[0] ?? "")?.[1] ?? []);
+
+/** Whether a script on any node could attach it. */
+function isRemote(number: string, table: readonly Mount[]): boolean {
+  const file = of(number, "loop/backing_file");
+  if (file !== "") return ON_NETWORK.test(mountsToward(file, table).at(-1)?.type ?? "");
+  if (/^(tcp|rdma)$/.test(of(number, "device/transport"))) return true;
+  return /\/session\d+\/|\/block\/(nbd|rbd|drbd|etherd)/.test(realPathOf(`/sys/dev/block/${number}`) ?? "");
+}
+
+/** Opening DRBD would keep its peer from being promoted. */
+const allDevices = (): string[] =>
+  namesIn("/sys/class/block")
+    .filter((name) => !/^(drbd|z?ram|sr|fd)\d/.test(name))
+    .map((name) => attribute(`/sys/class/block/${name}/dev`))
+    .filter((number) => Number(of(number, "size")) > 0 && pathOf(number) !== undefined);
+
+/** Differs when a device comes, goes or gets another medium. */
+export const devicesNow = (): string =>
+  namesIn("/sys/class/block")
+    .map((name) => [
+      name,
+      ...["size", "diskseq"].map((file) => attribute(`/sys/class/block/${name}/${file}`)),
+    ])
+    .join();
+
+type Signature = Partial<Record<"UUID" | "TYPE" | "LABEL", string>>;
+
+/** By path. A read that hangs is not repeated while it lasts. */
+const reads = new Map<string, Promise<Signature>>();
+
+/** Empty if the device has none, or does not answer. */
+function signatureOf(path: string | undefined): Promise<Signature> {
+  if (path === undefined) return Promise.resolve({});
+  const read =
+    reads.get(path) ??
+    new Promise<Signature>((resolve) => {
+      const timer = setTimeout(() => resolve({}), READ_MS).unref();
+      const env = { PATH: `${process.env.PATH}:/usr/sbin:/sbin` };
+      execFile("sh", ["-c", READ, path], { env }, (_, output) => {
+        clearTimeout(timer);
+        reads.delete(path);
+        resolve(Object.fromEntries([...output.matchAll(/^(\w+)=(.*)/gm)].map((found) => found.slice(1, 3))));
+      });
+    });
+  reads.set(path, read);
+  return read;
+}
+
+const signaturesOf = (devices: readonly string[]) =>
+  Promise.all(devices.map(async (number) => ({ number, ...(await signatureOf(pathOf(number))) })));
+
+export const poolOf = ({ type, source }: Mount): string | null =>
+  type === "zfs" ? source.split("/")[0]! : null;
+
+export interface Identified {
+  readonly id: string;
+  /** Another node may get at it without having a device for it yet. So it is if it has no mark. */
+  readonly isRemote: boolean;
+}
+
+/** The id has a mark for each layer, because the other node may not have activated the upper ones. */
+export async function identify(mount: Mount, table: readonly Mount[]): Promise<Identified> {
+  const pool = poolOf(mount);
+  const tops =
+    pool === null
+      ? devicesOf(mount)
+      : (await signaturesOf(allDevices())).flatMap(({ number, TYPE, LABEL }) =>
+          TYPE === "zfs_member" && LABEL === pool ? number : [],
+        );
+  const stack = [...new Set(tops.flatMap(stackOf))];
+  const files = stack.flatMap((number) => of(number, "loop/backing_file") || []);
+  const marks = new Set([
+    ...(await signaturesOf(stack)).flatMap(({ UUID }) => (UUID ? `uuid:${UUID}` : [])),
+    ...wwidsIn(stack).map((wwid) => `wwid:${wwid}`),
+    ...files.map((file) => `file:${encodeURI(file)}`),
+  ]);
+  return {
+    id: [...marks].join(" ") || "none",
+    isRemote: marks.size === 0 || stack.some((number) => isRemote(number, table)),
+  };
+}
+
+/**
+ * Whether this machine has a device or an image that leads to the disk. Without a WWID, one that carries a mount in
+ * `table` is taken for a clone, as machines from one template have.
+ */
+export async function canReach(id: string, table: readonly Mount[]): Promise<boolean> {
+  const marked = (kind: string): string[] =>
+    id.split(" ").flatMap((mark) => (mark.startsWith(`${kind}:`) ? mark.slice(kind.length + 1) : []));
+  const [uuids, wwids] = [marked("uuid"), marked("wwid")];
+  const devices = allDevices();
+  if (wwidsIn(devices).some((wwid) => wwids.includes(wwid))) return true;
+  const used = table.flatMap(devicesOf).flatMap(stackOf);
+  const unused = devices.filter(
+    (number) => !used.includes(number) && (wwids.length === 0 || wwidsIn(stackOf(number)).length === 0),
+  );
+  const usedFiles = used.map((number) => of(number, "loop/backing_file"));
+  const files = marked("file").flatMap((file) =>
+    usedFiles.includes(decodeURI(file)) ? [] : decodeURI(file),
+  );
+  const found = await Promise.all([...unused.map(pathOf), ...files].map(signatureOf));
+  return found.some(({ UUID }) => UUID !== undefined && uuids.includes(UUID));
+}
