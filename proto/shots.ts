@@ -1,6 +1,6 @@
 /** Shots on record, and what is known of outlets: wire <-> core types. */
 import { logIndex, type NodeId, nodeId } from "../consensus/core/types.ts";
-import type { Finding, OutletRecord } from "../consensus/ledger/outlets.ts";
+import type { Finding, OutletRecord, TestTerms } from "../consensus/ledger/outlets.ts";
 import type { ShotRecord } from "../consensus/ledger/shots.ts";
 import type { leasehold } from "./generated/leasehold.js";
 import { duration, enumeration, fromUint64, name, toUint64 } from "./wire.ts";
@@ -44,13 +44,25 @@ export const shotFromWire = (wire: leasehold.v1.LedgerShot): [NodeId, ShotRecord
   },
 ];
 
+function copyTest(test: TestTerms | null | undefined) {
+  if (test === null || test === undefined) return {};
+  const [settle, reach] = [duration(test.settle, "settle"), duration(test.reach, "the time of a shot")];
+  return { test: { beside: [...test.beside], settle, reach, hadFailed: test.hadFailed } };
+}
+
 export const outletToWire = (record: OutletRecord): leasehold.v1.LedgerOutletRecord.$Properties => {
-  const { node, device, outlet, place, finding, beside = [] } = record;
-  return { node, device, outlet, place, finding: findings.toWire(finding), beside: [...beside] };
+  const { node, device, outlet, place, finding, test } = record;
+  return { node, device, outlet, place, finding: findings.toWire(finding), ...copyTest(test) };
 };
 
 export const outletFromWire = (wire: leasehold.v1.LedgerOutletRecord): OutletRecord => {
   const { node, device, outlet, place, finding } = wire;
-  const beside = wire.beside.length > 0 && { beside: [...wire.beside] };
-  return { node: nodeOf(node), device, outlet, place, finding: findings.fromWire(finding), ...beside };
+  return {
+    node: nodeOf(node),
+    device,
+    outlet,
+    place,
+    finding: findings.fromWire(finding),
+    ...copyTest(wire.test),
+  };
 };

@@ -5,6 +5,8 @@ import type { DiskIdentity, KnownDisk } from "../consensus/ledger/types.ts";
 
 export { diskNameOf, isBind, mountedNameOf, mountOf, mountsDisk } from "../consensus/ledger/disks.ts";
 export { isAnother, isIdentical, isWorldwide } from "../consensus/ledger/knowndisks.ts";
+export { ANYWHERE } from "../consensus/ledger/ties.ts";
+export { type GroupName, groupName } from "../consensus/ledger/types.ts";
 export type { DiskIdentity, KnownDisk };
 
 export const isStorage = (resource: Resource): boolean => footprintOf(resource) === "storage";

@@ -66,6 +66,8 @@ export async function runInvitation(options: InvitationOptions, hooks: Invitatio
       if (used || (taker ?? guest.remote) !== guest.remote) throw refused(`${taker} has used this code`);
       const newcomer = checkApplicant(applicant, offer);
       const bundle = await examine(context, newcomer, guest);
+      // The name may have been revoked since the invitation.
+      await requireUnretired(cluster, newcomer.name);
       taker = guest.remote;
       guest.send({ type: "bundle", bundle });
       await guest.expect(["installed"], INSTALL_MS);
@@ -93,6 +95,11 @@ function authorityOf({ secrets }: NodeFile, given: string | undefined): Authorit
   throw refused(`${directory} has the authority of another cluster`);
 }
 
+async function requireUnretired(cluster: ClusterClient, name: string): Promise<void> {
+  if ((await cluster.listKeys()).retired.includes(name))
+    throw refused(`${name} was removed from this cluster, or revoked; choose a name that no node has had`);
+}
+
 async function offerOf({ options, file, cluster }: Context, say: (text: string) => void): Promise<Offer> {
   const { name } = options;
   const document = checkDocument((await cluster.document(0)).yaml);
@@ -102,8 +109,7 @@ async function offerOf({ options, file, cluster }: Context, say: (text: string) 
         "and invite it under a new name",
     );
   }
-  if ((await cluster.listKeys()).retired.includes(name))
-    throw refused(`${name} was a node of this cluster and was removed; choose a name that no node has had`);
+  await requireUnretired(cluster, name);
   const voters = document.nodes.filter(({ voter }) => voter).length;
   if (voters === 1 && document.arbitration === undefined)
     say(

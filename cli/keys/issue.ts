@@ -14,6 +14,7 @@ import { free, hasAuthority, issueNode, openIssuer } from "../../identity/issuin
 import { expiryOf, renewNode, replaceKey } from "../../identity/renewal.ts";
 import { type Where, withCluster } from "../connect.ts";
 import { print, requester } from "../output.ts";
+import { requireOwnCluster } from "./authority.ts";
 import { day, fetchKeys } from "./list.ts";
 
 export interface IssueOptions extends Where {
@@ -91,6 +92,7 @@ async function register(
   { certificate }: Pick<CertifiedKey, "certificate">,
   options: IssueOptions,
 ): Promise<string> {
+  requireOwnCluster(options, certificate, `the authority in ${options.out}`);
   mkdirSync(options.out, { recursive: true });
   accessSync(options.out, constants.W_OK);
   const serial = new X509Certificate(certificate).serialNumber;

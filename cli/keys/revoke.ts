@@ -1,5 +1,6 @@
 /** `leasehold keys revoke`. It needs a daemon, and no authority. It claims only what it has checked (K8). */
 import { existsSync } from "node:fs";
+import { basename, dirname } from "node:path";
 import { type ListedKey, OF_NODE } from "../../api/keymessages.ts";
 import type { ClusterClient } from "../../client/cluster.ts";
 import { readSettings } from "../../configuration/node.ts";
@@ -7,6 +8,7 @@ import { LeaseholdError } from "../../errors.ts";
 import { describeKey } from "../../identity/identity.ts";
 import { type Where, withCluster } from "../connect.ts";
 import { print, requester } from "../output.ts";
+import { requireOwnCluster } from "./authority.ts";
 import { neverListed } from "./list.ts";
 
 type Options = Where & {
@@ -35,7 +37,7 @@ async function revoke(cluster: ClusterClient, name: string, { older }: Options) 
 }
 
 async function revokeClient(cluster: ClusterClient, given: string, options: Options): Promise<void> {
-  const shown = given.includes("/") ? clientIn(given) : null;
+  const shown = given.includes("/") ? clientIn(given, options) : null;
   const name = shown?.name ?? given.replace(OF_CLIENT, "");
   const record = (await cluster.listKeys()).keys.find((key) => key.name === name);
   const listed = record === undefined || neverListed(record) ? undefined : record;
@@ -61,8 +63,10 @@ async function revokeClient(cluster: ClusterClient, given: string, options: Opti
   await nameUnaware(cluster, null);
 }
 
-function clientIn(directory: string): { name: string; serial: string } {
-  const { role, serial } = describeKey(directory);
+function clientIn(path: string, where: Where): { name: string; serial: string } {
+  const directory = /^node\.(crt|key)$/.test(basename(path)) ? dirname(path) : path;
+  const { role, serial, certificate } = describeKey(directory);
+  requireOwnCluster(where, certificate, `the key in ${directory}`);
   if (role.type === "client") return { name: role.name, serial };
   const text = `${directory} has no client's key. For a machine: leasehold keys revoke NAME --node`;
   throw new LeaseholdError("invalid-argument", text);

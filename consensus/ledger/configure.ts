@@ -11,6 +11,7 @@ import { acceptsProof, groupSpecOf } from "./query.ts";
 import { putLease } from "./records.ts";
 import { type CommandOf, type EntryPosition, refuse } from "./refuse.ts";
 import { shapeOf } from "./resources.ts";
+import { shotFault } from "./shots.ts";
 import { sameAddressKey } from "./subnet.ts";
 import { forgetMounts } from "./ties.ts";
 import {
@@ -42,6 +43,8 @@ export function configure(ledger: Ledger, at: EntryPosition, command: CommandOf<
   // Below that level the nodes may differ in these records, and only the leader refuses.
   const active = ledger.level >= CAUSES_FROM ? activeFault(ledger, document) : null;
   if (active !== null) return refuse(command, "group-held", `A disk may be in use: ${active}.`);
+  const shot = shotFault(ledger, document);
+  if (shot !== null) return refuse(command, "voter-needed", `${shot}.`);
   const former = document.nodes.find(({ name }) => ledger.retired.has(name));
   if (former !== undefined) {
     // A peer that remembers the removed node would mistake the new one for it (Raft rule 35).

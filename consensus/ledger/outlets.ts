@@ -1,5 +1,5 @@
 /** What the cluster has learnt about the outlets of its nodes (F10). */
-import type { NodeId } from "../core/types.ts";
+import type { Millis, NodeId } from "../core/types.ts";
 import type { FenceDeviceSpec } from "./devices.ts";
 import { nodeSpecOf } from "./query.ts";
 import { refuse } from "./refuse.ts";
@@ -16,8 +16,18 @@ export interface OutletRecord extends Outlet {
   /** The device's address, and on a second line its other settings. Its name and its times are left out. */
   readonly place: string;
   readonly finding: Finding;
-  /** The other outlets that the test has switched with it. Without them, the node may have run on. */
-  readonly beside?: readonly string[];
+  readonly test?: TestTerms;
+}
+
+/** What a passed test has relied on. With less, the node might run on after its "off". */
+export interface TestTerms {
+  /** The other outlets of its level. */
+  readonly beside: readonly string[];
+  readonly settle: Millis;
+  /** How late the device was allowed to act. */
+  readonly reach: Millis;
+  /** An earlier test had failed, perhaps for the lack of these. */
+  readonly hadFailed: boolean;
 }
 
 export type OutletCommand = { readonly type: "outlet" } & OutletRecord;
@@ -40,6 +50,12 @@ export function recordOf(
 
 const keyOf = ({ outlet, place }: OutletRecord): string => `${outlet}\n${place}`;
 
+function timesOf(document: ClusterDocument | null, { device }: Outlet): Pick<TestTerms, "settle" | "reach"> {
+  const spec = document?.devices?.find(({ name }) => name === device);
+  const settle = spec?.type === "lab" ? 0 : (spec?.settle ?? 0);
+  return { settle, reach: Math.max(spec?.bound ?? 0, spec?.timeout ?? 0) };
+}
+
 /** The records of a level that has passed a test. */
 export function proofsOf(
   document: ClusterDocument | null,
@@ -47,16 +63,19 @@ export function proofsOf(
   level: readonly Outlet[],
 ): OutletRecord[] {
   const records = level.map((outlet) => recordOf(document, node, outlet, "proven"));
-  if (records.length === 1) return records;
-  return records.map((own) => ({ ...own, beside: records.filter((each) => each !== own).map(keyOf) }));
+  return records.map((own) => {
+    const beside = records.filter((each) => each !== own).map(keyOf);
+    return { ...own, test: { beside, ...timesOf(document, own), hadFailed: false } };
+  });
 }
 
-/** Whether each level with this outlet also has those that were switched with it. */
-function isAsTested(document: ClusterDocument | null, proof: OutletRecord): boolean {
-  const { node, beside = [] } = proof;
-  return (document?.nodes.find(({ name }) => name === node)?.power ?? [])
-    .map((level) => level.map((outlet) => keyOf(recordOf(document, node, outlet, "on"))))
-    .every((keys) => !keys.includes(keyOf(proof)) || beside.every((other) => keys.includes(other)));
+function meets(document: ClusterDocument | null, asked: OutletRecord, test: TestTerms): boolean {
+  const { settle, reach } = timesOf(document, asked);
+  const levels = (document?.nodes.find(({ name }) => name === asked.node)?.power ?? [])
+    .map((level) => level.map((outlet) => keyOf(recordOf(document, asked.node, outlet, "on"))))
+    .filter((keys) => keys.includes(keyOf(asked)));
+  const isWhole = levels.every((keys) => test.beside.every((other) => keys.includes(other)));
+  return isWhole && settle >= test.settle && reach >= test.reach;
 }
 
 /** An option can choose a system behind one address, and a login an account in a cloud. */
@@ -107,7 +126,9 @@ function verdictOn(
   for (const doubt of ["wrong", "off"] as const)
     if (known.some(({ finding }) => finding === doubt)) return doubt;
   const own = known.find((each) => isSameOutlet(each, asked));
-  return own?.finding === "proven" && isAsTested(document, own) ? "proven" : null;
+  if (own?.finding !== "proven") return null;
+  if (own.test === undefined || meets(document, asked, own.test)) return "proven";
+  return own.test.hadFailed ? "wrong" : null;
 }
 
 /** What counts for the outlet. */
@@ -145,7 +166,10 @@ export function withFinding(
     .map((each) =>
       inherited.includes(each) && !ofOthers.includes(each) ? { ...each, device: SETTLED } : each,
     );
-  return [...kept, found];
+  const { test } = found;
+  const hadFailed =
+    before === "wrong" || records.some((each) => isSameOutlet(each, found) && each.test?.hadFailed);
+  return [...kept, test !== undefined && hadFailed ? { ...found, test: { ...test, hadFailed } } : found];
 }
 
 export function recordOutlet(ledger: Ledger, command: OutletCommand): LedgerEvent[] {

@@ -3,7 +3,7 @@ import type { LogIndex, Millis, NodeId } from "../core/types.ts";
 import { findingOf } from "./outlets.ts";
 import { currentSession, nodeSpecOf } from "./query.ts";
 import { type EntryPosition, refuse } from "./refuse.ts";
-import type { Ledger, LedgerEvent } from "./types.ts";
+import type { ClusterDocument, Ledger, LedgerEvent } from "./types.ts";
 
 /** From this level on, the ledger has shots and what is known of outlets. */
 export const SHOTS_FROM = 4;
@@ -56,6 +56,20 @@ export function shotsInTheWay({ document, shots }: Ledger, by: NodeId, target: N
   // The survivor of a pair goes solo, so only it is needed.
   if (voters.length === 2) return others.filter((name) => name === by);
   return 2 * (voters.length - others.length - 1) > voters.length ? [] : others;
+}
+
+/** Why the voters of `next` would lack a majority once the shots on record have landed; or null. */
+export function shotFault({ document, shots }: Ledger, next: ClusterDocument): string | null {
+  const [before, after] = [document, next].map((each) =>
+    (each?.nodes ?? []).flatMap(({ name, voter }) => (voter ? name : [])),
+  ) as [NodeId[], NodeId[]];
+  const shot = after.filter((name) => shots.has(name));
+  const isSame = before.length === after.length && before.every((name) => after.includes(name));
+  if (isSame || 2 * shot.length < after.length) return null;
+  return (
+    `${shot.join(" and ")} may be off or about to go off by a shot, so the new voters would have no majority; ` +
+    `first bring ${shot[0]} back, or remove it`
+  );
 }
 
 export const describeInTheWay = (target: NodeId, others: readonly NodeId[]): string =>

@@ -17,6 +17,7 @@ import { documentFault, factsOf } from "../../consensus/ledger/document.ts";
 import { NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
 import { currentSession, groupSpecOf, RESTART_TURN } from "../../consensus/ledger/query.ts";
 import type { CommandOf } from "../../consensus/ledger/refuse.ts";
+import { shotFault } from "../../consensus/ledger/shots.ts";
 import { eachGroup, type Steps } from "../../consensus/ledger/steps.ts";
 import { sameAddressKey } from "../../consensus/ledger/subnet.ts";
 import type {
@@ -188,7 +189,9 @@ export class DocumentOperations {
     const tooNew = tooNewFor(this.#ledger, command);
     if (tooNew !== null) return this.#refused([wholeDocument(tooNew)]);
     const fault =
-      documentFault(document) ?? activeFault(this.#ledger, document, { force: options.force === true });
+      documentFault(document) ??
+      activeFault(this.#ledger, document, { force: options.force === true }) ??
+      shotFault(this.#ledger, document);
     if (fault !== null) return this.#refused([wholeDocument(fault)]);
     const held = await inSlices(stillHeld(this.#ledger, document));
     if (held.length > 0) return this.#refused(held.map(wholeDocument));

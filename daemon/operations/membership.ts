@@ -8,6 +8,7 @@ import { isMember, isVoter } from "../../consensus/core/config.ts";
 import { type Configuration, type NodeId, nodeId } from "../../consensus/core/types.ts";
 import { activeFault } from "../../consensus/ledger/activemembers.ts";
 import { currentSession } from "../../consensus/ledger/query.ts";
+import { shotFault } from "../../consensus/ledger/shots.ts";
 import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
 import type { LevelState } from "../../consensus/levels.ts";
 import { LeaseholdError, messageOf } from "../../errors.ts";
@@ -229,11 +230,9 @@ class MembershipChange {
       if (voters.every(({ name }) => name === node))
         throw new Refusal(`${node} is the last voter: promote another node first`);
       const current = this.#ledger.document!;
-      const active = activeFault(this.#ledger, {
-        ...current,
-        nodes: current.nodes.filter((each) => each !== spec),
-      });
-      if (active !== null) throw new Refusal(active);
+      const without = { ...current, nodes: current.nodes.filter((each) => each !== spec) };
+      const fault = activeFault(this.#ledger, without) ?? shotFault(this.#ledger, without);
+      if (fault !== null) throw new Refusal(fault);
       const verdict = await proposeAndWait(this.#context.proposer, [
         { type: "standby", node, on: true, by: this.#by },
       ]);

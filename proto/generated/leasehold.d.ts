@@ -6309,8 +6309,8 @@ export namespace leasehold {
             /** LedgerOutletRecord finding. */
             finding: leasehold.v1.LedgerFinding;
 
-            /** LedgerOutletRecord beside. */
-            beside: string[];
+            /** LedgerOutletRecord test. */
+            test: leasehold.v1.LedgerOutletRecord.Test;
 
             /**
              * Creates a new LedgerOutletRecord instance using the specified properties.
@@ -6380,8 +6380,8 @@ export namespace leasehold {
                 /** LedgerOutletRecord finding */
                 finding?: leasehold.v1.LedgerFinding;
 
-                /** LedgerOutletRecord beside */
-                beside?: string[];
+                /** LedgerOutletRecord test */
+                test?: leasehold.v1.LedgerOutletRecord.Test.$Properties;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -6389,6 +6389,110 @@ export namespace leasehold {
 
             /** Shape of a LedgerOutletRecord. */
             type $Shape = leasehold.v1.LedgerOutletRecord.$Properties;
+
+            /**
+             * Properties of a Test.
+             * @deprecated Use leasehold.v1.LedgerOutletRecord.Test.$Properties instead.
+             */
+            interface ITest extends leasehold.v1.LedgerOutletRecord.Test.$Properties {
+            }
+
+            /** Represents a Test. */
+            class Test {
+
+                /**
+                 * Constructs a new Test.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: leasehold.v1.LedgerOutletRecord.Test.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** Test beside. */
+                beside: string[];
+
+                /** Test settle. */
+                settle: number;
+
+                /** Test reach. */
+                reach: number;
+
+                /** Test hadFailed. */
+                hadFailed: boolean;
+
+                /**
+                 * Creates a new Test instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns Test instance
+                 */
+                static create(properties: leasehold.v1.LedgerOutletRecord.Test.$Shape): leasehold.v1.LedgerOutletRecord.Test & leasehold.v1.LedgerOutletRecord.Test.$Shape;
+                static create(properties?: leasehold.v1.LedgerOutletRecord.Test.$Properties): leasehold.v1.LedgerOutletRecord.Test;
+
+                /**
+                 * Encodes the specified Test message. Does not implicitly {@link leasehold.v1.LedgerOutletRecord.Test.verify|verify} messages.
+                 * @param message Test message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: leasehold.v1.LedgerOutletRecord.Test.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes a Test message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {leasehold.v1.LedgerOutletRecord.Test & leasehold.v1.LedgerOutletRecord.Test.$Shape} Test
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): leasehold.v1.LedgerOutletRecord.Test & leasehold.v1.LedgerOutletRecord.Test.$Shape;
+
+                /**
+                 * Creates a Test message from a plain object. Also converts values to their respective internal types.
+                 * @param object Plain object
+                 * @returns Test
+                 */
+                static fromObject(object: { [k: string]: any }): leasehold.v1.LedgerOutletRecord.Test;
+
+                /**
+                 * Creates a plain object from a Test message. Also converts values to other types if specified.
+                 * @param message Test
+                 * @param [options] Conversion options
+                 * @returns Plain object
+                 */
+                static toObject(message: leasehold.v1.LedgerOutletRecord.Test, options?: $protobuf.IConversionOptions): { [k: string]: any };
+
+                /**
+                 * Converts this Test to JSON.
+                 * @returns JSON object
+                 */
+                toJSON(): { [k: string]: any };
+            }
+
+            namespace Test {
+
+                /** Properties of a Test. */
+                interface $Properties {
+
+                    /** Test beside */
+                    beside?: string[];
+
+                    /** Test settle */
+                    settle?: number;
+
+                    /** Test reach */
+                    reach?: number;
+
+                    /** Test hadFailed */
+                    hadFailed?: boolean;
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Shape of a Test. */
+                type $Shape = leasehold.v1.LedgerOutletRecord.Test.$Properties;
+            }
         }
 
         /**

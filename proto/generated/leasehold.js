@@ -18525,7 +18525,7 @@ export const leasehold = $root.leasehold = (() => {
              * @property {string} [outlet] LedgerOutletRecord outlet
              * @property {string} [place] LedgerOutletRecord place
              * @property {leasehold.v1.LedgerFinding} [finding] LedgerOutletRecord finding
-             * @property {Array.<string>} [beside] LedgerOutletRecord beside
+             * @property {leasehold.v1.LedgerOutletRecord.Test.$Properties} [test] LedgerOutletRecord test
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -18551,7 +18551,6 @@ export const leasehold = $root.leasehold = (() => {
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
             const LedgerOutletRecord = function (properties) {
-                this.beside = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -18599,12 +18598,12 @@ export const leasehold = $root.leasehold = (() => {
             LedgerOutletRecord.prototype.finding = 0;
 
             /**
-             * LedgerOutletRecord beside.
-             * @member {Array.<string>} beside
+             * LedgerOutletRecord test.
+             * @member {leasehold.v1.LedgerOutletRecord.Test} test
              * @memberof leasehold.v1.LedgerOutletRecord
              * @instance
              */
-            LedgerOutletRecord.prototype.beside = $util.emptyArray;
+            LedgerOutletRecord.prototype.test = null;
 
             /**
              * Creates a new LedgerOutletRecord instance using the specified properties.
@@ -18648,9 +18647,8 @@ export const leasehold = $root.leasehold = (() => {
                     writer.uint32(/* id 4, wireType 2 =*/34).string(message.place);
                 if (message.finding != null && $Object.hasOwnProperty.call(message, "finding") && message.finding !== 0)
                     writer.uint32(/* id 5, wireType 0 =*/40).int32(message.finding);
-                if (message.beside != null && message.beside.length)
-                    for (let i = 0; i < message.beside.length; ++i)
-                        writer.uint32(/* id 6, wireType 2 =*/50).string(message.beside[i]);
+                if (message.test != null && $Object.hasOwnProperty.call(message, "test"))
+                    $root.leasehold.v1.LedgerOutletRecord.Test.encode(message.test, writer.uint32(/* id 6, wireType 2 =*/50).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -18743,9 +18741,7 @@ export const leasehold = $root.leasehold = (() => {
                     case 6: {
                             if (wireType !== 2)
                                 break;
-                            if (!(message.beside && message.beside.length))
-                                message.beside = [];
-                            message.beside.push(reader.stringVerify());
+                            message.test = $root.leasehold.v1.LedgerOutletRecord.Test.decode(reader, reader.size(), $undefined, _depth + 1, message.test);
                             continue;
                         }
                     }
@@ -18821,12 +18817,10 @@ export const leasehold = $root.leasehold = (() => {
                         if (typeof object.finding === "number" && (object.finding | 0) === object.finding)
                             message.finding = object.finding;
                     }
-                if (object.beside) {
-                    if (!$Array.isArray(object.beside))
-                        throw $TypeError(".leasehold.v1.LedgerOutletRecord.beside: array expected");
-                    message.beside = $Array(object.beside.length);
-                    for (let i = 0; i < object.beside.length; ++i)
-                        message.beside[i] = $String(object.beside[i]);
+                if (object.test != null) {
+                    if (!$util.isObject(object.test))
+                        throw $TypeError(".leasehold.v1.LedgerOutletRecord.test: object expected");
+                    message.test = $root.leasehold.v1.LedgerOutletRecord.Test.fromObject(object.test, _depth + 1);
                 }
                 return message;
             };
@@ -18848,14 +18842,13 @@ export const leasehold = $root.leasehold = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let object = {};
-                if (options.arrays || options.defaults)
-                    object.beside = [];
                 if (options.defaults) {
                     object.node = "";
                     object.device = "";
                     object.outlet = "";
                     object.place = "";
                     object.finding = options.enums === $String ? "LEDGER_FINDING_UNSPECIFIED" : 0;
+                    object.test = null;
                 }
                 if (message.node != null && $Object.hasOwnProperty.call(message, "node"))
                     object.node = message.node;
@@ -18867,11 +18860,8 @@ export const leasehold = $root.leasehold = (() => {
                     object.place = message.place;
                 if (message.finding != null && $Object.hasOwnProperty.call(message, "finding"))
                     object.finding = options.enums === $String ? $root.leasehold.v1.LedgerFinding[message.finding] === $undefined ? message.finding : $root.leasehold.v1.LedgerFinding[message.finding] : message.finding;
-                if (message.beside && message.beside.length) {
-                    object.beside = $Array(message.beside.length);
-                    for (let j = 0; j < message.beside.length; ++j)
-                        object.beside[j] = message.beside[j];
-                }
+                if (message.test != null && $Object.hasOwnProperty.call(message, "test"))
+                    object.test = $root.leasehold.v1.LedgerOutletRecord.Test.toObject(message.test, options, _depth + 1);
                 return object;
             };
 
@@ -18885,6 +18875,305 @@ export const leasehold = $root.leasehold = (() => {
             LedgerOutletRecord.prototype.toJSON = function() {
                 return LedgerOutletRecord.toObject(this, $protobuf.util.toJSONOptions);
             };
+
+            LedgerOutletRecord.Test = (function() {
+
+                /**
+                 * Properties of a Test.
+                 * @typedef {Object} leasehold.v1.LedgerOutletRecord.Test.$Properties
+                 * @property {Array.<string>} [beside] Test beside
+                 * @property {number} [settle] Test settle
+                 * @property {number} [reach] Test reach
+                 * @property {boolean} [hadFailed] Test hadFailed
+                 * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+                 */
+
+                /**
+                 * Properties of a Test.
+                 * @memberof leasehold.v1.LedgerOutletRecord
+                 * @interface ITest
+                 * @augments leasehold.v1.LedgerOutletRecord.Test.$Properties
+                 * @deprecated Use leasehold.v1.LedgerOutletRecord.Test.$Properties instead.
+                 */
+
+                /**
+                 * Shape of a Test.
+                 * @typedef {leasehold.v1.LedgerOutletRecord.Test.$Properties} leasehold.v1.LedgerOutletRecord.Test.$Shape
+                 */
+
+                /**
+                 * Constructs a new Test.
+                 * @memberof leasehold.v1.LedgerOutletRecord
+                 * @classdesc Represents a Test.
+                 * @constructor
+                 * @param {leasehold.v1.LedgerOutletRecord.Test.$Properties=} [properties] Properties to set
+                 * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+                 */
+                const Test = function (properties) {
+                    this.beside = [];
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                /**
+                 * Test beside.
+                 * @member {Array.<string>} beside
+                 * @memberof leasehold.v1.LedgerOutletRecord.Test
+                 * @instance
+                 */
+                Test.prototype.beside = $util.emptyArray;
+
+                /**
+                 * Test settle.
+                 * @member {number} settle
+                 * @memberof leasehold.v1.LedgerOutletRecord.Test
+                 * @instance
+                 */
+                Test.prototype.settle = 0;
+
+                /**
+                 * Test reach.
+                 * @member {number} reach
+                 * @memberof leasehold.v1.LedgerOutletRecord.Test
+                 * @instance
+                 */
+                Test.prototype.reach = 0;
+
+                /**
+                 * Test hadFailed.
+                 * @member {boolean} hadFailed
+                 * @memberof leasehold.v1.LedgerOutletRecord.Test
+                 * @instance
+                 */
+                Test.prototype.hadFailed = false;
+
+                /**
+                 * Creates a new Test instance using the specified properties.
+                 * @function create
+                 * @memberof leasehold.v1.LedgerOutletRecord.Test
+                 * @static
+                 * @param {leasehold.v1.LedgerOutletRecord.Test.$Properties=} [properties] Properties to set
+                 * @returns {leasehold.v1.LedgerOutletRecord.Test} Test instance
+                 * @type {{
+                 *   (properties: leasehold.v1.LedgerOutletRecord.Test.$Shape): leasehold.v1.LedgerOutletRecord.Test & leasehold.v1.LedgerOutletRecord.Test.$Shape;
+                 *   (properties?: leasehold.v1.LedgerOutletRecord.Test.$Properties): leasehold.v1.LedgerOutletRecord.Test;
+                 * }}
+                 */
+                Test.create = function(properties) {
+                    return new Test(properties);
+                };
+
+                /**
+                 * Encodes the specified Test message. Does not implicitly {@link leasehold.v1.LedgerOutletRecord.Test.verify|verify} messages.
+                 * @function encode
+                 * @memberof leasehold.v1.LedgerOutletRecord.Test
+                 * @static
+                 * @param {leasehold.v1.LedgerOutletRecord.Test.$Properties} message Test message or plain object to encode
+                 * @param {$protobuf.Writer} [writer] Writer to encode to
+                 * @returns {$protobuf.Writer} Writer
+                 */
+                Test.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.beside != null && message.beside.length)
+                        for (let i = 0; i < message.beside.length; ++i)
+                            writer.uint32(/* id 1, wireType 2 =*/10).string(message.beside[i]);
+                    if (message.settle != null && $Object.hasOwnProperty.call(message, "settle") && !$Object.is(message.settle, 0))
+                        writer.uint32(/* id 2, wireType 1 =*/17).double(message.settle);
+                    if (message.reach != null && $Object.hasOwnProperty.call(message, "reach") && !$Object.is(message.reach, 0))
+                        writer.uint32(/* id 3, wireType 1 =*/25).double(message.reach);
+                    if (message.hadFailed != null && $Object.hasOwnProperty.call(message, "hadFailed") && message.hadFailed !== false)
+                        writer.uint32(/* id 4, wireType 0 =*/32).bool(message.hadFailed);
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                /**
+                 * Decodes a Test message from the specified reader or buffer.
+                 * @function decode
+                 * @memberof leasehold.v1.LedgerOutletRecord.Test
+                 * @static
+                 * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+                 * @param {number} [length] Message length if known beforehand
+                 * @returns {leasehold.v1.LedgerOutletRecord.Test & leasehold.v1.LedgerOutletRecord.Test.$Shape} Test
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                Test.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message, value;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.leasehold.v1.LedgerOutletRecord.Test();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        let wireType = tag & 7;
+                        switch (tag >>>= 3) {
+                        case 1: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.beside && message.beside.length))
+                                    message.beside = [];
+                                message.beside.push(reader.stringVerify());
+                                continue;
+                            }
+                        case 2: {
+                                if (wireType !== 1)
+                                    break;
+                                if (!$Object.is(value = reader.double(), 0))
+                                    message.settle = value;
+                                else
+                                    delete message.settle;
+                                continue;
+                            }
+                        case 3: {
+                                if (wireType !== 1)
+                                    break;
+                                if (!$Object.is(value = reader.double(), 0))
+                                    message.reach = value;
+                                else
+                                    delete message.reach;
+                                continue;
+                            }
+                        case 4: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.hadFailed = value;
+                                else
+                                    delete message.hadFailed;
+                                continue;
+                            }
+                        }
+                        reader.skipType(wireType, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                /**
+                 * Creates a Test message from a plain object. Also converts values to their respective internal types.
+                 * @function fromObject
+                 * @memberof leasehold.v1.LedgerOutletRecord.Test
+                 * @static
+                 * @param {Object.<string,*>} object Plain object
+                 * @returns {leasehold.v1.LedgerOutletRecord.Test} Test
+                 */
+                Test.fromObject = function (object, _depth) {
+                    if (object instanceof $root.leasehold.v1.LedgerOutletRecord.Test)
+                        return object;
+                    if (!$util.isObject(object))
+                        throw $TypeError(".leasehold.v1.LedgerOutletRecord.Test: object expected");
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let message = new $root.leasehold.v1.LedgerOutletRecord.Test();
+                    if (object.beside) {
+                        if (!$Array.isArray(object.beside))
+                            throw $TypeError(".leasehold.v1.LedgerOutletRecord.Test.beside: array expected");
+                        message.beside = $Array(object.beside.length);
+                        for (let i = 0; i < object.beside.length; ++i)
+                            message.beside[i] = $String(object.beside[i]);
+                    }
+                    if (object.settle != null)
+                        if (!$Object.is($Number(object.settle), 0))
+                            message.settle = $Number(object.settle);
+                    if (object.reach != null)
+                        if (!$Object.is($Number(object.reach), 0))
+                            message.reach = $Number(object.reach);
+                    if (object.hadFailed != null)
+                        if (object.hadFailed)
+                            message.hadFailed = $Boolean(object.hadFailed);
+                    return message;
+                };
+
+                /**
+                 * Creates a plain object from a Test message. Also converts values to other types if specified.
+                 * @function toObject
+                 * @memberof leasehold.v1.LedgerOutletRecord.Test
+                 * @static
+                 * @param {leasehold.v1.LedgerOutletRecord.Test} message Test
+                 * @param {$protobuf.IConversionOptions} [options] Conversion options
+                 * @returns {Object.<string,*>} Plain object
+                 */
+                Test.toObject = function (message, options, _depth) {
+                    if (!options)
+                        options = {};
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let object = {};
+                    if (options.arrays || options.defaults)
+                        object.beside = [];
+                    if (options.defaults) {
+                        object.settle = 0;
+                        object.reach = 0;
+                        object.hadFailed = false;
+                    }
+                    if (message.beside && message.beside.length) {
+                        object.beside = $Array(message.beside.length);
+                        for (let j = 0; j < message.beside.length; ++j)
+                            object.beside[j] = message.beside[j];
+                    }
+                    if (message.settle != null && $Object.hasOwnProperty.call(message, "settle"))
+                        object.settle = options.json && !$isFinite(message.settle) ? $String(message.settle) : message.settle;
+                    if (message.reach != null && $Object.hasOwnProperty.call(message, "reach"))
+                        object.reach = options.json && !$isFinite(message.reach) ? $String(message.reach) : message.reach;
+                    if (message.hadFailed != null && $Object.hasOwnProperty.call(message, "hadFailed"))
+                        object.hadFailed = message.hadFailed;
+                    return object;
+                };
+
+                /**
+                 * Converts this Test to JSON.
+                 * @function toJSON
+                 * @memberof leasehold.v1.LedgerOutletRecord.Test
+                 * @instance
+                 * @returns {Object.<string,*>} JSON object
+                 */
+                Test.prototype.toJSON = function() {
+                    return Test.toObject(this, $protobuf.util.toJSONOptions);
+                };
+
+                return Test;
+            })();
 
             return LedgerOutletRecord;
         })();

@@ -9,7 +9,7 @@ import { attachLoop, type Loop } from "../lab/loops.ts";
 import { revise } from "../lab/macmoves.ts";
 import { run, until } from "../lab/shell.ts";
 
-test("X12: a shared disk keeps its group on its node, where it runs on, and a local one holds nothing up", async (t) => {
+test("X12: a shared disk keeps its group running on its node, and a local one holds nothing up", async (t) => {
   const root = mkdtempSync(join(tmpdir(), "lhre-"));
   const cluster = await Cluster.raise({ profile: "default", patient: true });
   const loops: Loop[] = [];

@@ -11,7 +11,7 @@ import { proveStop } from "../../consensus/ledger/stops.ts";
 import type { ClusterDocument, Outlet } from "../../consensus/ledger/types.ts";
 import { incarnation } from "../../consensus/ledger/types.ts";
 import { firesByClaim } from "../../consensus/ledger/unproven.ts";
-import { alpha, beta, gamma, readyWorld, session } from "./world.ts";
+import { alpha, beta, configureCommand, document, gamma, readyWorld, session } from "./world.ts";
 
 const [a, b, c, d] = ["a", "b", "c", "d"].map(nodeId) as [NodeId, NodeId, NodeId, NodeId];
 
@@ -134,20 +134,39 @@ test("F10: doubt follows a device through a new name or address, and a proof onl
   assert.equal(known(), null);
 });
 
-test("F10: a test of two supplies proves neither of them alone", () => {
-  const { ledger, known } = cluster(3);
+test("F10: a test proves neither one of two supplies nor shorter times, and a failed one counts again then", () => {
   const [one, two] = ["1", "2"].map((outlet) => ({ device: "pdu", outlet })) as [Outlet, Outlet];
-  const knownWith = (...power: Outlet[][]) => {
-    const document = ledger.document!;
-    ledger.document = { ...document, nodes: document.nodes.map((node) => ({ ...node, power })) };
-    return known();
-  };
-  for (const proof of proofsOf(ledger.document, a, [one, two]))
-    recordOutlet(ledger, { type: "outlet", ...proof });
-  assert.deepEqual(
-    [knownWith([two, one]), knownWith([one]), knownWith([one], [two])],
-    ["proven", null, null],
-  );
+  for (const withLess of [null, "wrong"]) {
+    const { ledger, known, find } = cluster(3);
+    const first = ledger.document!;
+    const knownWith = (power: Outlet[][], times = {}) => {
+      const devices = first.devices!.map((each) => ({ ...each, settle: 5, timeout: 9, ...times }));
+      ledger.document = { ...first, devices, nodes: first.nodes.map((node) => ({ ...node, power })) };
+      return known();
+    };
+    if (withLess === "wrong") find("wrong");
+    knownWith([[one, two]]);
+    for (const proof of proofsOf(ledger.document, a, [one, two]))
+      recordOutlet(ledger, { type: "outlet", ...proof });
+    assert.equal(knownWith([[two, one]], { timeout: 10 }), "proven");
+    assert.equal(knownWith([[one]]), withLess);
+    assert.equal(knownWith([[one], [two]]), withLess);
+    for (const times of [{ settle: 4 }, { timeout: 8 }])
+      assert.equal(knownWith([[one, two]], times), withLess);
+  }
+});
+
+test("F8: the voters do not change so that a shot on its way would take their majority", () => {
+  const world = readyWorld();
+  world.done({ type: "raise-level", to: 4, by: "" });
+  world.done({ type: "shot", node: gamma, by: alpha, id: "1", lasts: 1000, staysOff: true });
+  const demoting = (node: NodeId) =>
+    configureCommand(
+      world.ledger.revision,
+      document({ nodes: document().nodes.map((each) => ({ ...each, voter: each.name !== node })) }),
+    );
+  world.refused(demoting(beta), "voter-needed");
+  world.done(demoting(gamma));
 });
 
 test("F8: a forced shot is recorded whatever is in the way, and is then in the way of others", () => {

@@ -78,7 +78,7 @@ test("X12: the guard is no proof while another node can reach the disk, and a lo
   );
 });
 
-test("X12: the record outlasts the daemon and a snapshot, keeps its node, and ends with a proof of the stop", async () => {
+test("X12: the record outlasts the daemon and a snapshot, and ends only with a proof of the stop", async () => {
   const { world, say, mount, open } = cluster();
   const { ledger } = world;
   world.give(a);

@@ -86,7 +86,7 @@ function node(t: TestContext) {
   return { state, boot, mounts, ties, outlast };
 }
 
-test("X12: a disk belongs to the group that was starting until it outlasts its stop, also for the next daemon", async (t) => {
+test("X12: a starting group owns a new disk until that outlasts its stop, also for the next daemon", async (t) => {
   const { state, boot, mounts, ties, outlast } = node(t);
   const first = boot();
   await first.during(unit("old"), false, nothing);

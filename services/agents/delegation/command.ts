@@ -117,7 +117,7 @@ function lookForSteps({ spec, runtimeDirectory }: Watched, steps: readonly strin
   return async () => (await unitsBegunSince(before)).filter(isOwn);
 }
 
-/** A task's steps that start something, with those that set their variables. `isComputed`: the text does not say what. */
+/** The steps that start something, with those that set their variables. `isComputed`: the text does not say what. */
 function startsAmong(all: readonly string[]): { readonly steps: string[]; readonly isComputed: boolean } {
   const starts = all.filter((step) => STARTS.test(step));
   const settingsOf = (name: string) => all.filter((step) => /^\s*(?:\w+ +)?(\w+)=/.exec(step)?.[1] === name);

@@ -5,10 +5,8 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
-import { ANYWHERE } from "../../../consensus/ledger/ties.ts";
-import { type GroupName, groupName } from "../../../consensus/ledger/types.ts";
 import { messageOf } from "../../../errors.ts";
-import { mountedNameOf, mountOf } from "../../disknames.ts";
+import { ANYWHERE, type GroupName, groupName, mountedNameOf, mountOf } from "../../disknames.ts";
 import type { ResourceSpec, ServiceSpec } from "../../port.ts";
 import type { FoundMounts } from "../../types.ts";
 import { groupOf } from "../files.ts";

@@ -1,0 +1,26 @@
+/** Keeps a key of one cluster from being listed or revoked in another, which may have a client of that name (K8). */
+import { X509Certificate } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { readSettings } from "../../configuration/node.ts";
+import { LeaseholdError } from "../../errors.ts";
+import type { Where } from "../connect.ts";
+
+/** Null if this user cannot read it, or has only a socket of another node. */
+function authorityAt({ config, socket, endpoint, secrets }: Where): X509Certificate | null {
+  try {
+    const node = endpoint === undefined ? readSettings(config) : null;
+    if (node !== null && socket !== undefined && dirname(resolve(socket)) !== node.runtime) return null;
+    return new X509Certificate(readFileSync(join(node?.secrets ?? secrets ?? "", "ca.crt")));
+  } catch {
+    return null;
+  }
+}
+
+/** `what` names the certificate's place. */
+export function requireOwnCluster(where: Where, certificate: string, what: string): void {
+  const authority = authorityAt(where);
+  if (authority === null || new X509Certificate(certificate).verify(authority.publicKey)) return;
+  const text = `${what} belongs to another cluster, so nothing was changed; run this on a node of that cluster`;
+  throw new LeaseholdError("invalid-argument", text);
+}
