@@ -60,6 +60,10 @@ test("three commands give an address that answers, and each mistake is said wher
 test("without the first machine, another invites a new one", async () => {
   await lab.powerCut("alpha");
   await at.run("beta", "leasehold move shop beta");
+  const revoked = LINE.exec(await at.run("beta", "leasehold node invite stolen"))![0];
+  await at.run("gamma", "leasehold keys revoke stolen --node");
+  assert.match(await at.run("delta", revoked, 1), /stolen was removed from this cluster, or revoked/);
+  await at.run("beta", "leasehold node invite stolen --cancel");
   const withdrawn = LINE.exec(await at.run("beta", "leasehold node invite delta"))![0];
   const line = LINE.exec(await at.run("beta", "leasehold node invite delta --witness"))![0];
   assert.match(await at.run("delta", withdrawn, 1), /the code is wrong/);
@@ -78,6 +82,15 @@ test("a key may do what it says until it is revoked, and the ledger says who did
   await at.run("beta", `${withKey("deploy")} move shop gamma`);
   await at.run("beta", `${withKey("jobs")} lease jobs/a -- true`);
   assert.match(await at.run("beta", `${withKey("jobs")} stop shop`, 1), /jobs lacks the right steer/);
+  const staging = "cluster: staging\nnodes: [{name: one, addresses: [192.0.2.1]}]\n";
+  writeFileSync(join(lab.disk("beta"), "staging.yaml"), staging);
+  await at.run("beta", "leasehold init --cluster staging.yaml --out staging");
+  await at.run("beta", "leasehold keys add jobs --may look --out staging");
+  for (const wrong of [
+    "revoke staging/client-jobs",
+    "renew jobs --out staging --endpoint 10.77.0.3:7411 --secrets secrets",
+  ])
+    assert.match(await at.run("beta", `leasehold keys ${wrong}`, 2), /belongs to another cluster/);
   await at.run("gamma", "leasehold keys renew deploy");
   await at.run("gamma", "leasehold keys revoke deploy --older");
   assert.match(await at.run("beta", `${withKey("deploy")} status`, 1), /revoked/);
