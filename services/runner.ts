@@ -63,7 +63,7 @@ export function createRunner(
     extend: (name, deadline) => services.extend(name, deadline),
     announced: (group, ip) => services.announced(group, ip),
     stop: (name, timeout) => services.stop(name, timeout).then(() => unnamed.stopped(name)),
-    kill: (name) => services.kill(name).then(() => unnamed.stopped(name)),
+    kill: (name) => services.kill(name).then(() => unnamed.stopped(name, true)),
     running: () => services.running(),
     onExit: (listener) => services.onExit(listener),
     probe: (...asked) => services.probe(...asked),

@@ -5,6 +5,7 @@ import { macsOf } from "../consensus/ledger/addressoptions.ts";
 import { FIRST_LEVEL, levelOf } from "../consensus/ledger/levels.ts";
 import { currentSession, isBetweenSessions, needsGuard, RESTART_TURN } from "../consensus/ledger/query.ts";
 import { inSubnet } from "../consensus/ledger/subnet.ts";
+import { isTiedElsewhere } from "../consensus/ledger/ties.ts";
 import type { Handoff } from "../consensus/ledger/types.ts";
 import {
   addressesOf,
@@ -284,6 +285,7 @@ export function takerOf(view: LedgerView, spec: GroupSpec): NodeId | null {
       (record.ready.guard || !needsGuard(spec)) &&
       record.ready.unfit?.some(({ group }) => group === spec.name) !== true &&
       failedOn?.has(node) !== true &&
+      !isTiedElsewhere(view.mounts, spec.name, record.id) &&
       (cards === null || carries(cards, spec)),
   );
   return fit?.node ?? null;

@@ -86,6 +86,16 @@ export function mayReach(
   return record?.session.incarnation !== incarnation || !record.unseen.includes(id);
 }
 
+/** Whether another node's disk keeps the group from this session, whatever the group's stop does. */
+export const isTiedElsewhere = (records: readonly MountsRecord[], group: GroupName, to: SessionId): boolean =>
+  records.some(
+    ({ session, disks }) =>
+      session.node !== to.node &&
+      disks.some(
+        (disk) => disk.groups.includes(group) && !disk.owners.includes(group) && mayReach(records, to, disk),
+      ),
+  );
+
 const isShared = ({ mounts }: Ledger, { id }: UnnamedDisk): boolean =>
   id === ANYWHERE || mounts.some(({ seen }) => seen.includes(id));
 
@@ -95,7 +105,8 @@ function ties(ledger: Ledger, { groups, owners }: UnnamedDisk, group: GroupName)
   if (ledger.leases.get(group)?.stopped?.kind !== "never-held") return false;
   const spec = groupSpecOf(ledger, group);
   const mayMount = spec?.members.some(({ type }) => type !== "address") === true && !mountsDisk(spec);
-  return mayMount && !owners.some((owner) => ledger.leases.has(owner));
+  const isOfAgent = groups.length === 0 && owners.length > 0;
+  return mayMount && !isOfAgent;
 }
 
 /** Whether the end of the node's session would leave a disk mounted that another node could mount for the group. */

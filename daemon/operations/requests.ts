@@ -57,7 +57,8 @@ function whyTied(ledger: Ledger, node: NodeId): string | null {
   const others = [...ledger.sessions.values()].filter(
     ({ id }) => id.node !== node && !isWitness(ledger, id.node),
   );
-  for (const group of ledger.mounts.length === 0 ? [] : heldOn(ledger, node)) {
+  const stays = knownTies(ledger).some((tie) => tie.node === node && tie.disk.owners.length === 0);
+  for (const group of stays ? heldOn(ledger, node) : []) {
     const ties = others.map(({ id }) => tieAgainst(ledger, group, id));
     if (ties.length > 0 && ties.every(Boolean) && !isMaintained(ledger, group))
       return (

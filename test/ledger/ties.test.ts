@@ -3,12 +3,18 @@ import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test } from "node:test";
 import { activeFault } from "../../consensus/ledger/activemembers.ts";
-import { ANYWHERE, type Mounts, tieAgainst, tieWarnings } from "../../consensus/ledger/ties.ts";
+import {
+  ANYWHERE,
+  isTiedElsewhere,
+  type Mounts,
+  tieAgainst,
+  tieWarnings,
+} from "../../consensus/ledger/ties.ts";
 import type { GroupName, SessionId } from "../../consensus/ledger/types.ts";
 import { decodeLedger, encodeLedger } from "../../proto/codec.ts";
 import { place } from "../../services/placement/place.ts";
 import { groupWith } from "../services/resources/documents.ts";
-import { alpha, beta, document, groupSpec, session, World, web } from "./world.ts";
+import { alpha, beta, db, document, groupSpec, session, World, web } from "./world.ts";
 
 const [a, b, c] = [session("alpha"), session("beta"), session("gamma")];
 const ID = "uuid:1111";
@@ -39,6 +45,10 @@ test("X12: a tied group goes only to its own node, and to one that has not found
   say(c, { unseen: [ID] });
   assert.deepEqual(open(), ["alpha", "gamma"]);
   assert.match(tieWarnings(world.ledger)[0] ?? "", /^alpha has \/dev\/sdb mounted at \/srv, which no member/);
+  assert.deepEqual(
+    [b, c].map((each) => isTiedElsewhere(world.ledger.mounts, web, each)),
+    [true, false],
+  );
   world.refused({ type: "move", group: web, to: beta, requestId: "m" }, "not-ready");
   world.release(a);
   world.claim(b);
@@ -103,8 +113,10 @@ test("X12: the record outlasts the daemon and a snapshot, and ends only with a p
   assert.deepEqual(open(), ["alpha", "beta", "gamma"]);
 });
 
-test("X12: a group that has never run starts on the node that has a disk without an owner", () => {
+test("X12: a group that has never run starts on the node that has such a disk, unless it is an agent's", () => {
   const { world, mount, open } = cluster();
+  mount([db], []);
+  assert.equal(open().length, 3);
   mount([], []);
   assert.deepEqual(open(), ["alpha"]);
   world.give(a);

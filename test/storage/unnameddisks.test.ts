@@ -92,12 +92,13 @@ test("X12: a starting group owns a new disk until that outlasts its stop, also f
   await first.during(unit("old"), false, nothing);
   await outlast(first);
   await first.during(unit("web"), false, mounts(mountOf("/srv/app")));
-  assert.deepEqual(await ties(first), ["web / web"]);
+  assert.deepEqual(await ties(first), ["old,web / web"]);
   assert.equal(state.said?.disks[0]?.text, "/dev/shared mounted at /srv/app");
   first.close();
   const next = boot();
   await next.during(unit("old"), true, nothing);
-  assert.deepEqual(await ties(next), ["web / web"]);
+  next.stopped("web.app", true);
+  assert.deepEqual(await ties(next), ["old,web / web"]);
   next.stopped("web.app");
   assert.deepEqual(await ties(next), ["old,web / "]);
   state.table = [ROOT];

@@ -1,20 +1,19 @@
 /** Gives a mounted disk an id by which another node can tell whether it has a device that leads there (X12). */
 import { execFile } from "node:child_process";
-import { basename } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { devicesOf, knownDisk } from "./disks.ts";
 import { namesIn, realPathOf } from "./kernelfiles.ts";
 import { attribute, extentOf } from "./media.ts";
 import { type Mount, mountsToward } from "./mounts.ts";
 
-const READ_MS: Millis = 3000;
+const READ_MS: Millis = 30_000;
 /** The direct read comes first, because a program that is killed in a cached read blocks every later open. */
 const READ = `[ -f "$0" ] || dd if="$0" of=/dev/null iflag=direct bs=4096 count=1 status=none || exit
 blkid --probe --output export "$0"`;
 const ON_NETWORK = /^(nfs4?|cifs|smb3|ceph|gfs2|ocfs2|9p|virtiofs|fuse\..*)$/;
 
 const of = (number: string, name: string): string => attribute(`/sys/dev/block/${number}/${name}`);
-const nameOf = (number: string): string => basename(realPathOf(`/sys/dev/block/${number}`) ?? "none");
+const nameOf = (number: string): string => /^DEVNAME=(.*)/m.exec(of(number, "uevent"))?.[1] ?? "none";
 
 /** Undefined in a container that has a volume on the device, but not the device. */
 export const pathOf = (number: string): string | undefined =>
@@ -84,8 +83,9 @@ export const poolOf = ({ type, source }: Mount): string | null =>
   type === "zfs" ? source.split("/")[0]! : null;
 
 export interface Identified {
-  readonly id: string;
-  /** Another node may get at it without having a device for it yet. So it is if it has no mark. */
+  /** Null if nothing would tell another node that it has this disk. */
+  readonly id: string | null;
+  /** Another node may get at it without having a device for it yet. */
   readonly isRemote: boolean;
 }
 
@@ -103,11 +103,10 @@ export async function identify(mount: Mount, table: readonly Mount[]): Promise<I
   const marks = new Set([
     ...(await signaturesOf(stack)).flatMap(({ UUID }) => (UUID ? `uuid:${UUID}` : [])),
     ...wwidsIn(stack).map((wwid) => `wwid:${wwid}`),
-    ...files.map((file) => `file:${encodeURI(file)}`),
   ]);
   return {
-    id: [...marks].join(" ") || "none",
-    isRemote: marks.size === 0 || stack.some((number) => isRemote(number, table)),
+    id: marks.size === 0 ? null : [...marks, ...files.map((file) => `file:${encodeURI(file)}`)].join(" "),
+    isRemote: stack.some((number) => isRemote(number, table)),
   };
 }
 

@@ -1,6 +1,6 @@
 /**
  * Finds the writable disks that no member names, and the groups that each ties to this node (X12). The kernel does not
- * record who has mounted. A disk therefore counts for the groups that were starting when it appeared, or else for all.
+ * record who has mounted, so a disk counts for all that run here meanwhile.
  */
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -21,6 +21,8 @@ import { canReach, devicesNow, identify, pathOf, poolOf } from "./signatures.ts"
 const LOOK_MS: Millis = 1000;
 /** A takeover of many groups reads the table once. */
 const FRESH_MS: Millis = 50;
+/** A device that has failed may answer again, and an image may come. */
+const SEEK_MS: Millis = 60_000;
 const FILE = "@unnamed-disks";
 /** Kubernetes attaches each of its volumes to one node. */
 const OF_KUBERNETES = /\/kubelet\/(pods|plugins)\//;
@@ -103,6 +105,7 @@ export class UnnamedDisks {
   #sought: readonly string[] = [];
   #answers = { to: "", seen: [] as string[], unseen: [] as string[] };
   #lookedAt = Number.NEGATIVE_INFINITY;
+  #ofMachine = { at: Number.NEGATIVE_INFINITY, mounts: [] as ReturnType<typeof mountsOfMachine> };
   #said = "";
   #warned = "";
   #timer: NodeJS.Timeout | undefined;
@@ -150,7 +153,7 @@ export class UnnamedDisks {
   }
 
   /** Call it after each stop or kill, before its result is passed on. The group's Release may follow at once. */
-  stopped(member: string): void {
+  stopped(member: string, isKilled = false): void {
     const group = groupName(groupOf(member));
     const resource = this.#resources?.find(({ name }) => name === member);
     // An earlier daemon may have started it.
@@ -158,7 +161,8 @@ export class UnnamedDisks {
       this.#members.set(member, resource === undefined || !answersForItself(resource));
     this.#look();
     for (const known of [this.#members, this.#starting, this.#adopted]) known.delete(member);
-    if (this.#noted.size === 0 || groupsOf(this.#members.keys()).includes(group)) return;
+    // A kill has given the group no chance to unmount.
+    if (isKilled || this.#noted.size === 0 || groupsOf(this.#members.keys()).includes(group)) return;
     for (const noted of this.#noted.values()) noted.owners = noted.owners.filter((owner) => owner !== group);
     this.#say();
   }
@@ -219,6 +223,8 @@ export class UnnamedDisks {
       const known = this.#noted.get(disk);
       if (known === undefined) return this.#note(disk, mount, text, all);
       known.text = text;
+      // The device may have got another file system while no daemon ran.
+      if (this.#unexplained === null && known.id !== ANYWHERE) void this.#identify(known, mount, all, false);
       return [];
     });
     this.#unexplained ??= fresh;
@@ -239,15 +245,15 @@ export class UnnamedDisks {
       trace: traceOf(mount),
     };
     this.#noted.set(disk, noted);
-    const mayBeAttached = groups.length > 0;
-    void this.#machine
-      .identify(mount, table)
-      .catch(() => ({ id: "none", isRemote: true }))
-      .then(({ id, isRemote }) => {
-        noted.id = isRemote && mayBeAttached ? ANYWHERE : id;
-        this.#say();
-      });
+    void this.#identify(noted, mount, table, groups.length > 0);
     return noted;
+  }
+
+  /** `isOfStart`: a start may have attached it, and would do so on any node. */
+  async #identify(noted: Noted, mount: Mount, table: readonly Mount[], isOfStart: boolean): Promise<void> {
+    const found = await this.#machine.identify(mount, table).catch(() => null);
+    noted.id = found?.isRemote && isOfStart ? ANYWHERE : (found?.id ?? noted.id ?? ANYWHERE);
+    this.#say();
   }
 
   #tiedAmong(members: Iterable<string>): GroupName[] {
@@ -261,8 +267,8 @@ export class UnnamedDisks {
         noted.owners = joined(noted.owners, groupsOf(this.#adopted));
         noted.groups = joined(noted.groups, this.#tiedAmong(this.#adopted));
       }
-      if (noted.owners.length === 0)
-        noted.groups = joined(noted.groups, this.#tiedAmong(this.#members.keys()));
+      const isOfAgent = noted.owners.length > 0 && noted.groups.length === 0;
+      if (!isOfAgent) noted.groups = joined(noted.groups, this.#tiedAmong(this.#members.keys()));
     }
   }
 
@@ -283,7 +289,9 @@ export class UnnamedDisks {
       (poolOf(mount) === null && !devicesOf(mount).some(this.#machine.pathOf));
     // A member's own mount comes during a takeover, which should not wait for the files of the boot.
     if (table.every(isNamed)) return [...table];
-    for (const { what, where } of this.#machine.mountsOfMachine()) {
+    if (this.#lookedAt >= this.#ofMachine.at + LOOK_MS)
+      this.#ofMachine = { at: this.#lookedAt, mounts: this.#machine.mountsOfMachine() };
+    for (const { what, where } of this.#ofMachine.mounts) {
       places.push(where);
       disks.push(knownDisk(what)?.number);
     }
@@ -292,8 +300,10 @@ export class UnnamedDisks {
 
   async #answer(): Promise<void> {
     const ids = this.#sought;
+    const period = Math.floor(this.#deps.now() / SEEK_MS);
     const table = ids.length === 0 ? [] : this.#machine.listMounts().filter(isExclusive);
-    const to = ids.length === 0 ? "" : [ids, this.#machine.devicesNow(), table.map(diskOf)].join("\n");
+    const to =
+      ids.length === 0 ? "" : [ids, this.#machine.devicesNow(), table.map(diskOf), period].join("\n");
     if (to === this.#answers.to) return;
     this.#answers.to = to;
     const reached = await Promise.all(ids.map((id) => this.#machine.canReach(id, table).catch(() => true)));
