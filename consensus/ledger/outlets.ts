@@ -89,6 +89,9 @@ function placeOf(spec: FenceDeviceSpec): string {
 
 const addressOf = ({ place }: OutletRecord): string | undefined => place.split("\n", 1)[0];
 
+/** Many devices take several spellings for one outlet. */
+export const plainOutlet = (outlet: string): string => outlet.toLowerCase().replace(/^0+(?=\d)/, "");
+
 export const isSameOutlet = (a: OutletRecord, b: OutletRecord): boolean =>
   a.node === b.node && a.outlet === b.outlet && a.place === b.place;
 
@@ -109,7 +112,7 @@ function recordsFor(
   const own = records.findIndex((each) => isSameOutlet(each, asked));
   const mayBeSame = (each: OutletRecord): boolean =>
     each.node === asked.node &&
-    each.outlet === asked.outlet &&
+    plainOutlet(each.outlet) === plainOutlet(asked.outlet) &&
     each.device !== SETTLED &&
     (each.device === asked.device || addressOf(each) === addressOf(asked)) &&
     !outletsOf(document, asked.node).some((other) => isSameOutlet(each, other));

@@ -84,8 +84,7 @@ async function ask(
   if (plug !== undefined && outlet !== ONLY_OUTLET) options[plug.name] = outlet;
   const launch = await launchOf(program, metadata.name, spec.settle);
   const ran = await runAgent(program, { ...options, action }, deadline, variables, launch);
-  const crash = /^Traceback \(most recent call last\):\n(?: .*\n)+(.*)/m.exec(ran.stderr)?.[1];
-  const output = crash === undefined ? ran.stderr.trim() || ran.stdout : `${CRASHED} (${crash})`;
+  const output = withoutTraceback(ran.stderr).trim() || ran.stdout;
   const said = withoutSecrets(output, secrets)
     .replace(/^[\d :,-]+ERROR: |Please use '-h' for usage/gm, "")
     .replace(/[\s\p{Cc}]+/gu, " ")
@@ -96,6 +95,17 @@ async function ask(
     return { ...ran, failure: `${metadata.name} needs ${lacking[0]}; install the package ${lacking[1]}` };
   const end = ran.code === null ? "did not finish" : `exited with ${ran.code}`;
   return { ...ran, failure: `${metadata.name} ${end}${said === "" ? "" : `: ${said}`}` };
+}
+
+/** An agent may trip over the error of a program that it calls, which has then named the cause. */
+function withoutTraceback(stderr: string): string {
+  const crash = /^Traceback \(most recent call last\):\n(?: .*\n)+(.*)/m.exec(stderr);
+  if (crash === null) return stderr;
+  const before = stderr
+    .slice(0, crash.index)
+    .replace(/^.*Warning: .*\n(?: .*\n)*/gm, "")
+    .trim();
+  return before === "" ? `${CRASHED} (${crash[1]})` : `${before}; then the agent has crashed (${crash[1]})`;
 }
 
 async function inputOf(spec: RemoteDeviceSpec, metadata: Metadata) {
@@ -113,6 +123,8 @@ async function inputOf(spec: RemoteDeviceSpec, metadata: Metadata) {
     // The agents' library strips blanks, and then one pair of quotes.
     else options[name] = /\s$|^".*"$/.test(text) ? `"${text}"` : text;
   }
+  // Leasehold decides which node fires first.
+  if (Number(metadata.parameters.get("delay")?.default) > 0) options.delay = "0";
   if (variables.IPMI_PASSWORD !== undefined) {
     variables.LEASEHOLD_IPMITOOL = options.ipmitool_path ?? "ipmitool";
     // Relative to the agent's working directory, because it splits the path at blanks.

@@ -4,13 +4,14 @@ import { stat } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import { fieldName, type Problem, type Source } from "../../configuration/yaml.ts";
-import type { FenceDeviceSpec, RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
+import type { NodeId } from "../../consensus/core/types.ts";
+import { type FenceDeviceSpec, ONLY_OUTLET, type RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import { findingOf, type OutletRecord } from "../../consensus/ledger/outlets.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
 import { KNOWN_AGENTS } from "./agent/known.ts";
 import { type Metadata, metadataOf } from "./agent/metadata.ts";
-import { type Objection, objectionsTo, objectionsToAddress, presetOf } from "./agent/parameters.ts";
+import { type Objection, objectionsTo, objectionsToAddress, plugOf, presetOf } from "./agent/parameters.ts";
 import { findAgent } from "./agent/run.ts";
 import { launchOf } from "./agent/strict.ts";
 import { keysOn, OutletOwners } from "./sameoutlet.ts";
@@ -48,6 +49,16 @@ export async function withDeviceChecks(
     if (shared && verdict.document.devices?.every(isInForce))
       warnings.push(`fence device ${spec.name} ${shared}`);
     else if (shared) problems.push({ ...placeOf(i, []), text: shared });
+    if (metadata && plugOf(spec, metadata) === undefined) {
+      const ignored = `${metadata.name} switches one machine and ignores the outlet`;
+      if (shedsDoubt(records, verdict.document, spec.name))
+        problems.push({
+          ...placeOf(i, []),
+          text: `${ignored}, and it is in doubt; keep the outlet, and correct the address or options`,
+        });
+      else if (outlets.some((each) => each !== ONLY_OUTLET))
+        warnings.push(`fence device ${spec.name}: ${ignored}`);
+    }
     const isUntested = objections.length === 0 && !isProven(records, verdict.document, spec.name);
     if (isUntested && isKnown && !unchanged) untested.push(spec.name);
     if (isUntested && !isKnown)
@@ -78,6 +89,19 @@ const isProven = (records: readonly OutletRecord[], document: ClusterDocument, d
       .flat()
       .every((each) => each.device !== device || findingOf(records, document, name, each) === "proven"),
   );
+
+/** Whether the device would be in doubt for a node, but for the outlet that is written there (F10). */
+function shedsDoubt(records: readonly OutletRecord[], document: ClusterDocument, device: string): boolean {
+  const isDoubted = (node: NodeId, outlet: string): boolean =>
+    /^(wrong|off)$/.test(findingOf(records, document, node, { device, outlet }) ?? "");
+  return document.nodes.some(
+    ({ name, power = [] }) =>
+      power
+        .flat()
+        .some((each) => each.device === device && findingOf(records, document, name, each) === null) &&
+      records.some(({ outlet }) => isDoubted(name, outlet)),
+  );
+}
 
 const outletsOn = ({ nodes }: ClusterDocument, name: string): string[] =>
   nodes

@@ -1,5 +1,6 @@
 /** Finds an outlet that two nodes have by two entries for one device, as after a copied line. Pure. */
 import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
+import { plainOutlet } from "../../consensus/ledger/outlets.ts";
 import type { ClusterDocument, Outlet } from "../../consensus/ledger/types.ts";
 import type { Metadata } from "./agent/metadata.ts";
 import { plugOf } from "./agent/parameters.ts";
@@ -31,7 +32,7 @@ export function keysOn(
   const user = metadata?.name === "fence_virsh" ? spec.user : "";
   const device = [hostOf(address), port, choices, user];
   const isBmc = metadata !== null && plugOf(spec, metadata) === undefined;
-  return (outlet) => JSON.stringify([device, isBmc ? "" : outlet.toLowerCase().replace(/^0+(?=\d)/, "")]);
+  return (outlet) => JSON.stringify([device, isBmc ? "" : plainOutlet(outlet)]);
 }
 
 export class OutletOwners {

@@ -6,8 +6,10 @@ import { test } from "node:test";
 import { checkApply } from "../../configuration/apply.ts";
 import { render } from "../../configuration/render.ts";
 import { parseYaml } from "../../configuration/yaml.ts";
+import { nodeId } from "../../consensus/core/types.ts";
 import { SHORT_FORMS } from "../../consensus/ledger/devices.ts";
 import { levelNeeded } from "../../consensus/ledger/levels.ts";
+import { type OutletRecord, recordOf } from "../../consensus/ledger/outlets.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { parseMetadata } from "../../fencing/devices/agent/metadata.ts";
 import { withDeviceChecks } from "../../fencing/devices/check.ts";
@@ -31,6 +33,18 @@ async function problemsOf(yaml: string, current: ClusterDocument | null = null):
 test("each short form fits its agent, and a BMC needs no outlet", async () => {
   for (const type of SHORT_FORMS) assert.equal(await problemsOf(documentWith(`type: ${type}, ${LOGIN}`)), "");
   assert.equal(await problemsOf(documentWith(IPMI, "{device: d}")), "");
+});
+
+test("F10: a BMC ignores its outlet, so a new one ends no doubt", async () => {
+  const check = (outlet: string, records: OutletRecord[] = []) => {
+    const source = parseYaml("c.yaml", documentWith(IPMI, `{device: d, outlet: ${outlet}}`));
+    return withDeviceChecks(checkApply(source, { current: null, cards: new Map() }), source, null, records);
+  };
+  const first = await check("1");
+  assert.ok(first.ok);
+  assert.match(first.warnings.join(), /fence_ipmilan switches one machine and ignores the outlet/);
+  const doubt = recordOf(first.document, nodeId("alpha"), { device: "d", outlet: "1" }, "wrong");
+  assert.deepEqual([(await check("1", [doubt])).ok, (await check("2", [doubt])).ok], [true, false]);
 });
 
 const TWO = ["{device: d, outlet: 1}", "{device: d, outlet: 2}"] as const;

@@ -79,6 +79,14 @@ test("an agent's crash is named as such", async () => {
   );
 });
 
+test("what an agent's program has said before the crash comes first", async () => {
+  const agent = agentNamed("fence_eps", "echo 'cannot connect' >&2; python3 -c '[][0]'");
+  assert.match(
+    await answerOf(deviceWith(`type: agent, agent: ${agent}`)),
+    /: cannot connect; then .*IndexError/,
+  );
+});
+
 test("apply refuses a password-file that an SNMP agent would ignore", async () => {
   const snmp = `fence_apc_snmp, address: 127.0.0.1, password-file: ${passwordFile}`;
   assert.match(await applied(snmp), /^refused: .*secret-files: \{community/);

@@ -134,6 +134,12 @@ test("F10: doubt follows a device through a new name or address, and a proof onl
   assert.equal(known(), null);
 });
 
+test("F10: another spelling of an outlet ends no doubt", () => {
+  const { find, known } = cluster(3);
+  find("wrong");
+  assert.deepEqual([known("pdu", "01"), known("pdu", "2")], ["wrong", null]);
+});
+
 test("F10: a test proves neither one of two supplies nor shorter times, and a failed one counts again then", () => {
   const [one, two] = ["1", "2"].map((outlet) => ({ device: "pdu", outlet })) as [Outlet, Outlet];
   for (const withLess of [null, "wrong"]) {
