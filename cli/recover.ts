@@ -34,7 +34,9 @@ export function addRecover(program: Command): void {
       "the nodes that are lost for good; without it, only say where this node's log ends",
     )
     .action(async ({ lost }: { lost?: string[] }) => {
-      const { config } = program.opts<{ config: string }>();
+      const { config, endpoint } = program.opts<{ config: string; endpoint?: string }>();
+      if (endpoint !== undefined)
+        throw new LeaseholdError("refused", "run this on the surviving machine itself, without --endpoint");
       const survivor = JSON.parse(daemon(config, ["--survey"])) as Survivor;
       print(
         `${survivor.node} knows cluster ${survivor.cluster} ` +

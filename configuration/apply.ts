@@ -2,6 +2,7 @@
 
 import type { NodeId } from "../consensus/core/types.ts";
 import { macOf } from "../consensus/ledger/addressoptions.ts";
+import { whyCopied } from "../consensus/ledger/copiedoutlets.ts";
 import { shapeOf } from "../consensus/ledger/resources.ts";
 import {
   addressesOf,
@@ -12,6 +13,7 @@ import {
   servicesOf,
   type Timing,
 } from "../consensus/ledger/types.ts";
+import { LeaseholdError } from "../errors.ts";
 import { formatCidr, inSubnet, parseAddress } from "./addresses.ts";
 import { fencingWarnings } from "./arbitration.ts";
 import { DEFAULT_PORTS, type Ports, readDocument, type Written } from "./cluster.ts";
@@ -66,6 +68,10 @@ export function readFirstDocument(path: string): { document: ClusterDocument; wa
   const { reading, file } = written;
   const document = file && checkFenceValues(written, file.document, null);
   if (document === null || !reading.ok) throw invalid(path, reading.problems);
+  for (const { name } of document.devices ?? []) {
+    const why = whyCopied(document, name);
+    if (why !== null) throw new LeaseholdError("config-invalid", `${path}: fence device ${name} ${why}`);
+  }
   return { document, warnings: reading.doubts.map((doubt) => describeProblem(path, doubt)) };
 }
 

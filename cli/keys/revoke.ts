@@ -128,6 +128,8 @@ async function revokeNode(cluster: ClusterClient, node: string, options: Options
     );
   }
   print("Such a key came with the heartbeat key. Replace that too: leasehold keys rotate");
+  if (!options.older)
+    print("A machine that has run `leasehold join` may also have the authority; see security.md.");
   await nameUnaware(cluster, node);
 }
 

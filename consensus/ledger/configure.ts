@@ -11,7 +11,7 @@ import { acceptsProof, groupSpecOf } from "./query.ts";
 import { putLease } from "./records.ts";
 import { type CommandOf, type EntryPosition, refuse } from "./refuse.ts";
 import { shapeOf } from "./resources.ts";
-import { shotFault } from "./shots.ts";
+import { shotFault, withBystanders } from "./shots.ts";
 import { sameAddressKey } from "./subnet.ts";
 import { forgetMounts } from "./ties.ts";
 import {
@@ -139,6 +139,9 @@ function reconcile(
   for (const known of [ledger.standby, ledger.cards, ledger.restarts, ledger.watchdogs, ledger.shots]) {
     for (const node of [...known.keys()]) if (!nodes.has(node)) known.delete(node);
   }
+  // A removed node falls silent by itself.
+  for (const [node, shot] of ledger.shots)
+    ledger.shots.set(node, withBystanders(shot, shot.bystanders?.filter((each) => nodes.has(each)) ?? []));
   ledger.outlets = ledger.outlets.filter(({ node }) => nodes.has(node));
   forgetActive(ledger, ({ node, group }) => !nodes.has(node) || !ledger.leases.has(group));
   forgetMounts(ledger, ({ node }) => !nodes.has(node));

@@ -6,7 +6,7 @@ import { ONLY_OUTLET } from "../../consensus/ledger/devices.ts";
 import type { Outlet } from "../../consensus/ledger/types.ts";
 import { heardOf, newestOf } from "../../consensus/sessions/liveness.ts";
 import { messageOf } from "../../errors.ts";
-import { openDevice } from "../../fencing/devices/open.ts";
+import { openDeviceOf } from "../../fencing/devices/open.ts";
 import type { DeviceFacts } from "../../fencing/failoverreadiness.ts";
 import type { Inspection } from "../../fencing/port.ts";
 import type { NodeParts } from "../parts.ts";
@@ -44,7 +44,7 @@ export async function inspectHere(parts: NodeParts, outlet: Outlet): Promise<Ins
   // An outlet comes from a valid document, so this node has not applied that one yet, as at the founding.
   if (spec === undefined)
     return { status: null, trouble: "this node's document does not name the device yet", gaveWay: true };
-  return openDevice(spec).inspect(outlet.outlet, spec.timeout);
+  return openDeviceOf(parts.replica.ledger.document!, spec).inspect(outlet.outlet, spec.timeout);
 }
 
 /** The peers that may have to switch `node` off. */

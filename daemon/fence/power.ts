@@ -9,7 +9,7 @@ import { switchesOn } from "../../consensus/ledger/fencepolicy.ts";
 import { isConfirmedOff } from "../../consensus/ledger/shots.ts";
 import type { FenceAttempt, Incarnation, Outlet, StopRecord } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
-import { openDevice } from "../../fencing/devices/open.ts";
+import { openDeviceOf } from "../../fencing/devices/open.ts";
 import { carryOut, type PowerOrder, type PowerOutcome } from "../../fencing/edges/executor.ts";
 import { includes } from "../../fencing/policy.ts";
 import type { FenceDevice } from "../../fencing/port.ts";
@@ -79,7 +79,7 @@ export function createPower(deps: PowerDeps): Power {
   const isKeptOff = (node: NodeId): boolean => keptOff.get(node)?.() === true;
   const device = (name: string) => {
     const spec = document()?.devices?.find((each) => each.name === name);
-    return spec === undefined ? null : { device: openDevice(spec), timeout: spec.timeout };
+    return spec === undefined ? null : { device: openDeviceOf(document()!, spec), timeout: spec.timeout };
   };
   const findings = new Findings(deps);
   /** One of two supplies may be off while the node runs. */

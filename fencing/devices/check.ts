@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import { fieldName, type Problem, type Source } from "../../configuration/yaml.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
+import { whyCopied } from "../../consensus/ledger/copiedoutlets.ts";
 import { type FenceDeviceSpec, ONLY_OUTLET, type RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import { findingOf, type OutletRecord } from "../../consensus/ledger/outlets.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
@@ -44,9 +45,15 @@ export async function withDeviceChecks(
     const unchanged = isInForce(spec);
     const { objections, isKnown, metadata } = await examineAgent(spec, outlets);
     const keyOf = metadata === undefined ? null : keysOn(spec, metadata);
-    const shared = keyOf && owners.add(verdict.document, spec.name, keyOf);
+    const shared = keyOf
+      ? owners.add(verdict.document, spec.name, keyOf)
+      : whyCopied(verdict.document, spec.name);
     // Either of the two may be the new one.
-    if (shared && verdict.document.devices?.every(isInForce))
+    if (
+      shared &&
+      verdict.document.devices?.every(isInForce) &&
+      isDeepStrictEqual(levelsOf(current), levelsOf(verdict.document))
+    )
       warnings.push(`fence device ${spec.name} ${shared}`);
     else if (shared) problems.push({ ...placeOf(i, []), text: shared });
     if (metadata && plugOf(spec, metadata) === undefined) {
@@ -102,6 +109,8 @@ function shedsDoubt(records: readonly OutletRecord[], document: ClusterDocument,
       records.some(({ outlet }) => isDoubted(name, outlet)),
   );
 }
+
+const levelsOf = (document: ClusterDocument | null) => document?.nodes.map(({ power }) => power);
 
 const outletsOn = ({ nodes }: ClusterDocument, name: string): string[] =>
   nodes

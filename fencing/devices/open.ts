@@ -1,7 +1,8 @@
 /** Creates a fence device from its entry in the document. */
 import { isDeepStrictEqual } from "node:util";
+import { whyCopied } from "../../consensus/ledger/copiedoutlets.ts";
 import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
-import type { FenceDeviceSpec } from "../../consensus/ledger/types.ts";
+import type { ClusterDocument, FenceDeviceSpec } from "../../consensus/ledger/types.ts";
 import type { InspectableDevice } from "../port.ts";
 import { agentDriver } from "./agent.ts";
 import { deviceOf } from "./driver.ts";
@@ -18,6 +19,14 @@ export function openDevice(spec: FenceDeviceSpec): InspectableDevice {
   const device = create(spec);
   opened.set(spec.name, { spec, device });
   return device;
+}
+
+/** The same, unless the document gives the device an outlet that could prove nothing. Then each request fails. */
+export function openDeviceOf(document: ClusterDocument, spec: FenceDeviceSpec): InspectableDevice {
+  const why = whyCopied(document, spec.name);
+  if (why === null) return openDevice(spec);
+  const refuse = () => Promise.reject(new Error(`it ${why}`));
+  return deviceOf(spec.name, { switch: refuse, read: refuse });
 }
 
 function create(spec: FenceDeviceSpec): InspectableDevice {

@@ -1,4 +1,6 @@
 /** Finds an outlet that two nodes have by two entries for one device, as after a copied line. Pure. */
+
+import { describeShared } from "../../consensus/ledger/copiedoutlets.ts";
 import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import { plainOutlet } from "../../consensus/ledger/outlets.ts";
 import type { ClusterDocument, Outlet } from "../../consensus/ledger/types.ts";
@@ -36,20 +38,20 @@ export function keysOn(
 }
 
 export class OutletOwners {
-  readonly #owners = new Map<string, { readonly node: string; readonly device: string }>();
+  readonly #owners: { readonly key: string; readonly node: string; readonly device: string }[] = [];
 
   /** Records the device's outlets. Returns why one of them cannot be its node's, or null. */
   add({ nodes }: ClusterDocument, name: string, keyOf: (outlet: string) => string): string | null {
     for (const { name: node, power = [] } of nodes)
       for (const { outlet } of power.flat().filter(({ device }) => device === name)) {
-        const other = this.#owners.get(keyOf(outlet));
-        if (other !== undefined && other.node !== node && other.device !== name)
-          return `has the same outlet for ${node} as ${other.device} has for ${other.node}; correct one`;
-        const isBeside = (level: readonly Outlet[]): boolean =>
-          [name, other?.device].every((each) => level.some(({ device }) => device === each));
-        if (other?.node === node && other.device !== name && power.some(isBeside))
-          return `has the same outlet as ${other.device}, so a shot would leave a supply of ${node} on; correct one`;
-        this.#owners.set(keyOf(outlet), { node, device: name });
+        const key = keyOf(outlet);
+        for (const other of this.#owners.filter((each) => each.key === key && each.device !== name)) {
+          if (other.node !== node) return describeShared(node, other);
+          const isBeside = (level: readonly Outlet[]): boolean =>
+            [name, other.device].every((each) => level.some(({ device }) => device === each));
+          if (power.some(isBeside)) return describeShared(node, other);
+        }
+        this.#owners.push({ key, node, device: name });
       }
     return null;
   }

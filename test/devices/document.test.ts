@@ -1,9 +1,9 @@
 /** Fence devices in the document, checked as `apply` does with the metadata of Debian's agents. */
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { checkApply } from "../../configuration/apply.ts";
+import { checkApply, readFirstDocument } from "../../configuration/apply.ts";
 import { render } from "../../configuration/render.ts";
 import { parseYaml } from "../../configuration/yaml.ts";
 import { nodeId } from "../../consensus/core/types.ts";
@@ -13,6 +13,7 @@ import { type OutletRecord, recordOf } from "../../consensus/ledger/outlets.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { parseMetadata } from "../../fencing/devices/agent/metadata.ts";
 import { withDeviceChecks } from "../../fencing/devices/check.ts";
+import { openDeviceOf } from "../../fencing/devices/open.ts";
 import { deviceFromWire, deviceToWire } from "../../proto/devices.ts";
 import { leasehold } from "../../proto/generated/leasehold.js";
 import { read } from "../configuration/complaints.ts";
@@ -45,6 +46,24 @@ test("F10: a BMC ignores its outlet, so a new one ends no doubt", async () => {
   assert.match(first.warnings.join(), /fence_ipmilan switches one machine and ignores the outlet/);
   const doubt = recordOf(first.document, nodeId("alpha"), { device: "d", outlet: "1" }, "wrong");
   assert.deepEqual([(await check("1", [doubt])).ok, (await check("2", [doubt])).ok], [true, false]);
+});
+
+test("a copied line is refused in a first document, and its devices answer no request", async (t) => {
+  const pdus = `type: apc, ${LOGIN}}\n    - {name: e, type: apc, ${LOGIN}`;
+  const [alternatives, supplies] = [
+    "{device: d, outlet: 1}, {device: e, outlet: 1}",
+    "[{device: d, outlet: 1}, {device: e, outlet: 1}]",
+  ];
+  const file = `${passwordFile}.yaml`;
+  t.after(() => rmSync(file));
+  writeFileSync(file, documentWith(pdus, alternatives));
+  const first = readFirstDocument(file).document;
+  assert.match(await problemsOf(documentWith(pdus, supplies), first), /would leave a supply of alpha on/);
+  writeFileSync(file, documentWith(pdus, supplies));
+  assert.throws(() => readFirstDocument(file), /would leave a supply of alpha on/);
+  const nodes = first.nodes.map((node) => ({ ...node, power: [node.power?.flat() ?? []] }));
+  const read = await openDeviceOf({ ...first, nodes }, first.devices![0]!).inspect("1", 10_000);
+  assert.match(read.status === null ? read.trouble : "", /^it has the same outlet as e/);
 });
 
 const TWO = ["{device: d, outlet: 1}", "{device: d, outlet: 2}"] as const;
