@@ -6,17 +6,17 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
-import { ANYWHERE, type GroupName, groupName, mountedNameOf, mountOf } from "../../disknames.ts";
+import { ANYWHERE, type GroupName, groupName, mountOf } from "../../disknames.ts";
 import type { ResourceSpec, ServiceSpec } from "../../port.ts";
 import type { FoundMounts } from "../../types.ts";
 import { groupOf } from "../files.ts";
 import { startingServices, tasksLeftBy } from "../leftjobs.ts";
 import { mountsOfMachine } from "./bootmounts.ts";
-import { devicesOf, knownDisk } from "./disks.ts";
+import { devicesOf } from "./disks.ts";
 import { bootId, namesIn, realPathOf } from "./kernelfiles.ts";
 import { listMounts, type Mount } from "./mounts.ts";
-import { notedMount } from "./ownmount.ts";
-import { canReach, devicesNow, identify, pathOf, poolOf } from "./signatures.ts";
+import { diskOf, isExclusive, NamedMounts } from "./namedmounts.ts";
+import { canReach, devicesNow, identify, pathOf } from "./signatures.ts";
 
 const LOOK_MS: Millis = 1000;
 /** A takeover of many groups reads the table once. */
@@ -24,8 +24,6 @@ const FRESH_MS: Millis = 50;
 /** A device that has failed may answer again, and an image may come. */
 const SEEK_MS: Millis = 60_000;
 const FILE = "@unnamed-disks";
-/** Kubernetes attaches each of its volumes to one node. */
-const OF_KUBERNETES = /\/kubelet\/(pods|plugins)\//;
 
 interface Deps {
   readonly runtimeDirectory: string;
@@ -67,15 +65,6 @@ function traceOf(mount: Mount): string | undefined {
     .find((path) => existsSync(path));
 }
 
-/** One that two nodes must not have at once. */
-const isExclusive = ({ number, type, options }: Mount): boolean =>
-  (!number.startsWith("0:") || /^(btrfs|bcachefs|zfs)$/.test(type)) &&
-  !/^(gfs2|ocfs2)$/.test(type) &&
-  !options.includes("ro");
-
-/** It is the same for each place where the disk is mounted, and for the datasets of one pool. */
-const diskOf = (mount: Mount): string => poolOf(mount) ?? mount.number;
-
 /** An agent with hard proofs answers for what it mounts (X1). */
 const answersForItself = (spec: ServiceSpec): boolean =>
   spec.type === "resource" && spec.reliesOnGuard !== true;
@@ -95,8 +84,7 @@ export class UnnamedDisks {
   readonly #members = new Map<string, boolean>();
   /** By member: until when a new disk is its own. */
   readonly #starting = new Map<string, Millis>();
-  /** The mounted disks that belong to a member or to the machine. */
-  readonly #named = new Set<string>();
+  readonly #named: NamedMounts;
   /** Those that came while no daemon watched. An adopted member may have mounted them. */
   #unexplained: Noted[] | null = null;
   readonly #adopted = new Set<string>();
@@ -105,7 +93,6 @@ export class UnnamedDisks {
   #sought: readonly string[] = [];
   #answers = { to: "", seen: [] as string[], unseen: [] as string[] };
   #lookedAt = Number.NEGATIVE_INFINITY;
-  #ofMachine = { at: Number.NEGATIVE_INFINITY, mounts: [] as ReturnType<typeof mountsOfMachine> };
   #said = "";
   #warned = "";
   #timer: NodeJS.Timeout | undefined;
@@ -113,6 +100,7 @@ export class UnnamedDisks {
   constructor(deps: Deps, machine = MACHINE) {
     this.#deps = deps;
     this.#machine = machine;
+    this.#named = new NamedMounts({ ...deps, ...machine });
     this.#noted = recall(join(deps.runtimeDirectory, FILE));
   }
 
@@ -205,20 +193,18 @@ export class UnnamedDisks {
     const all = this.#machine.listMounts();
     const table = all.filter(isExclusive);
     const mounted = new Map(table.toReversed().map((mount) => [diskOf(mount), mount]));
-    for (const disk of this.#named) if (!mounted.has(disk)) this.#named.delete(disk);
-    const unnamed = table.filter((mount) => !this.#named.has(diskOf(mount)));
-    for (const mount of this.#namedAmong(unnamed, this.#resources)) this.#named.add(diskOf(mount));
+    const named = this.#named.in(table, this.#resources);
     for (const [disk, noted] of this.#noted) {
       if (noted.isTask) continue;
       const isLeft = noted.trace !== undefined && existsSync(noted.trace);
       // A table that has the disk read-only explains its trace.
       const isHidden = isLeft && !all.some((mount) => diskOf(mount) === disk);
-      if (this.#named.has(disk) || !(mounted.has(disk) || isHidden)) this.#noted.delete(disk);
+      if (named.has(disk) || !(mounted.has(disk) || isHidden)) this.#noted.delete(disk);
       else if (isHidden)
         noted.text = noted.text.replace(/ mounted at .*/s, " in use by a process or a container");
     }
     const fresh = [...mounted].flatMap(([disk, mount]) => {
-      if (this.#named.has(disk)) return [];
+      if (named.has(disk)) return [];
       const text = `${mount.source} mounted at ${mount.at}`;
       const known = this.#noted.get(disk);
       if (known === undefined) return this.#note(disk, mount, text, all);
@@ -270,32 +256,6 @@ export class UnnamedDisks {
       const isOfAgent = noted.owners.length > 0 && noted.groups.length === 0;
       if (!isOfAgent) noted.groups = joined(noted.groups, this.#tiedAmong(this.#members.keys()));
     }
-  }
-
-  #namedAmong(table: readonly Mount[], resources: readonly ResourceSpec[]): Mount[] {
-    if (table.length === 0) return [];
-    const { runtimeDirectory } = this.#deps;
-    const members = resources.filter((spec) => mountOf(spec) !== null);
-    const places = ["/", ...members.map((spec) => mountOf(spec)!.at.replace(/\/+$/, ""))];
-    const disks = [
-      ...resources.map(({ parameters }) => parameters.pool),
-      ...members.map((spec) => knownDisk(mountedNameOf(spec))?.number),
-      ...members.map(({ name }) => notedMount({ name, runtimeDirectory })?.number),
-    ];
-    const isNamed = (mount: Mount): boolean =>
-      places.includes(mount.at) ||
-      [diskOf(mount), ...devicesOf(mount)].some((each) => disks.includes(each)) ||
-      OF_KUBERNETES.test(mount.at) ||
-      (poolOf(mount) === null && !devicesOf(mount).some(this.#machine.pathOf));
-    // A member's own mount comes during a takeover, which should not wait for the files of the boot.
-    if (table.every(isNamed)) return [...table];
-    if (this.#lookedAt >= this.#ofMachine.at + LOOK_MS)
-      this.#ofMachine = { at: this.#lookedAt, mounts: this.#machine.mountsOfMachine() };
-    for (const { what, where } of this.#ofMachine.mounts) {
-      places.push(where);
-      disks.push(knownDisk(what)?.number);
-    }
-    return table.filter(isNamed);
   }
 
   async #answer(): Promise<void> {
