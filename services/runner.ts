@@ -48,7 +48,9 @@ export function createRunner(
 ): Runner {
   const places = new ServicePlaces(options.node, options.runtimeDirectory);
   const outputs = new ServiceOutputs(options.runtimeDirectory, options.onOutput);
-  const processes = new CgroupRunner(options, places, outputs);
+  const unnamed = new UnnamedDisks(options);
+  const onUnitsAsked = (name: string, units: readonly string[]): void => unnamed.asked(name, units);
+  const processes = new CgroupRunner({ ...options, onUnitsAsked }, places, outputs);
   const services = new ResourceRunner(processes, {
     ...options,
     home: places.home,
@@ -56,14 +58,13 @@ export function createRunner(
     hasServices: (group) => places.hasServicesOf(group),
   });
   const survey = createSurveyor({ ...options, home: places.home, outputs });
-  const unnamed = new UnnamedDisks(options);
   return {
     start: (spec, token, deadline, adopt) =>
       unnamed.during(spec, adopt === true, () => services.start(spec, token, deadline, adopt)),
     extend: (name, deadline) => services.extend(name, deadline),
     announced: (group, ip) => services.announced(group, ip),
-    stop: (name, timeout) => services.stop(name, timeout).then(() => unnamed.stopped(name)),
-    kill: (name) => services.kill(name).then(() => unnamed.stopped(name, true)),
+    stop: (name, timeout) => unnamed.ending(name, false, () => services.stop(name, timeout)),
+    kill: (name) => unnamed.ending(name, true, () => services.kill(name)),
     running: () => services.running(),
     onExit: (listener) => services.onExit(listener),
     probe: (...asked) => services.probe(...asked),

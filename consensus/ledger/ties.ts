@@ -3,10 +3,19 @@
  * The record outlasts the node's daemon, as the mount does.
  */
 import type { NodeId } from "../core/types.ts";
-import { mountsDisk } from "./disks.ts";
+import { mountOf, mountsDisk } from "./disks.ts";
 import { currentSession, groupSpecOf } from "./query.ts";
 import { liveOr, refuse } from "./refuse.ts";
-import type { GroupName, Incarnation, Ledger, LedgerEvent, SessionId } from "./types.ts";
+import { shapeOf } from "./resources.ts";
+import type {
+  ClusterDocument,
+  GroupName,
+  GroupSpec,
+  Incarnation,
+  Ledger,
+  LedgerEvent,
+  SessionId,
+} from "./types.ts";
 
 export const TIES_FROM = 4;
 
@@ -99,14 +108,15 @@ export const isTiedElsewhere = (records: readonly MountsRecord[], group: GroupNa
 const isShared = ({ mounts }: Ledger, { id }: UnnamedDisk): boolean =>
   id === ANYWHERE || mounts.some(({ seen }) => seen.includes(id));
 
+const isOfAgent = ({ groups, owners }: UnnamedDisk): boolean => groups.length === 0 && owners.length > 0;
+
 /** A group that has never run may be the service that somebody has run by hand, with that disk. */
-function ties(ledger: Ledger, { groups, owners }: UnnamedDisk, group: GroupName): boolean {
-  if (groups.includes(group)) return true;
+function ties(ledger: Ledger, disk: UnnamedDisk, group: GroupName): boolean {
+  if (disk.groups.includes(group)) return true;
   if (ledger.leases.get(group)?.stopped?.kind !== "never-held") return false;
   const spec = groupSpecOf(ledger, group);
   const mayMount = spec?.members.some(({ type }) => type !== "address") === true && !mountsDisk(spec);
-  const isOfAgent = groups.length === 0 && owners.length > 0;
-  return mayMount && !isOfAgent;
+  return mayMount && !isOfAgent(disk);
 }
 
 /** Whether the end of the node's session would leave a disk mounted that another node could mount for the group. */
@@ -126,6 +136,8 @@ export function tieAgainst(ledger: Ledger, group: GroupName, to: SessionId): str
   for (const { session, disks } of ledger.mounts) {
     if (session.node === to.node) continue;
     const lease = ledger.leases.get(group);
+    // The proof that an orphaned group waits for ends this record too, and a successor must be named to obtain it.
+    if (lease?.state === "orphaned" && lease.holder?.node === session.node) continue;
     // The holder's stop shows whether such a disk stays. Its Release waits for the record of that.
     const mayUnmount = ({ owners }: UnnamedDisk): boolean =>
       lease?.state === "held" && lease.holder?.node === session.node && owners.includes(group);
@@ -146,6 +158,32 @@ export const knownTies = (ledger: Ledger) =>
       return tied.length === 0 ? [] : { node, disk, groups: tied, text: describeTie(ledger, node, disk) };
     }),
   );
+
+/** Why `next` could have a program mount a disk that another node has, in a group that is not tied there; or null. */
+export function newProgramFault(ledger: Ledger, next: ClusterDocument): string | null {
+  const programsOf = (spec: GroupSpec | null): string[] =>
+    (spec?.members ?? []).flatMap((member) => {
+      if (member.type === "address") return [];
+      if (member.type === "resource") return mountOf(member) === null ? shapeOf(member) : [];
+      return member.type === "unit" ? member.unit : member.command.join(" ");
+    });
+  for (const { session, disks } of ledger.mounts)
+    for (const disk of disks.filter((each) => isShared(ledger, each) && !isOfAgent(each))) {
+      const grown = next.groups.find((spec) => {
+        const before = groupSpecOf(ledger, spec.name);
+        const lease = ledger.leases.get(spec.name);
+        const isHeldThere = lease?.state === "held" && lease.holder?.node === session.node;
+        const isSafe = before === null || isHeldThere || ties(ledger, disk, spec.name);
+        return !isSafe && programsOf(spec).some((each) => !programsOf(before).includes(each));
+      });
+      if (grown !== undefined)
+        return (
+          `a new member of ${grown.name} could mount a disk on a second node: ` +
+          `${describeTie(ledger, session.node, disk)}. Unmount it first; if ${grown.name} does not use it, add --force`
+        );
+    }
+  return null;
+}
 
 export const tieWarnings = (ledger: Ledger): string[] =>
   knownTies(ledger).map(

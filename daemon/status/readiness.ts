@@ -147,11 +147,14 @@ function* groupsOf(
   yield* eachGroup(specs, (spec) => {
     const lease = ledger.leases.get(spec.name)!;
     const holder = lease.state === "held" ? (lease.holder?.node ?? null) : null;
+    // The proof that a lost holder has stopped also ends its ties (X12).
+    const mounts = ledger.mounts.filter(({ session }) => session.node !== holder);
+    const afterLoss = mounts.length === ledger.mounts.length ? ledger : { ...ledger, mounts };
     const others = nodes
       .filter(({ name }) => name !== holder)
       .map(({ name, noStream }) => {
         if (noStream) return { node: name, fit: false, why: "has no peer stream", failed: false };
-        const fitness = fitnessOf(ledger, spec, lease, name, alive);
+        const fitness = fitnessOf(afterLoss, spec, lease, name, alive);
         return fitness.ok
           ? { node: name, fit: true, why: "", failed: false }
           : { node: name, fit: false, why: fitness.why, failed: fitness.failed };

@@ -1,4 +1,5 @@
-/** Finds the tasks that a unit's failed start has left to systemd. One of them may still mount a disk (X12). */
+/** Finds the tasks that a member's start has left to systemd. One of them may still mount a disk (X12). */
+import { startsAtBoot } from "./delegation/askedunits.ts";
 import { systemctl } from "./systemctl.ts";
 import { paragraphsOf, property } from "./unitstate.ts";
 
@@ -10,17 +11,17 @@ export const startingServices = async (): Promise<string[]> =>
     type === "start" && unit.endsWith(".service") ? unit : [],
   );
 
-/** An enabled task, such as the wait for the network, is the machine's. */
-export async function tasksLeftBy(unit: string): Promise<string[]> {
-  const starting = (await startingServices()).filter((each) => each !== unit);
+/** Those that these units are or need. One that the boot starts, such as the wait for the network, is the machine's. */
+export async function tasksLeftBy(units: readonly string[]): Promise<string[]> {
+  const starting = await startingServices();
   if (starting.length === 0) return [];
-  const needed = columnsOf(await systemctl(["list-dependencies", "--all", "--plain", "--full", "--", unit]));
-  const left = starting.filter((each) => needed.some((columns) => columns.includes(each)));
+  const tree = await systemctl(["list-dependencies", "--all", "--plain", "--full", "--", ...units]);
+  const needed = columnsOf(tree).flat();
+  const left = starting.filter((each) => needed.includes(each));
   if (left.length === 0) return [];
   const shown = await systemctl(["show", "--property=Type,WantedBy", "--", ...left]);
-  return [...paragraphsOf(left, shown)].flatMap(([each, text]) =>
-    property("Type", text) === "oneshot" && !OF_BOOT.test(property("WantedBy", text)) ? each : [],
-  );
+  return [...paragraphsOf(left, shown)].flatMap(([each, text]) => {
+    const wantedBy = property("WantedBy", text).split(" ");
+    return property("Type", text) === "oneshot" && !startsAtBoot({ wantedBy }) ? each : [];
+  });
 }
-
-const OF_BOOT = /(^| )(sysinit|basic|network-online|multi-user)\.target( |$)/;

@@ -10,7 +10,7 @@ import {
   tieAgainst,
   tieWarnings,
 } from "../../consensus/ledger/ties.ts";
-import type { GroupName, SessionId } from "../../consensus/ledger/types.ts";
+import type { ClusterDocument, GroupName, GroupSpec, SessionId } from "../../consensus/ledger/types.ts";
 import { decodeLedger, encodeLedger } from "../../proto/codec.ts";
 import { place } from "../../services/placement/place.ts";
 import { groupWith } from "../services/resources/documents.ts";
@@ -80,11 +80,12 @@ test("X12: the guard is no proof while another node can reach the disk, and a lo
     mount([web], [web], id);
     for (const each of [b, c]) say(each, answer);
     world.expire(a);
+    if (world.lease().state === "orphaned") world.refused(world.grantCommand(b), "not-vacant");
     return `${world.lease().state} ${open()}`;
   };
   assert.deepEqual(
     [afterExpiry({ seen: [ID] }), afterExpiry({}, ANYWHERE), afterExpiry({}), afterExpiry({ unseen: [ID] })],
-    ["orphaned alpha", "orphaned alpha", "vacant alpha", "vacant alpha,beta,gamma"],
+    ["orphaned alpha,beta,gamma", "orphaned alpha,beta,gamma", "vacant alpha", "vacant alpha,beta,gamma"],
   );
 });
 
@@ -121,4 +122,21 @@ test("X12: a group that has never run starts on the node that has such a disk, u
   assert.deepEqual(open(), ["alpha"]);
   world.give(a);
   assert.deepEqual(open(), ["alpha", "beta", "gamma"]);
+});
+
+test("X12: a program goes to a group on another node only by force, while a shared disk is left", () => {
+  const { world, say, mount } = cluster();
+  const withDb = (...more: GroupSpec["members"]): ClusterDocument => {
+    const spec = groupSpec("db", 11);
+    return { ...DOCUMENT, groups: [...DOCUMENT.groups, { ...spec, members: [...spec.members, ...more] }] };
+  };
+  world.configure(withDb());
+  world.ready(b);
+  world.give(b, db);
+  mount();
+  const grown = withDb(...groupWith("{unit: other.service}").members);
+  assert.equal(activeFault(world.ledger, grown, { force: false }), null);
+  say(b, { seen: [ID] });
+  assert.match(activeFault(world.ledger, grown, { force: false }) ?? "", /^a new member of db could mount/);
+  assert.equal(activeFault(world.ledger, grown, { force: true }), null);
 });

@@ -42,6 +42,7 @@ function node(t: TestContext) {
     now: 0,
     table: [ROOT],
     isRemote: false,
+    isSlow: false,
     tasks: [] as string[],
     devices: [] as string[],
     said: null as FoundMounts | null,
@@ -55,9 +56,10 @@ function node(t: TestContext) {
     };
     const disks = new UnnamedDisks(deps, {
       listMounts: () => state.table,
-      mountsOfMachine: () => [{ what: "LABEL=local", where: "/local" }],
+      mountsOfMachine: () => [{ what: "/dev/local", where: "/local" }],
       pathOf: (number) => (number === "9:9" ? undefined : "/dev/shared"),
-      identify: async ({ number }) => ({ id: number, isRemote: state.isRemote }),
+      identify: async ({ number }) =>
+        state.isSlow ? new Promise(() => {}) : { id: number, isRemote: state.isRemote },
       canReach: async (id) => state.devices.includes(id),
       devicesNow: () => state.devices.join(),
       tasksLeftBy: async () => state.tasks,
@@ -97,9 +99,9 @@ test("X12: a starting group owns a new disk until that outlasts its stop, also f
   first.close();
   const next = boot();
   await next.during(unit("old"), true, nothing);
-  next.stopped("web.app", true);
+  await next.ending("web.app", true, nothing);
   assert.deepEqual(await ties(next), ["old,web / web"]);
-  next.stopped("web.app");
+  await next.ending("web.app", false, nothing);
   assert.deepEqual(await ties(next), ["old,web / "]);
   state.table = [ROOT];
   assert.deepEqual(await ties(next), []);
@@ -115,11 +117,23 @@ test("X12: a disk from before a start, or from long after it, ties every group t
   assert.deepEqual(await ties(disks), ["web / ", "web / "]);
 });
 
+test("X12: a read-only view of a writable disk counts, and so does another disk at a place of fstab", async (t) => {
+  const { boot, mounts, ties } = node(t);
+  const disks = boot();
+  await disks.during(
+    unit("web"),
+    false,
+    mounts(mountOf("/view", "4001:16", "ro - ext4"), mountOf("/local", "4001:32")),
+  );
+  assert.deepEqual(await ties(disks), ["web / web", "web / web"]);
+});
+
 test("X12: a stop makes its group wait for a disk that no tick has found yet", async (t) => {
   const { state, boot, mounts } = node(t);
   const disks = boot();
   await mounts(mountOf("/srv/app"))();
-  disks.stopped("web.app");
+  state.isSlow = true;
+  await disks.ending("web.app", false, nothing);
   assert.deepEqual(state.said?.unread, ["web"]);
 });
 
@@ -156,12 +170,12 @@ test("X12: any node may attach a disk on the network that a start has brought, b
   );
 });
 
-test("X12: a task that a failed start has left ties the group, and then the disk that it mounts", async (t) => {
+test("X12: a task that a start has left ties the group, and then the disk that it mounts", async (t) => {
   const { state, boot, mounts, ties } = node(t);
   const disks = boot();
   state.tasks = ["fsck.service"];
-  await assert.rejects(disks.during(unit("web"), false, () => Promise.reject(new Error("late"))));
-  disks.stopped("web.app");
+  await disks.during(unit("web"), false, nothing);
+  await disks.ending("web.app", false, nothing);
   assert.deepEqual([await ties(disks), state.said?.disks[0]?.id], [["web / "], ANYWHERE]);
   await mounts(mountOf("/srv/app"))();
   state.tasks = [];
@@ -186,12 +200,12 @@ test("X12: neither a member's disk counts, nor the machine's, nor what may be mo
   ]);
   const harmless = [
     mountOf("/bound", "8:1"),
-    mountOf("/local", "8:2"),
+    mountIn("30 1 8:2 / /local rw - ext4 /dev/local rw"),
     mountOf("/srv/data"),
     mountOf("/volume", "9:9"),
     mountOf("/var/lib/kubelet/pods/1/volumes/data", "8:48"),
     mountIn("30 1 0:60 / /tank rw - zfs tank/data rw"),
-    mountOf("/snap", "7:0", "ro - squashfs"),
+    mountIn("30 1 7:0 / /snap ro - squashfs /dev/loop0 ro"),
     mountOf("/both", "8:32", "rw - ocfs2"),
     mountOf("/nas", "0:50", "rw - nfs4"),
   ];

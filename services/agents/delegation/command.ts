@@ -17,7 +17,14 @@ import { standIns, suFolder } from "../resources/path.ts";
 import { hasSystemd, systemctl } from "../systemctl.ts";
 import { memberOf, tagOf } from "../tags.ts";
 import { monotonicNow, type UnitState, unitStates } from "../unit.ts";
-import { type Needs, namesToStart, needsOf, servicesAskedBy, startsAtBoot } from "./askedunits.ts";
+import {
+  type Needs,
+  namesToStart,
+  needsOf,
+  servicesAskedBy,
+  startsAtBoot,
+  unitsStartedBy,
+} from "./askedunits.ts";
 import {
   type BegunUnit,
   refuseUnits,
@@ -102,6 +109,8 @@ export interface Watched {
   readonly leftWork: LeftWork;
   /** Called at most once. */
   refused(why: string): void;
+  /** The member has had systemd start these units. */
+  asked(units: readonly string[]): void;
   warn(text: string): void;
 }
 
@@ -290,11 +299,15 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       if (!asked.has(launcher)) asked.set(launcher, isEarly ? watchedFrom : bootNow() - LAUNCH_MS);
       news.abort();
     } else if (program === "systemd-run") add(text, lookForSteps(watched, [text], before));
-    else if (namesToStart(call).length > 0) add(text, lookForCall(watched, call, before, beganAt));
+    else if (namesToStart(call).length > 0) {
+      watched.asked(namesToStart(call));
+      add(text, lookForCall(watched, call, before, beganAt));
+    }
   });
   if (!isWatched) watched.warn(UNWATCHED);
   const steps = spec.type === "command" ? texts.flatMap(startingSteps) : [];
   if (steps.length > 0) add("", lookForSteps(watched, steps, before));
+  if (unitsStartedBy(steps).length > 0) watched.asked(unitsStartedBy(steps));
   // The watcher may miss a call.
   for (const step of shellSteps) {
     const launcher = launcherAskedBy(step);

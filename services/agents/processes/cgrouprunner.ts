@@ -42,6 +42,8 @@ export interface RunnerOptions {
   readonly onOutput: (service: string, line: string) => void;
   /** Reports a problem during a stop that continues regardless, in one sentence. */
   readonly onTrouble: (service: string, text: string) => void;
+  /** A member has had systemd start these units. */
+  readonly onUnitsAsked?: (service: string, units: readonly string[]) => void;
   /** The boot-time clock. */
   readonly now: () => Millis;
 }
@@ -364,6 +366,7 @@ export class CgroupRunner implements ServiceRunner {
       isAdopted,
       leftWork: this.#places.leftWork,
       refused,
+      asked: (units) => this.#options.onUnitsAsked?.(spec.name, units),
       warn: (text) => this.#options.onTrouble(spec.name, text),
     });
     return service.delegation;

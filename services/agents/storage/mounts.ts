@@ -14,6 +14,8 @@ export interface Mount {
   readonly number: string;
   /** Of the mount and of its file system. */
   readonly options: readonly string[];
+  /** Of the file system. A read-only mount of it may stand beside writable ones. */
+  readonly isWritable: boolean;
 }
 
 /** The kernel and fstab write a space as \040. */
@@ -25,7 +27,8 @@ export function mountIn(line: string): Mount {
   const fields = line.split(" ").map(unescaped);
   const [id = "", parent = "", number = "", root = "", at = "", own = ""] = fields;
   const [type = "", source = "", shared = ""] = fields.slice(fields.indexOf("-", 6) + 1);
-  return { id, parent, at, root, type, source, number, options: `${own},${shared}`.split(",") };
+  const options = `${own},${shared}`.split(",");
+  return { id, parent, at, root, type, source, number, options, isWritable: shared.startsWith("rw") };
 }
 
 /** Oldest first. */

@@ -1,22 +1,24 @@
 /** Tells the mounts that belong to a member or to the machine from those that may be a script's (X12). */
+import { existsSync } from "node:fs";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { mountedNameOf, mountOf } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
 import type { mountsOfMachine } from "./bootmounts.ts";
-import { devicesOf, knownDisk } from "./disks.ts";
+import { devicesOf, knownDisk, linkOf, namesDisk } from "./disks.ts";
+import { extentOf, fileOf } from "./media.ts";
 import type { Mount } from "./mounts.ts";
 import { notedMount } from "./ownmount.ts";
 import { type pathOf, poolOf } from "./signatures.ts";
 
-const SETTINGS_MS: Millis = 1000;
+const SETTINGS_MS: Millis = 3000;
 /** Kubernetes attaches each of its volumes to one node. */
 const OF_KUBERNETES = /\/kubelet\/(pods|plugins)\//;
 
 /** One that two nodes must not have at once. */
-export const isExclusive = ({ number, type, options }: Mount): boolean =>
+export const isExclusive = ({ number, type, isWritable }: Mount): boolean =>
   (!number.startsWith("0:") || /^(btrfs|bcachefs|zfs)$/.test(type)) &&
   !/^(gfs2|ocfs2)$/.test(type) &&
-  !options.includes("ro");
+  isWritable;
 
 /** It is the same for each place where the disk is mounted, and for the datasets of one pool. */
 export const diskOf = (mount: Mount): string => poolOf(mount) ?? mount.number;
@@ -28,11 +30,24 @@ interface Deps {
   readonly pathOf: typeof pathOf;
 }
 
+type Line = ReturnType<typeof mountsOfMachine>[number];
+
+/** Whether the mount is of the disk that the line names. Without udev, only the place tells of a label. */
+function isOfLine(mount: Mount, { what, where }: Line): boolean {
+  const disk = knownDisk(what);
+  if (disk !== null) return devicesOf(mount).includes(disk.number);
+  if (what === mount.source || fileOf(extentOf(mount.number)) === what) return true;
+  const mayBeLink = what.startsWith("/") && !namesDisk(what);
+  return (
+    where === mount.at && (mayBeLink || (linkOf(what).startsWith("/dev/disk/") && !existsSync("/dev/disk")))
+  );
+}
+
 export class NamedMounts {
   readonly #deps: Deps;
-  /** A disk stays named until it is unmounted, also when a revision drops its member. */
-  readonly #disks = new Set<string>();
-  #ofMachine = { at: Number.NEGATIVE_INFINITY, mounts: [] as ReturnType<typeof mountsOfMachine> };
+  /** A member's disk stays named until it is unmounted, also when a revision drops the member. */
+  readonly #ofMembers = new Set<string>();
+  #ofMachine = { for: "", disks: [] as string[] };
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -41,33 +56,38 @@ export class NamedMounts {
   /** The named disks of `table`. */
   in(table: readonly Mount[], resources: readonly ResourceSpec[]): ReadonlySet<string> {
     const mounted = new Set(table.map(diskOf));
-    for (const disk of this.#disks) if (!mounted.has(disk)) this.#disks.delete(disk);
-    const others = table.filter((mount) => !this.#disks.has(diskOf(mount)));
-    if (others.length > 0) for (const mount of this.#among(others, resources)) this.#disks.add(diskOf(mount));
-    return this.#disks;
+    for (const disk of this.#ofMembers) if (!mounted.has(disk)) this.#ofMembers.delete(disk);
+    const others = () => table.filter((mount) => !this.#ofMembers.has(diskOf(mount)));
+    for (const mount of this.#among(others(), resources)) this.#ofMembers.add(diskOf(mount));
+    // A member's own mount comes during a takeover, which should not wait for the files of the boot.
+    const rest = others();
+    const period = Math.floor(this.#deps.now() / SETTINGS_MS);
+    const key = [period, ...rest.map((mount) => `${diskOf(mount)} ${mount.at}`)].join("\n");
+    if (key !== this.#ofMachine.for) {
+      const lines = rest.length === 0 ? [] : this.#deps.mountsOfMachine();
+      const own = rest.filter((mount) => lines.some((line) => isOfLine(mount, line)));
+      this.#ofMachine = { for: key, disks: own.map(diskOf) };
+    }
+    return new Set([...this.#ofMembers, ...this.#ofMachine.disks]);
   }
 
+  /** Those of members, and those that no script can have mounted. */
   #among(table: readonly Mount[], resources: readonly ResourceSpec[]): readonly Mount[] {
-    const { runtimeDirectory, now, pathOf, mountsOfMachine } = this.#deps;
-    const members = resources.filter((spec) => mountOf(spec) !== null);
+    const { runtimeDirectory, pathOf } = this.#deps;
+    const others = table.filter(({ number }) => !this.#ofMachine.disks.includes(number));
+    const members = others.length === 0 ? [] : resources.filter((spec) => mountOf(spec) !== null);
     const places = ["/", ...members.map((spec) => mountOf(spec)!.at.replace(/\/+$/, ""))];
     const disks = [
       ...resources.map(({ parameters }) => parameters.pool),
       ...members.map((spec) => knownDisk(mountedNameOf(spec))?.number),
       ...members.map(({ name }) => notedMount({ name, runtimeDirectory })?.number),
     ];
-    const isNamed = (mount: Mount): boolean =>
-      places.includes(mount.at) ||
-      [diskOf(mount), ...devicesOf(mount)].some((each) => disks.includes(each)) ||
-      OF_KUBERNETES.test(mount.at) ||
-      (poolOf(mount) === null && !devicesOf(mount).some(pathOf));
-    // A member's own mount comes during a takeover, which should not wait for the files of the boot.
-    if (table.every(isNamed)) return table;
-    if (now() >= this.#ofMachine.at + SETTINGS_MS) this.#ofMachine = { at: now(), mounts: mountsOfMachine() };
-    for (const { what, where } of this.#ofMachine.mounts) {
-      places.push(where);
-      disks.push(knownDisk(what)?.number);
-    }
-    return table.filter(isNamed);
+    return others.filter(
+      (mount) =>
+        places.includes(mount.at) ||
+        [diskOf(mount), ...devicesOf(mount)].some((each) => disks.includes(each)) ||
+        OF_KUBERNETES.test(mount.at) ||
+        (poolOf(mount) === null && !devicesOf(mount).some(pathOf)),
+    );
   }
 }

@@ -8,7 +8,7 @@ import { type Mount, mountsToward } from "./mounts.ts";
 
 const READ_MS: Millis = 30_000;
 /** The direct read comes first, because a program that is killed in a cached read blocks every later open. */
-const READ = `[ -f "$0" ] || dd if="$0" of=/dev/null iflag=direct bs=4096 count=1 status=none || exit
+const READ = `[ -f "$0" ] || dd if="$0" of=/dev/null iflag=direct bs=4096 count=1 status=none || exit 1
 blkid --probe --output export "$0"`;
 const ON_NETWORK = /^(nfs4?|cifs|smb3|ceph|gfs2|ocfs2|9p|virtiofs|fuse\..*)$/;
 
@@ -53,23 +53,29 @@ export const devicesNow = (): string =>
     ])
     .join();
 
-type Signature = Partial<Record<"UUID" | "TYPE" | "LABEL", string>>;
+type Signature = Partial<Record<"UUID" | "PTUUID" | "TYPE" | "LABEL", string>> & {
+  readonly hasFailed?: true;
+};
+
+/** A node may lack the partitions of a table that another has written. */
+const uuidOf = ({ UUID, PTUUID }: Signature): string | undefined => UUID ?? PTUUID;
 
 /** By path. A read that hangs is not repeated while it lasts. */
 const reads = new Map<string, Promise<Signature>>();
 
-/** Empty if the device has none, or does not answer. */
 function signatureOf(path: string | undefined): Promise<Signature> {
   if (path === undefined) return Promise.resolve({});
   const read =
     reads.get(path) ??
     new Promise<Signature>((resolve) => {
-      const timer = setTimeout(() => resolve({}), READ_MS).unref();
+      const timer = setTimeout(() => resolve({ hasFailed: true }), READ_MS).unref();
       const env = { PATH: `${process.env.PATH}:/usr/sbin:/sbin` };
-      execFile("sh", ["-c", READ, path], { env }, (_, output) => {
+      execFile("sh", ["-c", READ, path], { env }, (error, output) => {
         clearTimeout(timer);
         reads.delete(path);
-        resolve(Object.fromEntries([...output.matchAll(/^(\w+)=(.*)/gm)].map((found) => found.slice(1, 3))));
+        const fields = [...output.matchAll(/^(\w+)=(.*)/gm)].map((found) => found.slice(1, 3));
+        // blkid answers 2 if it finds no signature.
+        resolve(error === null || error.code === 2 ? Object.fromEntries(fields) : { hasFailed: true });
       });
     });
   reads.set(path, read);
@@ -100,12 +106,16 @@ export async function identify(mount: Mount, table: readonly Mount[]): Promise<I
         );
   const stack = [...new Set(tops.flatMap(stackOf))];
   const files = stack.flatMap((number) => of(number, "loop/backing_file") || []);
+  const sizes = new Set(stack.map((number) => `size:${of(number, "size")}`));
   const marks = new Set([
-    ...(await signaturesOf(stack)).flatMap(({ UUID }) => (UUID ? `uuid:${UUID}` : [])),
+    ...(await signaturesOf(stack)).flatMap((each) => (uuidOf(each) ? `uuid:${uuidOf(each)}` : [])),
     ...wwidsIn(stack).map((wwid) => `wwid:${wwid}`),
   ]);
   return {
-    id: marks.size === 0 ? null : [...marks, ...files.map((file) => `file:${encodeURI(file)}`)].join(" "),
+    id:
+      marks.size === 0
+        ? null
+        : [...marks, ...sizes, ...files.map((file) => `file:${encodeURI(file)}`)].join(" "),
     isRemote: stack.some((number) => isRemote(number, table)),
   };
 }
@@ -128,6 +138,10 @@ export async function canReach(id: string, table: readonly Mount[]): Promise<boo
   const files = marked("file").flatMap((file) =>
     usedFiles.includes(decodeURI(file)) ? [] : decodeURI(file),
   );
-  const found = await Promise.all([...unused.map(pathOf), ...files].map(signatureOf));
-  return found.some(({ UUID }) => UUID !== undefined && uuids.includes(UUID));
+  const isIt = (signature: Signature): boolean => uuids.includes(uuidOf(signature) ?? "");
+  const [ofDevices, ofFiles] = await Promise.all([signaturesOf(unused), Promise.all(files.map(signatureOf))]);
+  // A path that has failed may come back.
+  const mayBeIt = ({ number, hasFailed }: (typeof ofDevices)[number]): boolean =>
+    hasFailed === true && marked("size").includes(of(number, "size"));
+  return [...ofDevices, ...ofFiles].some(isIt) || ofDevices.some(mayBeIt);
 }

@@ -23,6 +23,8 @@ const LOOK_MS: Millis = 1000;
 const FRESH_MS: Millis = 50;
 /** A device that has failed may answer again, and an image may come. */
 const SEEK_MS: Millis = 60_000;
+/** A command may start ever new instances. */
+const UNITS_MAX = 64;
 const FILE = "@unnamed-disks";
 
 interface Deps {
@@ -87,6 +89,8 @@ export class UnnamedDisks {
   readonly #named: NamedMounts;
   /** Those that came while no daemon watched. An adopted member may have mounted them. */
   #unexplained: Noted[] | null = null;
+  /** By member: those that it has had systemd start. */
+  readonly #units = new Map<string, readonly string[]>();
   readonly #adopted = new Set<string>();
   /** Null until the document is known. */
   #resources: readonly ResourceSpec[] | null = null;
@@ -126,29 +130,40 @@ export class UnnamedDisks {
     if (spec.type === "resource" && mountOf(spec) !== null) return await start();
     if (this.#deps.now() > this.#lookedAt + FRESH_MS) this.#look();
     this.#members.set(name, !answersForItself(spec));
+    if (spec.type === "unit") this.asked(name, [spec.unit]);
     if (isAdopted) this.#adopted.add(name);
     else this.#starting.set(name, this.#deps.now() + spec.startTimeout);
     if (this.#noted.size > 0) this.#look();
     try {
       await start();
-    } catch (error) {
-      if (spec.type === "unit") await this.#noteTasks(name, spec.unit);
-      throw error;
     } finally {
       if (answersForItself(spec) || this.#deps.now() > this.#lookedAt + FRESH_MS) this.#look();
       if (answersForItself(spec)) this.#starting.delete(name);
     }
   }
 
-  /** Call it after each stop or kill, before its result is passed on. The group's Release may follow at once. */
-  stopped(member: string, isKilled = false): void {
+  /** The member has had systemd start these units. */
+  asked(member: string, units: readonly string[]): void {
+    this.#units.set(member, [...new Set([...(this.#units.get(member) ?? []), ...units])].slice(-UNITS_MAX));
+  }
+
+  /** Runs a stop or a kill. What it has left is said before it resolves, because the Release may follow at once. */
+  async ending(member: string, isKilled: boolean, stop: () => Promise<void>): Promise<void> {
+    // Beside the stop, so that a move does not wait for it.
+    const [, tasks] = await Promise.all([stop(), this.#tasksOf(member)]);
+    // The stop may have ended them.
+    for (const task of tasks.length === 0 ? [] : await this.#tasksOf(member)) {
+      const groups = joined(this.#noted.get(task)?.groups ?? [], groupsOf([member]));
+      const text = `${task} still starting (to end it: systemctl stop ${task}), and it may mount a disk`;
+      this.#noted.set(task, { text, id: ANYWHERE, groups, owners: [], isTask: true });
+    }
     const group = groupName(groupOf(member));
     const resource = this.#resources?.find(({ name }) => name === member);
     // An earlier daemon may have started it.
     if (!this.#members.has(member))
       this.#members.set(member, resource === undefined || !answersForItself(resource));
     this.#look();
-    for (const known of [this.#members, this.#starting, this.#adopted]) known.delete(member);
+    for (const known of [this.#members, this.#starting, this.#adopted, this.#units]) known.delete(member);
     // A kill has given the group no chance to unmount.
     if (isKilled || this.#noted.size === 0 || groupsOf(this.#members.keys()).includes(group)) return;
     for (const noted of this.#noted.values()) noted.owners = noted.owners.filter((owner) => owner !== group);
@@ -174,17 +189,13 @@ export class UnnamedDisks {
     clearInterval(this.#timer);
   }
 
-  async #noteTasks(member: string, unit: string): Promise<void> {
-    const tasks = await this.#machine.tasksLeftBy(unit).catch((error: unknown) => {
+  async #tasksOf(member: string): Promise<string[]> {
+    const units = this.#units.get(member);
+    if (units === undefined) return [];
+    return await this.#machine.tasksLeftBy(units).catch((error: unknown) => {
       this.#deps.onTrouble(member, `its start may have left a task that mounts a disk: ${messageOf(error)}`);
       return [];
     });
-    for (const task of tasks) {
-      const groups = joined(this.#noted.get(task)?.groups ?? [], groupsOf([member]));
-      const text = `${task} still starting (to end it: systemctl stop ${task}), and it may mount a disk`;
-      this.#noted.set(task, { text, id: ANYWHERE, groups, owners: [], isTask: true });
-    }
-    this.#say();
   }
 
   #look(): void {
