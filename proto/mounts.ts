@@ -26,12 +26,12 @@ const copied = ({ disks, seen, unseen }: Fields) => ({
   unseen: [...unseen],
 });
 
-export const mountsToWire = (record: MountsRecord): leasehold.v1.LedgerMounts.$Properties => ({
+export const mountsToWire = (record: Omit<MountsRecord, "since">): leasehold.v1.LedgerMounts.$Properties => ({
   session: sessionToWire(record.session),
   ...copied(record),
 });
 
-export const mountsFromWire = (wire: leasehold.v1.LedgerMounts): MountsRecord => ({
+export const mountsFromWire = (wire: leasehold.v1.LedgerMounts): Omit<MountsRecord, "since"> => ({
   session: sessionFromWire(wire.session),
   ...copied(wire),
 });

@@ -67,7 +67,9 @@ export function* recordsOf(ledger: Ledger): Generator<RecordToWire> {
   if (ledger.level >= CAUSES_FROM) yield* each(ledger.active, activeToWire);
   yield* each(ledger.shots, (entry) => ({ shot: shotToWire(...entry) }));
   yield* each(ledger.outlets, (record) => ({ outlet: outletToWire(record) }));
-  yield* each(ledger.mounts, (record) => ({ mounts: mountsToWire(record) }));
+  yield* each(ledger.mounts, (record) => ({
+    mounts: { ...mountsToWire(record), since: toUint64(record.since, "a log index") },
+  }));
   yield* each(ledger.keys ?? [], (key) => ({ key: copyKeyRecord(key) }));
   yield* each(ledger.history, (decision) => ({ decision: decisionToWire(decision) }));
 }
@@ -231,9 +233,12 @@ export function takeRecord(ledger: Ledger, wire: Wire): void {
     case "outlet":
       ledger.outlets = [...ledger.outlets, outletFromWire(body(wire.outlet))];
       return;
-    case "mounts":
-      ledger.mounts = [...ledger.mounts, mountsFromWire(body(wire.mounts))];
+    case "mounts": {
+      const record = body(wire.mounts);
+      const since = logIndex(fromUint64(record.since, "a log index"));
+      ledger.mounts = [...ledger.mounts, { ...mountsFromWire(record), since }];
       return;
+    }
     case "decision":
       ledger.history.push(decisionFromWire(body(wire.decision)));
       return;

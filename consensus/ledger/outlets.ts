@@ -134,6 +134,21 @@ function verdictOn(
   return own.test.hadFailed ? "wrong" : null;
 }
 
+/** The nodes with an outlet that `next` would take out of the terms of its passed test. */
+export function weakenedBy(
+  records: readonly OutletRecord[],
+  current: ClusterDocument | null,
+  next: ClusterDocument,
+): NodeId[] {
+  const isWeakened = (asked: OutletRecord): boolean => {
+    const test = records.find((each) => isSameOutlet(each, asked))?.test;
+    const before = outletsOf(current, asked.node).find((each) => isSameOutlet(each, asked));
+    const wasSo = before !== undefined && test !== undefined && !meets(current, before, test);
+    return test !== undefined && !meets(next, asked, test) && !wasSo;
+  };
+  return next.nodes.flatMap(({ name }) => (outletsOf(next, name).some(isWeakened) ? name : []));
+}
+
 /** What counts for the outlet. */
 export const findingOf = (
   records: readonly OutletRecord[],

@@ -2,10 +2,10 @@
  * A mounted disk that no member names ties groups to its node: they start on no other that can reach the disk (X12).
  * The record outlasts the node's daemon, as the mount does.
  */
-import type { NodeId } from "../core/types.ts";
-import { mountOf, mountsDisk } from "./disks.ts";
+import type { LogIndex, NodeId } from "../core/types.ts";
+import { mountOf } from "./disks.ts";
 import { currentSession, groupSpecOf } from "./query.ts";
-import { liveOr, refuse } from "./refuse.ts";
+import { type EntryPosition, liveOr, refuse } from "./refuse.ts";
 import { shapeOf } from "./resources.ts";
 import type {
   ClusterDocument,
@@ -42,9 +42,11 @@ export interface Mounts {
 
 export interface MountsRecord extends Mounts {
   readonly session: SessionId;
+  /** The entry that has recorded the newest of these disks. */
+  readonly since: LogIndex;
 }
 
-export type MountsCommand = { readonly type: "mounts" } & MountsRecord;
+export type MountsCommand = { readonly type: "mounts"; readonly session: SessionId } & Mounts;
 
 export type MountsEvent = {
   readonly type: "mounts";
@@ -60,7 +62,7 @@ export const isEmpty = ({ disks, seen, unseen }: Mounts): boolean =>
 export const mountsOn = (records: readonly MountsRecord[], node: NodeId): MountsRecord | undefined =>
   records.find(({ session }) => session.node === node);
 
-export function recordMounts(ledger: Ledger, command: MountsCommand): LedgerEvent[] {
+export function recordMounts(ledger: Ledger, at: EntryPosition, command: MountsCommand): LedgerEvent[] {
   const { session, disks, seen, unseen } = command;
   const { node } = session;
   const live = liveOr(ledger, command, session);
@@ -69,7 +71,10 @@ export function recordMounts(ledger: Ledger, command: MountsCommand): LedgerEven
     return refuse(command, "session-not-current", `${node} has a newer session.`);
   const before = mountsOn(ledger.mounts, node);
   const others = ledger.mounts.filter((record) => record !== before);
-  ledger.mounts = isEmpty(command) ? others : [...others, { session, disks, seen, unseen }];
+  const isKnown = disks.every(({ id }) => before?.disks.some((each) => each.id === id));
+  // A new daemon may have lost its notes, and its boot may have mounted the disk anew.
+  const since = before?.session.incarnation === session.incarnation && isKnown ? before.since : at.index;
+  ledger.mounts = isEmpty(command) ? others : [...others, { session, since, disks, seen, unseen }];
   const texts = disks.map(({ text }) => text);
   const isSame = texts.join("\n") === (before?.disks ?? []).map(({ text }) => text).join("\n");
   return [{ type: "mounts", node, texts, ...(isSame && { repeated: true }) }];
@@ -108,15 +113,25 @@ export const isTiedElsewhere = (records: readonly MountsRecord[], group: GroupNa
 const isShared = ({ mounts }: Ledger, { id }: UnnamedDisk): boolean =>
   id === ANYWHERE || mounts.some(({ seen }) => seen.includes(id));
 
+/** The members that could mount a disk which they do not name. */
+const programsOf = (spec: GroupSpec | null): string[] =>
+  (spec?.members ?? []).flatMap((member) => {
+    if (member.type === "address") return [];
+    if (member.type === "resource") return mountOf(member) === null ? shapeOf(member) : [];
+    return member.type === "unit" ? member.unit : member.command.join(" ");
+  });
+
 const isOfAgent = ({ groups, owners }: UnnamedDisk): boolean => groups.length === 0 && owners.length > 0;
 
-/** A group that has never run may be the service that somebody has run by hand, with that disk. */
-function ties(ledger: Ledger, disk: UnnamedDisk, group: GroupName): boolean {
+/** A group that has not run since the disk came may be the service that somebody has tried or repaired by hand. */
+function ties(ledger: Ledger, { since }: MountsRecord, disk: UnnamedDisk, group: GroupName): boolean {
   if (disk.groups.includes(group)) return true;
-  if (ledger.leases.get(group)?.stopped?.kind !== "never-held") return false;
-  const spec = groupSpecOf(ledger, group);
-  const mayMount = spec?.members.some(({ type }) => type !== "address") === true && !mountsDisk(spec);
-  return mayMount && !isOfAgent(disk);
+  const lease = ledger.leases.get(group);
+  if (lease?.state !== "vacant" || lease.stopped === null || isOfAgent(disk)) return false;
+  const { stopped } = lease;
+  const stoppedAt =
+    stopped.kind === "never-held" ? 0 : "index" in stopped ? stopped.index : stopped.expireIndex;
+  return stoppedAt < since && programsOf(groupSpecOf(ledger, group)).length > 0;
 }
 
 /** Whether the end of the node's session would leave a disk mounted that another node could mount for the group. */
@@ -133,7 +148,8 @@ const describeTie = (ledger: Ledger, node: NodeId, { text }: UnnamedDisk): strin
 
 /** Why the session may not get the group, as a phrase after its node's name; or null. */
 export function tieAgainst(ledger: Ledger, group: GroupName, to: SessionId): string | null {
-  for (const { session, disks } of ledger.mounts) {
+  for (const record of ledger.mounts) {
+    const { session, disks } = record;
     if (session.node === to.node) continue;
     const lease = ledger.leases.get(group);
     // The proof that an orphaned group waits for ends this record too, and a successor must be named to obtain it.
@@ -142,7 +158,7 @@ export function tieAgainst(ledger: Ledger, group: GroupName, to: SessionId): str
     const mayUnmount = ({ owners }: UnnamedDisk): boolean =>
       lease?.state === "held" && lease.holder?.node === session.node && owners.includes(group);
     const disk = disks.find(
-      (each) => ties(ledger, each, group) && !mayUnmount(each) && mayReach(ledger.mounts, to, each),
+      (each) => ties(ledger, record, each, group) && !mayUnmount(each) && mayReach(ledger.mounts, to, each),
     );
     if (disk !== undefined) return `must wait, because ${describeTie(ledger, session.node, disk)}`;
   }
@@ -151,29 +167,25 @@ export function tieAgainst(ledger: Ledger, group: GroupName, to: SessionId): str
 
 /** The disks that another node is known to reach, with the groups that they tie. */
 export const knownTies = (ledger: Ledger) =>
-  ledger.mounts.flatMap(({ session: { node }, disks }) =>
-    disks.flatMap((disk) => {
+  ledger.mounts.flatMap((record) =>
+    record.disks.flatMap((disk) => {
+      const { node } = record.session;
       const groups = isShared(ledger, disk) ? [...ledger.leases.keys()] : [];
-      const tied = groups.filter((group) => ties(ledger, disk, group));
+      const tied = groups.filter((group) => ties(ledger, record, disk, group));
       return tied.length === 0 ? [] : { node, disk, groups: tied, text: describeTie(ledger, node, disk) };
     }),
   );
 
 /** Why `next` could have a program mount a disk that another node has, in a group that is not tied there; or null. */
 export function newProgramFault(ledger: Ledger, next: ClusterDocument): string | null {
-  const programsOf = (spec: GroupSpec | null): string[] =>
-    (spec?.members ?? []).flatMap((member) => {
-      if (member.type === "address") return [];
-      if (member.type === "resource") return mountOf(member) === null ? shapeOf(member) : [];
-      return member.type === "unit" ? member.unit : member.command.join(" ");
-    });
-  for (const { session, disks } of ledger.mounts)
-    for (const disk of disks.filter((each) => isShared(ledger, each) && !isOfAgent(each))) {
+  for (const record of ledger.mounts)
+    for (const disk of record.disks.filter((each) => isShared(ledger, each) && !isOfAgent(each))) {
+      const { session } = record;
       const grown = next.groups.find((spec) => {
         const before = groupSpecOf(ledger, spec.name);
         const lease = ledger.leases.get(spec.name);
         const isHeldThere = lease?.state === "held" && lease.holder?.node === session.node;
-        const isSafe = before === null || isHeldThere || ties(ledger, disk, spec.name);
+        const isSafe = before === null || isHeldThere || ties(ledger, record, disk, spec.name);
         return !isSafe && programsOf(spec).some((each) => !programsOf(before).includes(each));
       });
       if (grown !== undefined)

@@ -15,6 +15,7 @@ import { activeFault } from "../../consensus/ledger/activemembers.ts";
 import { movedDisk, movedService, movedUnnamed } from "../../consensus/ledger/disks.ts";
 import { documentFault, factsOf } from "../../consensus/ledger/document.ts";
 import { NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
+import { weakenedBy } from "../../consensus/ledger/outlets.ts";
 import { currentSession, groupSpecOf, RESTART_TURN } from "../../consensus/ledger/query.ts";
 import type { CommandOf } from "../../consensus/ledger/refuse.ts";
 import { shotFault } from "../../consensus/ledger/shots.ts";
@@ -198,9 +199,16 @@ export class DocumentOperations {
     const unprobed = await unprobedMembers(this.#ledger, document, this.#askUnits);
     if (unprobed.length > 0 && !options.force)
       return this.#refused(unprobed.map((text) => wholeDocument(`${text}, and add --force`)));
+    const weakened = weakenedBy(this.#ledger.outlets, current, document).map(
+      (node) =>
+        `${node} has passed its test with more outlets in a level, or with longer times, and might now run on ` +
+        `after its "off"; repeat leasehold fence test ${node} --really after this change`,
+    );
+    if (weakened.length > 0 && !options.force)
+      return this.#refused(weakened.map((text) => wholeDocument(`${text}, which needs --force`)));
     const conflicts = await this.#conflicts(document);
     if (conflicts.problems.length > 0) return this.#refused(conflicts.problems.map(wholeDocument));
-    const warnings = [...verdict.warnings, ...conflicts.warnings, ...unprobed];
+    const warnings = [...verdict.warnings, ...conflicts.warnings, ...unprobed, ...weakened];
     if (options.dryRun || changes.length === 0) {
       // The changes are relative to `revision`, even if a newer one was committed during the check.
       return { ok: true, problems: [], changes, warnings, revision };

@@ -6526,6 +6526,9 @@ export namespace leasehold {
             /** LedgerMounts unseen. */
             unseen: string[];
 
+            /** LedgerMounts since. */
+            since: Long;
+
             /**
              * Creates a new LedgerMounts instance using the specified properties.
              * @param [properties] Properties to set
@@ -6590,6 +6593,9 @@ export namespace leasehold {
 
                 /** LedgerMounts unseen */
                 unseen?: string[];
+
+                /** LedgerMounts since */
+                since?: Long;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -19187,6 +19187,7 @@ export const leasehold = $root.leasehold = (() => {
              * @property {Array.<leasehold.v1.LedgerMounts.Disk.$Properties>} [disks] LedgerMounts disks
              * @property {Array.<string>} [seen] LedgerMounts seen
              * @property {Array.<string>} [unseen] LedgerMounts unseen
+             * @property {Long} [since] LedgerMounts since
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -19254,6 +19255,14 @@ export const leasehold = $root.leasehold = (() => {
             LedgerMounts.prototype.unseen = $util.emptyArray;
 
             /**
+             * LedgerMounts since.
+             * @member {Long} since
+             * @memberof leasehold.v1.LedgerMounts
+             * @instance
+             */
+            LedgerMounts.prototype.since = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+            /**
              * Creates a new LedgerMounts instance using the specified properties.
              * @function create
              * @memberof leasehold.v1.LedgerMounts
@@ -19296,6 +19305,8 @@ export const leasehold = $root.leasehold = (() => {
                 if (message.unseen != null && message.unseen.length)
                     for (let i = 0; i < message.unseen.length; ++i)
                         writer.uint32(/* id 4, wireType 2 =*/34).string(message.unseen[i]);
+                if (message.since != null && $Object.hasOwnProperty.call(message, "since") && (typeof message.since === "object" ? message.since.low || message.since.high : message.since !== 0))
+                    writer.uint32(/* id 5, wireType 0 =*/40).uint64(message.since);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -19370,6 +19381,15 @@ export const leasehold = $root.leasehold = (() => {
                             message.unseen.push(reader.stringVerify());
                             continue;
                         }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.since = value;
+                            else
+                                delete message.since;
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -19434,6 +19454,16 @@ export const leasehold = $root.leasehold = (() => {
                     for (let i = 0; i < object.unseen.length; ++i)
                         message.unseen[i] = $String(object.unseen[i]);
                 }
+                if (object.since != null)
+                    if (typeof object.since === "object" ? object.since.low || object.since.high : $Number(object.since) !== 0)
+                        if ($util.Long)
+                            message.since = $util.Long.fromValue(object.since, true);
+                        else if (typeof object.since === "string")
+                            message.since = $parseInt(object.since, 10);
+                        else if (typeof object.since === "number")
+                            message.since = object.since;
+                        else if (typeof object.since === "object")
+                            message.since = new $util.LongBits(object.since.low >>> 0, object.since.high >>> 0).toNumber(true);
                 return message;
             };
 
@@ -19459,8 +19489,14 @@ export const leasehold = $root.leasehold = (() => {
                     object.seen = [];
                     object.unseen = [];
                 }
-                if (options.defaults)
+                if (options.defaults) {
                     object.session = null;
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.since = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.since = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                }
                 if (message.session != null && $Object.hasOwnProperty.call(message, "session"))
                     object.session = $root.leasehold.v1.LedgerSession.toObject(message.session, options, _depth + 1);
                 if (message.disks && message.disks.length) {
@@ -19478,6 +19514,13 @@ export const leasehold = $root.leasehold = (() => {
                     for (let j = 0; j < message.unseen.length; ++j)
                         object.unseen[j] = message.unseen[j];
                 }
+                if (message.since != null && $Object.hasOwnProperty.call(message, "since"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.since = typeof message.since === "number" ? $BigInt(message.since) : $util.Long.fromBits(message.since.low >>> 0, message.since.high >>> 0, true).toBigInt();
+                    else if (typeof message.since === "number")
+                        object.since = options.longs === $String ? $String(message.since) : message.since;
+                    else
+                        object.since = options.longs === $String ? $util.Long.prototype.toString.call(message.since) : options.longs === $Number ? new $util.LongBits(message.since.low >>> 0, message.since.high >>> 0).toNumber(true) : message.since;
                 return object;
             };
 

@@ -5,7 +5,14 @@ import { test } from "node:test";
 import { PROFILES } from "../../configuration/profiles.ts";
 import { logIndex, type NodeId, nodeId, term } from "../../consensus/core/types.ts";
 import { createLedger } from "../../consensus/ledger/apply.ts";
-import { type Finding, findingOf, proofsOf, recordOf, recordOutlet } from "../../consensus/ledger/outlets.ts";
+import {
+  type Finding,
+  findingOf,
+  proofsOf,
+  recordOf,
+  recordOutlet,
+  weakenedBy,
+} from "../../consensus/ledger/outlets.ts";
 import { applyShot, awayAndUntested, type ShotCommand } from "../../consensus/ledger/shots.ts";
 import { proveStop } from "../../consensus/ledger/stops.ts";
 import type { ClusterDocument, Outlet } from "../../consensus/ledger/types.ts";
@@ -155,7 +162,10 @@ test("F10: a test proves neither one of two supplies nor shorter times, and a fa
     for (const proof of proofsOf(ledger.document, a, [one, two]))
       recordOutlet(ledger, { type: "outlet", ...proof });
     assert.equal(knownWith([[two, one]], { timeout: 10 }), "proven");
+    const tested = ledger.document;
     assert.equal(knownWith([[one]]), withLess);
+    const from = (current: ClusterDocument | null) => weakenedBy(ledger.outlets, current, ledger.document!);
+    assert.deepEqual([from(tested), from(ledger.document)], [[a], []]);
     assert.equal(knownWith([[one], [two]]), withLess);
     for (const times of [{ settle: 4 }, { timeout: 8 }])
       assert.equal(knownWith([[one, two]], times), withLess);

@@ -140,3 +140,21 @@ test("X12: a program goes to a group on another node only by force, while a shar
   assert.match(activeFault(world.ledger, grown, { force: false }) ?? "", /^a new member of db could mount/);
   assert.equal(activeFault(world.ledger, grown, { force: true }), null);
 });
+
+test("X12: a disk that is mounted while a group is stopped ties it, and one from before its stop does not", () => {
+  const { world, say, mount, open } = cluster();
+  world.give(b);
+  mount([], []);
+  world.release(b);
+  assert.equal(open().length, 3);
+  const { disks } = world.ledger.mounts[0]!;
+  say(a, {});
+  mount([], []);
+  assert.deepEqual(open(), ["alpha"]);
+  world.give(a);
+  world.release(a);
+  const rebooted = session("alpha", 2);
+  world.join(rebooted);
+  say(rebooted, { disks });
+  assert.deepEqual(open(), ["alpha"]);
+});

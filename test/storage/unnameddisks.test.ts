@@ -153,7 +153,15 @@ test("X12: an agent's disk ties no group, unless one was starting too", async (t
   await disks.during(unit("web"), false, nothing);
   assert.deepEqual(await ties(disks), [" / db"]);
   await disks.during(agent, false, mounts(mountOf("/srv/app", "4001:32")));
-  assert.deepEqual(await ties(disks), [" / db", "web / db,web"]);
+  assert.deepEqual(await ties(disks), [" / db", "db,web / db,web"]);
+});
+
+test("X12: an agent's disk ties its group once it has outlasted the agent's stop", async (t) => {
+  const { boot, mounts, ties } = node(t);
+  const disks = boot();
+  await disks.during(resourceOf("{ocf: my:sloppy}"), false, mounts(mountOf("/own")));
+  await disks.ending("db.data", false, nothing);
+  assert.deepEqual(await ties(disks), ["db / "]);
 });
 
 test("X12: any node may attach a disk on the network that a start has brought, but not a backup's", async (t) => {

@@ -126,21 +126,10 @@ function lookForSteps({ spec, runtimeDirectory }: Watched, steps: readonly strin
   return async () => (await unitsBegunSince(before)).filter(isOwn);
 }
 
-/** The steps that start something, with those that set their variables. `isComputed`: the text does not say what. */
-function startsAmong(all: readonly string[]): { readonly steps: string[]; readonly isComputed: boolean } {
-  const starts = all.filter((step) => STARTS.test(step));
-  const settingsOf = (name: string) => all.filter((step) => /^\s*(?:\w+ +)?(\w+)=/.exec(step)?.[1] === name);
-  const variablesIn = (step: string) => [...step.matchAll(/\$\{?(\w*)/g)].map(([, name = ""]) => name);
-  const isKnown = (name: string): boolean =>
-    settingsOf(name).length > 0 && settingsOf(name).every((step) => /^[^$`]*=[^$`]+$/.test(step));
-  const isComputed = (step: string): boolean =>
-    /\b(systemctl|service|invoke-rc\.d)\s/i.test(step.replace(/[{}]/g, "")) &&
-    (/`|\bxargs\b|\$\{\w+[^\w}]/.test(step) || !variablesIn(step).every(isKnown));
-  return {
-    steps: [...starts, ...starts.flatMap(variablesIn).flatMap(settingsOf)],
-    isComputed: starts.some(isComputed),
-  };
-}
+/** Whether the step may start a unit that its text does not spell out. */
+const computesUnit = (step: string): boolean =>
+  (STARTS.test(step) && /[$`{]|\bxargs\b/.test(step)) ||
+  /\b(systemctl( +-\S+)*|(service|invoke-rc\.d) +\S+) +[$`]/.test(step);
 
 const isMachinesOwn = (unit: string, state: UnitState): boolean =>
   /^(systemd-(?!\w+spawn@)|dbus[-.]|polkit\.)/.test(unit) || startsAtBoot(state);
@@ -165,7 +154,8 @@ function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns
   return async (isLast) => {
     asked ??= await servicesAskedBy(call);
     needs ??= await needsOf(call, calledAt);
-    const { steps, isComputed } = startsAmong(needs.steps);
+    const steps = needs.steps.filter((step) => STARTS.test(step));
+    const isComputed = needs.steps.some(computesUnit);
     const [own, needed, named] = await Promise.all([
       unitsAtWork(asked, before),
       unitsAtWork(needs.services, before),

@@ -82,7 +82,7 @@ export class UnnamedDisks {
   readonly #deps: Deps;
   readonly #machine: typeof MACHINE;
   readonly #noted: Map<string, Noted>;
-  /** The members between their start and their stop, and whether a disk can tie each. */
+  /** The members between their start and their stop, and whether a disk that comes with its start ties each. */
   readonly #members = new Map<string, boolean>();
   /** By member: until when a new disk is its own. */
   readonly #starting = new Map<string, Millis>();
@@ -160,13 +160,17 @@ export class UnnamedDisks {
     const group = groupName(groupOf(member));
     const resource = this.#resources?.find(({ name }) => name === member);
     // An earlier daemon may have started it.
-    if (!this.#members.has(member))
+    if (!this.#members.has(member) && (resource === undefined || mountOf(resource) === null))
       this.#members.set(member, resource === undefined || !answersForItself(resource));
     this.#look();
     for (const known of [this.#members, this.#starting, this.#adopted, this.#units]) known.delete(member);
-    // A kill has given the group no chance to unmount.
-    if (isKilled || this.#noted.size === 0 || groupsOf(this.#members.keys()).includes(group)) return;
-    for (const noted of this.#noted.values()) noted.owners = noted.owners.filter((owner) => owner !== group);
+    if (this.#noted.size === 0 || groupsOf(this.#members.keys()).includes(group)) return;
+    for (const noted of [...this.#noted.values()].filter(({ owners }) => owners.includes(group))) {
+      // An agent has not answered for it after all.
+      noted.groups = joined(noted.groups, [group]);
+      // A kill has given the group no chance to unmount.
+      if (!isKilled) noted.owners = noted.owners.filter((owner) => owner !== group);
+    }
     this.#say();
   }
 
@@ -265,7 +269,7 @@ export class UnnamedDisks {
         noted.groups = joined(noted.groups, this.#tiedAmong(this.#adopted));
       }
       const isOfAgent = noted.owners.length > 0 && noted.groups.length === 0;
-      if (!isOfAgent) noted.groups = joined(noted.groups, this.#tiedAmong(this.#members.keys()));
+      if (!isOfAgent) noted.groups = joined(noted.groups, groupsOf(this.#members.keys()));
     }
   }
 

@@ -454,6 +454,7 @@ for (const start of [
   "U=demo; systemctl start $U",
   'for u in demo; do systemctl start "$u"; done',
   "systemctl start $(echo demo)",
+  "A=de; V=start; systemctl $V $A'mo'",
   "systemd-run -u other sleep 3481",
 ])
   test(`G14: a command fails if its task runs ${start}`, async () => {
