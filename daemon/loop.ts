@@ -475,7 +475,8 @@ export class EventLoop {
     const lock = event.type === "acquired" || (event.type === "yielded" && event.how === "released");
     if (lock && !this.parts.log.isLevelEnabled("debug")) return;
     const replayed = isReplayed({ index, term }, this.parts.replayedTo);
-    const quiet = lock || event.type === "refused" || event.type === "reported" || replayed;
+    const isRepeat = event.type === "mounts" && event.repeated === true;
+    const quiet = lock || isRepeat || event.type === "refused" || event.type === "reported" || replayed;
     const text = forDisplay(event.type, describe(event, this.parts.replica.ledger));
     const subject = "session" in event ? event.session.node : undefined;
     this.lines.add(() => {

@@ -119,6 +119,7 @@ export class NodeView implements ClusterView {
   close(): void {
     this.worker.close();
     this.endWatch();
+    this.power.close();
   }
 
   status(): StatusReply {

@@ -47,7 +47,7 @@ export const shotFromWire = (wire: leasehold.v1.LedgerShot): [NodeId, ShotRecord
 function copyTest(test: TestTerms | null | undefined) {
   if (test === null || test === undefined) return {};
   const [settle, reach] = [duration(test.settle, "settle"), duration(test.reach, "the time of a shot")];
-  return { test: { beside: [...test.beside], settle, reach, hadFailed: test.hadFailed } };
+  return { test: { outlets: test.outlets, settle, reach, hadFailed: test.hadFailed } };
 }
 
 export const outletToWire = (record: OutletRecord): leasehold.v1.LedgerOutletRecord.$Properties => {

@@ -1,7 +1,7 @@
 /** Keeps a key of one cluster from being listed or revoked in another, which may have a client of that name (K8). */
 import { X509Certificate } from "node:crypto";
-import { readFileSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { readFileSync, realpathSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { readSettings } from "../../configuration/node.ts";
 import { LeaseholdError } from "../../errors.ts";
 import type { Where } from "../connect.ts";
@@ -10,7 +10,8 @@ import type { Where } from "../connect.ts";
 function authorityAt({ config, socket, endpoint, secrets }: Where): X509Certificate | null {
   try {
     const node = endpoint === undefined ? readSettings(config) : null;
-    if (node !== null && socket !== undefined && dirname(resolve(socket)) !== node.runtime) return null;
+    if (node !== null && socket !== undefined && dirname(realpathSync(socket)) !== realpathSync(node.runtime))
+      return null;
     return new X509Certificate(readFileSync(join(node?.secrets ?? secrets ?? "", "ca.crt")));
   } catch {
     return null;

@@ -1,18 +1,46 @@
 /**
- * Finds an outlet that a copied device line names twice. This needs no agent, so it also covers a cluster's first
- * document, which passes no `apply`.
+ * Finds an outlet that two entries for one device name, as after a copied line. This needs no agent, so it also covers
+ * a cluster's first document, which passes no `apply`.
  */
+import { isBmc } from "./devices.ts";
 import { plainOutlet } from "./outlets.ts";
 import type { ClusterDocument, Outlet } from "./types.ts";
 
+/** These say how to talk to a device. Any other option may choose a machine behind it. */
+const MANNER = new RegExp(
+  "^(ip|ipaddr|ipport|login|username|cipher|lanplus|privlvl|auth|ssl\\w*|ssh|snmp_\\w+|method|" +
+    "\\w*timeout|delay|power_wait|retry_on)$",
+);
+/** One device may answer on several of these, and to several agents. */
+const USUAL_PORT = /^(22|23|80|161|443|623)$/;
+const IS_STOCK = /^(\/usr\/sbin\/)?fence_\w+$/;
+/** These switch one machine, whatever the outlet. */
+const OF_BMC = /fence_(ipmilan(plus)?|idrac|ilo\d?(_ssh)?|imm|redfish|amt(_ws)?|rs[ab]|alom)$/;
+
+/** An IPv6 address has several spellings. */
+const hostOf = (address: string): string =>
+  URL.canParse(`x://[${address}]`) ? new URL(`x://[${address}]`).hostname : address.toLowerCase();
+
+/** What an outlet has in common with itself under another entry for its device. */
 function keyOf({ devices = [] }: ClusterDocument, { device, outlet }: Outlet): string {
   const spec = devices.find(({ name }) => name === device);
   if (spec === undefined || spec.type === "lab") return `${device}\n${outlet}`;
-  const { type, agent, address, port, user, options = {}, secretFiles = {} } = spec;
-  // Without an address, the login may choose an account.
-  const login = address === undefined ? spec.passwordFile : null;
-  const settings = [options, secretFiles].map((each) => Object.entries(each).sort());
-  return JSON.stringify([type, agent, address, port, user, login, settings, plainOutlet(outlet)]);
+  const { type, agent = "", user, options = {} } = spec;
+  const address = spec.address ?? options.ip ?? options.ipaddr;
+  const port = String(spec.port ?? options.ipport ?? "").replace(USUAL_PORT, "");
+  const choices = Object.entries(options).filter(([name]) => !MANNER.test(name));
+  // A login may choose an account in a cloud, the domains of libvirt, or anything for a site's own agent.
+  const isByLogin =
+    address === undefined || /virsh$/.test(type + agent) || (agent !== "" && !IS_STOCK.test(agent));
+  const login = isByLogin && [type, agent, user, address ?? [spec.passwordFile, spec.secretFiles]];
+  const hasOutlets = !(isBmc(spec) || OF_BMC.test(agent)) || options.port_as_ip !== undefined;
+  return JSON.stringify([
+    address && hostOf(address),
+    port,
+    choices.sort(),
+    login,
+    hasOutlets && plainOutlet(outlet),
+  ]);
 }
 
 /** Why the device's "off" would be a false proof, as a phrase after its name; or null. */
@@ -32,10 +60,7 @@ export function whyCopied(document: ClusterDocument, device: string): string | n
   return null;
 }
 
-export const describeShared = (
-  node: string,
-  other: { readonly node: string; readonly device: string },
-): string =>
+const describeShared = (node: string, other: { readonly node: string; readonly device: string }): string =>
   other.node === node
     ? `has the same outlet as ${other.device}, so a shot would leave a supply of ${node} on; correct one`
     : `has the same outlet for ${node} as ${other.device} has for ${other.node}; correct one`;

@@ -21,8 +21,8 @@ export interface OutletRecord extends Outlet {
 
 /** What a passed test has relied on. With less, the node might run on after its "off". */
 export interface TestTerms {
-  /** The other outlets of its level. */
-  readonly beside: readonly string[];
+  /** How many outlets its level had. Each has a record of its own. */
+  readonly outlets: number;
   readonly settle: Millis;
   /** How late the device was allowed to act. */
   readonly reach: Millis;
@@ -48,8 +48,6 @@ export function recordOf(
   return { node, device, outlet, place: spec === undefined ? device : placeOf(spec), finding };
 }
 
-const keyOf = ({ outlet, place }: OutletRecord): string => `${outlet}\n${place}`;
-
 function timesOf(document: ClusterDocument | null, { device }: Outlet): Pick<TestTerms, "settle" | "reach"> {
   const spec = document?.devices?.find(({ name }) => name === device);
   const settle = spec?.type === "lab" ? 0 : (spec?.settle ?? 0);
@@ -62,19 +60,17 @@ export function proofsOf(
   node: NodeId,
   level: readonly Outlet[],
 ): OutletRecord[] {
-  const records = level.map((outlet) => recordOf(document, node, outlet, "proven"));
-  return records.map((own) => {
-    const beside = records.filter((each) => each !== own).map(keyOf);
-    return { ...own, test: { beside, ...timesOf(document, own), hadFailed: false } };
-  });
+  return level.map((outlet) => ({
+    ...recordOf(document, node, outlet, "proven"),
+    test: { outlets: level.length, ...timesOf(document, outlet), hadFailed: false },
+  }));
 }
 
 function meets(document: ClusterDocument | null, asked: OutletRecord, test: TestTerms): boolean {
   const { settle, reach } = timesOf(document, asked);
-  const levels = (document?.nodes.find(({ name }) => name === asked.node)?.power ?? [])
-    .map((level) => level.map((outlet) => keyOf(recordOf(document, asked.node, outlet, "on"))))
-    .filter((keys) => keys.includes(keyOf(asked)));
-  const isWhole = levels.every((keys) => test.beside.every((other) => keys.includes(other)));
+  const isWhole = (document?.nodes.find(({ name }) => name === asked.node)?.power ?? [])
+    .filter((level) => level.some((each) => isSameOutlet(recordOf(document, asked.node, each, "on"), asked)))
+    .every(({ length }) => length >= test.outlets);
   return isWhole && settle >= test.settle && reach >= test.reach;
 }
 

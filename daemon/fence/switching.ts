@@ -7,6 +7,7 @@ import type { NodeId } from "../../consensus/core/types.ts";
 import { freeRecordOf, holdsBack } from "../../consensus/ledger/activemembers.ts";
 import { currentSession, nodeSpecOf } from "../../consensus/ledger/query.ts";
 import { awayAndUntested, describeUntested, isConfirmedOff, reachOf } from "../../consensus/ledger/shots.ts";
+import { knownTies } from "../../consensus/ledger/ties.ts";
 import type { Command, Outlet } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
 import { BMC_START, includes } from "../../fencing/policy.ts";
@@ -288,7 +289,7 @@ export async function awaitTakeover(switching: Switching): Promise<void> {
     report("wanted", `the cluster has not taken over from ${node} yet; \`leasehold status\` says why`);
 }
 
-/** Nothing else obtains a proof about a node that has left a member active without a lease (X3). */
+/** Nothing else obtains a proof about a node that has left a member active without a lease (X3, X12). */
 export async function endHoldBack(
   { parts, node, report, proposer }: Switching,
   proof: Command,
@@ -296,7 +297,10 @@ export async function endHoldBack(
   const { ledger } = parts.replica;
   const heldBack = () =>
     ledger.document?.groups.find(
-      (spec) => holdsBack(ledger, spec, node) || freeRecordOf(ledger, spec.name)?.node === node,
+      (spec) =>
+        holdsBack(ledger, spec, node) ||
+        freeRecordOf(ledger, spec.name)?.node === node ||
+        knownTies(ledger).some((tie) => tie.node === node && tie.groups.includes(spec.name)),
     );
   if (heldBack() === undefined) return;
   const away = awayAndUntested(ledger, node);

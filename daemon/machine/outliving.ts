@@ -8,6 +8,7 @@ import { startsAtBoot, unitsStartedBy } from "../../services/agents/delegation/a
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
 import { lsbProgram } from "../../services/agents/resources/lsb.ts";
 import { mountStepOf } from "../../services/agents/storage/selfmounts.ts";
+import { neededMountStepOf } from "../../services/agents/storage/unitmounts.ts";
 import { delegationOf } from "../../services/agents/unguarded.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
 import { mountOf } from "../../services/disknames.ts";
@@ -101,8 +102,16 @@ async function selfMountFault(
     units === null ? await mountStepOf(commands) : units.find((each) => each?.mountStep)?.mountStep;
   // Without systemd there are no tasks.
   return step === undefined
-    ? taskMountFault(group, commands, ask).catch(() => null)
+    ? taskMountFault(group, commands, ask)
+        .then((fault) => fault ?? neededMountFault(member, commands))
+        .catch(() => null)
     : describeMountStep(step);
+}
+
+async function neededMountFault(member: MemberSpec, commands: Commands): Promise<string | null> {
+  const started = unitsStartedBy(await shellStepsIn(commands));
+  const step = await neededMountStepOf([...(member.type === "unit" ? [member.unit] : []), ...started]);
+  return step === undefined ? null : `it needs a task: ${describeMountStep(step)}`;
 }
 
 /** An instance such as openvpn@site, which the boot or a person starts, looks like a part and has no lease. */

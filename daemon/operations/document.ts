@@ -202,7 +202,8 @@ export class DocumentOperations {
     const weakened = weakenedBy(this.#ledger.outlets, current, document).map(
       (node) =>
         `${node} has passed its test with more outlets in a level, or with longer times, and might now run on ` +
-        `after its "off"; repeat leasehold fence test ${node} --really after this change`,
+        `after its "off". If a test had failed before, it cannot be fenced until the next. ` +
+        `Repeat leasehold fence test ${node} --really after this change`,
     );
     if (weakened.length > 0 && !options.force)
       return this.#refused(weakened.map((text) => wholeDocument(`${text}, which needs --force`)));

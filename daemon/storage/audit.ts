@@ -61,8 +61,9 @@ async function lastIndex(path: string): Promise<number> {
 }
 
 /** Leaves out frequent events: refusals, reports of nodes, and application leases. */
-const worthKeeping = ({ type }: LedgerEvent): boolean =>
-  type !== "refused" && type !== "reported" && type !== "acquired" && type !== "yielded" && type !== "cards";
+const worthKeeping = (event: LedgerEvent): boolean =>
+  !FREQUENT.has(event.type) && !(event.type === "mounts" && event.repeated);
+const FREQUENT = new Set<LedgerEvent["type"]>(["refused", "reported", "acquired", "yielded", "cards"]);
 
 export class Audit {
   readonly #path: string;

@@ -15,7 +15,6 @@ import { type Metadata, metadataOf } from "./agent/metadata.ts";
 import { type Objection, objectionsTo, objectionsToAddress, plugOf, presetOf } from "./agent/parameters.ts";
 import { findAgent } from "./agent/run.ts";
 import { launchOf } from "./agent/strict.ts";
-import { keysOn, OutletOwners } from "./sameoutlet.ts";
 import { readSecret } from "./secret.ts";
 
 const METADATA_MS = 15_000;
@@ -31,7 +30,6 @@ export async function withDeviceChecks(
   const problems: Problem[] = [];
   const warnings = [...verdict.warnings];
   const untested: string[] = [];
-  const owners = new OutletOwners();
   const isInForce = (spec: FenceDeviceSpec): boolean =>
     current?.devices?.some((each) => isDeepStrictEqual(each, spec)) === true &&
     isDeepStrictEqual(outletsOn(current, spec.name), outletsOn(verdict.document, spec.name));
@@ -44,10 +42,7 @@ export async function withDeviceChecks(
     const outlets = outletsOn(verdict.document, spec.name);
     const unchanged = isInForce(spec);
     const { objections, isKnown, metadata } = await examineAgent(spec, outlets);
-    const keyOf = metadata === undefined ? null : keysOn(spec, metadata);
-    const shared = keyOf
-      ? owners.add(verdict.document, spec.name, keyOf)
-      : whyCopied(verdict.document, spec.name);
+    const shared = whyCopied(verdict.document, spec.name);
     // Either of the two may be the new one.
     if (
       shared &&

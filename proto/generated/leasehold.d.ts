@@ -6409,8 +6409,8 @@ export namespace leasehold {
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
 
-                /** Test beside. */
-                beside: string[];
+                /** Test outlets. */
+                outlets: number;
 
                 /** Test settle. */
                 settle: number;
@@ -6474,8 +6474,8 @@ export namespace leasehold {
                 /** Properties of a Test. */
                 interface $Properties {
 
-                    /** Test beside */
-                    beside?: string[];
+                    /** Test outlets */
+                    outlets?: number;
 
                     /** Test settle */
                     settle?: number;

@@ -18881,7 +18881,7 @@ export const leasehold = $root.leasehold = (() => {
                 /**
                  * Properties of a Test.
                  * @typedef {Object} leasehold.v1.LedgerOutletRecord.Test.$Properties
-                 * @property {Array.<string>} [beside] Test beside
+                 * @property {number} [outlets] Test outlets
                  * @property {number} [settle] Test settle
                  * @property {number} [reach] Test reach
                  * @property {boolean} [hadFailed] Test hadFailed
@@ -18910,7 +18910,6 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
                 const Test = function (properties) {
-                    this.beside = [];
                     if (properties)
                         for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                             if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -18918,12 +18917,12 @@ export const leasehold = $root.leasehold = (() => {
                 };
 
                 /**
-                 * Test beside.
-                 * @member {Array.<string>} beside
+                 * Test outlets.
+                 * @member {number} outlets
                  * @memberof leasehold.v1.LedgerOutletRecord.Test
                  * @instance
                  */
-                Test.prototype.beside = $util.emptyArray;
+                Test.prototype.outlets = 0;
 
                 /**
                  * Test settle.
@@ -18981,9 +18980,8 @@ export const leasehold = $root.leasehold = (() => {
                         _depth = 0;
                     if (_depth > $util.recursionLimit)
                         throw $Error("max depth exceeded");
-                    if (message.beside != null && message.beside.length)
-                        for (let i = 0; i < message.beside.length; ++i)
-                            writer.uint32(/* id 1, wireType 2 =*/10).string(message.beside[i]);
+                    if (message.outlets != null && $Object.hasOwnProperty.call(message, "outlets") && message.outlets !== 0)
+                        writer.uint32(/* id 1, wireType 0 =*/8).uint32(message.outlets);
                     if (message.settle != null && $Object.hasOwnProperty.call(message, "settle") && !$Object.is(message.settle, 0))
                         writer.uint32(/* id 2, wireType 1 =*/17).double(message.settle);
                     if (message.reach != null && $Object.hasOwnProperty.call(message, "reach") && !$Object.is(message.reach, 0))
@@ -19035,11 +19033,12 @@ export const leasehold = $root.leasehold = (() => {
                         let wireType = tag & 7;
                         switch (tag >>>= 3) {
                         case 1: {
-                                if (wireType !== 2)
+                                if (wireType !== 0)
                                     break;
-                                if (!(message.beside && message.beside.length))
-                                    message.beside = [];
-                                message.beside.push(reader.stringVerify());
+                                if (value = reader.uint32())
+                                    message.outlets = value;
+                                else
+                                    delete message.outlets;
                                 continue;
                             }
                         case 2: {
@@ -19104,13 +19103,9 @@ export const leasehold = $root.leasehold = (() => {
                     if (_depth > $util.recursionLimit)
                         throw $Error("max depth exceeded");
                     let message = new $root.leasehold.v1.LedgerOutletRecord.Test();
-                    if (object.beside) {
-                        if (!$Array.isArray(object.beside))
-                            throw $TypeError(".leasehold.v1.LedgerOutletRecord.Test.beside: array expected");
-                        message.beside = $Array(object.beside.length);
-                        for (let i = 0; i < object.beside.length; ++i)
-                            message.beside[i] = $String(object.beside[i]);
-                    }
+                    if (object.outlets != null)
+                        if ($Number(object.outlets) !== 0)
+                            message.outlets = object.outlets >>> 0;
                     if (object.settle != null)
                         if (!$Object.is($Number(object.settle), 0))
                             message.settle = $Number(object.settle);
@@ -19140,18 +19135,14 @@ export const leasehold = $root.leasehold = (() => {
                     if (_depth > $util.recursionLimit)
                         throw $Error("max depth exceeded");
                     let object = {};
-                    if (options.arrays || options.defaults)
-                        object.beside = [];
                     if (options.defaults) {
+                        object.outlets = 0;
                         object.settle = 0;
                         object.reach = 0;
                         object.hadFailed = false;
                     }
-                    if (message.beside && message.beside.length) {
-                        object.beside = $Array(message.beside.length);
-                        for (let j = 0; j < message.beside.length; ++j)
-                            object.beside[j] = message.beside[j];
-                    }
+                    if (message.outlets != null && $Object.hasOwnProperty.call(message, "outlets"))
+                        object.outlets = message.outlets;
                     if (message.settle != null && $Object.hasOwnProperty.call(message, "settle"))
                         object.settle = options.json && !$isFinite(message.settle) ? $String(message.settle) : message.settle;
                     if (message.reach != null && $Object.hasOwnProperty.call(message, "reach"))

@@ -49,7 +49,7 @@ test("F10: a BMC ignores its outlet, so a new one ends no doubt", async () => {
 });
 
 test("a copied line is refused in a first document, and its devices answer no request", async (t) => {
-  const pdus = `type: apc, ${LOGIN}}\n    - {name: e, type: apc, ${LOGIN}`;
+  const pdus = `type: apc, ${LOGIN}}\n    - {name: e, type: apc, ${LOGIN}, port: 22, options: {power_wait: 1}`;
   const [alternatives, supplies] = [
     "{device: d, outlet: 1}, {device: e, outlet: 1}",
     "[{device: d, outlet: 1}, {device: e, outlet: 1}]",

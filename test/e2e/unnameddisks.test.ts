@@ -3,15 +3,15 @@ import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { Cluster } from "../lab/cluster.ts";
 import { attachLoop, type Loop } from "../lab/loops.ts";
 import { revise } from "../lab/macmoves.ts";
 import { run, until } from "../lab/shell.ts";
 
-test("X12: a shared disk keeps its group running on its node, and a local one holds nothing up", async (t) => {
+async function tiedOnBeta(t: TestContext) {
   const root = mkdtempSync(join(tmpdir(), "lhre-"));
-  const cluster = await Cluster.raise({ profile: "default", patient: true });
+  const cluster = await Cluster.raise({ profile: "default", patient: true, device: "lab" });
   const loops: Loop[] = [];
   t.after(async () => {
     await cluster.close();
@@ -23,8 +23,9 @@ test("X12: a shared disk keeps its group running on its node, and a local one ho
     run(["nsenter", "-t", initOf(node), "-m", "-p", "sh", "-ec", `cd ${root}; ${script}`]);
   const order = (...argv: string[]) => cluster.order("alpha", argv);
   const mounted = () =>
-    cluster.names.filter((node) =>
-      readFileSync(`/proc/${initOf(node)}/mounts`, "utf8").includes(`${root}/at`),
+    cluster.names.filter(
+      (node) =>
+        cluster.lab.isOn(node) && readFileSync(`/proc/${initOf(node)}/mounts`, "utf8").includes(`${root}/at`),
     );
   const shows = (text: RegExp) =>
     until(`${text}`, 60_000, 200, async () => {
@@ -46,13 +47,18 @@ test("X12: a shared disk keeps its group running on its node, and a local one ho
   const group = `{name: app, prefers: [beta], members: [{name: server, command: [sh, ${root}/serve]}]}`;
   await revise(cluster, (text) => text.replace(/^groups:\n/m, `$&  - ${group}\n`));
   await shows(/beta has .* mounted at .*which no member names\. Another node could/);
+  return { cluster, root, loops, on, order, mounted, shows };
+}
 
+test("X12: a shared disk keeps its group running on its node, and a local one holds nothing up", async (t) => {
+  const { cluster, root, loops, on, order, mounted, shows } = await tiedOnBeta(t);
   await assert.rejects(order("move", "app", "alpha"), /app stays on beta: beta has .* mounted/);
   await shows(/^app +beta +running/m);
   await assert.rejects(order("move", "app", "alpha"), /alpha cannot take app/);
   await assert.rejects(order("standby", "beta"), /beta is not put on standby/);
-  await cluster.kill("beta");
-  await shows(/^app +\S+ +orphaned/m);
+  await cluster.end("beta");
+  await shows(/^app +nobody +vacant +\d+ +beta had/m);
+  assert.deepEqual(cluster.rack.throws, [], "a machine that runs is left to its operator");
   await cluster.start("beta");
   await shows(/^app +beta +running/m);
 
@@ -76,3 +82,12 @@ test("X12: a shared disk keeps its group running on its node, and a local one ho
   await shows(/^app +beta +running/m);
   assert.doesNotMatch(await order("status"), /no member names/);
 });
+
+for (const how of ["kill", "end"] as const)
+  test(`X12: a tied group is taken over once its holder is proven off, after its daemon's ${how}`, async (t) => {
+    const { cluster, shows, mounted } = await tiedOnBeta(t);
+    await cluster[how]("beta");
+    if (how === "end") await cluster.powerCut("beta");
+    await shows(/^app +(alpha|gamma) +running/m);
+    assert.equal(mounted().includes("beta"), false);
+  });

@@ -137,7 +137,7 @@ export const commands: {
     outlet: text,
     place: text,
     finding: fc.constantFrom("off", "on", "wrong", "proven"),
-    test: record({ beside: fc.array(text), settle: fc.nat(), reach: fc.nat(), hadFailed: fc.boolean() }),
+    test: record({ outlets: fc.nat(8), settle: fc.nat(), reach: fc.nat(), hadFailed: fc.boolean() }),
   }),
   readmit: record({ type: fc.constant("readmit"), node: anyNode, generation: text, by: text }),
   ready: fc.oneof(

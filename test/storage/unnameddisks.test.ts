@@ -43,6 +43,7 @@ function node(t: TestContext) {
     table: [ROOT],
     isRemote: false,
     isSlow: false,
+    stops: [] as (() => boolean)[],
     tasks: [] as string[],
     devices: [] as string[],
     said: null as FoundMounts | null,
@@ -63,6 +64,7 @@ function node(t: TestContext) {
       canReach: async (id) => state.devices.includes(id),
       devicesNow: () => state.devices.join(),
       tasksLeftBy: async () => state.tasks,
+      isStoppingFor: async () => state.stops.shift()?.() === true,
       startingServices: async () => state.tasks,
     });
     daemons.push(disks);
@@ -126,6 +128,19 @@ test("X12: a read-only view of a writable disk counts, and so does another disk 
     mounts(mountOf("/view", "4001:16", "ro - ext4"), mountOf("/local", "4001:32")),
   );
   assert.deepEqual(await ties(disks), ["web / web", "web / web"]);
+});
+
+test("X12: a stop waits for the unmount that systemd has queued with it", async (t) => {
+  const { state, boot, mounts } = node(t);
+  const disks = boot();
+  await disks.during(unit("web"), false, mounts(mountOf("/srv/app")));
+  const unmount = (): boolean => {
+    state.table = [ROOT];
+    return false;
+  };
+  state.stops = [() => true, unmount];
+  await disks.ending("web.app", false, nothing);
+  assert.deepEqual([state.said?.disks, state.said?.unread], [[], []]);
 });
 
 test("X12: a stop makes its group wait for a disk that no tick has found yet", async (t) => {

@@ -13,6 +13,7 @@ import { bootNow } from "../../../network/kernel/clock.ts";
 import type { ServiceSpec } from "../../port.ts";
 import { wrongHere } from "../../resources.ts";
 import { isPopulated, processesIn } from "../cgroup.ts";
+import { startingServices } from "../leftjobs.ts";
 import { standIns, suFolder } from "../resources/path.ts";
 import { hasSystemd, systemctl } from "../systemctl.ts";
 import { memberOf, tagOf } from "../tags.ts";
@@ -150,6 +151,7 @@ function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns
     !isMachinesOwn(unit, state);
   let asked: readonly string[] | undefined;
   let needs: Needs | undefined;
+  let queued: readonly string[] = [];
   let tasksEndedAt = Number.POSITIVE_INFINITY;
   return async (isLast) => {
     asked ??= await servicesAskedBy(call);
@@ -165,9 +167,16 @@ function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns
     const hasTask = [...own, ...needed].some(({ state }) => state?.type === "oneshot" && state.busy);
     // systemd may not have the call yet.
     if (hasTask || monotonicNow() < calledAt + NEWS_MS + LAUNCH_MS) tasksEndedAt = Number.POSITIVE_INFINITY;
-    else tasksEndedAt = Math.min(tasksEndedAt, monotonicNow());
+    else if (tasksEndedAt === Number.POSITIVE_INFINITY) {
+      // As after `systemctl start --no-block`.
+      queued = isComputed ? await startingServices() : [];
+      tasksEndedAt = monotonicNow();
+    }
     const meanwhile = (isComputed ? await unitsBegunSince(before) : []).filter(
-      ({ unit, state }) => unit.endsWith(".service") && state !== undefined && state.startedAt < tasksEndedAt,
+      ({ unit, state }) =>
+        unit.endsWith(".service") &&
+        state !== undefined &&
+        (state.startedAt < tasksEndedAt || queued.includes(unit)),
     );
     const pulled = new Map([...needed, ...named, ...meanwhile].map((each) => [each.unit, each]));
     const servers = [...pulled.values()].filter((each) => !asked?.includes(each.unit) && isPulledIn(each));

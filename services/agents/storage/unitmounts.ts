@@ -1,9 +1,9 @@
 /** Finds the disks that systemd would mount for a unit, and leave mounted after its stop (X5). */
-import { startsAtBoot } from "../delegation/askedunits.ts";
+import { needsOf, startsAtBoot } from "../delegation/askedunits.ts";
 import { systemctl } from "../systemctl.ts";
 import { type UnitState, unitStates } from "../unit.ts";
 import { disksOnDemand } from "./bootmounts.ts";
-import { mountStepOf } from "./selfmounts.ts";
+import { diskMountsIn, mountStepOf } from "./selfmounts.ts";
 import { mountUnitOf } from "./shutdownorder.ts";
 
 export async function unitStatesWithMounts(units: readonly string[]): Promise<Map<string, UnitState>> {
@@ -25,6 +25,12 @@ export async function unitStatesWithMounts(units: readonly string[]): Promise<Ma
     states.set(unit, { ...state, mounts: onDemand.filter((at) => needed.has(mountUnitOf(at))) });
   }
   return states;
+}
+
+/** The call by which a task mounts a disk, however long the chain from these units to it. */
+export async function neededMountStepOf(units: readonly string[]): Promise<string | undefined> {
+  const { steps } = await needsOf(["systemctl", "start", ...units], 0);
+  return diskMountsIn(steps.join("\n"))[0]?.join(" ");
 }
 
 /** What the boot has started anyway is not followed. `list-dependencies --all` would repeat that for each unit. */

@@ -4,13 +4,14 @@
  */
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import { ANYWHERE, type GroupName, groupName, mountOf } from "../../disknames.ts";
 import type { ResourceSpec, ServiceSpec } from "../../port.ts";
 import type { FoundMounts } from "../../types.ts";
 import { groupOf } from "../files.ts";
-import { startingServices, tasksLeftBy } from "../leftjobs.ts";
+import { isStoppingFor, startingServices, tasksLeftBy } from "../leftjobs.ts";
 import { mountsOfMachine } from "./bootmounts.ts";
 import { devicesOf } from "./disks.ts";
 import { bootId, namesIn, realPathOf } from "./kernelfiles.ts";
@@ -25,6 +26,7 @@ const FRESH_MS: Millis = 50;
 const SEEK_MS: Millis = 60_000;
 /** A command may start ever new instances. */
 const UNITS_MAX = 64;
+const UNMOUNT_MS: Millis = 30_000;
 const FILE = "@unnamed-disks";
 
 interface Deps {
@@ -44,6 +46,7 @@ const MACHINE = {
   devicesNow,
   tasksLeftBy,
   startingServices,
+  isStoppingFor,
 };
 
 /** A disk, or a task that may still mount one. */
@@ -154,10 +157,11 @@ export class UnnamedDisks {
     // The stop may have ended them.
     for (const task of tasks.length === 0 ? [] : await this.#tasksOf(member)) {
       const groups = joined(this.#noted.get(task)?.groups ?? [], groupsOf([member]));
-      const text = `${task} still starting (to end it: systemctl stop ${task}), and it may mount a disk`;
+      const text = `the task ${task} running (to end it: systemctl stop ${task}), and that may mount a disk`;
       this.#noted.set(task, { text, id: ANYWHERE, groups, owners: [], isTask: true });
     }
     const group = groupName(groupOf(member));
+    await this.#awaitUnmount(member, group);
     const resource = this.#resources?.find(({ name }) => name === member);
     // An earlier daemon may have started it.
     if (!this.#members.has(member) && (resource === undefined || mountOf(resource) === null))
@@ -191,6 +195,17 @@ export class UnnamedDisks {
 
   close(): void {
     clearInterval(this.#timer);
+  }
+
+  /** systemd may unmount a moment after the unit's stop. A restart would overtake that. */
+  async #awaitUnmount(member: string, group: GroupName): Promise<void> {
+    const units = this.#units.get(member);
+    if (units === undefined || ![...this.#noted.values()].some(({ owners }) => owners.includes(group)))
+      return;
+    const end = this.#deps.now() + UNMOUNT_MS;
+    // Without an answer, the disk counts as left.
+    const isStopping = () => this.#machine.isStoppingFor(units).catch(() => false);
+    while (this.#deps.now() < end && (await isStopping())) await sleep(FRESH_MS);
   }
 
   async #tasksOf(member: string): Promise<string[]> {

@@ -202,6 +202,19 @@ test("X5: no unit gets a member's mount by a line with noauto, until the documen
   assert.match(await machine.run(["sh", "-c", `${job} && findmnt /srv/shared`]), /tmpfs/);
 });
 
+test("X5: a task that mounts is found at the end of a chain of units", async () => {
+  const write = (unit: string, text: string) => machine.write(`/etc/systemd/system/${unit}`, text);
+  await write("attach.service", "[Service]\nType=oneshot\nExecStart=mount /dev/sdc /srv/c\n");
+  await write("store.target", "[Unit]\nRequires=attach.service\n");
+  await write("chained.service", "[Unit]\nRequires=store.target\n[Service]\nExecStart=true\n");
+  await machine.run(["systemctl", "daemon-reload"]);
+  const stepOf = async (unit: string) => (await newDriver().ask("needed-mount", { unit })).value ?? null;
+  assert.deepEqual(
+    [await stepOf("chained.service"), await stepOf("demo.service")],
+    ["mount /dev/sdc /srv/c", null],
+  );
+});
+
 test("X5: a disk on demand is found behind the units that a unit requires", async () => {
   await machine.write("/etc/fstab", "/a.img /srv/my-db ext4 noauto\n/b.img /srv/b ext4 noauto\n");
   const write = (name: string, lines: string) =>

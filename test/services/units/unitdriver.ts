@@ -7,7 +7,7 @@ import { createInterface } from "node:readline";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { activatorsOf } from "../../../services/agents/activators.ts";
 import { describeBlockedJobs } from "../../../services/agents/blockedunits.ts";
-import { unitStatesWithMounts } from "../../../services/agents/storage/unitmounts.ts";
+import { neededMountStepOf, unitStatesWithMounts } from "../../../services/agents/storage/unitmounts.ts";
 import { foreignUnit, unitState } from "../../../services/agents/unit.ts";
 import type { ServiceSpec } from "../../../services/port.ts";
 import { createRunner } from "../../../services/runner.ts";
@@ -38,6 +38,7 @@ interface Order {
     | "probe"
     | "jobs"
     | "mounts"
+    | "needed-mount"
     | "foreign";
   readonly name?: string;
   readonly unit?: string;
@@ -99,6 +100,8 @@ async function obey(order: Order): Promise<unknown> {
       return [...(await unitStatesWithMounts([order.unit ?? ""])).values()].flatMap(
         ({ mounts = [], mountStep }) => [...mounts, mountStep],
       );
+    case "needed-mount":
+      return neededMountStepOf([order.unit ?? ""]);
     case "jobs":
       return order.spec?.type === "resource" && describeBlockedJobs([order.spec]);
     case "probe":
