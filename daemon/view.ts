@@ -119,7 +119,6 @@ export class NodeView implements ClusterView {
   close(): void {
     this.worker.close();
     this.endWatch();
-    this.power.close();
   }
 
   status(): StatusReply {

@@ -12,7 +12,7 @@ import { cidrFromWire, cidrToWire } from "./document.ts";
 import { watchdogCommandFromWire, watchdogCommandToWire } from "./fencepolicy.ts";
 import type { leasehold } from "./generated/leasehold.js";
 import { keyCommandFromWire, keyCommandToWire } from "./keys.ts";
-import { mountsFromWire, mountsToWire } from "./mounts.ts";
+import { mountsCommandFromWire, mountsToWire } from "./mounts.ts";
 import { sessionFromWire, sessionToWire } from "./session.ts";
 import { outletFromWire, outletToWire, shotFromWire, shotToWire } from "./shots.ts";
 import {
@@ -185,7 +185,7 @@ export function requestFromWire(wire: leasehold.v1.LedgerCommand): RequestComman
     case "maySwitchOn":
       return { type: "may-switch-on", node: nodeId(name(body(wire.maySwitchOn), "a node's name")) };
     case "mounts":
-      return { type: "mounts", ...mountsFromWire(body(wire.mounts)) };
+      return mountsCommandFromWire(body(wire.mounts));
     case "freeDisks": {
       const { group, session } = body(wire.freeDisks);
       return {

@@ -24,7 +24,7 @@ import { watchdogRecordFromWire, watchdogRecordToWire } from "./fencepolicy.ts";
 import { stopFromWire, stopToWire } from "./fencing.ts";
 import type { leasehold } from "./generated/leasehold.js";
 import { copyKeyRecord } from "./keys.ts";
-import { mountsFromWire, mountsToWire } from "./mounts.ts";
+import { mountsRecordFromWire, mountsToWire } from "./mounts.ts";
 import { proofFromWire, proofToWire } from "./proofs.ts";
 import { interfaceFromWire, interfaceToWire } from "./requests.ts";
 import { copyKnownDisks, copyRounds } from "./rounds.ts";
@@ -67,9 +67,7 @@ export function* recordsOf(ledger: Ledger): Generator<RecordToWire> {
   if (ledger.level >= CAUSES_FROM) yield* each(ledger.active, activeToWire);
   yield* each(ledger.shots, (entry) => ({ shot: shotToWire(...entry) }));
   yield* each(ledger.outlets, (record) => ({ outlet: outletToWire(record) }));
-  yield* each(ledger.mounts, (record) => ({
-    mounts: { ...mountsToWire(record), since: toUint64(record.since, "a log index") },
-  }));
+  yield* each(ledger.mounts, (record) => ({ mounts: mountsToWire(record) }));
   yield* each(ledger.keys ?? [], (key) => ({ key: copyKeyRecord(key) }));
   yield* each(ledger.history, (decision) => ({ decision: decisionToWire(decision) }));
 }
@@ -233,12 +231,9 @@ export function takeRecord(ledger: Ledger, wire: Wire): void {
     case "outlet":
       ledger.outlets = [...ledger.outlets, outletFromWire(body(wire.outlet))];
       return;
-    case "mounts": {
-      const record = body(wire.mounts);
-      const since = logIndex(fromUint64(record.since, "a log index"));
-      ledger.mounts = [...ledger.mounts, { ...mountsFromWire(record), since }];
+    case "mounts":
+      ledger.mounts = [...ledger.mounts, mountsRecordFromWire(body(wire.mounts))];
       return;
-    }
     case "decision":
       ledger.history.push(decisionFromWire(body(wire.decision)));
       return;

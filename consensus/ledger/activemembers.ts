@@ -6,7 +6,7 @@ import type { LogIndex, NodeId } from "../core/types.ts";
 import { CAUSES_FROM, hasCause, memberFoundActive } from "./causes.ts";
 import { currentSession, groupSpecOf, isProvenStopped, isWitness, nodeSpecOf } from "./query.ts";
 import { shapeOf } from "./resources.ts";
-import { knownTies, newProgramFault } from "./ties.ts";
+import { knownTies } from "./ties.ts";
 import {
   type ClusterDocument,
   type GroupName,
@@ -178,8 +178,7 @@ export function activeFault(ledger: Ledger, next: ClusterDocument, { force = tru
   const tie = knownTies(ledger).find(({ node }) => !next.nodes.some(({ name }) => name === node));
   if (tie !== undefined)
     return `without ${tie.node}, another node would start ${tie.groups[0]}, but ${tie.text}`;
-  const program = force ? null : newProgramFault(ledger, next);
-  if (program !== null) return program;
+
   for (const record of ledger.active) {
     const { node, group } = record;
     const resources = resourcesOf(groupSpecOf(ledger, group) ?? undefined);

@@ -195,7 +195,7 @@ function applyOne(ledger: Ledger, at: EntryPosition, command: Command): LedgerEv
     case "may-switch-on":
       return applyShot(ledger, at, command);
     case "mounts":
-      return recordMounts(ledger, at, command);
+      return recordMounts(ledger, command);
     case "free-disks":
       return freeDisks(ledger, at, command);
     case "outlet":

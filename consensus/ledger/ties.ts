@@ -2,10 +2,10 @@
  * A mounted disk that no member names ties groups to its node: they start on no other that can reach the disk (X12).
  * The record outlasts the node's daemon, as the mount does.
  */
-import type { LogIndex, NodeId } from "../core/types.ts";
+import type { NodeId } from "../core/types.ts";
 import { mountOf } from "./disks.ts";
 import { currentSession, groupSpecOf } from "./query.ts";
-import { type EntryPosition, liveOr, refuse } from "./refuse.ts";
+import { liveOr, refuse } from "./refuse.ts";
 import { shapeOf } from "./resources.ts";
 import type {
   ClusterDocument,
@@ -40,10 +40,15 @@ export interface Mounts {
   readonly unseen: readonly string[];
 }
 
+export interface RecordedDisk extends UnnamedDisk {
+  /** The groups that no node held when it came. Somebody may have mounted it to work on their data. */
+  readonly idle: readonly GroupName[];
+}
+
 export interface MountsRecord extends Mounts {
   readonly session: SessionId;
-  /** The entry that has recorded the newest of these disks. */
-  readonly since: LogIndex;
+  readonly bootId: string;
+  readonly disks: readonly RecordedDisk[];
 }
 
 export type MountsCommand = { readonly type: "mounts"; readonly session: SessionId } & Mounts;
@@ -62,7 +67,7 @@ export const isEmpty = ({ disks, seen, unseen }: Mounts): boolean =>
 export const mountsOn = (records: readonly MountsRecord[], node: NodeId): MountsRecord | undefined =>
   records.find(({ session }) => session.node === node);
 
-export function recordMounts(ledger: Ledger, at: EntryPosition, command: MountsCommand): LedgerEvent[] {
+export function recordMounts(ledger: Ledger, command: MountsCommand): LedgerEvent[] {
   const { session, disks, seen, unseen } = command;
   const { node } = session;
   const live = liveOr(ledger, command, session);
@@ -71,10 +76,15 @@ export function recordMounts(ledger: Ledger, at: EntryPosition, command: MountsC
     return refuse(command, "session-not-current", `${node} has a newer session.`);
   const before = mountsOn(ledger.mounts, node);
   const others = ledger.mounts.filter((record) => record !== before);
-  const isKnown = disks.every(({ id }) => before?.disks.some((each) => each.id === id));
-  // A new daemon may have lost its notes, and its boot may have mounted the disk anew.
-  const since = before?.session.incarnation === session.incarnation && isKnown ? before.since : at.index;
-  ledger.mounts = isEmpty(command) ? others : [...others, { session, since, disks, seen, unseen }];
+  const { bootId } = live.record;
+  const unheld = [...ledger.leases.values()].flatMap(({ group, state }) => (state === "held" ? [] : group));
+  const recorded = disks.map((disk) => {
+    const { idle } = before?.disks.find(({ id }) => id === disk.id) ?? {};
+    // Another boot has mounted the disk anew.
+    const isKnown = idle !== undefined && before?.bootId === bootId;
+    return { ...disk, idle: isKnown ? idle : unheld };
+  });
+  ledger.mounts = isEmpty(command) ? others : [...others, { session, bootId, disks: recorded, seen, unseen }];
   const texts = disks.map(({ text }) => text);
   const isSame = texts.join("\n") === (before?.disks ?? []).map(({ text }) => text).join("\n");
   return [{ type: "mounts", node, texts, ...(isSame && { repeated: true }) }];
@@ -124,14 +134,10 @@ const programsOf = (spec: GroupSpec | null): string[] =>
 const isOfAgent = ({ groups, owners }: UnnamedDisk): boolean => groups.length === 0 && owners.length > 0;
 
 /** A group that has not run since the disk came may be the service that somebody has tried or repaired by hand. */
-function ties(ledger: Ledger, { since }: MountsRecord, disk: UnnamedDisk, group: GroupName): boolean {
+function ties(ledger: Ledger, disk: RecordedDisk, group: GroupName): boolean {
   if (disk.groups.includes(group)) return true;
-  const lease = ledger.leases.get(group);
-  if (lease?.state !== "vacant" || lease.stopped === null || isOfAgent(disk)) return false;
-  const { stopped } = lease;
-  const stoppedAt =
-    stopped.kind === "never-held" ? 0 : "index" in stopped ? stopped.index : stopped.expireIndex;
-  return stoppedAt < since && programsOf(groupSpecOf(ledger, group)).length > 0;
+  const isIdle = disk.idle.includes(group) || ledger.leases.get(group)?.stopped?.kind === "never-held";
+  return isIdle && !isOfAgent(disk) && programsOf(groupSpecOf(ledger, group)).length > 0;
 }
 
 /** Whether the end of the node's session would leave a disk mounted that another node could mount for the group. */
@@ -148,8 +154,7 @@ const describeTie = (ledger: Ledger, node: NodeId, { text }: UnnamedDisk): strin
 
 /** Why the session may not get the group, as a phrase after its node's name; or null. */
 export function tieAgainst(ledger: Ledger, group: GroupName, to: SessionId): string | null {
-  for (const record of ledger.mounts) {
-    const { session, disks } = record;
+  for (const { session, disks } of ledger.mounts) {
     if (session.node === to.node) continue;
     const lease = ledger.leases.get(group);
     // The proof that an orphaned group waits for ends this record too, and a successor must be named to obtain it.
@@ -158,7 +163,7 @@ export function tieAgainst(ledger: Ledger, group: GroupName, to: SessionId): str
     const mayUnmount = ({ owners }: UnnamedDisk): boolean =>
       lease?.state === "held" && lease.holder?.node === session.node && owners.includes(group);
     const disk = disks.find(
-      (each) => ties(ledger, record, each, group) && !mayUnmount(each) && mayReach(ledger.mounts, to, each),
+      (each) => ties(ledger, each, group) && !mayUnmount(each) && mayReach(ledger.mounts, to, each),
     );
     if (disk !== undefined) return `must wait, because ${describeTie(ledger, session.node, disk)}`;
   }
@@ -171,7 +176,7 @@ export const knownTies = (ledger: Ledger) =>
     record.disks.flatMap((disk) => {
       const { node } = record.session;
       const groups = isShared(ledger, disk) ? [...ledger.leases.keys()] : [];
-      const tied = groups.filter((group) => ties(ledger, record, disk, group));
+      const tied = groups.filter((group) => ties(ledger, disk, group));
       return tied.length === 0 ? [] : { node, disk, groups: tied, text: describeTie(ledger, node, disk) };
     }),
   );
@@ -185,13 +190,15 @@ export function newProgramFault(ledger: Ledger, next: ClusterDocument): string |
         const before = groupSpecOf(ledger, spec.name);
         const lease = ledger.leases.get(spec.name);
         const isHeldThere = lease?.state === "held" && lease.holder?.node === session.node;
-        const isSafe = before === null || isHeldThere || ties(ledger, record, disk, spec.name);
+        const isSafe =
+          before === null || isHeldThere || (lease?.state !== "held" && ties(ledger, disk, spec.name));
         return !isSafe && programsOf(spec).some((each) => !programsOf(before).includes(each));
       });
       if (grown !== undefined)
         return (
           `a new member of ${grown.name} could mount a disk on a second node: ` +
-          `${describeTie(ledger, session.node, disk)}. Unmount it first; if ${grown.name} does not use it, add --force`
+          `${describeTie(ledger, session.node, disk)}. Unmount it first. If no group uses it, ` +
+          "give it a line in /etc/fstab with the option x-leasehold.ignore"
         );
     }
   return null;

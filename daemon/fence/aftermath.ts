@@ -9,6 +9,7 @@ import { newestOf } from "../../consensus/sessions/liveness.ts";
 import { COMMIT_PATIENCE_MS } from "../../fencing/succession.ts";
 import type { NodeParts } from "../parts.ts";
 import { leftOff, unfinishedShots } from "./journal.ts";
+import { watchLeftTies } from "./leftties.ts";
 import { isHeard, keepsRunning } from "./outlets.ts";
 import { checkOwnOutlets } from "./ownoutlets.ts";
 import { restoreSupplies } from "./supplies.ts";
@@ -139,8 +140,10 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
         parts.log.warn(`the supplies of failed shots could not be followed up: ${error.message}`),
       );
   })();
+  const endTies = watchLeftTies(parts, propose);
   return () => {
     clearInterval(timer);
+    endTies();
     over.abort();
   };
 }

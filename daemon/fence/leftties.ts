@@ -1,9 +1,10 @@
 /** A machine that was shut down with an unnamed disk keeps groups down until it is proven off (X12). */
 import type { NodeId } from "../../consensus/core/types.ts";
 import { currentSession, nodeSpecOf } from "../../consensus/ledger/query.ts";
-import { knownTies } from "../../consensus/ledger/ties.ts";
+import { knownTies, mountsOn } from "../../consensus/ledger/ties.ts";
+import type { Command, Outlet } from "../../consensus/ledger/types.ts";
 import type { NodeParts } from "../parts.ts";
-import { inspectHere, isHeard } from "./outlets.ts";
+import { describeOutlet, inspectHere, isHeard } from "./outlets.ts";
 
 const LOOK_MS = 5000;
 
@@ -18,26 +19,42 @@ function awaited(parts: NodeParts): NodeId[] {
   });
 }
 
-async function readsAsOff(parts: NodeParts, node: NodeId): Promise<boolean> {
-  for (const level of nodeSpecOf(parts.replica.ledger, node)?.power ?? []) {
+/** Only tested outlets count, because no shot shows here whether they feed the node (F10). */
+async function levelThatIsOff(parts: NodeParts, node: NodeId): Promise<readonly Outlet[] | undefined> {
+  const { ledger } = parts.replica;
+  const isTrusted = (outlet: Outlet): boolean => {
+    const finding = parts.fencing.findings.of(node, outlet);
+    const type = ledger.document?.devices?.find(({ name }) => name === outlet.device)?.type;
+    return finding === "proven" || (finding === null && type === "lab");
+  };
+  for (const level of nodeSpecOf(ledger, node)?.power?.filter((each) => each.every(isTrusted)) ?? []) {
     const read = await Promise.all(level.map((outlet) => inspectHere(parts, outlet)));
-    if (read.every(({ status }) => status === "off")) return true;
+    if (read.every(({ status }) => status === "off")) return level;
   }
-  return false;
+  return undefined;
 }
 
 /**
- * Has the leader `switchOff` such a machine, but only one that is off already: its daemon has stopped in order, so an
- * operator may be at work there. Two readings pass over a power cycle. Returns the function that ends the watch.
+ * Has the leader record the proof for such a machine that reads as off. It switches nothing: that daemon has stopped
+ * in order, so an operator may be at work there. Returns the function that ends the watch.
  */
-export function watchLeftTies(parts: NodeParts, switchOff: (node: NodeId) => Promise<unknown>): () => void {
-  const readings = new Map<NodeId, number>();
+export function watchLeftTies(parts: NodeParts, propose: (proof: Command) => void): () => void {
   const look = async (): Promise<void> => {
-    const nodes = new Set(awaited(parts));
-    for (const node of readings.keys()) if (!nodes.has(node)) readings.delete(node);
-    for (const node of nodes) {
-      readings.set(node, (await readsAsOff(parts, node)) ? (readings.get(node) ?? 0) + 1 : 0);
-      if (readings.get(node) === 2) await switchOff(node);
+    for (const node of new Set(awaited(parts))) {
+      // Before the reading, which says nothing of a later daemon.
+      const { incarnation } = mountsOn(parts.replica.ledger.mounts, node)?.session ?? {};
+      const level = await levelThatIsOff(parts, node);
+      if (incarnation === undefined || level === undefined || !awaited(parts).includes(node)) continue;
+      const evidence = `${level.map(describeOutlet).join(" and ")} read as off, without a shot`;
+      propose({
+        type: "prove-stop",
+        node,
+        incarnation,
+        kind: "fenced",
+        by: parts.self,
+        evidence,
+        attempts: [],
+      });
     }
   };
   let isBusy = false;

@@ -12,7 +12,6 @@ import type { Proposer } from "../operations/proposal.ts";
 import type { NodeParts } from "../parts.ts";
 import { canSpare } from "./clearance.ts";
 import { readJournal } from "./journal.ts";
-import { watchLeftTies } from "./leftties.ts";
 import type { Switching } from "./operator.ts";
 import { INSPECT, inspectHere, isHeard, namesOf } from "./outlets.ts";
 import { testByReading, testBySwitching } from "./outlettest.ts";
@@ -62,7 +61,6 @@ const ACTIONS: Record<FenceRequest["action"], (switching: Switching) => Promise<
 };
 
 export class FenceRequests {
-  readonly close: () => void;
   readonly #parts: NodeParts;
   readonly #proposer: Proposer;
   /** Of the newest request for each node. */
@@ -74,13 +72,6 @@ export class FenceRequests {
     this.#proposer = proposer;
     this.#parts = parts;
     const { calls, fencing, replica, self } = parts;
-    const off = {
-      requestId: "",
-      action: "off",
-      by: self,
-      reason: "it is off, and groups wait for its disk",
-    } as const;
-    this.close = watchLeftTies(parts, (node) => this.#run({ ...off, node }, () => {}));
     calls?.serve(INSPECT, (_from, outlet) => inspectHere(parts, outlet as Outlet));
     calls?.serve(JOURNAL, () => readJournal(fencing.journal, self, fencing.underWay));
     calls?.serve(WITHDRAW, (_from, body) => {

@@ -111,7 +111,7 @@ async function selfMountFault(
 async function neededMountFault(member: MemberSpec, commands: Commands): Promise<string | null> {
   const started = unitsStartedBy(await shellStepsIn(commands));
   const step = await neededMountStepOf([...(member.type === "unit" ? [member.unit] : []), ...started]);
-  return step === undefined ? null : `it needs a task: ${describeMountStep(step)}`;
+  return step === undefined ? null : `of the units that it needs: ${describeMountStep(step)}`;
 }
 
 /** An instance such as openvpn@site, which the boot or a person starts, looks like a part and has no lease. */

@@ -21,6 +21,7 @@ import type { CommandOf } from "../../consensus/ledger/refuse.ts";
 import { shotFault } from "../../consensus/ledger/shots.ts";
 import { eachGroup, type Steps } from "../../consensus/ledger/steps.ts";
 import { sameAddressKey } from "../../consensus/ledger/subnet.ts";
+import { newProgramFault } from "../../consensus/ledger/ties.ts";
 import type {
   ClusterDocument,
   GroupName,
@@ -192,6 +193,7 @@ export class DocumentOperations {
     const fault =
       documentFault(document) ??
       activeFault(this.#ledger, document, { force: options.force === true }) ??
+      newProgramFault(this.#ledger, document) ??
       shotFault(this.#ledger, document);
     if (fault !== null) return this.#refused([wholeDocument(fault)]);
     const held = await inSlices(stillHeld(this.#ledger, document));

@@ -6526,8 +6526,8 @@ export namespace leasehold {
             /** LedgerMounts unseen. */
             unseen: string[];
 
-            /** LedgerMounts since. */
-            since: Long;
+            /** LedgerMounts bootId. */
+            bootId: string;
 
             /**
              * Creates a new LedgerMounts instance using the specified properties.
@@ -6594,8 +6594,8 @@ export namespace leasehold {
                 /** LedgerMounts unseen */
                 unseen?: string[];
 
-                /** LedgerMounts since */
-                since?: Long;
+                /** LedgerMounts bootId */
+                bootId?: string;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -6634,6 +6634,9 @@ export namespace leasehold {
 
                 /** Disk owners. */
                 owners: string[];
+
+                /** Disk idle. */
+                idle: string[];
 
                 /**
                  * Creates a new Disk instance using the specified properties.
@@ -6699,6 +6702,9 @@ export namespace leasehold {
 
                     /** Disk owners */
                     owners?: string[];
+
+                    /** Disk idle */
+                    idle?: string[];
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

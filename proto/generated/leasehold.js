@@ -19178,7 +19178,7 @@ export const leasehold = $root.leasehold = (() => {
              * @property {Array.<leasehold.v1.LedgerMounts.Disk.$Properties>} [disks] LedgerMounts disks
              * @property {Array.<string>} [seen] LedgerMounts seen
              * @property {Array.<string>} [unseen] LedgerMounts unseen
-             * @property {Long} [since] LedgerMounts since
+             * @property {string} [bootId] LedgerMounts bootId
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -19246,12 +19246,12 @@ export const leasehold = $root.leasehold = (() => {
             LedgerMounts.prototype.unseen = $util.emptyArray;
 
             /**
-             * LedgerMounts since.
-             * @member {Long} since
+             * LedgerMounts bootId.
+             * @member {string} bootId
              * @memberof leasehold.v1.LedgerMounts
              * @instance
              */
-            LedgerMounts.prototype.since = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            LedgerMounts.prototype.bootId = "";
 
             /**
              * Creates a new LedgerMounts instance using the specified properties.
@@ -19296,8 +19296,8 @@ export const leasehold = $root.leasehold = (() => {
                 if (message.unseen != null && message.unseen.length)
                     for (let i = 0; i < message.unseen.length; ++i)
                         writer.uint32(/* id 4, wireType 2 =*/34).string(message.unseen[i]);
-                if (message.since != null && $Object.hasOwnProperty.call(message, "since") && (typeof message.since === "object" ? message.since.low || message.since.high : message.since !== 0))
-                    writer.uint32(/* id 5, wireType 0 =*/40).uint64(message.since);
+                if (message.bootId != null && $Object.hasOwnProperty.call(message, "bootId") && message.bootId !== "")
+                    writer.uint32(/* id 5, wireType 2 =*/42).string(message.bootId);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -19373,12 +19373,12 @@ export const leasehold = $root.leasehold = (() => {
                             continue;
                         }
                     case 5: {
-                            if (wireType !== 0)
+                            if (wireType !== 2)
                                 break;
-                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
-                                message.since = value;
+                            if ((value = reader.stringVerify()).length)
+                                message.bootId = value;
                             else
-                                delete message.since;
+                                delete message.bootId;
                             continue;
                         }
                     }
@@ -19445,16 +19445,9 @@ export const leasehold = $root.leasehold = (() => {
                     for (let i = 0; i < object.unseen.length; ++i)
                         message.unseen[i] = $String(object.unseen[i]);
                 }
-                if (object.since != null)
-                    if (typeof object.since === "object" ? object.since.low || object.since.high : $Number(object.since) !== 0)
-                        if ($util.Long)
-                            message.since = $util.Long.fromValue(object.since, true);
-                        else if (typeof object.since === "string")
-                            message.since = $parseInt(object.since, 10);
-                        else if (typeof object.since === "number")
-                            message.since = object.since;
-                        else if (typeof object.since === "object")
-                            message.since = new $util.LongBits(object.since.low >>> 0, object.since.high >>> 0).toNumber(true);
+                if (object.bootId != null)
+                    if (typeof object.bootId !== "string" || object.bootId.length)
+                        message.bootId = $String(object.bootId);
                 return message;
             };
 
@@ -19482,11 +19475,7 @@ export const leasehold = $root.leasehold = (() => {
                 }
                 if (options.defaults) {
                     object.session = null;
-                    if ($util.Long) {
-                        let long = new $util.Long(0, 0, true);
-                        object.since = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
-                    } else
-                        object.since = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                    object.bootId = "";
                 }
                 if (message.session != null && $Object.hasOwnProperty.call(message, "session"))
                     object.session = $root.leasehold.v1.LedgerSession.toObject(message.session, options, _depth + 1);
@@ -19505,13 +19494,8 @@ export const leasehold = $root.leasehold = (() => {
                     for (let j = 0; j < message.unseen.length; ++j)
                         object.unseen[j] = message.unseen[j];
                 }
-                if (message.since != null && $Object.hasOwnProperty.call(message, "since"))
-                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
-                        object.since = typeof message.since === "number" ? $BigInt(message.since) : $util.Long.fromBits(message.since.low >>> 0, message.since.high >>> 0, true).toBigInt();
-                    else if (typeof message.since === "number")
-                        object.since = options.longs === $String ? $String(message.since) : message.since;
-                    else
-                        object.since = options.longs === $String ? $util.Long.prototype.toString.call(message.since) : options.longs === $Number ? new $util.LongBits(message.since.low >>> 0, message.since.high >>> 0).toNumber(true) : message.since;
+                if (message.bootId != null && $Object.hasOwnProperty.call(message, "bootId"))
+                    object.bootId = message.bootId;
                 return object;
             };
 
@@ -19535,6 +19519,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {string} [text] Disk text
                  * @property {Array.<string>} [groups] Disk groups
                  * @property {Array.<string>} [owners] Disk owners
+                 * @property {Array.<string>} [idle] Disk idle
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
 
@@ -19562,6 +19547,7 @@ export const leasehold = $root.leasehold = (() => {
                 const Disk = function (properties) {
                     this.groups = [];
                     this.owners = [];
+                    this.idle = [];
                     if (properties)
                         for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                             if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -19599,6 +19585,14 @@ export const leasehold = $root.leasehold = (() => {
                  * @instance
                  */
                 Disk.prototype.owners = $util.emptyArray;
+
+                /**
+                 * Disk idle.
+                 * @member {Array.<string>} idle
+                 * @memberof leasehold.v1.LedgerMounts.Disk
+                 * @instance
+                 */
+                Disk.prototype.idle = $util.emptyArray;
 
                 /**
                  * Creates a new Disk instance using the specified properties.
@@ -19642,6 +19636,9 @@ export const leasehold = $root.leasehold = (() => {
                     if (message.owners != null && message.owners.length)
                         for (let i = 0; i < message.owners.length; ++i)
                             writer.uint32(/* id 4, wireType 2 =*/34).string(message.owners[i]);
+                    if (message.idle != null && message.idle.length)
+                        for (let i = 0; i < message.idle.length; ++i)
+                            writer.uint32(/* id 5, wireType 2 =*/42).string(message.idle[i]);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -19720,6 +19717,14 @@ export const leasehold = $root.leasehold = (() => {
                                 message.owners.push(reader.stringVerify());
                                 continue;
                             }
+                        case 5: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.idle && message.idle.length))
+                                    message.idle = [];
+                                message.idle.push(reader.stringVerify());
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -19775,6 +19780,13 @@ export const leasehold = $root.leasehold = (() => {
                         for (let i = 0; i < object.owners.length; ++i)
                             message.owners[i] = $String(object.owners[i]);
                     }
+                    if (object.idle) {
+                        if (!$Array.isArray(object.idle))
+                            throw $TypeError(".leasehold.v1.LedgerMounts.Disk.idle: array expected");
+                        message.idle = $Array(object.idle.length);
+                        for (let i = 0; i < object.idle.length; ++i)
+                            message.idle[i] = $String(object.idle[i]);
+                    }
                     return message;
                 };
 
@@ -19798,6 +19810,7 @@ export const leasehold = $root.leasehold = (() => {
                     if (options.arrays || options.defaults) {
                         object.groups = [];
                         object.owners = [];
+                        object.idle = [];
                     }
                     if (options.defaults) {
                         object.id = "";
@@ -19816,6 +19829,11 @@ export const leasehold = $root.leasehold = (() => {
                         object.owners = $Array(message.owners.length);
                         for (let j = 0; j < message.owners.length; ++j)
                             object.owners[j] = message.owners[j];
+                    }
+                    if (message.idle && message.idle.length) {
+                        object.idle = $Array(message.idle.length);
+                        for (let j = 0; j < message.idle.length; ++j)
+                            object.idle[j] = message.idle[j];
                     }
                     return object;
                 };

@@ -7,6 +7,7 @@ import {
   ANYWHERE,
   isTiedElsewhere,
   type Mounts,
+  newProgramFault,
   tieAgainst,
   tieWarnings,
 } from "../../consensus/ledger/ties.ts";
@@ -19,7 +20,7 @@ import { alpha, beta, db, document, groupSpec, session, World, web } from "./wor
 const [a, b, c] = [session("alpha"), session("beta"), session("gamma")];
 const ID = "uuid:1111";
 const DOCUMENT = document({
-  groups: [groupSpec("web", 10, { members: groupWith("{unit: app.service}").members })],
+  groups: [groupSpec("web", 10, { ...groupWith("{unit: app.service}"), name: web })],
 });
 
 function cluster() {
@@ -115,16 +116,14 @@ test("X12: the record outlasts the daemon and a snapshot, and ends only with a p
 });
 
 test("X12: a group that has never run starts on the node that has such a disk, unless it is an agent's", () => {
-  const { world, mount, open } = cluster();
+  const { mount, open } = cluster();
   mount([db], []);
   assert.equal(open().length, 3);
   mount([], []);
   assert.deepEqual(open(), ["alpha"]);
-  world.give(a);
-  assert.deepEqual(open(), ["alpha", "beta", "gamma"]);
 });
 
-test("X12: a program goes to a group on another node only by force, while a shared disk is left", () => {
+test("X12: a program goes to a group on another node only once a shared disk is unmounted", () => {
   const { world, say, mount } = cluster();
   const withDb = (...more: GroupSpec["members"]): ClusterDocument => {
     const spec = groupSpec("db", 11);
@@ -135,10 +134,9 @@ test("X12: a program goes to a group on another node only by force, while a shar
   world.give(b, db);
   mount();
   const grown = withDb(...groupWith("{unit: other.service}").members);
-  assert.equal(activeFault(world.ledger, grown, { force: false }), null);
+  assert.equal(newProgramFault(world.ledger, grown), null);
   say(b, { seen: [ID] });
-  assert.match(activeFault(world.ledger, grown, { force: false }) ?? "", /^a new member of db could mount/);
-  assert.equal(activeFault(world.ledger, grown, { force: true }), null);
+  assert.match(newProgramFault(world.ledger, grown) ?? "", /^a new member of db could mount/);
 });
 
 test("X12: a disk that is mounted while a group is stopped ties it, and one from before its stop does not", () => {
@@ -147,14 +145,39 @@ test("X12: a disk that is mounted while a group is stopped ties it, and one from
   mount([], []);
   world.release(b);
   assert.equal(open().length, 3);
-  const { disks } = world.ledger.mounts[0]!;
   say(a, {});
   mount([], []);
   assert.deepEqual(open(), ["alpha"]);
-  world.give(a);
-  world.release(a);
-  const rebooted = session("alpha", 2);
-  world.join(rebooted);
-  say(rebooted, { disks });
-  assert.deepEqual(open(), ["alpha"]);
+});
+
+test("X12: a disk is new after a boot, and not after a restart of the daemon", () => {
+  const { world, say, mount, open } = cluster();
+  world.give(b);
+  mount([], []);
+  world.release(b);
+  const openAfter = (incarnation: number, bootId: string): number => {
+    world.open(session("alpha", incarnation), bootId);
+    say(session("alpha", incarnation), { disks: [{ id: ID, text: "", groups: [], owners: [] }] });
+    return open().length;
+  };
+  assert.deepEqual([openAfter(2, "boot-alpha-1"), openAfter(3, "another")], [3, 1]);
+});
+
+test("X12: a disk that is mounted while a group is orphaned ties it", () => {
+  const { world, mount, open } = cluster();
+  world.give(b);
+  world.ready(b, false);
+  world.expire(b);
+  mount([], []);
+  const { node, incarnation } = b;
+  world.done({
+    type: "prove-stop",
+    node,
+    incarnation,
+    kind: "operator",
+    by: alpha,
+    evidence: "",
+    attempts: [],
+  });
+  assert.deepEqual([world.lease().state, open()], ["vacant", ["alpha"]]);
 });

@@ -57,7 +57,11 @@ function node(t: TestContext) {
     };
     const disks = new UnnamedDisks(deps, {
       listMounts: () => state.table,
-      mountsOfMachine: () => [{ what: "/dev/local", where: "/local" }],
+      mountsOfMachine: () => [
+        { what: "/dev/late", where: "/late", isOptional: true },
+        { what: "/dev/local", where: "/local" },
+        { what: "/srv/app", where: "/local" },
+      ],
       pathOf: (number) => (number === "9:9" ? undefined : "/dev/shared"),
       identify: async ({ number }) =>
         state.isSlow ? new Promise(() => {}) : { id: number, isRemote: state.isRemote },
@@ -141,6 +145,21 @@ test("X12: a stop waits for the unmount that systemd has queued with it", async 
   state.stops = [() => true, unmount];
   await disks.ending("web.app", false, nothing);
   assert.deepEqual([state.said?.disks, state.said?.unread], [[], []]);
+});
+
+test("X12: a line with nofail exempts no disk that comes with a start, and read-only is not unmounted", async (t) => {
+  const { state, boot, mounts, ties, outlast } = node(t);
+  const disks = boot();
+  const late = (mode: string) => mountIn(`30 1 8:3 / /late ${mode} - ext4 /dev/late ${mode}`);
+  await disks.during(unit("web"), false, mounts(late("rw")));
+  await outlast(disks);
+  state.table = [ROOT, late("ro")];
+  assert.deepEqual(await ties(disks), ["web / web"]);
+  state.table = [ROOT];
+  await outlast(disks);
+  await mounts(late("rw"))();
+  await disks.during(unit("web"), false, mounts());
+  assert.deepEqual(await ties(disks), []);
 });
 
 test("X12: a stop makes its group wait for a disk that no tick has found yet", async (t) => {

@@ -84,15 +84,20 @@ export interface Needs {
   readonly steps: readonly string[];
 }
 
-/** The services that the units of a call need or start, however indirectly. */
-export async function needsOf(call: readonly string[], since: Millis): Promise<Needs> {
+/** The services that the units of a call need or start, however indirectly. Servers may count as tasks. */
+export async function needsOf(
+  call: readonly string[],
+  since: Millis,
+  { readsServers = false } = {},
+): Promise<Needs> {
   const [all, steps] = [[...OF_BOOT], [] as string[]];
   const properties = `--property=Id,Type,ExecStartPre,ExecStart,ExecStartPost,${NEEDS},OnFailure,${OF_TRIGGER}`;
   for (let next = namesToStart(call); next.length > 0; all.push(...next)) {
     const texts = paragraphsIn(await systemctl(["show", properties, "--", ...next]));
     const tasks = texts.filter(
       (text) =>
-        property("Type", text) === "oneshot" && !startsAtBoot({ wantedBy: listProperty(text, "WantedBy") }),
+        (readsServers || property("Type", text) === "oneshot") &&
+        !startsAtBoot({ wantedBy: listProperty(text, "WantedBy") }),
     );
     steps.push(...(await shellStepsIn(tasks.flatMap((text) => commandsIn(text, "ExecStart")))));
     const named = [...texts.flatMap((text) => broughtUpBy(text, since)), ...unitsStartedBy(steps)];

@@ -61,7 +61,7 @@ const LAUNCH_MS: Millis = 1000;
 const LAUNCH_ROUNDS = 30;
 const STOP_MS: Millis = 30_000;
 /** A step that starts something, such as `/bin/systemctl start nginx` or `apache2ctl start`. */
-const STARTS = /\bsystemd-run\s|\s(re)?start(\s|$)|\s--now\b/;
+const STARTS = /\bsystemd-run\s|\s(reload-or-)?(re)?start(\s|$)|\s--now\b/;
 
 /** Podman has systemd run a container's health checks and name server. `systemctl.sh` lets them pass too. */
 const OF_PODMAN = / healthcheck run |\/aardvark-dns /;

@@ -140,7 +140,9 @@ const WANTED_AT_BOOT =
  * What the boot itself mounts, and what fstab says that no group uses (X12). A mount that waits for a unit or an access
  * is not the boot's.
  */
-export function mountsOfMachine(etc = "/etc"): readonly Pick<BootMount, "what" | "where">[] {
+export function mountsOfMachine(
+  etc = "/etc",
+): readonly { what: string; where: string; isOptional?: boolean }[] {
   const lines = inFstab(etc).filter(
     ({ remedy, options }) =>
       options.includes("x-leasehold.ignore") ||
@@ -148,7 +150,13 @@ export function mountsOfMachine(etc = "/etc"): readonly Pick<BootMount, "what" |
   );
   const enabled = enabledUnits(etc).flatMap((path) => (WANTED_AT_BOOT.test(path) ? basename(path) : []));
   const units = enabled.length === 0 ? [] : inUnits(etc);
-  return [...lines, ...units.filter(({ where }) => enabled.includes(mountUnitOf(where)))];
+  return [...lines, ...units.filter(({ where }) => enabled.includes(mountUnitOf(where)))].map(
+    ({ what, where, options }) => ({
+      what,
+      where,
+      isOptional: options.includes("nofail") && !options.includes("x-leasehold.ignore"),
+    }),
+  );
 }
 
 const isImageOrLink = ({ what, options }: BootMount): boolean =>

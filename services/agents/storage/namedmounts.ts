@@ -4,7 +4,7 @@ import type { Millis } from "../../../consensus/core/types.ts";
 import { mountedNameOf, mountOf } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
 import type { mountsOfMachine } from "./bootmounts.ts";
-import { devicesOf, knownDisk, linkOf, namesDisk } from "./disks.ts";
+import { devicesOf, knownDisk, linkOf } from "./disks.ts";
 import { extentOf, fileOf } from "./media.ts";
 import type { Mount } from "./mounts.ts";
 import { notedMount } from "./ownmount.ts";
@@ -37,10 +37,7 @@ function isOfLine(mount: Mount, { what, where }: Line): boolean {
   const disk = knownDisk(what);
   if (disk !== null) return devicesOf(mount).includes(disk.number);
   if (what === mount.source || fileOf(extentOf(mount.number)) === what) return true;
-  const mayBeLink = what.startsWith("/") && !namesDisk(what);
-  return (
-    where === mount.at && (mayBeLink || (linkOf(what).startsWith("/dev/disk/") && !existsSync("/dev/disk")))
-  );
+  return where === mount.at && linkOf(what).startsWith("/dev/disk/") && !existsSync("/dev/disk");
 }
 
 export class NamedMounts {
@@ -53,8 +50,12 @@ export class NamedMounts {
     this.#deps = deps;
   }
 
-  /** The named disks of `table`. */
-  in(table: readonly Mount[], resources: readonly ResourceSpec[]): ReadonlySet<string> {
+  /** The named disks of `table`. With `nofail`, the boot may have left a line's disk to a script. */
+  in(
+    table: readonly Mount[],
+    resources: readonly ResourceSpec[],
+    cameWithStart: (disk: string) => boolean,
+  ): ReadonlySet<string> {
     const mounted = new Set(table.map(diskOf));
     for (const disk of this.#ofMembers) if (!mounted.has(disk)) this.#ofMembers.delete(disk);
     const others = () => table.filter((mount) => !this.#ofMembers.has(diskOf(mount)));
@@ -65,7 +66,9 @@ export class NamedMounts {
     const key = [period, ...rest.map((mount) => `${diskOf(mount)} ${mount.at}`)].join("\n");
     if (key !== this.#ofMachine.for) {
       const lines = rest.length === 0 ? [] : this.#deps.mountsOfMachine();
-      const own = rest.filter((mount) => lines.some((line) => isOfLine(mount, line)));
+      const isOwn = (mount: Mount, line: Line): boolean =>
+        isOfLine(mount, line) && !(line.isOptional && cameWithStart(diskOf(mount)));
+      const own = rest.filter((mount) => lines.some((line) => isOwn(mount, line)));
       this.#ofMachine = { for: key, disks: own.map(diskOf) };
     }
     return new Set([...this.#ofMembers, ...this.#ofMachine.disks]);
@@ -75,8 +78,10 @@ export class NamedMounts {
   #among(table: readonly Mount[], resources: readonly ResourceSpec[]): readonly Mount[] {
     const { runtimeDirectory, pathOf } = this.#deps;
     const others = table.filter(({ number }) => !this.#ofMachine.disks.includes(number));
-    const members = others.length === 0 ? [] : resources.filter((spec) => mountOf(spec) !== null);
-    const places = ["/", ...members.map((spec) => mountOf(spec)!.at.replace(/\/+$/, ""))];
+    const members = others.length === 0 ? [] : resources.filter((spec) => mountedNameOf(spec) !== "");
+    // The place tells only of a disk that this node cannot find by its name, such as an image.
+    const unknown = members.filter((spec) => knownDisk(mountedNameOf(spec)) === null);
+    const places = ["/", ...unknown.map((spec) => mountOf(spec)!.at.replace(/\/+$/, ""))];
     const disks = [
       ...resources.map(({ parameters }) => parameters.pool),
       ...members.map((spec) => knownDisk(mountedNameOf(spec))?.number),

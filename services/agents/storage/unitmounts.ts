@@ -27,9 +27,9 @@ export async function unitStatesWithMounts(units: readonly string[]): Promise<Ma
   return states;
 }
 
-/** The call by which a task mounts a disk, however long the chain from these units to it. */
+/** The call by which a service mounts a disk, however long the chain from these units to it. */
 export async function neededMountStepOf(units: readonly string[]): Promise<string | undefined> {
-  const { steps } = await needsOf(["systemctl", "start", ...units], 0);
+  const { steps } = await needsOf(["systemctl", "start", ...units], 0, { readsServers: true });
   return diskMountsIn(steps.join("\n"))[0]?.join(" ");
 }
 

@@ -94,6 +94,8 @@ export class UnnamedDisks {
   #unexplained: Noted[] | null = null;
   /** By member: those that it has had systemd start. */
   readonly #units = new Map<string, readonly string[]>();
+  /** The disks of the last look. */
+  #before: ReadonlySet<string> = new Set();
   readonly #adopted = new Set<string>();
   /** Null until the document is known. */
   #resources: readonly ResourceSpec[] | null = null;
@@ -153,9 +155,13 @@ export class UnnamedDisks {
   /** Runs a stop or a kill. What it has left is said before it resolves, because the Release may follow at once. */
   async ending(member: string, isKilled: boolean, stop: () => Promise<void>): Promise<void> {
     // Beside the stop, so that a move does not wait for it.
-    const [, tasks] = await Promise.all([stop(), this.#tasksOf(member)]);
-    // The stop may have ended them.
-    for (const task of tasks.length === 0 ? [] : await this.#tasksOf(member)) {
+    const [, tasks] = await Promise.all([stop(), this.#tasksOf(member).catch(() => null)]);
+    const warn = (error: unknown): string[] => {
+      this.#deps.onTrouble(member, `its start may have left a task that mounts a disk: ${messageOf(error)}`);
+      return [];
+    };
+    // The stop may have ended them, and it has waited for a systemd that did not answer.
+    for (const task of tasks?.length === 0 ? [] : await this.#tasksOf(member).catch(warn)) {
       const groups = joined(this.#noted.get(task)?.groups ?? [], groupsOf([member]));
       const text = `the task ${task} running (to end it: systemctl stop ${task}), and that may mount a disk`;
       this.#noted.set(task, { text, id: ANYWHERE, groups, owners: [], isTask: true });
@@ -210,25 +216,24 @@ export class UnnamedDisks {
 
   async #tasksOf(member: string): Promise<string[]> {
     const units = this.#units.get(member);
-    if (units === undefined) return [];
-    return await this.#machine.tasksLeftBy(units).catch((error: unknown) => {
-      this.#deps.onTrouble(member, `its start may have left a task that mounts a disk: ${messageOf(error)}`);
-      return [];
-    });
+    return units === undefined ? [] : await this.#machine.tasksLeftBy(units);
   }
 
   #look(): void {
     if (this.#resources === null) return;
     this.#lookedAt = this.#deps.now();
     const all = this.#machine.listMounts();
-    const table = all.filter(isExclusive);
+    // A disk that was made read-only keeps its cache, and may become writable again.
+    const table = all.filter((mount) => isExclusive(mount) || this.#noted.has(diskOf(mount)));
     const mounted = new Map(table.toReversed().map((mount) => [diskOf(mount), mount]));
-    const named = this.#named.in(table, this.#resources);
+    const isStarting = this.#tiedAmong(this.#starting.keys()).length > 0;
+    const cameWithStart = (disk: string): boolean =>
+      this.#noted.has(disk) || (isStarting && !this.#before.has(disk));
+    const named = this.#named.in(table, this.#resources, cameWithStart);
+    this.#before = new Set(mounted.keys());
     for (const [disk, noted] of this.#noted) {
       if (noted.isTask) continue;
-      const isLeft = noted.trace !== undefined && existsSync(noted.trace);
-      // A table that has the disk read-only explains its trace.
-      const isHidden = isLeft && !all.some((mount) => diskOf(mount) === disk);
+      const isHidden = !mounted.has(disk) && noted.trace !== undefined && existsSync(noted.trace);
       if (named.has(disk) || !(mounted.has(disk) || isHidden)) this.#noted.delete(disk);
       else if (isHidden)
         noted.text = noted.text.replace(/ mounted at .*/s, " in use by a process or a container");

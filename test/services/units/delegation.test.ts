@@ -453,7 +453,7 @@ for (const start of [
   "sh /run/service demo start",
   "U=demo; systemctl start $U",
   'for u in demo; do systemctl start "$u"; done',
-  "systemctl start $(echo demo)",
+  "systemctl reload-or-restart $(echo demo)",
   "A=de; V=start; systemctl $V $A'mo'",
   "systemd-run -u other sleep 3481",
 ])

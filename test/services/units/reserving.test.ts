@@ -204,7 +204,7 @@ test("X5: no unit gets a member's mount by a line with noauto, until the documen
 
 test("X5: a task that mounts is found at the end of a chain of units", async () => {
   const write = (unit: string, text: string) => machine.write(`/etc/systemd/system/${unit}`, text);
-  await write("attach.service", "[Service]\nType=oneshot\nExecStart=mount /dev/sdc /srv/c\n");
+  await write("attach.service", "[Service]\nRemainAfterExit=yes\nExecStart=mount /dev/sdc /srv/c\n");
   await write("store.target", "[Unit]\nRequires=attach.service\n");
   await write("chained.service", "[Unit]\nRequires=store.target\n[Service]\nExecStart=true\n");
   await machine.run(["systemctl", "daemon-reload"]);
