@@ -115,6 +115,10 @@ function recordsFor(
   return records.filter((each, i) => i === own || (i > own && mayBeSame(each)));
 }
 
+/** What a test has needed follows the device as a doubt does. */
+const testOf = (records: readonly OutletRecord[], document: ClusterDocument | null, asked: OutletRecord) =>
+  recordsFor(records, document, asked).findLast(({ test }) => test !== undefined)?.test;
+
 /** Doubt follows a device that may be the same, and a proof only one that is. */
 function verdictOn(
   records: readonly OutletRecord[],
@@ -124,10 +128,9 @@ function verdictOn(
   const known = recordsFor(records, document, asked);
   for (const doubt of ["wrong", "off"] as const)
     if (known.some(({ finding }) => finding === doubt)) return doubt;
-  const own = known.find((each) => isSameOutlet(each, asked));
-  if (own?.finding !== "proven") return null;
-  if (own.test === undefined || meets(document, asked, own.test)) return "proven";
-  return own.test.hadFailed ? "wrong" : null;
+  const test = testOf(records, document, asked);
+  if (test !== undefined && !meets(document, asked, test)) return test.hadFailed ? "wrong" : null;
+  return known.some((each) => each.finding === "proven" && isSameOutlet(each, asked)) ? "proven" : null;
 }
 
 /** The nodes with an outlet that `next` would take out of the terms of its passed test. */
@@ -137,8 +140,8 @@ export function weakenedBy(
   next: ClusterDocument,
 ): NodeId[] {
   const isWeakened = (asked: OutletRecord): boolean => {
-    const test = records.find((each) => isSameOutlet(each, asked))?.test;
-    const before = outletsOf(current, asked.node).find((each) => isSameOutlet(each, asked));
+    const test = testOf(records, next, asked);
+    const before = outletsOf(current, asked.node).find((each) => testOf(records, current, each) === test);
     const wasSo = before !== undefined && test !== undefined && !meets(current, before, test);
     return test !== undefined && !meets(next, asked, test) && !wasSo;
   };
@@ -181,8 +184,7 @@ export function withFinding(
       inherited.includes(each) && !ofOthers.includes(each) ? { ...each, device: SETTLED } : each,
     );
   const { test } = found;
-  const hadFailed =
-    before === "wrong" || records.some((each) => isSameOutlet(each, found) && each.test?.hadFailed);
+  const hadFailed = before === "wrong" || testOf(records, document, found)?.hadFailed === true;
   return [...kept, test !== undefined && hadFailed ? { ...found, test: { ...test, hadFailed } } : found];
 }
 

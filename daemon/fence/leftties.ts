@@ -1,6 +1,6 @@
 /** A machine that was shut down with an unnamed disk keeps groups down until it is proven off (X12). */
 import type { NodeId } from "../../consensus/core/types.ts";
-import { currentSession, nodeSpecOf } from "../../consensus/ledger/query.ts";
+import { currentSession, isWitness, nodeSpecOf } from "../../consensus/ledger/query.ts";
 import { knownTies, mountsOn } from "../../consensus/ledger/ties.ts";
 import type { Command, Outlet } from "../../consensus/ledger/types.ts";
 import type { NodeParts } from "../parts.ts";
@@ -10,8 +10,8 @@ const LOOK_MS = 5000;
 
 /** The silent nodes whose disks keep a group down. */
 function awaited(parts: NodeParts): NodeId[] {
-  const { ledger, leader } = parts.replica;
-  return (leader === parts.self ? knownTies(ledger) : []).flatMap(({ node, groups }) => {
+  const { ledger } = parts.replica;
+  return (isWitness(ledger, parts.self) ? [] : knownTies(ledger)).flatMap(({ node, groups }) => {
     const isDown = groups.some(
       (name) => ledger.leases.get(name)?.state === "vacant" && !ledger.stopped.has(name),
     );
@@ -35,7 +35,7 @@ async function levelThatIsOff(parts: NodeParts, node: NodeId): Promise<readonly 
 }
 
 /**
- * Has the leader record the proof for such a machine that reads as off. It switches nothing: that daemon has stopped
+ * Records the proof for such a machine that reads as off. It switches nothing: that daemon has stopped
  * in order, so an operator may be at work there. Returns the function that ends the watch.
  */
 export function watchLeftTies(parts: NodeParts, propose: (proof: Command) => void): () => void {

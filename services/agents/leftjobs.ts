@@ -1,5 +1,5 @@
 /** Finds the tasks that a member's start has left to systemd. One of them may still mount a disk (X12). */
-import { startsAtBoot } from "./delegation/askedunits.ts";
+import { needsOf, startsAtBoot } from "./delegation/askedunits.ts";
 import { systemctl } from "./systemctl.ts";
 import { paragraphsOf, property } from "./unitstate.ts";
 
@@ -27,7 +27,16 @@ export const isStoppingFor = async (units: readonly string[]): Promise<boolean> 
 
 /** Those that these units are or need. One that the boot starts, such as the wait for the network, is the machine's. */
 export async function tasksLeftBy(units: readonly string[]): Promise<string[]> {
-  const left = await neededAmong(await startingServices(), units);
+  const starting = await startingServices();
+  if (starting.length === 0) return [];
+  // A task may have started another.
+  const { services } = await needsOf(["systemctl", "start", ...units], 0);
+  const left = [
+    ...new Set([
+      ...(await neededAmong(starting, units)),
+      ...starting.filter((each) => services.includes(each)),
+    ]),
+  ];
   if (left.length === 0) return [];
   const shown = await systemctl(["show", "--property=Type,WantedBy", "--", ...left]);
   return [...paragraphsOf(left, shown)].flatMap(([each, text]) => {

@@ -167,6 +167,9 @@ test("F10: a test proves neither one of two supplies nor shorter times, and a fa
     const from = (current: ClusterDocument | null) => weakenedBy(ledger.outlets, current, ledger.document!);
     assert.deepEqual([from(tested), from(ledger.document)], [[a], []]);
     assert.equal(knownWith([[one], [two]]), withLess);
+    assert.equal(knownWith([[one, two]], { user: "other" }), null);
+    const edited = ledger.document;
+    assert.deepEqual([knownWith([[one]], { user: "other" }), from(edited)], [withLess, [a]]);
     for (const times of [{ settle: 4 }, { timeout: 8 }])
       assert.equal(knownWith([[one, two]], times), withLess);
   }
