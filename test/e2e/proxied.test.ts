@@ -24,10 +24,10 @@ test("G10: the holder loses its power, the switch goes on answering for it, and 
   const ports = plan.nodes.filter(({ name }) => name !== A).map(({ cards }) => cards.lan.port);
   const answering = ports.map((port) => `link set ${port} type bridge_slave proxy_arp on`);
   await ip([...known, ...answering], plan.switchNamespace);
-  await cluster.powerCut(A);
-  // It was plugged in at another switch, which has not noticed either.
-  const fdb = ["fdb", "replace", lan.mac, "dev", plan.client.icmp.port, "master", "static"];
+  // It was plugged in at another switch, which has not noticed either. The takeover would not wait for this.
+  const fdb = ["fdb", "replace", lan.mac, "dev", plan.client.icmp.port, "master", "static", "sticky"];
   await run(inside(plan.switchNamespace, ["bridge", ...fdb]));
+  await cluster.powerCut(A);
   const { holder } = await until("another node to run the group", 60_000, 300, async () => {
     const seen = await cluster.status(B);
     const group = seen?.groups.find(({ name }) => name === GROUP);
