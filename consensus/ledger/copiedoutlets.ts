@@ -15,7 +15,7 @@ const MANNER = new RegExp(
 const USUAL_PORT = /^(22|23|80|161|443|623)$/;
 const IS_STOCK = /^(\/usr\/sbin\/)?fence_\w+$/;
 /** These switch one machine, whatever the outlet. */
-const OF_BMC = /fence_(ipmilan(plus)?|idrac|ilo\d?(_ssh)?|imm|redfish|amt(_ws)?|rs[ab]|alom)$/;
+const OF_BMC = /fence_(ipmilan(plus)?|i?drac|ilo\d?(_ssh)?|imm|redfish|amt(_ws)?|rs[ab]|alom)$/;
 
 /** An IPv6 address has several spellings. */
 const hostOf = (address: string): string =>

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from "../core/types.ts";
 import { mountOf } from "./disks.ts";
-import { currentSession, groupSpecOf } from "./query.ts";
+import { currentSession, groupSpecOf, maintainedBy, unwantedOn } from "./query.ts";
 import { liveOr, refuse } from "./refuse.ts";
 import { shapeOf } from "./resources.ts";
 import type {
@@ -189,7 +189,13 @@ export function newProgramFault(ledger: Ledger, next: ClusterDocument): string |
       const grown = next.groups.find((spec) => {
         const before = groupSpecOf(ledger, spec.name);
         const lease = ledger.leases.get(spec.name);
-        const isHeldThere = lease?.state === "held" && lease.holder?.node === session.node;
+        // The new program then starts there at once, which ties the group.
+        const isHeldThere =
+          lease?.state === "held" &&
+          lease.holder?.node === session.node &&
+          lease.move === null &&
+          maintainedBy(ledger, spec.name) === null &&
+          unwantedOn(ledger, spec.name, session.node) === null;
         const isSafe =
           before === null || isHeldThere || (lease?.state !== "held" && ties(ledger, disk, spec.name));
         return !isSafe && programsOf(spec).some((each) => !programsOf(before).includes(each));

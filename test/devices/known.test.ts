@@ -1,7 +1,7 @@
 /** The table of fence agents, against the installed agents and the manual. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { checkApply } from "../../configuration/apply.ts";
@@ -40,6 +40,12 @@ test("the table has every agent of Debian 12", () => {
   // A later release has more agents, and the manual says which one was read.
   const isThatRelease = readFileSync("/usr/share/fence/fencing.py", "utf8").includes('"4.12.1"');
   assert.deepEqual(isThatRelease ? installed.filter((name) => !KNOWN_AGENTS.has(name)) : [], []);
+});
+
+test("R8: a refused agent stays so behind a link", async () => {
+  const link = `${fileWith("")}-alias`;
+  symlinkSync("/usr/sbin/fence_vbox", link);
+  assert.match(await applied(link), /^refused: fence_vbox .*proves no stop/);
 });
 
 test("the manual puts each agent where the table does", () => {

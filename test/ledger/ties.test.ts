@@ -137,6 +137,12 @@ test("X12: a program goes to a group on another node only once a shared disk is 
   assert.equal(newProgramFault(world.ledger, grown), null);
   say(b, { seen: [ID] });
   assert.match(newProgramFault(world.ledger, grown) ?? "", /^a new member of db could mount/);
+  world.ready(a);
+  world.release(b, db);
+  world.give(a, db);
+  assert.equal(newProgramFault(world.ledger, grown), null);
+  world.done({ type: "maintain", group: db, on: true, by: "" });
+  assert.notEqual(newProgramFault(world.ledger, grown), null);
 });
 
 test("X12: a disk that is mounted while a group is stopped ties it, and one from before its stop does not", () => {

@@ -2,9 +2,11 @@
  * Runs a fence agent. Starting a process blocks the caller for many milliseconds, so a thread does it. The
  * thread starts on demand and ends when idle.
  */
-import { access, constants } from "node:fs/promises";
+import { access, constants, realpath } from "node:fs/promises";
+import { basename } from "node:path";
 import { Worker } from "node:worker_threads";
 import type { Deadline } from "../driver.ts";
+import { KNOWN_AGENTS } from "./known.ts";
 
 export interface Job {
   readonly program: string;
@@ -38,6 +40,13 @@ let thread: Worker | null = null;
 let idle: NodeJS.Timeout | undefined;
 let newest = 0;
 
+/** An agent takes its name from its file's, so a link under another name would hide it from the table. */
+async function pastAlias(path: string): Promise<string> {
+  if (KNOWN_AGENTS.has(basename(path))) return path;
+  const real = await realpath(path);
+  return KNOWN_AGENTS.has(basename(real)) ? real : path;
+}
+
 /** Returns the agent's path. Throws if it is not installed. */
 export async function findAgent(agent: string): Promise<string> {
   for (const path of agent.startsWith("/") ? [agent] : FOLDERS.map((folder) => `${folder}/${agent}`)) {
@@ -47,7 +56,7 @@ export async function findAgent(agent: string): Promise<string> {
         () => false,
       )
     )
-      return path;
+      return await pastAlias(path);
   }
   throw new Error(
     `${agent} is not installed, or not executable; Debian's agents are in the package fence-agents`,
