@@ -8,12 +8,12 @@ import type { ClusterDocument, Outlet } from "./types.ts";
 
 /** These say how to talk to a device. Any other option may choose a machine behind it. */
 const MANNER = new RegExp(
-  "^(ip|ipaddr|ipport|login|username|cipher|lanplus|privlvl|auth|ssl\\w*|ssh|snmp_\\w+|method|" +
+  "^(ip|ipaddr|ipport|port_as_ip|login|username|cipher|lanplus|privlvl|auth|ssl\\w*|ssh|snmp_\\w+|method|" +
     "\\w*timeout|delay|power_wait|retry_on)$",
 );
 /** One device may answer on several of these, and to several agents. */
 const USUAL_PORT = /^(22|23|80|161|443|623)$/;
-const IS_STOCK = /^(\/usr\/sbin\/)?fence_\w+$/;
+const IS_STOCK = /^((\/usr)?\/sbin\/)?fence_\w+$/;
 /** These switch one machine, whatever the outlet. */
 const OF_BMC = /fence_(ipmilan(plus)?|i?drac|ilo\d?(_ssh)?|imm|redfish|amt(_ws)?|rs[ab]|alom)$/;
 
@@ -32,8 +32,13 @@ function keyOf({ devices = [] }: ClusterDocument, { device, outlet }: Outlet): s
   // A login may choose an account in a cloud, the domains of libvirt, or anything for a site's own agent.
   const isByLogin =
     address === undefined || /virsh$/.test(type + agent) || (agent !== "" && !IS_STOCK.test(agent));
-  const login = isByLogin && [type, agent, user, address ?? [spec.passwordFile, spec.secretFiles]];
-  const hasOutlets = !(isBmc(spec) || OF_BMC.test(agent)) || options.port_as_ip !== undefined;
+  const login = isByLogin && [
+    address === undefined || !IS_STOCK.test(agent) ? agent : "",
+    user,
+    address ?? [spec.passwordFile, spec.secretFiles],
+  ];
+  const hasOutlets =
+    !(isBmc(spec) || OF_BMC.test(agent)) || /^(1|yes|on|true)$/i.test(options.port_as_ip ?? "");
   return JSON.stringify([
     address && hostOf(address),
     port,

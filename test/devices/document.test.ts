@@ -141,6 +141,14 @@ const REFUSED: readonly [string, string, RegExp][] = [
     ),
     /same outlet for beta as d has for alpha/,
   ],
+  ...[
+    [IPMI, `type: agent, agent: /sbin/fence_ipmilan, ${LOGIN}, options: {port_as_ip: false}`],
+    [`type: virsh, ${LOGIN}`, `type: agent, agent: fence_virsh, ${LOGIN}`],
+  ].map(([short, long]): [string, string, RegExp] => [
+    `one outlet by ${short?.split(",")[0]} and by its agent`,
+    documentWith(`${short}}\n    - {name: e, ${long}`, undefined, "{device: e, outlet: 1}"),
+    /same outlet for/,
+  ]),
   [
     "one outlet for both supplies",
     documentWith(
