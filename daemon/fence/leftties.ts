@@ -28,8 +28,12 @@ async function levelThatIsOff(parts: NodeParts, node: NodeId): Promise<readonly 
     return finding === "proven" || (finding === null && type === "lab");
   };
   for (const level of nodeSpecOf(ledger, node)?.power?.filter((each) => each.every(isTrusted)) ?? []) {
-    const read = await Promise.all(level.map((outlet) => inspectHere(parts, outlet)));
-    if (read.every(({ status }) => status === "off")) return level;
+    const isOff = async (): Promise<boolean> =>
+      (await Promise.all(level.map((outlet) => inspectHere(parts, outlet)))).every(
+        ({ status }) => status === "off",
+      );
+    // One supply may have come back before the other was read (R8).
+    if ((await isOff()) && (await isOff())) return level;
   }
   return undefined;
 }
