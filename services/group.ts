@@ -10,6 +10,7 @@
 
 import type { Millis } from "../consensus/core/types.ts";
 import { type Cause, PHRASES } from "../consensus/ledger/causes.ts";
+import { impliesHardProofs } from "../consensus/ledger/fencepolicy.ts";
 import { addressesOf, type GroupSpec } from "../consensus/ledger/types.ts";
 import { isMacGated, optionsDiffer, withSetup } from "./addresssetup.ts";
 import { afterAnnouncement, announceAt } from "./announcements.ts";
@@ -392,9 +393,11 @@ function serviceSpecOf(local: LocalGroup, { spec }: LocalService): ServiceSpec {
     const position = local.members.findIndex((member) => member.name === spec.name);
     return { ...resourceSpecOf(local.spec!, spec, position), ...clearedDiskOf(local, spec) };
   }
+  const storage = local.spec?.members.some(impliesHardProofs) && { hasStorage: true as const };
+  const common = { name, startTimeout, ...storage };
   return spec.type === "unit"
-    ? { type: "unit", name, unit: spec.unit, startTimeout }
-    : { type: "command", name, command: spec.command, environment: spec.environment, startTimeout };
+    ? { type: "unit", unit: spec.unit, ...common }
+    : { type: "command", command: spec.command, environment: spec.environment, ...common };
 }
 
 function isRunning(local: LocalGroup, now: Millis): HolderAction[] {

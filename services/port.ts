@@ -15,9 +15,17 @@ export type ServiceSpec =
       readonly command: readonly string[];
       readonly environment: Readonly<Record<string, string>>;
       readonly startTimeout: Millis;
+      /** Its group is not released until that has stopped, so the member may run a container (G14). */
+      readonly hasStorage?: true;
     }
   /** The unit's cgroup is what its guard process kills at the deadline. */
-  | { readonly type: "unit"; readonly name: string; readonly unit: string; readonly startTimeout: Millis }
+  | {
+      readonly type: "unit";
+      readonly name: string;
+      readonly unit: string;
+      readonly startTimeout: Millis;
+      readonly hasStorage?: true;
+    }
   | ResourceSpec;
 
 export type { NfsExport, Resource };

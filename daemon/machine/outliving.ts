@@ -6,13 +6,19 @@ import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
 import { unitsStartedBy } from "../../services/agents/delegation/askedunits.ts";
+import { type ComposeDoubt, composeDoubtOf } from "../../services/agents/delegation/compose.ts";
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
 import { hasOwnGuard } from "../../services/agents/reserved.ts";
 import { lsbProgram } from "../../services/agents/resources/lsb.ts";
 import { mountStepOf } from "../../services/agents/storage/selfmounts.ts";
 import { neededMountStepOf } from "../../services/agents/storage/unitmounts.ts";
 import { hasSystemd } from "../../services/agents/systemctl.ts";
-import { comesBack, containerOf, containerStepsAmong } from "../../services/agents/unguarded.ts";
+import {
+  comesBack,
+  containerOf,
+  containerStepsAmong,
+  describeGuest,
+} from "../../services/agents/unguarded.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
 import { CONNECTION, startsAtBoot } from "../../services/agents/unitstate.ts";
 import { mountOf } from "../../services/disknames.ts";
@@ -202,26 +208,26 @@ export function jobFault(unit: string, state: UnitState, failing: readonly strin
     : `${unit} requires ${job}, which cannot start because it mounts a member's disk; remove that requirement`;
 }
 
-function containerFault(group: GroupSpec, steps: readonly string[]): string | null {
+function containerFault(group: GroupSpec, steps: readonly string[], compose?: ComposeDoubt): string | null {
   if (steps.some(comesBack))
     return "its container would start again without a lease; remove --restart and --health-on-failure=restart";
+  if (compose?.restarts)
+    return `its containers would start at boot without a lease; remove each restart: from ${compose.file}`;
   const [program] = steps.flatMap((step) => containerOf(step) ?? []);
   // Such a group is not released until its storage has stopped.
   if (program === undefined || group.members.some(impliesHardProofs)) return null;
-  return /^(docker|podman|nerdctl)/.test(program)
-    ? `${program} runs its container where no guard ends it with the lease; write podman run --cgroups=split --replace`
-    : `${program} runs its guest where no guard ends it with the lease; write a resource with hard proofs`;
+  return describeGuest(program);
 }
 
 /** What the unit or its parts have another program run. The stop command of a unit without a process ends that. */
 export function delegationFault(
   group: GroupSpec,
-  { command, endsBy, delegations = [] }: UnitState,
+  { command, endsBy, compose, delegations = [] }: UnitState,
 ): string | null {
   const step = delegations.find((each) => containerOf(each) === null && !comesBack(each));
   if (step !== undefined)
     return `a job or stop command of it runs "${step.trim()}", where no guard ends that with the lease; add --scope`;
-  return containerFault(group, [endsBy === undefined ? command : "", ...delegations]);
+  return containerFault(group, [endsBy === undefined ? command : "", ...delegations], compose);
 }
 
 function faultOf(group: GroupSpec, member: MemberSpec, states: UnitStates): string | null {
@@ -331,11 +337,15 @@ export async function withOutlivingChecks(
       if (cleanup) warnings.push(`group ${group.name}: ${cleanup}`);
       if (!force && losesProofsOfPair(was, group) && member.type === "resource" && member.kind === "lsb")
         refuse(`${member.name}: ${NEEDS_CHOICE}`);
-      const inScript = async () =>
-        member.type === "command" && !isInForce
-          ? containerFault(group, containerStepsAmong(await shellStepsIn([member.command])))
-          : null;
-      const fault = anywhere(faultOf, group, member) ?? (await inScript());
+      const steps = member.type === "command" && !isInForce ? await shellStepsIn([member.command]) : [];
+      const compose = state?.compose ?? (await composeDoubtOf(steps, "/"));
+      const fault =
+        anywhere(faultOf, group, member) ?? containerFault(group, containerStepsAmong(steps), compose);
+      if (fault === null && compose !== undefined && !isInForce && !force)
+        refuse(
+          `${member.name}: Leasehold cannot read ${compose.file}, or a file that it names, and a restart: there ` +
+            "would start containers at boot without a lease; add --force if there is none",
+        );
       if (fault === null) continue;
       const text = `${member.name}: ${fault}${group.proofs !== "hard" ? `, or ${OR_ANY}` : ""}`;
       if (isInForce && wasSame(faultOf)) warnings.push(`group ${group.name}: ${text}`);

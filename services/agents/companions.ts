@@ -1,5 +1,6 @@
 /** Finds what a unit brings up beside its parts. No guard ends that, and a move leaves it behind (G14). */
 import { unitsStartedBy } from "./delegation/askedunits.ts";
+import { type ComposeDoubt, composeDoubtOf } from "./delegation/compose.ts";
 import { shellStepsIn } from "./delegation/texts.ts";
 import { type Reached, walkFrom } from "./reach.ts";
 import { hasOwnGuard } from "./reserved.ts";
@@ -38,6 +39,14 @@ async function delegationsOf(state: UnitState): Promise<string[]> {
   return found;
 }
 
+async function composeOf(state: UnitState): Promise<ComposeDoubt | undefined> {
+  for (const { starts = [], workingDirectory = "/" } of [state, ...state.parts.values()]) {
+    const doubt = await composeDoubtOf(await shellStepsIn(starts), workingDirectory);
+    if (doubt !== undefined) return doubt;
+  }
+  return undefined;
+}
+
 async function withTexts(state: UnitState): Promise<Reached> {
   const stopSteps = await stopStepsOf(state);
   const steps = [...(await shellStepsIn(state.starts ?? [])), ...stopSteps];
@@ -61,7 +70,7 @@ async function reachOf(members: ReadonlyMap<string, UnitState>) {
   }
 }
 
-/** Completes `furtherJobs`, `bootStarters`, `leftUnits` and `delegations`. */
+/** Completes `furtherJobs`, `bootStarters`, `leftUnits`, `delegations` and `compose`. */
 export async function withCompanions(
   states: ReadonlyMap<string, UnitState>,
 ): Promise<Map<string, Accompanied>> {
@@ -73,7 +82,7 @@ export async function withCompanions(
     const { unknown: _, ...reach } = walks.get(unit)!;
     const pulled = (state.onlyStarts ?? []).flatMap((each) => others.get(each) ?? []);
     found.set(unit, {
-      state: { ...state, ...reach, delegations: await delegationsOf(state) },
+      state: { ...state, ...reach, delegations: await delegationsOf(state), compose: await composeOf(state) },
       pulled: pulled.filter((each) => !startsAtBoot(each)),
     });
   }

@@ -1,7 +1,6 @@
 /**
  * Finds work that a service runs outside its cgroup, such as a container or another unit. The guard kills
- * only the service's cgroup (G8), so such work outlives the lease. Leasehold only reports it.
- * docs/services.md has the remedies.
+ * only the service's cgroup (G8), so such work outlives the lease. docs/services.md has the remedies.
  */
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
@@ -27,6 +26,7 @@ const OF_GUESTS: Readonly<Record<string, readonly string[]>> = {
   qm: ["start", "exec"],
   virsh: ["connect", "start", "create", "resume", "restore"],
 };
+export const GUEST_PROGRAMS = Object.keys(OF_GUESTS);
 /** All programs that delegate their work. An empty list means always. */
 const DELEGATING: typeof OF_GUESTS = {
   ...OF_GUESTS,
@@ -101,6 +101,11 @@ const runsGuest = ([program]: readonly [string, number]): boolean => Object.hasO
 /** The first that runs a container or a virtual machine. */
 export const containerOf = (text: string): string | null =>
   delegationsIn(wordsOf(text)).find(runsGuest)?.[0] ?? null;
+
+export const describeGuest = (program: string): string =>
+  /^(docker|podman|nerdctl)/.test(program)
+    ? `${program} runs its container where no guard ends it with the lease; write podman run --cgroups=split --replace`
+    : `${program} runs its guest where no guard ends it with the lease; write a resource with hard proofs`;
 
 /** Spells out the variables that stand for such a program, as in `DOCKER=$(command -v docker)`. */
 function withPrograms(steps: readonly string[]): string[] {

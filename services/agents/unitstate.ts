@@ -1,5 +1,6 @@
 /** Parses the output of `systemctl show`. Pure. */
 import { join } from "node:path";
+import type { ComposeDoubt } from "./delegation/compose.ts";
 
 export interface UnitState {
   /** Where systemd would mount a disk for it. Only `unitStatesWithMounts` asks for that. */
@@ -8,6 +9,9 @@ export interface UnitState {
   readonly mountStep?: string | undefined;
   /** Likewise the steps by which it or a part has a container run, or a job has systemd run a program. */
   readonly delegations?: readonly string[];
+  /** Likewise its compose file, or that of a part, unless that is known to have no restart policy. */
+  readonly compose?: ComposeDoubt | undefined;
+  readonly workingDirectory?: string;
   /** active, inactive, failed, activating, deactivating, ... */
   readonly active: string;
   /** It is active without a process (RemainAfterExit=). */
@@ -121,6 +125,7 @@ export const PROPERTIES = [
   "ExecMainExitTimestampMonotonic",
   "NRestarts",
   "PIDFile",
+  "WorkingDirectory",
   ...["ExecStartPre", "ExecStart", "ExecStartPost", "ExecStop", "ExecStopPost"],
   ...["Wants", "Requires", "BindsTo", "Upholds", "OnSuccess", "ConsistsOf", "BoundBy", "PropagatesStopTo"],
 ];
@@ -320,6 +325,7 @@ export function stateOf(
     cleanup: cleanupOf(output),
     starts: commandsIn(output, "ExecStart"),
     stops: commandsIn(output, "ExecStop"),
+    workingDirectory: value("WorkingDirectory").replace(/^[-!]/, "") || "/",
     pidFiles: pidFilesOf(value("Id") || unit, value("PIDFile")),
     wasRestarted: Number(value("NRestarts")) > 0,
     mainPid: Number(value("MainPID")),

@@ -106,6 +106,22 @@ test("G8: a new container outside the guard is refused, and one in force gets a 
   assert.match(inForce.ok ? inForce.warnings.join() : "", /docker runs its container where no guard/);
 });
 
+test("G14: a new unit with hard proofs needs a compose file that is known to restart nothing", async () => {
+  const yaml = yamlOf("hard");
+  async function check(restarts: boolean, force: boolean): Promise<string> {
+    const state = stateOf("export.service", EXPORT.replace("ExecStop", "ExecStopPost"), "/", "", new Map());
+    const states = new Map([
+      ["export.service", { ...state, compose: { restarts, file: "/a/compose.yaml" } }],
+    ]);
+    const [verdict, source] = [verdictOf(yaml), parseYaml("c.yaml", yaml)];
+    const checked = await withOutlivingChecks(verdict, source, null, async () => states, new Map(), force);
+    return checked.ok ? "" : checked.problems[0]!.text;
+  }
+  assert.match(await check(true, true), /remove each restart: from \/a\/compose\.yaml/);
+  assert.match(await check(false, false), /cannot read \/a\/compose\.yaml.*--force/);
+  assert.equal(await check(false, true), "");
+});
+
 test("X5: proofs: any does not let a new member mount a disk", async () => {
   const needing = { ...stateOf("db.service", "", "/", "", new Map()), mounts: ["/srv/app"] };
   for (const member of ["{unit: db.service}", "{command: [sh, -c, 'mount /dev/sdb /a; app']}"]) {

@@ -1,5 +1,5 @@
 /**
- * Sees members call systemd or a launcher, whatever their PATH is (G14). Those do not say who has asked them.
+ * Sees members call systemd, a launcher or an engine, whatever their PATH is (G14). Those do not say who has asked.
  * The kernel does say when one of their client programs is loaded, and a small process then looks for that program in
  * the members' cgroups. It changes nothing about a member, and no program waits for it.
  */
@@ -12,6 +12,7 @@ import type { Millis } from "../../../consensus/core/types.ts";
 import { keepDescriptorsFromChildren } from "../../../network/kernel/syscalls.ts";
 import { PERL_CGROUPS, PERL_CLOCK, SYSTEM_CALLS } from "../perl.ts";
 import { userSlice } from "../tags.ts";
+import { GUEST_PROGRAMS } from "../unguarded.ts";
 import { LAUNCHERS } from "./launchers.ts";
 
 const CLIENTS = [
@@ -21,6 +22,7 @@ const CLIENTS = [
   "dbus-send",
   "gdbus",
   ...LAUNCHERS.map(({ name }) => name),
+  ...GUEST_PROGRAMS,
 ];
 const READY_MS: Millis = 1000;
 const AGAIN_MS: Millis = 5000;
@@ -53,6 +55,7 @@ sub search {
       return if clock() > $until;
       next if get("/proc/$pid/comm") !~ /^(${CLIENTS.join("|")})(: client)?$/;
       my $words = get("/proc/$pid/cmdline") or next;
+      $words =~ s{^[^\0]*/python[\d.]*\0(?=[^\0]*/docker-compose\0)}{};
       # A new process has its name before its arguments, and a script may have such a name.
       next if $words !~ m{^[^\0]*(${CLIENTS.join("|")})\0};
       my $cgroup = $place eq $users ? cgroup_by_tag($pid) : $place or next;
@@ -96,7 +99,9 @@ function filesOfClients(): string[] {
     `${folder}/libcap.so.2`,
     `${folder}/libutempter.so.0`,
   ]);
-  const programs = CLIENTS.flatMap((name) => [`/usr/bin/${name}`, `/bin/${name}`]);
+  const programs = CLIENTS.flatMap((name) =>
+    ["/usr/bin", "/bin", "/usr/local/bin"].map((folder) => `${folder}/${name}`),
+  );
   return [...programs, ...libraries.filter(existsSync)];
 }
 

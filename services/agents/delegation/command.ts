@@ -17,6 +17,7 @@ import { startingServices } from "../leftjobs.ts";
 import { standIns, suFolder } from "../resources/path.ts";
 import { hasSystemd, systemctl } from "../systemctl.ts";
 import { memberOf, tagOf } from "../tags.ts";
+import { containerStepsAmong } from "../unguarded.ts";
 import { monotonicNow, type UnitState, unitStates } from "../unit.ts";
 import { startsAtBoot } from "../unitstate.ts";
 import { type Needs, namesToStart, needsOf, servicesAskedBy, unitsStartedBy } from "./askedunits.ts";
@@ -32,6 +33,7 @@ import {
   unitsBegunSince,
 } from "./begununits.ts";
 import { UNWATCHED, watchCalls } from "./calls.ts";
+import { guestServerAskedBy, workOfGuests } from "./guests.ts";
 import {
   allProcesses,
   begunSince,
@@ -44,7 +46,7 @@ import {
   refusalOf,
   stillRuns,
 } from "./launchers.ts";
-import type { LeftWork } from "./leftwork.ts";
+import type { LeftWork, Work } from "./leftwork.ts";
 import { certainStepsOf, isShell, stepsOf, textsOfCommands } from "./texts.ts";
 
 const SYSTEMCTL = fileURLToPath(new URL("./systemctl.sh", import.meta.url));
@@ -111,6 +113,9 @@ export interface Watched {
   asked(units: readonly string[]): void;
   warn(text: string): void;
 }
+
+/** From when on the new processes of each launcher count, or the new guests of each program. */
+type Asked = Map<Launcher | string, Millis>;
 
 /** Looks for the units of one start. */
 type Look = (isLast: boolean) => Promise<BegunUnit[]>;
@@ -220,24 +225,27 @@ async function workOf(
   return lasting;
 }
 
-/** Empties `asked`, and records the work of all those launchers. Returns why the member is refused, or null. */
-async function refuseLaunched(asked: Map<Launcher, Millis>, watched: Watched): Promise<string | null> {
+/**
+ * Empties `asked`, and records the work of all those launchers and servers of guests. Returns why the member is
+ * refused, or null.
+ */
+async function refuseLaunched(asked: Asked, watched: Watched): Promise<string | null> {
+  const { spec, runtimeDirectory } = watched;
   const found = await Promise.all(
-    [...asked].map(async ([launcher, since]) => {
-      asked.delete(launcher);
-      return { launcher, processes: await workOf(launcher, watched, since) };
+    [...asked].map(async ([server, since]): Promise<Work[]> => {
+      asked.delete(server);
+      if (typeof server === "string") return workOfGuests(server, spec.name, runtimeDirectory, since);
+      const processes = await workOf(server, watched, since);
+      return processes.length === 0 ? [] : [{ refusal: refusalOf(server, "a program"), processes }];
     }),
   );
-  const first = found.find(({ processes }) => processes.length > 0);
-  if (first === undefined) return null;
-  const refusal = refusalOf(first.launcher, "a program");
+  const refusal = found.flat()[0]?.refusal;
+  if (refusal === undefined) return null;
   try {
-    watched.leftWork.record(watched.spec.name, {
-      refusal,
-      processes: found.flatMap((each) => each.processes),
-    });
+    const processes = found.flat().flatMap((each) => each.processes);
+    watched.leftWork.record(spec.name, { refusal, processes });
   } catch (error) {
-    watched.warn(`the next daemon would not know of its work in ${first.launcher.name}: ${messageOf(error)}`);
+    watched.warn(`the next daemon would not know of its work outside the guard: ${messageOf(error)}`);
   }
   return refusal;
 }
@@ -269,9 +277,10 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   const certain = run.filter(isShell).flatMap(certainStepsOf);
   const objection = await objectionTo(shellSteps, certain, () => userOf(watched));
   if (objection !== null) throw wrongHere(objection);
-  /** From when on each launcher's new processes count. */
-  const asked = new Map<Launcher, Millis>();
+  const asked: Asked = new Map();
   const watchedFrom = bootNow();
+  // `apply` has judged the guests that the text shows.
+  const mayRunGuests = watched.isAdopted || spec.hasStorage || containerStepsAmong(shellSteps).length > 0;
   const [before, beganAt] = [unitRuns(), monotonicNow()];
   const over = new AbortController();
   if (spec.type === "unit") setTimeout(() => over.abort(), startTimeout).unref();
@@ -289,10 +298,12 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     if (OF_PODMAN.test(text) || isForOwnServer(text)) return;
     const program = basename(call[0] ?? "");
     const launcher = launcherAskedBy(text);
-    if (launcher !== undefined && program === launcher.name) {
+    const ofGuests = mayRunGuests || bootNow() > watchedFrom + startTimeout ? null : guestServerAskedBy(call);
+    const server = program === launcher?.name ? launcher : ofGuests;
+    if (server !== null) {
       // The news of a call during the start can be late, because the node is busiest then.
       const isEarly = bootNow() < watchedFrom + NEWS_MS;
-      if (!asked.has(launcher)) asked.set(launcher, isEarly ? watchedFrom : bootNow() - LAUNCH_MS);
+      if (!asked.has(server)) asked.set(server, isEarly ? watchedFrom : bootNow() - LAUNCH_MS);
       news.abort();
     } else if (program === "systemd-run") add(text, lookForSteps(watched, [text], before));
     else if (namesToStart(call).length > 0) {

@@ -103,3 +103,27 @@ test("G14: a command runs if it does not take the branch with run0 or at", async
   assert.equal((await driver.ask("start", { spec })).value, null);
   assert.equal((await driver.ask("start", command("true || run0 server; sleep 1000"))).value, null);
 });
+
+/** A client that has a server run `sleep 3495` in a container's scope, and a program that `apply` cannot read. */
+async function installEngine(): Promise<void> {
+  const order = `open(my $f, ">", "/run/engine"); print $f "$ARGV[0]\\n"; close($f); sleep 1`;
+  await machine.write("/opt/run", order);
+  await machine.write("/opt/up", '#!/usr/bin/perl\nchdir("/opt"); system("docker", @ARGV); sleep 1000');
+  const server = "while :; do read s < /run/engine; systemd-run --scope -u docker-1 sleep $s & done";
+  await machine.write("/run/dockerd", server);
+  const setUp =
+    "cp /usr/bin/perl /usr/local/bin/docker; chmod +x /opt/up; rm -f /run/engine; mkfifo /run/engine";
+  await machine.run(["sh", "-c", `${setUp}; systemd-run -p Type=exec sh /run/dockerd`]);
+}
+
+test("G14: a container that another program asks for is refused, and the stop fails while it runs", async () => {
+  await installEngine();
+  const driver = newDriver();
+  const spec = { ...command("").spec, command: ["/opt/up", "run", "3495"] };
+  await driver.ask("start", { spec });
+  await until("its refusal", () => driver.exits.length > 0);
+  assert.match(driver.exits[0]!.why, /docker runs its container where no guard ends it/);
+  assert.match(String((await driver.ask("kill")).value), /end them yourself: sleep \(pid \d+\)$/);
+  await machine.run(["systemctl", "stop", "docker-1.scope"]);
+  await until("its stop", async () => (await driver.ask("kill")).ok);
+});

@@ -1,0 +1,52 @@
+/**
+ * Finds the containers and virtual machines that a member has asked of their server, where its text does not show
+ * that: by `make`, by another script or by a variable (G14). Nothing proves whose they are, so none is killed.
+ */
+import { basename } from "node:path";
+import { setTimeout as wait } from "node:timers/promises";
+import type { Millis } from "../../../consensus/core/types.ts";
+import { containerOf, describeGuest } from "../unguarded.ts";
+import { allProcesses, begunSince, type Placed } from "./launchers.ts";
+import type { Work } from "./leftwork.ts";
+
+/** The cgroup of a whole guest, under each of the engines' ways to name it. */
+const GUEST = /^.*?\/((docker|nerdctl|libpod|machine)-[^/]+\.scope|lxc\.payload\.[^/]+|[\da-f]{64})(?=\/|$)/;
+const REMOTE = /^(-[rcH]|--(remote|url|connection|host))(=|$)/;
+const LOOK_MS: Millis = 1000;
+/** How often it looks while the client runs and no guest has begun, as during the pull of an image. */
+const LOOKS = 30;
+
+/** The program of a call that has a server run a guest, or null. Podman itself passes the member's tag on. */
+export function guestServerAskedBy([path = "", ...words]: readonly string[]): string | null {
+  const program = basename(path);
+  const isLocal = /^podman(-compose)?$/.test(program) && !REMOTE.test(words[0] ?? "");
+  // A later word may be free text, such as a container's command.
+  const call = [program, ...words.filter((word) => !/[\s$]/.test(word))].join(" ");
+  return !isLocal && containerOf(call) === program ? program : null;
+}
+
+/** The first processes of the guests that have begun since then. Older guests start processes all the time. */
+function guestsSince(all: readonly Placed[], since: Millis): Placed[] {
+  const guestOf = ({ cgroup }: Placed): string | undefined => GUEST.exec(cgroup)?.[0];
+  const begun = new Set(begunSince(all, since));
+  const older = new Set(all.filter((each) => !begun.has(each)).map(guestOf));
+  return [...begun].filter((each) => guestOf(each) !== undefined && !older.has(guestOf(each)));
+}
+
+/** Nothing if the client and its guest have ended within a moment, as a probe or a short task does. */
+export async function workOfGuests(
+  program: string,
+  name: string,
+  runtimeDirectory: string,
+  since: Millis,
+): Promise<Work[]> {
+  const refusal = `${describeGuest(program)}, or call it in the member's own shell script and write proofs: any`;
+  for (let looks = 1; ; looks++) {
+    await wait(LOOK_MS);
+    const all = await allProcesses(runtimeDirectory);
+    const processes = guestsSince(all, since).filter(({ member }) => member !== name);
+    const isCalling = all.some((each) => each.member === name && each.program === program);
+    if (processes.length === 0 && !isCalling) return [];
+    if (looks === LOOKS || (looks > 1 && processes.length > 0)) return [{ refusal, processes }];
+  }
+}

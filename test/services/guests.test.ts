@@ -1,0 +1,53 @@
+/** What shows that a member has containers run: its calls and its compose files (G14). */
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { composeDoubtOf } from "../../services/agents/delegation/compose.ts";
+import { guestServerAskedBy } from "../../services/agents/delegation/guests.ts";
+import { stepsOf } from "../../services/agents/delegation/texts.ts";
+
+test("G14: only a call that has a server run a guest counts", () => {
+  const asked = (line: string) => guestServerAskedBy(line.split(" "));
+  for (const line of ["docker run web", "/usr/bin/docker compose -f a.yml up -d", "podman --remote run web"])
+    assert.ok(asked(line), line);
+  for (const line of ["docker ps", "docker logs -f web", "podman run -c 512 web", "systemctl start docker"])
+    assert.equal(asked(line), null, line);
+});
+
+function folderWith(t: TestContext, files: Record<string, string>): string {
+  const folder = mkdtempSync(join(tmpdir(), "compose-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+  return folder;
+}
+const WEB = "services:\n  web:\n    image: web\n";
+
+test("G14: a restart policy is found in each file that compose would read", async (t) => {
+  const file = "docker-compose.override.yml";
+  const folder = folderWith(t, { "docker-compose.yml": WEB, [file]: `${WEB}    restart: unless-stopped\n` });
+  for (const [script, from] of [
+    ["/usr/bin/docker compose up -d", folder],
+    [`cd ${folder} && exec docker-compose up`, "/"],
+    [`podman-compose -f docker-compose.yml --file=${file} up`, folder],
+    [`docker --context a compose --project-directory ${folder} start`, "/"],
+  ] as const)
+    assert.deepEqual(await composeDoubtOf(stepsOf(script), from), {
+      restarts: true,
+      file: join(folder, file),
+    });
+  for (const script of ["docker compose -f docker-compose.yml up", "docker compose down", "app up"])
+    assert.equal(await composeDoubtOf(stepsOf(script), folder), undefined, script);
+});
+
+test("G14: a compose file counts as harmless only if all of it was read", async (t) => {
+  const folder = folderWith(t, {
+    "plain.yml": `${WEB}    restart: "no"\n    # restart: always\n    depends_on: {db: {restart: true}}\n`,
+    "more.yml": "include:\n  - other.yml\n",
+  });
+  const doubt = (options: string) => composeDoubtOf([`docker compose ${options} up`], folder);
+  assert.equal(await doubt("-f plain.yml"), undefined);
+  for (const options of ["-f more.yml", "-f $FILE", "-f plain.yml -f absent.yml", ""])
+    assert.equal((await doubt(options))?.restarts, false, options);
+});
