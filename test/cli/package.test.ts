@@ -75,6 +75,7 @@ test("X11: the installed machine reserves its disks before fstab, whether or not
   run(root, process.execPath, "packaging/install.mjs", "--root", machine);
   const wanted = join(machine, "etc/systemd/system/sysinit.target.wants/leasehold-disks.service");
   assert.match(readFileSync(wanted, "utf8"), /^Before=local-fs-pre\.target/m);
+  assert.match(readFileSync(wanted, "utf8"), /^Conflicts=shutdown\.target/m, "a soft reboot runs it again");
   const [rule = ""] = readdirSync(join(machine, "usr/lib/udev/rules.d"));
   assert.ok(rule.endsWith("leasehold.rules") && rule < "95-dm-notify.rules", rule);
 });

@@ -109,13 +109,12 @@ test("X11: at boot, a keeper waits for a disk that is slower than udev allows", 
   assert.ok(isKept(device, home));
 });
 
-test("X11: a keeper outlasts the SIGTERM of a shutdown, until the last job has ended", async () => {
+test("X11: a keeper outlasts the SIGTERM of a shutdown or a soft reboot, until the last job has ended", async () => {
   const device = await newDisk("last");
   const cgroup = `${keepersIn(homeOf(node))}/last`;
   createCgroup(cgroup);
   const identity = (await reservationOf("last", device)).fileSystem.split(" ");
   const shutdown = `
-printf systemd-shutdown >/proc/self/comm
 is_free() { perl -e 'sysopen(my $disk, "${device}", 0200) or exit 1'; }
 sleep 600 & job=$!
 perl -e "$@" </dev/null >/dev/null & keeper=$!

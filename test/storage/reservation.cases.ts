@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { bootNow } from "../../network/kernel/clock.ts";
 import { homeOf } from "../../services/agents/cgroup.ts";
-import { endKeepers, isKept, keepersIn } from "../../services/agents/storage/keeper.ts";
+import { endKeepers, isKept, keeperProcesses, keepersIn } from "../../services/agents/storage/keeper.ts";
 import { ReservedDisks } from "../../services/agents/storage/reserveddisks.ts";
 import { until } from "../lab/shell.ts";
 import {
@@ -52,6 +52,30 @@ test("X11: a reserved disk takes no mount, check or format, and is free for its 
   await untilFree(device, false);
   await runner.reserveDisks([]);
   assert.ok(await isFree(device));
+});
+
+test("X11: a disk stays reserved when the process that has it open is killed, also without a daemon", async (t) => {
+  const device = await newDisk("killed");
+  const boot = new ReservedDisks({
+    home: homeOf(node),
+    isInUse: () => false,
+    now: bootNow,
+    warn: assert.fail,
+  });
+  t.after(() => endKeepers(keepersIn(homeOf(node))));
+  await boot.set([await reservationOf("killed", device)]);
+  boot.close();
+  for (let round = 0; round < 3; round++) {
+    await until("a spare", PATIENCE_MS, 20, async () => {
+      const pids = keeperProcesses(keepersIn(homeOf(node)));
+      return (
+        pids.filter((pid) => readFileSync(`/proc/${pid}/cmdline`, "utf8").includes(" killed ")).length > 1 ||
+        null
+      );
+    });
+    await sh(`find /proc/[0-9]*/fd -lname ${device} 2>/dev/null | cut -d/ -f3 | xargs kill -KILL`);
+    await untilFree(device, false);
+  }
 });
 
 test("X11: a command before the mount finds the disk free, until it has stopped", async (t) => {

@@ -94,8 +94,9 @@ export const keeperProcesses = (cgroup: string): number[] =>
 /** Resolves once the kernel has closed their disks, or after five seconds. */
 export async function endKeepers(cgroup: string): Promise<void> {
   const end = performance.now() + END_MS;
-  killAll(cgroup);
-  while (keeperProcesses(cgroup).length > 0 && performance.now() < end) await sleep(1);
+  // Before Linux 5.14, a spare may have started the next one meanwhile.
+  for (killAll(cgroup); keeperProcesses(cgroup).length > 0 && performance.now() < end; killAll(cgroup))
+    await sleep(1);
   removeCgroup(cgroup);
 }
 

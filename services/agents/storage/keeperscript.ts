@@ -44,14 +44,52 @@ sub pause {
   return $ready;
 }`;
 
-/** The last phase of a shutdown sends SIGTERM to all, and waits. A job that outlasts it must not find the disk free. */
+/**
+ * `fuser -k` kills whatever has a disk open. A spare process has none open, and becomes the keeper then. It knows
+ * the devices already, so it has them before a `mount` has been loaded.
+ */
+const SPARE = `
+my ($spare, $lifeline, $spared);
+sub end_spare { kill('KILL', $spare) && waitpid($spare, 0) if $spare; $spare = 0 }
+sub renew_spare {
+  my ($kept, $callers) = @_;
+  $spare = 0 if $spare && waitpid($spare, 1) != 0; # WNOHANG
+  my $keys = join ',', sort keys %$kept;
+  return if $spare && $spared eq $keys;
+  end_spare();
+  my %paths = map { $_ => readlink '/proc/self/fd/' . fileno $kept->{$_} } keys %$kept;
+  pipe(my $end, $lifeline) or return;
+  ($spared, $spare) = ($keys, fork() // return);
+  return if $spare;
+  (%$kept, @$callers, %running) = ();
+  close($lifeline);
+  take_precedence();
+  1 until defined sysread($end, my $nothing, 1);
+  # The kernel may close the pipe before the disks.
+  for (1 .. 500) {
+    my @missing = grep { !$kept->{$_} } keys %paths or last;
+    for my $key (@missing) {
+      sysopen(my $file, $paths{$key}, 0200) or next;
+      $kept->{$key} = $file if key_of(number($file)) eq $key;
+    }
+    select(undef, undef, undef, 0.0001) if keys %$kept < keys %paths;
+  }
+  eval { setpriority(0, 0, 0) };
+  renew_spare($kept, $callers);
+}`;
+
+/**
+ * The last phase of a shutdown or a soft reboot sends SIGTERM to all, and waits up to 90 s. A job that outlasts the
+ * signal must not find the disk free.
+ */
 const LAST_PHASE = String.raw`
-my $is_last_phase;
-sub end { kill('KILL', $$) }
-$SIG{TERM} = sub { get('/proc/1/comm') =~ /^systemd-shutdow/ ? $is_last_phase = 1 : end() };
+my $last_phase_ends = 0;
+$SIG{TERM} = sub { $last_phase_ends = clock() + 10000 };
+sub is_last_phase { clock() < $last_phase_ends }
+sub end { end_spare(); kill('KILL', $$) }
 # Kernel threads have no command line, and systemd spares one that begins with "@". The keepers share a cgroup.
 sub is_job { get("/proc/$_[0]/cmdline") =~ /^[^@]/ && get("/proc/$_[0]/cgroup") !~ m{/\@keepers/} }
-sub end_if_last { end() if $is_last_phase && !grep { /^\d+$/ && $_ > 1 && is_job($_) } names('/proc') }`;
+sub end_if_last { end() if is_last_phase() && !grep { /^\d+$/ && $_ > 1 && is_job($_) } names('/proc') }`;
 
 /**
  * It waits until the last deadline in its input has passed, or that ends, as it does when the daemon exits. It
@@ -69,6 +107,7 @@ put('/proc/self/oom_score_adj', "-1000\n");
 sub names { opendir(my $folder, $_[0]) or return; grep { !/^\./ } readdir $folder }
 sub of { get("/sys/dev/block/$_[0]/$_[1]") =~ s/\s+$//r }
 ${PROGRAMS}
+${SPARE}
 ${LAST_PHASE}
 sub number {
   my $device = (stat $_[0])[6];
@@ -235,6 +274,7 @@ for (my $is_new = 1; ; ) {
   @logs = split /\n/ for search_logs() // ();
   take($_, 'log') for @logs;
   drop_unwanted();
+  renew_spare(\%kept, \@callers);
   # The boot waits longer for a slow disk than udev does.
   syswrite(STDOUT, "\n") if !$is_unsure && !%running && !$has_answered++;
   close($_) for $is_unsure ? () : splice @callers;
@@ -245,7 +285,7 @@ for (my $is_new = 1; ; ) {
     my ($whole) = of($disk, '../uevent') =~ /^DEVNAME=(.*)/m or next;
     if (open(my $file, '<', "/dev/$whole")) { ioctl($file, ${BLKFLSBUF}, 0) }
   }
-  my $ready = pause($is_busy || $is_last_phase ? 0.1 : 1, undef, $news, $has_door ? $door : ());
+  my $ready = pause($is_busy || is_last_phase() ? 0.1 : 1, undef, $news, $has_door ? $door : ());
   $is_new = clock() > $scanned + 6000;
   if (vec($ready, fileno($door), 1) && accept(my $caller, $door)) { $is_new = push @callers, $caller }
   for (1 .. 1000) {
