@@ -18,6 +18,7 @@ import {
   containerOf,
   containerStepsAmong,
   describeGuest,
+  RESTART_POLICY,
 } from "../../services/agents/unguarded.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
 import { CONNECTION, startsAtBoot } from "../../services/agents/unitstate.ts";
@@ -209,8 +210,7 @@ export function jobFault(unit: string, state: UnitState, failing: readonly strin
 }
 
 function containerFault(group: GroupSpec, steps: readonly string[], compose?: ComposeDoubt): string | null {
-  if (steps.some(comesBack))
-    return "its container would start again without a lease; remove --restart and --health-on-failure=restart";
+  if (steps.some(comesBack)) return RESTART_POLICY;
   if (compose?.restarts)
     return `its containers would start at boot without a lease; remove each restart: from ${compose.file}`;
   const [program] = steps.flatMap((step) => containerOf(step) ?? []);
@@ -226,12 +226,20 @@ export function delegationFault(
 ): string | null {
   const step = delegations.find((each) => containerOf(each) === null && !comesBack(each));
   if (step !== undefined)
-    return `a job or stop command of it runs "${step.trim()}", where no guard ends that with the lease; add --scope`;
-  return containerFault(group, [endsBy === undefined ? command : "", ...delegations], compose);
+    return (
+      `a job or stop command of it runs "${step.trim()}", where no guard ends that with the lease; ` +
+      (step.includes("systemd-run") ? "add --scope" : "spell the unit's name out")
+    );
+  return containerFault(
+    group,
+    [...containerStepsAmong(endsBy === undefined ? [command] : []), ...delegations],
+    compose,
+  );
 }
 
 function faultOf(group: GroupSpec, member: MemberSpec, states: UnitStates): string | null {
-  if (member.type === "command") return containerFault(group, [member.command.join(" ")]);
+  if (member.type === "command")
+    return containerFault(group, containerStepsAmong([member.command.join(" ")]));
   const state = member.type === "unit" ? states.get(member.unit) : undefined;
   if (member.type !== "unit" || state === undefined) return null;
   return stopCommandFault(group, member.unit, state) ?? delegationFault(group, state);

@@ -1,7 +1,7 @@
 /** Finds what a unit brings up beside its parts. No guard ends that, and a move leaves it behind (G14). */
 import { unitsStartedBy } from "./delegation/askedunits.ts";
 import { type ComposeDoubt, composeDoubtOf } from "./delegation/compose.ts";
-import { shellStepsIn } from "./delegation/texts.ts";
+import { shellStepsIn, stopStepsIn } from "./delegation/texts.ts";
 import { type Reached, walkFrom } from "./reach.ts";
 import { hasOwnGuard } from "./reserved.ts";
 import { comesBack, containerStepsAmong } from "./unguarded.ts";
@@ -17,11 +17,10 @@ interface Accompanied {
 /** A scope has the member's tag, and a transient service has not. */
 const isTransient = (step: string): boolean => /(^|[\s/])systemd-run\s(?!(.*\s)?--scope\b)/.test(step);
 
-/** A script that starts the unit too, as an init script does, shows mostly what its start does. */
-async function stopStepsOf({ starts = [], stops = [] }: UnitState): Promise<string[]> {
-  const ofStart = new Set(await shellStepsIn(starts));
-  return (await shellStepsIn(stops)).filter((step) => !ofStart.has(step));
-}
+/** Nothing watches the calls of a job or a stop, so only their text can show which unit they start. */
+const hidesUnit = (step: string): boolean => /(^|[\s/])systemctl\s(.*\s)?start\s.*[$`]/.test(step);
+
+const stopStepsOf = ({ starts = [], stops = [] }: UnitState): Promise<string[]> => stopStepsIn(starts, stops);
 
 /** A member's own call of systemd is seen at its start. Without a process, its stop command ends its container. */
 async function delegationsOf(state: UnitState): Promise<string[]> {
@@ -34,7 +33,9 @@ async function delegationsOf(state: UnitState): Promise<string[]> {
     found.push(
       ...containerStepsAmong([...steps, ...stopSteps]).filter((step) => !each.endsBy || comesBack(step)),
     );
-    found.push(...[...(isJob ? steps : []), ...stopSteps].filter(isTransient));
+    found.push(
+      ...[...(isJob ? steps : []), ...stopSteps].filter((step) => isTransient(step) || hidesUnit(step)),
+    );
   }
   return found;
 }

@@ -61,7 +61,9 @@ function staysInside(call: readonly string[], all: readonly string[]): boolean {
 }
 
 /** The words that may stand before a step's program. */
-const PREFIX = /^(|;|!|exec|sudo|env|nice|nohup|time|if|then|else|do|while|until|-c)$/;
+const PREFIX = /^(|;|!|exec|sudo|env|nice|nohup|time|if|then|else|do|while|until|-[ci]|\d+[smh]?)$/;
+/** The subcommands that have verbs of their own. */
+const NOUNS = /^(compose|containers?|kube|pod|service|stack|tasks?|guest)$/;
 const RUNS_NOTHING = new RegExp(
   "^(attach|build|config|cp|create|down|events|images?|info|inspect|kill|load|log(in|out|s)|ls|list|network|pause|" +
     "port|prune|ps|pull|push|rename|rmi?|save|stat(s|us)|stop|system|tag|top|version|volume|wait|exists|healthcheck|" +
@@ -71,11 +73,15 @@ const RUNS_NOTHING = new RegExp(
 /** A variable, a command's output or standard input may give its verb or hide it, as in `docker "$@"`. */
 function hidesVerb([program = "", ...words]: readonly string[], before: string): boolean {
   const isHarmless = (word: string) => RUNS_NOTHING.test(word) || (program === "podman" && word === "exec");
+  const hidden = words.findIndex((word) => /\$|^<</.test(word));
+  // What follows an option may be its value.
+  const isVerb = (word: string, i: number) =>
+    i < hidden && /^[a-z]/.test(word) && !NOUNS.test(word) && !words[i - 1]?.startsWith("-");
   return (
     Object.hasOwn(OF_GUESTS, program) &&
     PREFIX.test(before) &&
-    words.some((word) => /\$|^<</.test(word)) &&
-    !words.some(isHarmless)
+    hidden >= 0 &&
+    !words.some((word, i) => isHarmless(word) || isVerb(word, i))
   );
 }
 
@@ -124,21 +130,31 @@ function withPrograms(steps: readonly string[]): string[] {
   });
 }
 
-/** The engine starts such a container again: at the next boot, or from a timer that outlasts the member. */
+/**
+ * The engine starts such a container again: at the next boot, or from a timer that outlasts the member. The step
+ * is a call of an engine, or one that `containerStepsAmong` has found.
+ */
 export const comesBack = (step: string): boolean =>
-  namesGuests(step) &&
-  /\s--(restart|health-on-failure)[= ]+["']?(always|unless-stopped|on-failure|restart)/.test(step);
+  /(^|[\s=])--(restart|health-on-failure)[= ]+["']?(always|unless-stopped|on-failure|restart|\$)/.test(step);
+
+export const RESTART_POLICY =
+  "its container would start again without a lease; remove --restart and --health-on-failure=restart";
 
 /** Those of one unit's or command's steps that run one. A quoted semicolon may cut Podman's option off. */
 export function containerStepsAmong(written: readonly string[]): string[] {
   const steps = withPrograms(written);
   const words = steps.map(wordsOf);
   const found = delegationsIn(words.flat()).filter(runsGuest);
+  // The option may reach the engine by a variable.
+  const hasEngine = steps.some(namesGuests);
   let end = 0;
   return steps.filter((step, i) => {
     const begin = end;
     end += words[i]!.length;
-    return comesBack(step) || (containerOf(step) !== null && found.some(([, at]) => at >= begin && at < end));
+    return (
+      (hasEngine && comesBack(step)) ||
+      (containerOf(step) !== null && found.some(([, at]) => at >= begin && at < end))
+    );
   });
 }
 

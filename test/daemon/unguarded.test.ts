@@ -62,11 +62,16 @@ test("a script's container is found behind a variable", () => {
     "virsh <<END\nstart web\nEND",
     'd() { docker "$@"; }\nd run web',
     'docker compose -f "$HERE/compose.yaml" "$VERB"',
+    'timeout 60 docker "$@"',
+    'OPTS="--restart=always"\npodman run --cgroups=split $OPTS web',
+    "podman run --cgroups=split --restart $POLICY web",
     'D=$(command -v docker)\nC="$D compose"\n$C up',
     '"$' + '{ENGINE:-docker}" run web',
   ])
     assert.equal(found(script), 1, script);
   assert.equal(found('docker -H "$HOST" rm "$NAME"\nchgrp docker "$FILE"\nD=$(which docker)'), 0);
+  assert.equal(found("virsh dumpxml $VM\ndocker update --restart=no $C\npodman unshare chown 9 $DATA"), 0);
+  assert.equal(found("app --restart always"), 0);
   assert.equal(found('P=podman\n$P rm web\n$P run -e "A=1;2" --cgroups=split web\napp start'), 0);
 });
 

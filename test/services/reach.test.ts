@@ -1,6 +1,8 @@
 /** What a member can make systemd start, beside its parts (G14). */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { unitsStartedBy } from "../../services/agents/delegation/askedunits.ts";
+import { stepsOf, withoutStart } from "../../services/agents/delegation/texts.ts";
 import { type Reached, walkFrom } from "../../services/agents/reach.ts";
 import { allPartsOf, listProperty, stateOf, steadyPartsOf } from "../../services/agents/unitstate.ts";
 
@@ -206,3 +208,22 @@ const SCENES: readonly (readonly [string, Record<string, string>, object])[] = [
 
 for (const [title, units, expected] of SCENES)
   test(`G14: ${title}`, () => assert.deepEqual(reachOf(units), expected));
+
+test("G14: of a script for start and stop, all counts for the stop that is not only the start's", () => {
+  const script = `#!/bin/sh
+do_start() {
+  systemctl start cache
+}
+do_stop() { systemctl start flush; }
+case "$1" in
+  start|master) do_start; systemctl start warm ;;
+  restart|force-reload) systemctl start again ;;
+  stop|backup) do_stop; systemctl start --no-block sorry ;;
+esac
+if [ "$1" = stop ]; then systemctl start note; fi`;
+  const started = (start: string, stop: string) =>
+    unitsStartedBy(stepsOf(withoutStart(script, [start], [stop]))).map((unit) => unit.split(".")[0]);
+  assert.deepEqual(started("start", "stop"), ["flush", "sorry", "note"]);
+  assert.deepEqual(started("master", "backup"), ["flush", "sorry", "note"]);
+  assert.ok(started("start", "restart").includes("again"));
+});

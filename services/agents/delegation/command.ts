@@ -17,7 +17,7 @@ import { startingServices } from "../leftjobs.ts";
 import { standIns, suFolder } from "../resources/path.ts";
 import { hasSystemd, systemctl } from "../systemctl.ts";
 import { memberOf, tagOf } from "../tags.ts";
-import { containerStepsAmong } from "../unguarded.ts";
+import { comesBack, containerStepsAmong, GUEST_PROGRAMS, RESTART_POLICY } from "../unguarded.ts";
 import { monotonicNow, type UnitState, unitStates } from "../unit.ts";
 import { startsAtBoot } from "../unitstate.ts";
 import { type Needs, namesToStart, needsOf, servicesAskedBy, unitsStartedBy } from "./askedunits.ts";
@@ -280,7 +280,9 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   const asked: Asked = new Map();
   const watchedFrom = bootNow();
   // `apply` has judged the guests that the text shows.
-  const mayRunGuests = watched.isAdopted || spec.hasStorage || containerStepsAmong(shellSteps).length > 0;
+  const shown = containerStepsAmong(shellSteps);
+  const isJudged = (): boolean => watched.isAdopted || bootNow() > watchedFrom + startTimeout;
+  let hasRestartPolicy = false;
   const [before, beganAt] = [unitRuns(), monotonicNow()];
   const over = new AbortController();
   if (spec.type === "unit") setTimeout(() => over.abort(), startTimeout).unref();
@@ -298,7 +300,13 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     if (OF_PODMAN.test(text) || isForOwnServer(text)) return;
     const program = basename(call[0] ?? "");
     const launcher = launcherAskedBy(text);
-    const ofGuests = mayRunGuests || bootNow() > watchedFrom + startTimeout ? null : guestServerAskedBy(call);
+    const isOfGuests = GUEST_PROGRAMS.includes(program) && !isJudged();
+    if (isOfGuests && comesBack(text) && !shown.some(comesBack)) {
+      hasRestartPolicy = true;
+      news.abort();
+    }
+    const mayRunGuests = !hasRestartPolicy && (spec.hasStorage || shown.length > 0);
+    const ofGuests = isOfGuests && !mayRunGuests ? guestServerAskedBy(call) : null;
     const server = program === launcher?.name ? launcher : ofGuests;
     if (server !== null) {
       // The news of a call during the start can be late, because the node is busiest then.
@@ -328,7 +336,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   let isRefusing = false;
   async function watch(): Promise<string | null> {
     for (let pause = FIRST_LOOK_MS; ; pause = Math.min(2 * pause, LOOK_MS)) {
-      if (looks.size + asked.size === 0 && !ending.signal.aborted) {
+      if (looks.size + asked.size === 0 && !hasRestartPolicy && !ending.signal.aborted) {
         news = new AbortController();
         await once(news.signal, "abort");
         pause = FIRST_LOOK_MS;
@@ -336,7 +344,9 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       await wait(pause, null, { signal: ending.signal, ref: false }).catch(() => {});
       // The watcher's last line may be unread.
       const isLast = ending.signal.aborted && (await nextTurn(true));
-      const refusal = await refuseLaunched(asked, watched);
+      const launched = await refuseLaunched(asked, watched);
+      const refusal =
+        hasRestartPolicy && asked.size === 0 ? `${RESTART_POLICY}, and that container` : launched;
       for (const [text, entry] of [...looks]) {
         const own = (await entry.look(isLast).catch(() => [])).filter((each) => !isTask(each));
         isRefusing = own.length > 0;

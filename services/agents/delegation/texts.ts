@@ -59,8 +59,48 @@ export async function textsOfCommands(commands: readonly (readonly string[])[], 
 
 export const isShell = (text: string): boolean => !/^#!(?!.*sh\b)/.test(text);
 
-/** The steps of these command lines, and of the shell scripts that they name. */
-export async function shellStepsIn(commands: readonly (readonly string[])[]): Promise<string[]> {
+type Commands = readonly (readonly string[])[];
+
+async function shellTextsIn(commands: Commands): Promise<string[]> {
   const { run, named } = await textsOfCommands(commands, process.env.PATH ?? "");
-  return [...run.filter(isShell), ...named].flatMap(stepsOf);
+  return [...run.filter(isShell), ...named];
+}
+
+/** The steps of these command lines, and of the shell scripts that they name. */
+export const shellStepsIn = async (commands: Commands): Promise<string[]> =>
+  (await shellTextsIn(commands)).flatMap(stepsOf);
+
+/** A branch of `case` with its labels, up to the first `;;`. */
+const CASE_BRANCH = /(?<=(?:\bin|;;)\s+)\(?([\w"'| -]+)\)[\s\S]*?(?=;;|\besac\b)/g;
+const FUNCTION = /^(?:function +)?(\w+) *\(\)\s*\{(?:.*\} *$|[\s\S]*?^\})/gm;
+const OF_STARTS = /start|reload|graceful$/;
+
+/** Leaves out the branches that only a start takes, and the functions that only those call. Pure. */
+export function withoutStart(script: string, ofStart: readonly string[], ofStop: readonly string[]): string {
+  let text = script.replace(COMMENTS, "").replace(CASE_BRANCH, (branch, written: string) => {
+    const labels = written.match(/[\w-]+/g) ?? [];
+    const isOfStart =
+      labels.every((label) => OF_STARTS.test(label)) || labels.some((l) => ofStart.includes(l));
+    return isOfStart && !labels.some((label) => ofStop.includes(label)) ? "" : branch;
+  });
+  for (let before = ""; before !== text; ) {
+    before = text;
+    text = before.replace(FUNCTION, (whole, name: string) => {
+      // A script may call a function by its argument, as in `do_$1`.
+      const mayBeStops = ofStop.some((word) => name.endsWith(word));
+      const rest = before.replace(whole, "");
+      const isCalled = new RegExp(String.raw`(^|[;&|(){]|\b(then|else|do|if))\s*${name}\b`, "m").test(rest);
+      return isCalled || mayBeStops || !OF_STARTS.test(name) ? whole : "";
+    });
+  }
+  return text;
+}
+
+/** What the stop commands may run. One script often serves both, as `ctl start` and `ctl stop`. */
+export async function stopStepsIn(starts: Commands, stops: Commands): Promise<string[]> {
+  const shared = new Set(await shellTextsIn(starts));
+  const wordsOf = (commands: Commands) => commands.flatMap((each) => each.slice(1)).filter(Boolean);
+  return (await shellTextsIn(stops)).flatMap((text) =>
+    stepsOf(shared.has(text) ? withoutStart(text, wordsOf(starts), wordsOf(stops)) : text),
+  );
 }

@@ -111,9 +111,8 @@ async function installEngine(): Promise<void> {
   await machine.write("/opt/up", '#!/usr/bin/perl\nchdir("/opt"); system("docker", @ARGV); sleep 1000');
   const server = "while :; do read s < /run/engine; systemd-run --scope -u docker-1 sleep $s & done";
   await machine.write("/run/dockerd", server);
-  const setUp =
-    "cp /usr/bin/perl /usr/local/bin/docker; chmod +x /opt/up; rm -f /run/engine; mkfifo /run/engine";
-  await machine.run(["sh", "-c", `${setUp}; systemd-run -p Type=exec sh /run/dockerd`]);
+  const setUp = "cp /usr/bin/perl /usr/local/bin/docker; chmod +x /opt/up; mkfifo /run/engine";
+  await machine.run(["sh", "-c", `test -p /run/engine || { ${setUp}; systemd-run sh /run/dockerd; }`]);
 }
 
 test("G14: a container that another program asks for is refused, and the stop fails while it runs", async () => {
@@ -126,4 +125,18 @@ test("G14: a container that another program asks for is refused, and the stop fa
   assert.match(String((await driver.ask("kill")).value), /end them yourself: sleep \(pid \d+\)$/);
   await machine.run(["systemctl", "stop", "docker-1.scope"]);
   await until("its stop", async () => (await driver.ask("kill")).ok);
+});
+
+test("G14: a restart policy that only the call shows is refused, also with storage", async () => {
+  await installEngine();
+  const driver = newDriver();
+  await machine.write("/opt/again", "#!/bin/sh\ncd /opt; docker run 0 $OPTIONS; sleep 1000");
+  const spec = {
+    ...command("sh /opt/again").spec,
+    environment: { OPTIONS: "--restart=always" },
+    hasStorage: true,
+  };
+  await driver.ask("start", { spec });
+  await until("its refusal", () => driver.exits.length > 0);
+  assert.match(driver.exits[0]!.why, /would start again without a lease/);
 });

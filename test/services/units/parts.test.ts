@@ -196,15 +196,17 @@ test("G14: the texts of a connection and of a stop script are read", async () =>
   const server = "[Service]\nExecStart=/bin/sleep 999\n";
   await write(
     unit,
-    `[Unit]\nWants=text.socket systemd-exporter.service\n${server}ExecStopPost=/bin/sh /run/after\n`,
+    `[Unit]\nWants=text.socket systemd-exporter.service\n${server}ExecStartPost=/bin/sh /run/after up\n` +
+      "ExecStopPost=/bin/sh /run/after down\n",
   );
   await write("text.socket", `[Unit]\nPartOf=${unit}\n[Socket]\nListenStream=/run/text\nAccept=yes\n`);
   await write("text@.service", `[Unit]\nPartOf=${unit}\n[Service]\nExecStart=/bin/env docker run image\n`);
-  await machine.write("/run/after", "systemctl start sorry\nsystemd-run sleep 1\n");
+  await machine.write("/run/after", "systemctl start sorry\nsystemd-run sleep 1\nsystemctl start $NEXT\n");
   for (const name of ["sorry", "systemd-exporter"]) await write(`${name}.service`, server);
   assert.deepEqual((await driver.ask("arms", { unit })).value, ["sorry.service", "systemd-exporter.service"]);
   assert.deepEqual((await driver.ask("delegations", { unit })).value, [
     "systemd-run sleep 1",
+    "systemctl start $NEXT",
     "/bin/env docker run image",
   ]);
 });
