@@ -38,6 +38,8 @@ export interface TestTerms {
   readonly reach: Millis;
   /** An earlier test had failed, perhaps for the lack of these. */
   readonly hadFailed: boolean;
+  /** How long the trials of an unknown agent have waited. With a longer `timeout`, it may answer otherwise. */
+  readonly patience?: Millis;
 }
 
 export type OutletCommand = { readonly type: "outlet" } & OutletRecord;
@@ -58,8 +60,11 @@ export function recordOf(
   return { node, device, outlet, place: spec === undefined ? device : placeOf(spec), finding };
 }
 
-function timesOf(document: ClusterDocument | null, { device }: Outlet): Pick<TestTerms, "settle" | "reach"> {
-  const spec = document?.devices?.find(({ name }) => name === device);
+const deviceOf = (document: ClusterDocument | null, { device }: Outlet): FenceDeviceSpec | undefined =>
+  document?.devices?.find(({ name }) => name === device);
+
+function timesOf(document: ClusterDocument | null, outlet: Outlet): Pick<TestTerms, "settle" | "reach"> {
+  const spec = deviceOf(document, outlet);
   const settle = spec?.type === "lab" ? 0 : (spec?.settle ?? 0);
   return { settle, reach: Math.max(spec?.bound ?? 0, spec?.timeout ?? 0) };
 }
@@ -69,11 +74,16 @@ export function proofsOf(
   document: ClusterDocument | null,
   node: NodeId,
   level: readonly Outlet[],
+  hasHadTrials: (spec: FenceDeviceSpec) => boolean = () => false,
 ): OutletRecord[] {
-  return level.map((outlet) => ({
-    ...recordOf(document, node, outlet, "proven"),
-    test: { outlets: level.length, ...timesOf(document, outlet), hadFailed: false },
-  }));
+  return level.map((outlet) => {
+    const spec = deviceOf(document, outlet);
+    const trials = spec !== undefined && hasHadTrials(spec) && { patience: spec.timeout };
+    return {
+      ...recordOf(document, node, outlet, "proven"),
+      test: { outlets: level.length, ...timesOf(document, outlet), hadFailed: false, ...trials },
+    };
+  });
 }
 
 function meets(document: ClusterDocument | null, asked: OutletRecord, test: TestTerms): boolean {
@@ -140,6 +150,7 @@ function verdictOn(
     if (known.some(({ finding }) => finding === doubt)) return doubt;
   const test = testOf(records, document, asked);
   if (test !== undefined && !meets(document, asked, test)) return test.hadFailed ? "wrong" : null;
+  if (test?.patience !== undefined && (deviceOf(document, asked)?.timeout ?? 0) > test.patience) return null;
   return known.some((each) => each.finding === "proven" && isSameOutlet(each, asked)) ? "proven" : null;
 }
 

@@ -1,5 +1,6 @@
 /** What is known of outlets: the ledger's records, and this node's findings that are not in it yet (F10). */
 import type { NodeId } from "../../consensus/core/types.ts";
+import type { FenceDeviceSpec, RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import {
   type Doubt,
   type Finding,
@@ -24,6 +25,9 @@ export interface FindingsDeps {
   /** Resolves with whether the commands were committed. */
   readonly commit?: (commands: readonly Command[]) => Promise<boolean>;
 }
+
+const isInNoTable = (spec: FenceDeviceSpec): spec is RemoteDeviceSpec =>
+  spec.type === "agent" && !KNOWN_AGENTS.has(nameOfAgent(spec.agent ?? ""));
 
 export class Findings {
   readonly #deps: FindingsDeps;
@@ -56,7 +60,8 @@ export class Findings {
     asked = this.#deps.document(),
   ): Promise<boolean> {
     const { document } = this.#deps;
-    if (finding === "proven") for (const proof of proofsOf(asked, node, outlets)) this.#add(proof);
+    if (finding === "proven")
+      for (const proof of proofsOf(asked, node, outlets, isInNoTable)) this.#add(proof);
     else for (const outlet of outlets) this.#add(recordOf(asked, node, outlet, finding));
     // One of two supplies may be off. If all are, they do not feed the node, whatever they read later.
     const isOff = (outlet: Outlet): boolean => this.of(node, outlet) === "off";
@@ -92,8 +97,8 @@ export class Findings {
   untried(): { readonly node: NodeId; readonly outlet: Outlet; readonly agent: string }[] {
     const { nodes = [], devices = [] } = this.#deps.document() ?? {};
     return devices.flatMap((spec) => {
-      const agent = spec.type === "agent" ? nameOfAgent(spec.agent ?? "") : "";
-      if (agent === "" || KNOWN_AGENTS.has(agent)) return [];
+      if (!isInNoTable(spec)) return [];
+      const agent = nameOfAgent(spec.agent ?? "");
       return nodes.flatMap(({ name: node, power = [] }) =>
         power
           .flat()

@@ -6437,6 +6437,9 @@ export namespace leasehold {
                 /** Test hadFailed. */
                 hadFailed: boolean;
 
+                /** Test patience. */
+                patience: number;
+
                 /**
                  * Creates a new Test instance using the specified properties.
                  * @param [properties] Properties to set
@@ -6501,6 +6504,9 @@ export namespace leasehold {
 
                     /** Test hadFailed */
                     hadFailed?: boolean;
+
+                    /** Test patience */
+                    patience?: number;
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

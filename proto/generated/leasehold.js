@@ -18931,6 +18931,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {number} [settle] Test settle
                  * @property {number} [reach] Test reach
                  * @property {boolean} [hadFailed] Test hadFailed
+                 * @property {number} [patience] Test patience
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
 
@@ -18995,6 +18996,14 @@ export const leasehold = $root.leasehold = (() => {
                 Test.prototype.hadFailed = false;
 
                 /**
+                 * Test patience.
+                 * @member {number} patience
+                 * @memberof leasehold.v1.LedgerOutletRecord.Test
+                 * @instance
+                 */
+                Test.prototype.patience = 0;
+
+                /**
                  * Creates a new Test instance using the specified properties.
                  * @function create
                  * @memberof leasehold.v1.LedgerOutletRecord.Test
@@ -19034,6 +19043,8 @@ export const leasehold = $root.leasehold = (() => {
                         writer.uint32(/* id 3, wireType 1 =*/25).double(message.reach);
                     if (message.hadFailed != null && $Object.hasOwnProperty.call(message, "hadFailed") && message.hadFailed !== false)
                         writer.uint32(/* id 4, wireType 0 =*/32).bool(message.hadFailed);
+                    if (message.patience != null && $Object.hasOwnProperty.call(message, "patience") && !$Object.is(message.patience, 0))
+                        writer.uint32(/* id 5, wireType 1 =*/41).double(message.patience);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -19114,6 +19125,15 @@ export const leasehold = $root.leasehold = (() => {
                                     delete message.hadFailed;
                                 continue;
                             }
+                        case 5: {
+                                if (wireType !== 1)
+                                    break;
+                                if (!$Object.is(value = reader.double(), 0))
+                                    message.patience = value;
+                                else
+                                    delete message.patience;
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -19161,6 +19181,9 @@ export const leasehold = $root.leasehold = (() => {
                     if (object.hadFailed != null)
                         if (object.hadFailed)
                             message.hadFailed = $Boolean(object.hadFailed);
+                    if (object.patience != null)
+                        if (!$Object.is($Number(object.patience), 0))
+                            message.patience = $Number(object.patience);
                     return message;
                 };
 
@@ -19186,6 +19209,7 @@ export const leasehold = $root.leasehold = (() => {
                         object.settle = 0;
                         object.reach = 0;
                         object.hadFailed = false;
+                        object.patience = 0;
                     }
                     if (message.outlets != null && $Object.hasOwnProperty.call(message, "outlets"))
                         object.outlets = message.outlets;
@@ -19195,6 +19219,8 @@ export const leasehold = $root.leasehold = (() => {
                         object.reach = options.json && !$isFinite(message.reach) ? $String(message.reach) : message.reach;
                     if (message.hadFailed != null && $Object.hasOwnProperty.call(message, "hadFailed"))
                         object.hadFailed = message.hadFailed;
+                    if (message.patience != null && $Object.hasOwnProperty.call(message, "patience"))
+                        object.patience = options.json && !$isFinite(message.patience) ? $String(message.patience) : message.patience;
                     return object;
                 };
 

@@ -26,6 +26,7 @@ const OF_GUESTS: Readonly<Record<string, readonly string[]>> = {
   qm: ["start", "exec"],
   virsh: ["connect", "start", "create", "resume", "restore"],
 };
+const OF_CONTAINERS = /^(docker|podman|nerdctl)/;
 export const GUEST_PROGRAMS = Object.keys(OF_GUESTS);
 /** All programs that delegate their work. An empty list means always. */
 const DELEGATING: typeof OF_GUESTS = {
@@ -42,6 +43,8 @@ const END = ";";
 /** The end of each step is a word too. Docker's swarm starts its containers at `service create`. */
 const wordsOf = (text: string): string[] =>
   `${text.replace(/\bservice +create\b/g, "run")}${END}`
+    // An assignment to a variable such as `ctr` calls no program.
+    .replace(/(^|\s)\w+\+?=/g, "$1NAME=")
     .replace(/[;&|\n]/g, ` ${END} `)
     .split(/[\s(){}"'`=]+/)
     .map((word) => word.slice(word.lastIndexOf("/") + 1));
@@ -76,7 +79,7 @@ function hidesVerb([program = "", ...words]: readonly string[], before: string):
   const hidden = words.findIndex((word) => /\$|^<</.test(word));
   // What follows an option may be its value.
   const isVerb = (word: string, i: number) =>
-    i < hidden && /^[a-z]/.test(word) && !NOUNS.test(word) && !words[i - 1]?.startsWith("-");
+    i < hidden && /^[^-]/.test(word) && !NOUNS.test(word) && !words[i - 1]?.startsWith("-");
   return (
     Object.hasOwn(OF_GUESTS, program) &&
     PREFIX.test(before) &&
@@ -109,7 +112,7 @@ export const containerOf = (text: string): string | null =>
   delegationsIn(wordsOf(text)).find(runsGuest)?.[0] ?? null;
 
 export const describeGuest = (program: string): string =>
-  /^(docker|podman|nerdctl)/.test(program)
+  OF_CONTAINERS.test(program)
     ? `${program} runs its container where no guard ends it with the lease; write podman run --cgroups=split --replace`
     : `${program} runs its guest where no guard ends it with the lease; write a resource with hard proofs`;
 
@@ -146,7 +149,7 @@ export function containerStepsAmong(written: readonly string[]): string[] {
   const words = steps.map(wordsOf);
   const found = delegationsIn(words.flat()).filter(runsGuest);
   // The option may reach the engine by a variable.
-  const hasEngine = steps.some(namesGuests);
+  const hasEngine = words.flat().some((word) => OF_CONTAINERS.test(word) && Object.hasOwn(OF_GUESTS, word));
   let end = 0;
   return steps.filter((step, i) => {
     const begin = end;

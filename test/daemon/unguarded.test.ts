@@ -71,7 +71,7 @@ test("a script's container is found behind a variable", () => {
     assert.equal(found(script), 1, script);
   assert.equal(found('docker -H "$HOST" rm "$NAME"\nchgrp docker "$FILE"\nD=$(which docker)'), 0);
   assert.equal(found("virsh dumpxml $VM\ndocker update --restart=no $C\npodman unshare chown 9 $DATA"), 0);
-  assert.equal(found("app --restart always"), 0);
+  assert.equal(found("app --restart always\nctr=$((ctr+1))\npct=$(df /)\nqm=$1\nread pct <$FILE"), 0);
   assert.equal(found('P=podman\n$P rm web\n$P run -e "A=1;2" --cgroups=split web\napp start'), 0);
 });
 

@@ -203,6 +203,19 @@ test("F10: a test proves neither one of two supplies nor shorter times, and a fa
   }
 });
 
+test("F10: the pass of an unknown agent ends with a timeout for which its trials have not waited", () => {
+  const { ledger, known } = cluster(3);
+  const first = ledger.document!;
+  const knownWith = (timeout: number) => {
+    ledger.document = { ...first, devices: first.devices!.map((each) => ({ ...each, timeout })) };
+    return known();
+  };
+  knownWith(9);
+  for (const proof of proofsOf(ledger.document, a, [{ device: "pdu", outlet: "1" }], () => true))
+    recordOutlet(ledger, { type: "outlet", ...proof });
+  assert.deepEqual([knownWith(9), knownWith(10), knownWith(9)], ["proven", null, "proven"]);
+});
+
 test("F8: the voters do not change so that a shot on its way would take their majority", () => {
   const world = readyWorld();
   world.done({ type: "raise-level", to: 4, by: "" });

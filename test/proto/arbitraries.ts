@@ -137,7 +137,16 @@ export const commands: {
     outlet: text,
     place: text,
     finding: fc.constantFrom("off", "on", "wrong", "proven"),
-    test: record({ outlets: fc.nat(8), settle: fc.nat(), reach: fc.nat(), hadFailed: fc.boolean() }),
+    test: fc.record(
+      {
+        outlets: fc.nat(8),
+        settle: fc.nat(),
+        reach: fc.nat(),
+        hadFailed: fc.boolean(),
+        patience: fc.integer({ min: 1 }),
+      },
+      { requiredKeys: ["outlets", "settle", "reach", "hadFailed"], noNullPrototype: true },
+    ),
   }),
   readmit: record({ type: fc.constant("readmit"), node: anyNode, generation: text, by: text }),
   ready: fc.oneof(
