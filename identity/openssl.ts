@@ -63,6 +63,7 @@ export async function signCertificate(request: CertificateRequest): Promise<stri
 const dateOf = (at: number): string => `${new Date(at).toISOString().replace(/\D/g, "").slice(0, 14)}Z`;
 
 function configuration(dir: string, request: CertificateRequest): string {
+  const folder = dir.replace(/[$#"'\\]/g, "\\$&");
   return `[req]
 prompt = no
 utf8 = yes
@@ -73,9 +74,9 @@ CN = ${request.commonName}
 [ca]
 default_ca = authority
 [authority]
-database = ${join(dir, "index.txt")}
-serial = ${join(dir, "serial")}
-new_certs_dir = ${dir}
+database = ${folder}/index.txt
+serial = ${folder}/serial
+new_certs_dir = ${folder}
 default_md = sha256
 default_startdate = ${VALID_FROM}
 default_enddate = ${request.until === undefined ? VALID_UNTIL : dateOf(request.until)}

@@ -5,7 +5,7 @@ import { basename } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ONLY_OUTLET, type RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import { type Metadata, metadataOf } from "./agent/metadata.ts";
-import { launchIn, SET_UP, specIn, TIDY_MS, type Trial } from "./agent/outages.ts";
+import { launchIn, patienceIn, SET_UP, specIn, TIDY_MS, type Trial } from "./agent/outages.ts";
 import { isYes, objectionsTo, plugOf, presetOf, settingsOf } from "./agent/parameters.ts";
 import { findAgent, type Ran, runAgent } from "./agent/run.ts";
 import { launchOf } from "./agent/strict.ts";
@@ -70,7 +70,7 @@ export async function readingIn(
   spec: RemoteDeviceSpec,
   outlet: string,
 ): Promise<"on" | "off" | null> {
-  const patience = spec.timeout + TIDY_MS;
+  const patience = patienceIn(trial, spec) + TIDY_MS;
   const deadline = { signal: AbortSignal.timeout(patience), left: () => patience };
   const { code, stdout, stderr } = await ask(specIn(trial, spec), outlet, "status", deadline, trial);
   const [before, said] = stderr.split(SET_UP);
@@ -149,6 +149,8 @@ async function inputOf(spec: RemoteDeviceSpec, metadata: Metadata) {
   const options: Record<string, string> = {};
   const variables: Record<string, string> = {};
   const secrets: string[] = [];
+  // Every agent on the library of `fence-agents` has this parameter.
+  const isOfLibrary = metadata.parameters.has("power_timeout");
   for (const { name, value, secret } of settingsOf(spec, metadata)) {
     const parameter = metadata.parameters.get(name);
     // Many agents only look whether a flag is there: ssl_insecure=0 would switch verification off.
@@ -158,7 +160,7 @@ async function inputOf(spec: RemoteDeviceSpec, metadata: Metadata) {
     if (parameter?.current === "password" && metadata.parameters.has("ipmitool_path"))
       variables.IPMI_PASSWORD = text;
     // The agents' library strips blanks, and then one pair of quotes.
-    else options[name] = /\s$|^".*"$/.test(text) ? `"${text}"` : text;
+    else options[name] = isOfLibrary && /\s$|^".*"$/.test(text) ? `"${text}"` : text;
   }
   // Leasehold decides which node fires first.
   if (Number(metadata.parameters.get("delay")?.default) > 0) options.delay = "0";

@@ -39,6 +39,25 @@ test("options arrive on standard input only, and a flag that is false is left ou
   assert.equal(notes(), `0 0 password=${PASSWORD}\nplug=vm-7\naction=off\n`);
 });
 
+test("a value is quoted only for an agent whose library takes the quotes off", async () => {
+  for (const [parameter, expected] of [
+    ["other", "text=x \n"],
+    ["power_timeout", 'text="x "\n'],
+  ]) {
+    const metadata = METADATA.replace(
+      "<parameters>",
+      `$&<parameter name="text"/><parameter name="${parameter}"/>`,
+    );
+    const { device, notes } = scripted(
+      'echo "$input" | grep ^text >$notes',
+      ', options: {text: "x "}',
+      metadata,
+    );
+    await device.command("1", "off", LONG_MS);
+    assert.equal(notes(), expected);
+  }
+});
+
 test("R8: only exit code 2 is off, and not that of a broken script", async () => {
   const cases: [string, RegExp][] = [
     ["exit 0", /^on$/],
@@ -219,12 +238,10 @@ test("R8: an agent that needs the machine's files is tried with them, and can ti
   writeFileSync(`${folder}/password`, "secret");
   const specOf = (script: string, time = "60s") => scripted(script, `, timeout: ${time}, bound: 60s`).spec;
   assert.equal(await filesForTrials(specOf("[ -c /dev/pts/ptmx ]"), "1"), "own");
-  assert.equal(await filesForTrials(specOf(`cat ${folder}/password`), "1"), "shared");
+  assert.equal(await filesForTrials(specOf(`cat ${folder}/password`), "1"), "own");
+  assert.equal(await filesForTrials(specOf(`touch ${folder}/session`), "1"), "shared");
   await assert.rejects(filesForTrials(specOf("exit 1"), "1"), /did not read as on before its trials/);
-  const retrying = specOf(
-    `trap 'rmdir ${folder}/lock; exit 1' TERM; mkdir ${folder}/lock; sleep 60 & wait`,
-    "3s",
-  );
+  const retrying = specOf(`trap 'rmdir ${folder}/lock' EXIT; mkdir ${folder}/lock; sleep 2; exit 1`, "1s");
   assert.equal(await readingIn({ outage: "unplugged", files: "shared" }, retrying, "1"), null);
   assert.equal(existsSync(`${folder}/lock`), false);
 });

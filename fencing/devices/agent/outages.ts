@@ -66,18 +66,32 @@ export const specIn = ({ outage }: Trial, spec: RemoteDeviceSpec): RemoteDeviceS
 export const QUICK_OUTAGES: readonly Outage[] = ["unplugged", "refusing", "denying"];
 
 const OWN_LOCKS = "[ ! -d /run/lock ] || mount -nt tmpfs own /run/lock";
-/** An agent may take a lock, and be killed with it. Overlays hide the mounts and sockets below them. */
+/**
+ * An agent may take a lock, and be killed with it, so it writes to overlays. Its password may be on a mount or behind
+ * a socket below them. A copy of another disk's mount would outlast its unmount, so that stays hidden.
+ */
 const FILES = {
-  own: `for at in /run /tmp /var/tmp /dev/shm; do
-  own=${SCRATCH}$at; mkdir -p $own/upper $own/work
+  own: String.raw`{ grep -E " - (tmp|ram)fs |^\S+ \S+ $(stat -c %Hd:%Ld /) " /proc/self/mountinfo | cut -d' ' -f5
+  sed -n 's,.* \(/var\)\?/run/,/run/,p;t;s,.* /,/,p' /proc/$PPID/net/unix; } |
+  LC_ALL=C sort -u >${SCRATCH}/below
+for at in /run /tmp /var/tmp /dev/shm; do
+  own=${SCRATCH}$at; mkdir -p $own/upper $own/work $own/new
   chmod --reference=$at $own/upper 2>/dev/null || continue
-  mount -nt overlay own -o lowerdir=$at,upperdir=$own/upper,workdir=$own/work $at || :
+  mount -nt overlay own -o lowerdir=$at,upperdir=$own/upper,workdir=$own/work $own/new || continue
+  sed -n "s,^$at/,,p" ${SCRATCH}/below | while read -r name; do
+    name=$(printf %b "$name"); mount -nc --bind -o ro "$at/$name" "$own/new/$name" 2>/dev/null || :
+  done
+  mount -n --rbind $own/new $at
 done
 ${OWN_LOCKS}`,
   shared: OWN_LOCKS,
 } as const;
 
-/** After the device's timeout, an agent gets this long to remove its locks from shared files. */
+/** An agent with the machine's files may leave a lock when it is killed, so it gets the time to give up by itself. */
+const PATIENCE_WITH_FILES_MS = 300_000;
+export const patienceIn = ({ outage, files }: Trial, { timeout }: RemoteDeviceSpec): number =>
+  files === "shared" && outage !== null ? Math.max(timeout, PATIENCE_WITH_FILES_MS) : timeout;
+/** After that, it gets this long to tidy up. */
 export const TIDY_MS = 2000;
 
 /** On standard error, before all that the agent says. */
@@ -89,14 +103,15 @@ function portsOf({ port, options }: RemoteDeviceSpec): string {
   return [...new Set(numbers)].slice(0, 16).join(" ");
 }
 
-export function launchIn({ outage, files }: Trial, program: string, spec: RemoteDeviceSpec): Launch {
+export function launchIn(trial: Trial, program: string, spec: RemoteDeviceSpec): Launch {
+  const { outage, files } = trial;
   const network = outage === null || outage === "misaddressed" ? [] : [OUTAGES[outage]];
   const script = [
     `mount -nt tmpfs own ${SCRATCH}`,
     FILES[files],
     ...network,
     `umount -nl ${SCRATCH}`,
-    `printf %s "$1" >&2; exec timeout -k 1 ${spec.timeout / 1000} "$0"`,
+    `printf %s "$1" >&2; exec timeout -k 1 ${patienceIn(trial, spec) / 1000} "$0"`,
   ];
   // As a slave, it keeps no copy of a disk that is unmounted meanwhile.
   const namespaces = ["--mount", "--propagation=slave", ...network.map(() => "--net")];
