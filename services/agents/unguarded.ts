@@ -70,7 +70,7 @@ const NOUNS = /^(compose|containers?|kube|pod|service|stack|tasks?|guest)$/;
 const RUNS_NOTHING = new RegExp(
   "^(attach|build|config|cp|create|down|events|images?|info|inspect|kill|load|log(in|out|s)|ls|list|network|pause|" +
     "port|prune|ps|pull|push|rename|rmi?|save|stat(s|us)|stop|system|tag|top|version|volume|wait|exists|healthcheck|" +
-    "dom(state|info)|event|shutdown|destroy|suspend|show|poweroff|terminate)$",
+    "dom(state|info)|dumpxml|export|commit|event|shutdown|destroy|suspend|show|poweroff|terminate)$",
 );
 
 /** A variable, a command's output or standard input may give its verb or hide it, as in `docker "$@"`. */

@@ -216,7 +216,9 @@ do_start() {
 }
 do_stop() { systemctl start flush; }
 case "$1" in
-  start|master) do_start; systemctl start warm ;;
+  start|master)
+    case $2 in *) do_start ;; esac
+    systemctl start warm ;;
   restart|force-reload) systemctl start again ;;
   stop|backup) do_stop; systemctl start --no-block sorry ;;
 esac

@@ -70,8 +70,9 @@ async function shellTextsIn(commands: Commands): Promise<string[]> {
 export const shellStepsIn = async (commands: Commands): Promise<string[]> =>
   (await shellTextsIn(commands)).flatMap(stepsOf);
 
-/** A branch of `case` with its labels, up to the first `;;`. */
-const CASE_BRANCH = /(?<=(?:\bin|;;)\s+)\(?([\w"'| -]+)\)[\s\S]*?(?=;;|\besac\b)/g;
+/** A branch of `case` with its labels, and with a `case` inside it. */
+const CASE_BRANCH =
+  /(?<=(?:\bin|;;)\s+)\(?([\w"'| -]+)\)(?:\bcase\s.*\sin\b[\s\S]*?\besac\b|[\s\S])*?(?=;;|\besac\b)/g;
 const FUNCTION = /^(?:function +)?(\w+) *\(\)\s*\{(?:.*\} *$|[\s\S]*?^\})/gm;
 const OF_STARTS = /start|reload|graceful$/;
 
