@@ -179,6 +179,7 @@ export async function switchOff(switching: Switching, levels = switching.levels)
       `nothing was switched: ${parts.fencing.findings.describe(node, first, "wrong")}. ` +
         `If you have seen that it is off: leasehold fence confirm ${node}`,
     );
+  const wasHeard = isHeard(parts, node);
   await wish(true);
   if (switching.staysOff) await awaitPowerOn(switching);
   let unanswered: Fired | null = null;
@@ -272,10 +273,14 @@ export async function switchOff(switching: Switching, levels = switching.levels)
   }
   if (unanswered !== null && switching.isTest) await awaitLateShot(switching, unanswered);
   if (switching.isTest) await parts.fencing.findings.note(node, unswitched, "failed", document);
+  // A BMC that shares its machine's port may be deaf for a while after the cut.
+  if (leftOff.length === 0 && wasHeard && !isHeard(parts, node) && !switching.staysOff)
+    leftOff = [...unswitched];
+  const getsPower = switching.isTest || (!switching.staysOff && leftOff.length > 0);
   const advice = `. If you have seen that it is off, run: leasehold fence confirm ${node}`;
   return await fail(
     `no device has shown ${node} to be off. An order that was accepted may still act, and the cluster may then ` +
-      `switch it on again${isHeard(parts, node) ? "" : advice}`,
+      `switch it on again${getsPower || isHeard(parts, node) ? "" : advice}`,
   );
 }
 

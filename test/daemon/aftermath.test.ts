@@ -289,7 +289,7 @@ test("F9: an order that fails halfway gives the power back, and names another no
   for (const [fed, staysOff, said] of [
     [[], false, /no device has shown alpha to be off.*pdu \(1\) has its power back/],
     [[], true, /pdu \(1\) has its power back/],
-    [[alpha], false, /fence confirm alpha. pdu \(1\) has its power back/],
+    [[alpha], false, /switch it on again. pdu \(1\) has its power back/],
     [[alpha], true, /pdu \(1\) stays off until: leasehold fence alpha --on/],
     [[gamma], true, /gamma fell silent/],
   ] as [NodeId[], boolean, RegExp][]) {
@@ -304,6 +304,23 @@ test("F9: an order that fails halfway gives the power back, and names another no
     await assert.rejects(switchOff(switching as unknown as Switching), said);
     assert.equal(state.isOn, !(staysOff && fed.includes(alpha)), `${said}`);
   }
+});
+
+test("F9: a reboot gives the power back if the device is deaf after its cut", async (t) => {
+  const { state, pdu, ledger, boot } = await rack(t);
+  Object.assign(ledger.document!, { devices: [{ ...ledger.document!.devices![0]!, timeout: 1000 }] });
+  const parts = boot();
+  hear(parts, (node) => state.isOn || node !== alpha);
+  const { power } = parts.fencing;
+  t.mock.method(parts.fencing, "power", async (...asked: Parameters<typeof power>) => {
+    await pdu.behave({ type: asked[0].action === "off" ? "dead" : "obeys", delay: 0 });
+    const outcome = await power.apply(parts.fencing, asked);
+    if (asked[0].action === "off") state.isOn = false;
+    return outcome;
+  });
+  const switching = { parts, node: alpha, levels: [[outlet]], cause: {}, report: () => {} };
+  await assert.rejects(switchOff(switching as unknown as Switching), /has its power back/);
+  assert.ok(state.isOn);
 });
 
 test("F9: the next daemon gives a supply back that a failed shot has cut, once the node is heard", async (t) => {
