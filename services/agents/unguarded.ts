@@ -117,7 +117,7 @@ export const describeGuest = (program: string): string =>
     : `${program} runs its guest where no guard ends it with the lease; write a resource with hard proofs`;
 
 /** Spells out the variables that stand for such a program, as in `DOCKER=$(command -v docker)`. */
-function withPrograms(steps: readonly string[]): string[] {
+export function withPrograms(steps: readonly string[]): string[] {
   const values = new Map<string, string>();
   return steps.map((written, i) => {
     const step = written.replace(

@@ -29,6 +29,8 @@ test("G14: a restart policy is found in each file that compose would read", asyn
   const folder = folderWith(t, { "docker-compose.yml": WEB, [file]: `${WEB}    restart: unless-stopped\n` });
   for (const [script, from] of [
     ["/usr/bin/docker compose up -d", folder],
+    ['COMPOSE="docker compose"\n$COMPOSE up', folder],
+    ['docker compose "$@"', folder],
     [`cd ${folder} && exec docker-compose up`, "/"],
     [`podman-compose -f docker-compose.yml --file=${file} up`, folder],
     [`docker --context a compose --project-directory ${folder} start`, "/"],

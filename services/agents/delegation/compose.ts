@@ -1,6 +1,7 @@
 /** Reads the files of `docker compose` and its kin. A restart policy there starts a container at boot (G14). */
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
+import { containerOf, withPrograms } from "../unguarded.ts";
 import { textWithin } from "./texts.ts";
 
 /** The file that has a restart policy, or else the place where Leasehold could not read all. */
@@ -10,7 +11,7 @@ export interface ComposeDoubt {
 }
 
 const CALL = /(?:^|[\s/])(?:docker|podman|nerdctl)(?:-|\s(?:.*\s)?)compose\s(.*)/;
-const STARTS = /^(up|start|restart)$/;
+const STARTS = /^(up|start|restart|run)$/;
 const USUAL = ["compose", "docker-compose", "podman-compose", "container-compose"].flatMap((name) =>
   ["yaml", "yml", "override.yaml", "override.yml"].map((end) => `${name}.${end}`),
 );
@@ -40,11 +41,12 @@ export async function composeDoubtOf(
 ): Promise<ComposeDoubt | undefined> {
   const doubts: ComposeDoubt[] = [];
   let current = folder;
-  for (const step of steps) {
+  for (const step of withPrograms(steps)) {
     current = resolve(current, /^\s*(?:cd|pushd)\s+(\S+)/.exec(step)?.[1] ?? ".");
     const words = CALL.exec(step)?.[1]?.split(/[\s=]+/) ?? [];
     const verb = words.findIndex((word) => STARTS.test(word));
-    const doubt = verb < 0 ? undefined : await doubtOf(words.slice(0, verb), current);
+    const mayStart = verb >= 0 || (words.length > 0 && containerOf(step) !== null && !words.includes("exec"));
+    const doubt = mayStart ? await doubtOf(verb < 0 ? words : words.slice(0, verb), current) : undefined;
     if (doubt !== undefined) doubts.push(doubt);
   }
   return doubts.find(({ restarts }) => restarts) ?? doubts[0];
