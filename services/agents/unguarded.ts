@@ -63,8 +63,11 @@ function staysInside(call: readonly string[], all: readonly string[]): boolean {
   return verb === "run" && (has(call) || has(variables));
 }
 
-/** The words that may stand before a step's program. */
-const PREFIX = /^(|;|!|exec|sudo|env|nice|nohup|time|if|then|else|do|while|until|-[ci]|\d+[smh]?)$/;
+/** A step that begins so runs a program that it names later. */
+const WRAPS = new RegExp(
+  "^(!|NAME|if|then|else|do|while|until|exec|command|sudo|su|runuser|setpriv|env|(io)?nice|chrt|taskset|nohup|" +
+    "setsid|stdbuf|flock|time|timeout|xargs|(ba|da)?sh)$",
+);
 /** The subcommands that have verbs of their own. */
 const NOUNS = /^(compose|containers?|kube|pod|service|stack|tasks?|guest)$/;
 const RUNS_NOTHING = new RegExp(
@@ -74,7 +77,7 @@ const RUNS_NOTHING = new RegExp(
 );
 
 /** A variable, a command's output or standard input may give its verb or hide it, as in `docker "$@"`. */
-function hidesVerb([program = "", ...words]: readonly string[], before: string): boolean {
+function hidesVerb([program = "", ...words]: readonly string[], before: readonly string[]): boolean {
   const isHarmless = (word: string) => RUNS_NOTHING.test(word) || (program === "podman" && word === "exec");
   const hidden = words.findIndex((word) => /\$|^<</.test(word));
   // What follows an option may be its value.
@@ -82,7 +85,7 @@ function hidesVerb([program = "", ...words]: readonly string[], before: string):
     i < hidden && /^[^-]/.test(word) && !NOUNS.test(word) && !words[i - 1]?.startsWith("-");
   return (
     Object.hasOwn(OF_GUESTS, program) &&
-    PREFIX.test(before) &&
+    (before.length === 0 || (WRAPS.test(before[0]!) && before.at(-1) !== "-v")) &&
     hidden >= 0 &&
     !words.some((word, i) => isHarmless(word) || isVerb(word, i))
   );
@@ -95,8 +98,8 @@ function delegationsIn(words: readonly string[]): (readonly [string, number])[] 
     const next = words.indexOf(word, i + 1);
     const [verbs, call] = [DELEGATING[word]!, words.slice(i, next < 0 ? undefined : next)];
     const step = words.slice(i, words.indexOf(END, i));
-    const runs =
-      verbs.length === 0 || hidesVerb(step, words[i - 1] ?? "") || step.some((each) => verbs.includes(each));
+    const before = words.slice(words.lastIndexOf(END, i) + 1, i).filter(Boolean);
+    const runs = verbs.length === 0 || hidesVerb(step, before) || step.some((each) => verbs.includes(each));
     return runs && !(word === "podman" && staysInside(call, words)) ? [[word, i] as const] : [];
   });
 }

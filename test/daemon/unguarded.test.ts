@@ -63,6 +63,8 @@ test("a script's container is found behind a variable", () => {
     'd() { docker "$@"; }\nd run web',
     'docker compose -f "$HERE/compose.yaml" "$VERB"',
     'timeout 60 docker "$@"',
+    'dk() { sudo -n docker "$@"; }',
+    'DOCKER_HOST=unix:///a command docker "$@"',
     'OPTS="--restart=always"\npodman run --cgroups=split $OPTS web',
     "podman run --cgroups=split --restart $POLICY web",
     'D=$(command -v docker)\nC="$D compose"\n$C up',
@@ -71,6 +73,11 @@ test("a script's container is found behind a variable", () => {
     assert.equal(found(script), 1, script);
   assert.equal(found('docker -H "$HOST" rm "$NAME"\nchgrp docker "$FILE"\nD=$(which docker)'), 0);
   assert.equal(found("virsh dumpxml $VM\ndocker update --restart=no $C\npodman unshare chown 9 $DATA"), 0);
+  assert.equal(
+    found('virsh domifaddr "$VM"\ndocker=$(command -v docker)\n$docker ps\npodman secret create x $F'),
+    0,
+  );
+  assert.equal(found("podman container checkpoint $N\nif command -v docker >$LOG; then :; fi"), 0);
   assert.equal(found("app --restart always\nctr=$((ctr+1))\npct=$(df /)\nqm=$1\nread pct <$FILE"), 0);
   assert.equal(found('P=podman\n$P rm web\n$P run -e "A=1;2" --cgroups=split web\napp start'), 0);
 });
