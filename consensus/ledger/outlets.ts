@@ -40,6 +40,8 @@ export interface TestTerms {
   readonly hadFailed: boolean;
   /** How long the trials of an unknown agent have waited. With a longer `timeout`, it may answer otherwise. */
   readonly patience?: Millis;
+  /** Of that agent's file. Another file has had no trials, but its outlet is still the right one. */
+  readonly digest?: string;
 }
 
 export type OutletCommand = { readonly type: "outlet" } & OutletRecord;
@@ -74,11 +76,11 @@ export function proofsOf(
   document: ClusterDocument | null,
   node: NodeId,
   level: readonly Outlet[],
-  hasHadTrials: (spec: FenceDeviceSpec) => boolean = () => false,
+  trialsOf: (spec: FenceDeviceSpec) => Pick<TestTerms, "patience" | "digest"> = () => ({}),
 ): OutletRecord[] {
   return level.map((outlet) => {
     const spec = deviceOf(document, outlet);
-    const trials = spec !== undefined && hasHadTrials(spec) && { patience: spec.timeout };
+    const trials = spec && trialsOf(spec);
     return {
       ...recordOf(document, node, outlet, "proven"),
       test: { outlets: level.length, ...timesOf(document, outlet), hadFailed: false, ...trials },
@@ -136,8 +138,11 @@ function recordsFor(
 }
 
 /** What a test has needed follows the device as a doubt does. */
-const testOf = (records: readonly OutletRecord[], document: ClusterDocument | null, asked: OutletRecord) =>
-  recordsFor(records, document, asked).findLast(({ test }) => test !== undefined)?.test;
+export const testOf = (
+  records: readonly OutletRecord[],
+  document: ClusterDocument | null,
+  asked: OutletRecord,
+) => recordsFor(records, document, asked).findLast(({ test }) => test !== undefined)?.test;
 
 /** Doubt follows a device that may be the same, and a proof only one that is. */
 function verdictOn(

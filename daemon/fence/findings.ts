@@ -12,12 +12,13 @@ import {
   type OutletRecord,
   proofsOf,
   recordOf,
+  testOf,
   withFinding,
 } from "../../consensus/ledger/outlets.ts";
 import { SHOTS_FROM } from "../../consensus/ledger/shots.ts";
 import type { ClusterDocument, Command, Ledger, Outlet } from "../../consensus/ledger/types.ts";
 import { KNOWN_AGENTS } from "../../fencing/devices/agent/known.ts";
-import { nameOfAgent } from "../../fencing/devices/agent.ts";
+import { digestOfAgent, nameOfAgent } from "../../fencing/devices/agent.ts";
 
 export interface FindingsDeps {
   readonly document: () => ClusterDocument | null;
@@ -28,6 +29,12 @@ export interface FindingsDeps {
 
 const isInNoTable = (spec: FenceDeviceSpec): spec is RemoteDeviceSpec =>
   spec.type === "agent" && !KNOWN_AGENTS.has(nameOfAgent(spec.agent ?? ""));
+
+function trialsOf(spec: FenceDeviceSpec) {
+  if (!isInNoTable(spec)) return {};
+  const digest = digestOfAgent(spec.agent ?? "");
+  return { patience: spec.timeout, ...(digest && { digest }) };
+}
 
 export class Findings {
   readonly #deps: FindingsDeps;
@@ -60,8 +67,7 @@ export class Findings {
     asked = this.#deps.document(),
   ): Promise<boolean> {
     const { document } = this.#deps;
-    if (finding === "proven")
-      for (const proof of proofsOf(asked, node, outlets, isInNoTable)) this.#add(proof);
+    if (finding === "proven") for (const proof of proofsOf(asked, node, outlets, trialsOf)) this.#add(proof);
     else for (const outlet of outlets) this.#add(recordOf(asked, node, outlet, finding));
     // One of two supplies may be off. If all are, they do not feed the node, whatever they read later.
     const isOff = (outlet: Outlet): boolean => this.of(node, outlet) === "off";
@@ -93,21 +99,23 @@ export class Findings {
     return isRecorded;
   }
 
-  /** The outlets that no test has proven, of agents whose readings Leasehold does not know. */
-  untried(): { readonly node: NodeId; readonly outlet: Outlet; readonly agent: string }[] {
-    const { nodes = [], devices = [] } = this.#deps.document() ?? {};
-    return devices.flatMap((spec) => {
-      if (!isInNoTable(spec)) return [];
-      const agent = nameOfAgent(spec.agent ?? "");
-      return nodes.flatMap(({ name: node, power = [] }) =>
-        power
-          .flat()
-          .filter(
-            (outlet) => outlet.device === spec.name && !/^(proven|wrong)$/.test(this.of(node, outlet) ?? ""),
-          )
-          .map((outlet) => ({ node, outlet, agent })),
-      );
-    });
+  /** The outlets of agents in no table that no test has proven, or not with the file that this node has now. */
+  untried(): { node: NodeId; outlet: Outlet; agent: string; hasChanged: boolean }[] {
+    const document = this.#deps.document();
+    const { nodes = [], devices = [] } = document ?? {};
+    return devices.filter(isInNoTable).flatMap(({ name: device, agent: file = "" }) =>
+      nodes.flatMap(({ name: node, power = [] }) =>
+        power.flat().flatMap((outlet) => {
+          if (outlet.device !== device) return [];
+          const found = this.of(node, outlet);
+          const tested = testOf(this.#all(), document, recordOf(document, node, outlet, "on"))?.digest;
+          const hasChanged =
+            found === "proven" && tested !== undefined && tested !== (digestOfAgent(file) ?? tested);
+          const isSettled = found === "wrong" || (found === "proven" && !hasChanged);
+          return isSettled ? [] : { node, outlet, agent: nameOfAgent(file), hasChanged };
+        }),
+      ),
+    );
   }
 
   /** The outlets that their last test could not switch off. */

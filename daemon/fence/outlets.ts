@@ -140,9 +140,11 @@ export const untriedWarnings = ({ fencing: { findings } }: NodeParts): string[] 
   ...findings
     .untried()
     .map(
-      ({ node, outlet, agent }) =>
-        `Leasehold does not know when ${agent} reads a machine as off. Prove that ${describeOutlet(outlet)} ` +
-        `switches ${node} off: leasehold fence test ${node} --really`,
+      ({ node, outlet, agent, hasChanged }) =>
+        (hasChanged
+          ? `This node's ${agent} is not the file that was tested; all nodes need the same. `
+          : `Leasehold does not know when ${agent} reads a machine as off. `) +
+        `Prove that ${describeOutlet(outlet)} switches ${node} off: leasehold fence test ${node} --really`,
     ),
 ];
 

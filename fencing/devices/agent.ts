@@ -28,10 +28,12 @@ const EXIT_BUSY = 75;
 const BUSY_PAUSE_MS = 500;
 const SAID_MAX = 300;
 
-const names = new Map<string, string>();
+const asked = new Map<string, Pick<Metadata, "name" | "digest">>();
 
 /** The name in the agent's metadata, which the table goes by. Until its first request, that of its file. */
-export const nameOfAgent = (agent: string): string => names.get(agent) ?? basename(agent);
+export const nameOfAgent = (agent: string): string => asked.get(agent)?.name ?? basename(agent);
+/** As of its last request. */
+export const digestOfAgent = (agent: string): string | undefined => asked.get(agent)?.digest;
 
 export function agentDriver(spec: RemoteDeviceSpec): Driver {
   /** The outlets whose last command was an "off" that has succeeded, with the time by which that must have acted. */
@@ -112,7 +114,7 @@ async function ask(
   const { agent } = presetOf(spec);
   const program = await findAgent(agent);
   const metadata = await metadataOf(program, deadline);
-  names.set(agent, metadata.name);
+  asked.set(agent, metadata);
   // An agent ignores an option that it does not know, and a cluster's first document passes no `apply`.
   const [objection] = objectionsTo(spec, metadata, [outlet]);
   if (objection !== undefined) throw new Error(`${objection.field.join(".") || "power"}: ${objection.text}`);

@@ -6440,6 +6440,9 @@ export namespace leasehold {
                 /** Test patience. */
                 patience: number;
 
+                /** Test digest. */
+                digest: string;
+
                 /**
                  * Creates a new Test instance using the specified properties.
                  * @param [properties] Properties to set
@@ -6507,6 +6510,9 @@ export namespace leasehold {
 
                     /** Test patience */
                     patience?: number;
+
+                    /** Test digest */
+                    digest?: string;
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

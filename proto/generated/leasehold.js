@@ -18932,6 +18932,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {number} [reach] Test reach
                  * @property {boolean} [hadFailed] Test hadFailed
                  * @property {number} [patience] Test patience
+                 * @property {string} [digest] Test digest
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
 
@@ -19004,6 +19005,14 @@ export const leasehold = $root.leasehold = (() => {
                 Test.prototype.patience = 0;
 
                 /**
+                 * Test digest.
+                 * @member {string} digest
+                 * @memberof leasehold.v1.LedgerOutletRecord.Test
+                 * @instance
+                 */
+                Test.prototype.digest = "";
+
+                /**
                  * Creates a new Test instance using the specified properties.
                  * @function create
                  * @memberof leasehold.v1.LedgerOutletRecord.Test
@@ -19045,6 +19054,8 @@ export const leasehold = $root.leasehold = (() => {
                         writer.uint32(/* id 4, wireType 0 =*/32).bool(message.hadFailed);
                     if (message.patience != null && $Object.hasOwnProperty.call(message, "patience") && !$Object.is(message.patience, 0))
                         writer.uint32(/* id 5, wireType 1 =*/41).double(message.patience);
+                    if (message.digest != null && $Object.hasOwnProperty.call(message, "digest") && message.digest !== "")
+                        writer.uint32(/* id 6, wireType 2 =*/50).string(message.digest);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -19134,6 +19145,15 @@ export const leasehold = $root.leasehold = (() => {
                                     delete message.patience;
                                 continue;
                             }
+                        case 6: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.digest = value;
+                                else
+                                    delete message.digest;
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -19184,6 +19204,9 @@ export const leasehold = $root.leasehold = (() => {
                     if (object.patience != null)
                         if (!$Object.is($Number(object.patience), 0))
                             message.patience = $Number(object.patience);
+                    if (object.digest != null)
+                        if (typeof object.digest !== "string" || object.digest.length)
+                            message.digest = $String(object.digest);
                     return message;
                 };
 
@@ -19210,6 +19233,7 @@ export const leasehold = $root.leasehold = (() => {
                         object.reach = 0;
                         object.hadFailed = false;
                         object.patience = 0;
+                        object.digest = "";
                     }
                     if (message.outlets != null && $Object.hasOwnProperty.call(message, "outlets"))
                         object.outlets = message.outlets;
@@ -19221,6 +19245,8 @@ export const leasehold = $root.leasehold = (() => {
                         object.hadFailed = message.hadFailed;
                     if (message.patience != null && $Object.hasOwnProperty.call(message, "patience"))
                         object.patience = options.json && !$isFinite(message.patience) ? $String(message.patience) : message.patience;
+                    if (message.digest != null && $Object.hasOwnProperty.call(message, "digest"))
+                        object.digest = message.digest;
                     return object;
                 };
 

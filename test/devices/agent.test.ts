@@ -2,11 +2,14 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
 import { type AddressInfo, createServer as createSocketServer } from "node:net";
 import { type TestContext, test } from "node:test";
+import { nodeId } from "../../consensus/core/types.ts";
 import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
+import type { ClusterDocument } from "../../consensus/ledger/types.ts";
+import { Findings } from "../../daemon/fence/findings.ts";
 import { filesForTrials, readingIn } from "../../fencing/devices/agent.ts";
 import { makeInviterCertificate, newAuthority } from "../../identity/authority.ts";
 import { program } from "../lab/documents.ts";
@@ -56,6 +59,23 @@ test("a value is quoted only for an agent whose library takes the quotes off", a
     await device.command("1", "off", LONG_MS);
     assert.equal(notes(), expected);
   }
+});
+
+test("R8: an unknown agent needs another test when its file has changed", async () => {
+  const { device, spec } = scripted("exit 0");
+  const [node, outlet] = [nodeId("alpha"), { device: spec.name, outlet: "1" }];
+  const document = {
+    nodes: [{ name: node, power: [[outlet]] }],
+    devices: [spec],
+  } as unknown as ClusterDocument;
+  const findings = new Findings({ document: () => document });
+  const untried = async () =>
+    (await answerOf(device)) && findings.untried().map(({ hasChanged }) => hasChanged);
+  assert.deepEqual(await untried(), [false]);
+  await findings.note(node, [outlet], "proven");
+  assert.deepEqual(await untried(), []);
+  appendFileSync(spec.agent!, "# the next version\n");
+  assert.deepEqual(await untried(), [true]);
 });
 
 test("R8: only exit code 2 is off, and not that of a broken script", async () => {

@@ -211,7 +211,7 @@ test("F10: the pass of an unknown agent ends with a timeout for which its trials
     return known();
   };
   knownWith(9);
-  for (const proof of proofsOf(ledger.document, a, [{ device: "pdu", outlet: "1" }], () => true))
+  for (const proof of proofsOf(ledger.document, a, [{ device: "pdu", outlet: "1" }], () => ({ patience: 9 })))
     recordOutlet(ledger, { type: "outlet", ...proof });
   assert.deepEqual([knownWith(9), knownWith(10), knownWith(9)], ["proven", null, "proven"]);
 });

@@ -144,6 +144,7 @@ export const commands: {
         reach: fc.nat(),
         hadFailed: fc.boolean(),
         patience: fc.integer({ min: 1 }),
+        digest: fc.constant("ab"),
       },
       { requiredKeys: ["outlets", "settle", "reach", "hadFailed"], noNullPrototype: true },
     ),

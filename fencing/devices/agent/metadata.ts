@@ -1,5 +1,6 @@
 /** What a fence agent or a resource agent says about itself: its parameters and its actions. */
-import { stat } from "node:fs/promises";
+import { createHash } from "node:crypto";
+import { readFile, stat } from "node:fs/promises";
 import type { XmlElement } from "@rgrove/parse-xml";
 import type { Deadline } from "../driver.ts";
 import { originalOf } from "./known.ts";
@@ -16,6 +17,8 @@ export interface Parameter {
   readonly description: string;
 }
 export interface Metadata {
+  /** The SHA-256 of the agent's file. */
+  readonly digest?: string;
   readonly name: string;
   readonly parameters: ReadonlyMap<string, Parameter>;
   readonly actions: readonly string[];
@@ -33,12 +36,18 @@ export async function metadataOf(program: string, deadline: Deadline): Promise<M
   const cached = known.get(program);
   if (cached?.changedAt === changedAt) return cached.metadata;
   const { stdout, stderr } = await runAgent(program, { action: "metadata" }, deadline);
-  const metadata = await parseMetadata(stdout).catch(() => {
+  const parsed = await parseMetadata(stdout).catch(() => {
     const said = stderr.trim().split("\n").at(-1)?.slice(0, 200);
     throw new Error(
       `${program} does not answer action=metadata as a fence agent does${said ? `: ${said}` : ""}`,
     );
   });
+  const metadata = {
+    ...parsed,
+    digest: createHash("sha256")
+      .update(await readFile(program))
+      .digest("hex"),
+  };
   known.set(program, { changedAt, metadata });
   return metadata;
 }

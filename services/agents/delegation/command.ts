@@ -100,9 +100,10 @@ export interface DelegationWatch {
 
 export interface Watched {
   readonly spec: Extract<ServiceSpec, { type: "command" | "unit" }>;
-  readonly cgroup: string;
+  /** Its own, and those of the parts that start with it. */
+  readonly cgroups: readonly string[];
   readonly runtimeDirectory: string;
-  /** The words of a unit's start commands. */
+  /** The words of their start commands. */
   readonly starts: readonly (readonly string[])[];
   /** It runs already, so only its calls from now on count. */
   readonly isAdopted: boolean;
@@ -319,7 +320,8 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       add(text, lookForCall(watched, call, before, beganAt));
     }
   };
-  if (!(await watchCalls(watched.cgroup, tag, over.signal, called))) watched.warn(UNWATCHED);
+  const watches = watched.cgroups.map((cgroup) => watchCalls(cgroup, tag, over.signal, called));
+  if ((await Promise.all(watches)).includes(false)) watched.warn(UNWATCHED);
   const steps = spec.type === "command" ? texts.flatMap(startingSteps) : [];
   if (steps.length > 0) add("", lookForSteps(watched, steps, before));
   if (unitsStartedBy(steps).length > 0) watched.asked(unitsStartedBy(steps));

@@ -62,6 +62,12 @@ const covers = ({ cgroups }: RunningService, state: UnitState): boolean =>
 const mainPidsOf = (state: UnitState): number[] =>
   [state, ...state.parts.values()].flatMap(({ mainPid }) => mainPid || []);
 
+/** A job may do the work of others, and a part without a process ends its work by its stop command (G8). */
+const callersIn = (state: UnitState): UnitState[] => [
+  state,
+  ...[...state.parts.values()].filter(({ isOnDemand, endsBy }) => !isOnDemand && endsBy === undefined),
+];
+
 export class CgroupRunner implements ServiceRunner {
   readonly #options: RunnerOptions;
   readonly #places: ServicePlaces;
@@ -135,7 +141,7 @@ export class CgroupRunner implements ServiceRunner {
       cgroups,
       unwatch: [],
       triggers: state?.triggers ?? null,
-      starts: state?.starts ?? [],
+      callers: state === null ? [] : callersIn(state),
       mainPids: [],
       child: null,
       untagged: [],
@@ -335,9 +341,9 @@ export class CgroupRunner implements ServiceRunner {
   ): Promise<DelegationWatch> {
     service.delegation = await watchDelegation({
       spec,
-      cgroup: this.#places.cgroups(spec.name)[0],
+      cgroups: [this.#places.cgroups(spec.name)[0], ...service.callers.slice(1).map(({ cgroup }) => cgroup)],
       runtimeDirectory: this.#options.runtimeDirectory,
-      starts: service.starts,
+      starts: service.callers.flatMap(({ starts = [] }) => starts),
       isAdopted,
       leftWork: this.#places.leftWork,
       refused,

@@ -12,7 +12,7 @@ import { endOtherGuards, type ServiceGuard } from "../guard.ts";
 import { leaveInactive, verifyStops } from "../processless.ts";
 import type { Reservations } from "../reserved.ts";
 import { attempt, emptyMember } from "../tags.ts";
-import { stopUnit, unitState } from "../unit.ts";
+import { stopUnit, type UnitState, unitState } from "../unit.ts";
 import type { Endings } from "./endings.ts";
 import { type ServicePlaces, unitsIn } from "./places.ts";
 
@@ -28,8 +28,8 @@ export interface RunningService {
   readonly unwatch: (() => void)[];
   /** For a unit: the sockets, timers and paths that start it. Null if it was adopted without asking systemd. */
   readonly triggers: readonly string[] | null;
-  /** The words of a unit's start commands. */
-  readonly starts: readonly (readonly string[])[];
+  /** A unit, and the parts that start with it. */
+  readonly callers: readonly Pick<UnitState, "cgroup" | "starts">[];
   /** Of a unit and its parts, as systemd has last named them. */
   mainPids: readonly number[];
   /** Null when adopted. */

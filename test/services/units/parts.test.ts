@@ -210,3 +210,20 @@ test("G14: the texts of a connection and of a stop script are read", async () =>
     "/bin/env docker run image",
   ]);
 });
+
+test("G14: a unit is refused if its part has systemd start a server", async () => {
+  const [driver, unit] = [newDriver(), "whole.service"];
+  const write = (name: string, text: string) => machine.write(`/etc/systemd/system/${name}`, text);
+  await write(unit, "[Unit]\nWants=piece.service\n[Service]\nExecStart=/bin/sleep 999\n");
+  await write("aside.service", "[Service]\nExecStart=/bin/sleep 995\n");
+  const call = "until /bin/systemctl is-active aside; do /bin/systemctl start aside; done; sleep 999";
+  await write(
+    "piece.service",
+    `[Unit]\nPartOf=${unit}\n[Service]\nExecStartPre=sleep 1\nExecStart=sh -c "${call}"\n`,
+  );
+  await machine.run(["systemctl", "daemon-reload"]);
+  await driver.ask("reserve", { unit });
+  const { value } = await driver.ask("start", { unit });
+  await until("its refusal", () => value !== null || driver.exits.length > 0);
+  assert.match(String(value ?? driver.exits[0]!.why), /it has systemd run aside\.service/);
+});
