@@ -25,14 +25,17 @@ sub kill_cgroup { put("$_[0]/cgroup.kill", "1\\n") or kill('KILL', processes($_[
 # A guard must work when memory and processors are short. This needs root.
 sub take_precedence { put('/proc/self/oom_score_adj', "-1000\\n"); eval { setpriority(0, 0, -20) } }`;
 
-/** The numbers of system calls, by the architecture of Node.js. Newer architectures share theirs. */
-const CALLS: Readonly<Record<string, typeof CALLS_ELSEWHERE>> = {
-  x64: { clock: 228, prctl: 157, setsid: 112, inotify: 294, addWatch: 254, prlimit: 302 },
-  ia32: { clock: 265, prctl: 172, setsid: 66, inotify: 332, addWatch: 292, prlimit: 340 },
-  arm: { clock: 263, prctl: 172, setsid: 66, inotify: 360, addWatch: 317, prlimit: 369 },
-  ppc64: { clock: 246, prctl: 171, setsid: 66, inotify: 318, addWatch: 276, prlimit: 325 },
-  s390x: { clock: 260, prctl: 172, setsid: 66, inotify: 324, addWatch: 285, prlimit: 334 },
+/** Newer architectures share the numbers in the last column. */
+const ARCHITECTURES = ["x64", "ia32", "arm", "ppc64", "s390x"];
+const numberOf = (...row: readonly number[]): number => row.at(ARCHITECTURES.indexOf(process.arch))!;
+export const SYSTEM_CALLS = {
+  clock: numberOf(228, 265, 263, 246, 260, 113),
+  prctl: numberOf(157, 172, 172, 171, 172, 167),
+  setsid: numberOf(112, 66, 66, 66, 66, 157),
+  inotify: numberOf(294, 332, 360, 318, 324, 26),
+  addWatch: numberOf(254, 292, 317, 276, 285, 27),
+  prlimit: numberOf(302, 340, 369, 325, 334, 261),
+  sendmsg: numberOf(46, 370, 296, 341, 370, 211),
+  recvmsg: numberOf(47, 372, 297, 342, 372, 212),
 };
-const CALLS_ELSEWHERE = { clock: 113, prctl: 167, setsid: 157, inotify: 26, addWatch: 27, prlimit: 261 };
-export const SYSTEM_CALLS = CALLS[process.arch] ?? CALLS_ELSEWHERE;
 export const CLOCK_CALL = String(SYSTEM_CALLS.clock);

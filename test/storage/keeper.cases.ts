@@ -109,7 +109,7 @@ test("X11: at boot, a keeper waits for a disk that is slower than udev allows", 
   assert.ok(isKept(device, home));
 });
 
-test("X11: a keeper outlasts the SIGTERM of a shutdown or a soft reboot, until the last job has ended", async () => {
+test("X11: a keeper outlasts the SIGTERM of a shutdown, until the last job has ended", async () => {
   const device = await newDisk("last");
   const cgroup = `${keepersIn(homeOf(node))}/last`;
   createCgroup(cgroup);

@@ -48,7 +48,7 @@ test("X11: a reserved disk takes no mount, check or format, and is free for its 
   assert.ok(await isFree(device));
   await runner.reserveDisks(null);
   assert.ok(!(await isFree(device)));
-  await sh("pkill -KILL -f '^leasehold-disk .* group kept '");
+  await sh("pkill -KILL -f '^@?leasehold-disk .* group kept '");
   await untilFree(device, false);
   await runner.reserveDisks([]);
   assert.ok(await isFree(device));
@@ -73,8 +73,13 @@ test("X11: a disk stays reserved when the process that has it open is killed, al
         null
       );
     });
+    // The spare need not be quick.
+    await sh("pkill -STOP -f '^@leasehold-disk .* killed '");
     await sh(`find /proc/[0-9]*/fd -lname ${device} 2>/dev/null | cut -d/ -f3 | xargs kill -KILL`);
-    await untilFree(device, false);
+    await sh("while pgrep -f '^leasehold-disk .* killed '; do sleep 0.01; done");
+    assert.ok(!(await isFree(device)));
+    await sh("pkill -CONT -f '^@leasehold-disk .* killed '");
+    await until("its heir", PATIENCE_MS, 20, async () => isKept(device, homeOf(node)) || null);
   }
 });
 

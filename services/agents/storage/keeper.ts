@@ -89,7 +89,7 @@ export function startKeeper(
 
 /** Leaves out the programs by which they read a disk. One that waits for a dead disk outlives its keeper. */
 export const keeperProcesses = (cgroup: string): number[] =>
-  processesIn(cgroup).filter((pid) => textOf(`/proc/${pid}/comm`) === TITLE);
+  processesIn(cgroup).filter((pid) => textOf(`/proc/${pid}/comm`).replace(/^@/, "") === TITLE);
 
 /** Resolves once the kernel has closed their disks, or after five seconds. */
 export async function endKeepers(cgroup: string): Promise<void> {

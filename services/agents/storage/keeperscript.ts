@@ -1,5 +1,5 @@
 /** The program of the disk keeper (X11). It is written in Perl, like the guards. */
-import { PERL_CGROUPS, PERL_CLOCK } from "../perl.ts";
+import { PERL_CGROUPS, PERL_CLOCK, SYSTEM_CALLS } from "../perl.ts";
 
 export const TITLE = "leasehold-disk";
 /** If blkid finds several signatures, as when a file holds an image of ZFS, the first of these counts. */
@@ -45,47 +45,57 @@ sub pause {
 }`;
 
 /**
- * `fuser -k` kills whatever has a disk open. A spare process has none open, and becomes the keeper then. It knows
- * the devices already, so it has them before a `mount` has been loaded.
+ * `fuser -k` kills whatever has a disk open. The spare has them only in an unread message, which keeps their claim,
+ * and becomes the keeper then. A soft reboot kills all but those whose name begins with "@".
  */
-const SPARE = `
+const SPARE = String.raw`
 my ($spare, $lifeline, $spared);
 sub end_spare { kill('KILL', $spare) && waitpid($spare, 0) if $spare; $spare = 0 }
+# Sends or receives descriptors, and returns them.
+sub pass {
+  my ($call, $socket, $flags, @numbers) = @_;
+  my ($byte, $files) = (pack('x'), pack('i*', @numbers));
+  my $control = pack('L! i i a*', length(pack('L! i i')) + length $files, 1, 1, $files);
+  my $vector = pack('P L!', $byte, 1);
+  my $message = pack('x[P] x[P] P L! P L! x[P]', $vector, 1, $control, length $control);
+  return syscall($call, fileno $socket, $message, $flags) == 1 ? unpack('x[L!] x[i] x[i] i*', $control) : ();
+}
 sub renew_spare {
   my ($kept, $callers) = @_;
   $spare = 0 if $spare && waitpid($spare, 1) != 0; # WNOHANG
-  my $keys = join ',', sort keys %$kept;
-  return if $spare && $spared eq $keys;
+  my @keys = sort keys %$kept;
+  return if $spare && $spared eq "@keys";
+  socketpair(my $out, my $store, 1, 1, 0) or return;
+  my @numbers = map { fileno $kept->{$_} } @keys;
+  pass(${SYSTEM_CALLS.sendmsg}, $out, 0, @numbers) or return end_spare() if @keys;
   end_spare();
-  my %paths = map { $_ => readlink '/proc/self/fd/' . fileno $kept->{$_} } keys %$kept;
-  pipe(my $end, $lifeline) or return;
-  ($spared, $spare) = ($keys, fork() // return);
-  return if $spare;
-  (%$kept, @$callers, %running) = ();
-  close($lifeline);
-  take_precedence();
-  1 until defined sysread($end, my $nothing, 1);
-  # The kernel may close the pipe before the disks.
-  for (1 .. 500) {
-    my @missing = grep { !$kept->{$_} } keys %paths or last;
-    for my $key (@missing) {
-      sysopen(my $file, $paths{$key}, 0200) or next;
-      $kept->{$key} = $file if key_of(number($file)) eq $key;
-    }
-    select(undef, undef, undef, 0.0001) if keys %$kept < keys %paths;
+  my ($title, $is_heir) = ($0);
+  # An heir opens the disks only when it has a spare of its own.
+  for ($spared = "@keys"; pipe(my $end, $lifeline); $is_heir = 1) {
+    $spare = fork() // last;
+    last if $spare;
+    $0 = "\@$title";
+    (%$kept, @$callers, %running) = ();
+    close($lifeline);
+    1 until defined sysread($end, my $nothing, 1);
   }
-  eval { setpriority(0, 0, 0) };
-  renew_spare($kept, $callers);
+  return if !$is_heir;
+  $0 = $title;
+  my @passed = @keys ? pass(${SYSTEM_CALLS.recvmsg}, $store, 2, @numbers) : (); # MSG_PEEK
+  open($kept->{$keys[$_]}, '<&=', $passed[$_]) for 0 .. $#passed;
 }`;
 
 /**
- * The last phase of a shutdown or a soft reboot sends SIGTERM to all, and waits up to 90 s. A job that outlasts the
- * signal must not find the disk free.
+ * The last phase of a shutdown sends SIGTERM to all, and waits up to 90 s. A job that outlasts the signal must not find
+ * the disk free. In a soft reboot, the first process stays systemd.
  */
 const LAST_PHASE = String.raw`
 my $last_phase_ends = 0;
 $SIG{TERM} = sub { $last_phase_ends = clock() + 10000 };
-sub is_last_phase { clock() < $last_phase_ends }
+sub is_last_phase {
+  my $first = get('/proc/1/comm');
+  return $first ne "systemd\n" && clock() < $last_phase_ends || $first =~ /^systemd-shutdow/;
+}
 sub end { end_spare(); kill('KILL', $$) }
 # Kernel threads have no command line, and systemd spares one that begins with "@". The keepers share a cgroup.
 sub is_job { get("/proc/$_[0]/cmdline") =~ /^[^@]/ && get("/proc/$_[0]/cgroup") !~ m{/\@keepers/} }
