@@ -179,30 +179,35 @@ export async function switchOff(switching: Switching, levels = switching.levels)
       `nothing was switched: ${parts.fencing.findings.describe(node, first, "wrong")}. ` +
         `If you have seen that it is off: leasehold fence confirm ${node}`,
     );
-  const wasHeard = isHeard(parts, node);
   await wish(true);
   if (switching.staysOff) await awaitPowerOn(switching);
   let unanswered: Fired | null = null;
-  let unswitched: readonly Outlet[] = [];
+  /** What has got an order and was not read as off. */
+  const unswitched: Outlet[] = [];
   /** What a level that has failed has left off. A test switches all on by itself. */
   let leftOff: Outlet[] = [];
   const andLeftOff = (outlets: readonly Outlet[]) => [
     ...outlets,
     ...leftOff.filter((each) => !includes(outlets, each)),
   ];
-  const fail = async (why: string): Promise<never> => {
+  const fail = async (why: string, advice = ""): Promise<never> => {
     await wish(false);
-    if (leftOff.length === 0 || switching.isTest) throw new Error(why);
+    if (switching.isTest) throw new Error(why);
     const isWished = wasWished || isConfirmedOff(parts.replica.ledger, node);
-    const isBack =
-      !isWished &&
-      (!switching.staysOff || isHeard(parts, node)) &&
-      (await switchOn({ ...switching, levels: [leftOff] }).then(
-        () => true,
-        () => false,
-      ));
-    const state = isBack ? "has its power back" : `stays off until: leasehold fence ${node} --on`;
-    throw new Error(`${why}. ${leftOff.map(describeOutlet).join(" and ")} ${state}`);
+    const getsPower = !isWished && (!switching.staysOff || isHeard(parts, node));
+    // A BMC that shares its machine's port may be deaf for a while after the cut.
+    const owed = getsPower && !isHeard(parts, node) ? andLeftOff(unswitched) : leftOff;
+    const back = getsPower && owed.length > 0 ? await giveBack(switching, owed) : [];
+    const say = (outlets: readonly Outlet[], state: string): string =>
+      outlets.length === 0 ? "" : `. ${outlets.map(describeOutlet).join(" and ")} ${state}`;
+    const rest = owed.filter((each) => !includes(back, each));
+    const until = `off until: leasehold fence ${node} --on`;
+    throw new Error(
+      why +
+        (back.length > 0 || isHeard(parts, node) ? "" : advice) +
+        say(back, "has its power back") +
+        say(rest, rest.every((each) => includes(leftOff, each)) ? `stays ${until}` : `may stay ${until}`),
+    );
   };
   for (const outlets of levels) {
     const where = outlets.map(describeOutlet).join(" and ");
@@ -218,7 +223,9 @@ export async function switchOff(switching: Switching, levels = switching.levels)
       if (attempts.some(({ status }) => status === "on")) unanswered = { outlets, firedAt };
       // One of two outlets may have obeyed, and be another node's.
       const readOff = attempts.filter(({ status }) => status === "off");
-      unswitched = outlets.filter((outlet) => includes(attempts, outlet) && !includes(readOff, outlet));
+      unswitched.push(
+        ...outlets.filter((outlet) => includes(attempts, outlet) && !includes(readOff, outlet)),
+      );
       const obeyed = [...readOff, ...attempts.filter(({ action, accepted }) => action === "off" && accepted)];
       const cut = outlets.filter((outlet) => includes(obeyed, outlet));
       leftOff = andLeftOff(cut.filter((outlet) => includes(readOff, outlet)));
@@ -273,15 +280,23 @@ export async function switchOff(switching: Switching, levels = switching.levels)
   }
   if (unanswered !== null && switching.isTest) await awaitLateShot(switching, unanswered);
   if (switching.isTest) await parts.fencing.findings.note(node, unswitched, "failed", document);
-  // A BMC that shares its machine's port may be deaf for a while after the cut.
-  if (leftOff.length === 0 && wasHeard && !isHeard(parts, node) && !switching.staysOff)
-    leftOff = [...unswitched];
-  const getsPower = switching.isTest || (!switching.staysOff && leftOff.length > 0);
-  const advice = `. If you have seen that it is off, run: leasehold fence confirm ${node}`;
   return await fail(
     `no device has shown ${node} to be off. An order that was accepted may still act, and the cluster may then ` +
-      `switch it on again${getsPower || isHeard(parts, node) ? "" : advice}`,
+      "switch it on again",
+    `. If you have seen that it is off, run: leasehold fence confirm ${node}`,
   );
+}
+
+/** Returns those of the outlets that are on afterwards. */
+async function giveBack(switching: Switching, outlets: readonly Outlet[]): Promise<readonly Outlet[]> {
+  try {
+    await switchOn({ ...switching, levels: [outlets] });
+    return outlets;
+  } catch {
+    if (outlets.length === 1) return [];
+    const read = await Promise.all(outlets.map((outlet) => inspectHere(switching.parts, outlet)));
+    return outlets.filter((_, i) => read[i]?.status === "on");
+  }
 }
 
 /** A machine that boots before the cluster has its proof would be switched off again. */

@@ -307,20 +307,30 @@ test("F9: an order that fails halfway gives the power back, and names another no
 });
 
 test("F9: a reboot gives the power back if the device is deaf after its cut", async (t) => {
-  const { state, pdu, ledger, boot } = await rack(t);
-  Object.assign(ledger.document!, { devices: [{ ...ledger.document!.devices![0]!, timeout: 1000 }] });
-  const parts = boot();
-  hear(parts, (node) => state.isOn || node !== alpha);
-  const { power } = parts.fencing;
-  t.mock.method(parts.fencing, "power", async (...asked: Parameters<typeof power>) => {
-    await pdu.behave({ type: asked[0].action === "off" ? "dead" : "obeys", delay: 0 });
-    const outcome = await power.apply(parts.fencing, asked);
-    if (asked[0].action === "off") state.isOn = false;
-    return outcome;
-  });
-  const switching = { parts, node: alpha, levels: [[outlet]], cause: {}, report: () => {} };
-  await assert.rejects(switchOff(switching as unknown as Switching), /has its power back/);
-  assert.ok(state.isOn);
+  const dead = { device: "dead", outlet: "1" };
+  for (const [levels, hangs, said] of [
+    [[[outlet]], false, /again. pdu \(1\) has its power back$/],
+    [[[outlet]], true, /again. pdu \(1\) has its power back$/],
+    [[[outlet], [dead]], false, /pdu \(1\) has its power back. dead \(1\) may stay off until/],
+  ] as const) {
+    const { state, pdu, ledger, boot } = await rack(t);
+    const device = { ...ledger.document!.devices![0]!, timeout: 1000 };
+    Object.assign(ledger.document!, {
+      devices: [device, { ...device, name: "dead", socket: "/nowhere", timeout: 200 }],
+    });
+    const parts = boot();
+    hear(parts, (node) => (state.isOn && !hangs) || node !== alpha);
+    const { power } = parts.fencing;
+    t.mock.method(parts.fencing, "power", async (...asked: Parameters<typeof power>) => {
+      await pdu.behave({ type: asked[0].action === "off" ? "dead" : "obeys", delay: 0 });
+      const outcome = await power.apply(parts.fencing, asked);
+      if (asked[0].action === "off") state.isOn = false;
+      return outcome;
+    });
+    const switching = { parts, node: alpha, levels, cause: {}, report: () => {} };
+    await assert.rejects(switchOff(switching as unknown as Switching), said);
+    assert.ok(state.isOn);
+  }
 });
 
 test("F9: the next daemon gives a supply back that a failed shot has cut, once the node is heard", async (t) => {
