@@ -1,6 +1,6 @@
 /** What is known of outlets: the ledger's records, and this node's findings that are not in it yet (F10). */
 import type { NodeId } from "../../consensus/core/types.ts";
-import type { FenceDeviceSpec, RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
+import type { FenceDeviceSpec } from "../../consensus/ledger/devices.ts";
 import {
   type Doubt,
   type Finding,
@@ -17,8 +17,8 @@ import {
 } from "../../consensus/ledger/outlets.ts";
 import { SHOTS_FROM } from "../../consensus/ledger/shots.ts";
 import type { ClusterDocument, Command, Ledger, Outlet } from "../../consensus/ledger/types.ts";
-import { KNOWN_AGENTS } from "../../fencing/devices/agent/known.ts";
-import { digestOfAgent, nameOfAgent } from "../../fencing/devices/agent.ts";
+import { describeAgent } from "../../fencing/devices/agent/known.ts";
+import { digestOfAgent, nameOfAgent, untrustedAgentOf } from "../../fencing/devices/agent.ts";
 
 export interface FindingsDeps {
   readonly document: () => ClusterDocument | null;
@@ -27,12 +27,10 @@ export interface FindingsDeps {
   readonly commit?: (commands: readonly Command[]) => Promise<boolean>;
 }
 
-const isInNoTable = (spec: FenceDeviceSpec): spec is RemoteDeviceSpec =>
-  spec.type === "agent" && !KNOWN_AGENTS.has(nameOfAgent(spec.agent ?? ""));
-
 function trialsOf(spec: FenceDeviceSpec) {
-  if (!isInNoTable(spec)) return {};
-  const digest = digestOfAgent(spec.agent ?? "");
+  const agent = untrustedAgentOf(spec);
+  if (agent === null) return {};
+  const digest = digestOfAgent(agent);
   return { patience: spec.timeout, ...(digest && { digest }) };
 }
 
@@ -79,7 +77,7 @@ export class Findings {
 
   describe(node: NodeId, { device }: Outlet, doubt: Doubt): string {
     const spec = this.#deps.document()?.devices?.find(({ name }) => name === device);
-    const lie = doubt === "wrong" && spec?.type === "agent" ? this.lies.get(spec.agent ?? "") : undefined;
+    const lie = doubt === "wrong" ? this.lies.get(untrustedAgentOf(spec) ?? "") : undefined;
     return lie === undefined
       ? describeDoubt(node, doubt)
       : `${lie}, and prove that: leasehold fence test ${node} --really`;
@@ -103,7 +101,11 @@ export class Findings {
   untried(): { node: NodeId; outlet: Outlet; agent: string; hasChanged: boolean }[] {
     const document = this.#deps.document();
     const { nodes = [], devices = [] } = document ?? {};
-    return devices.filter(isInNoTable).flatMap(({ name: device, agent: file = "" }) =>
+    const untrusted = devices.flatMap((spec) => {
+      const file = untrustedAgentOf(spec);
+      return file === null ? [] : { device: spec.name, file };
+    });
+    return untrusted.flatMap(({ device, file }) =>
       nodes.flatMap(({ name: node, power = [] }) =>
         power.flat().flatMap((outlet) => {
           if (outlet.device !== device) return [];
@@ -112,7 +114,7 @@ export class Findings {
           const hasChanged =
             found === "proven" && tested !== undefined && tested !== (digestOfAgent(file) ?? tested);
           const isSettled = found === "wrong" || (found === "proven" && !hasChanged);
-          return isSettled ? [] : { node, outlet, agent: nameOfAgent(file), hasChanged };
+          return isSettled ? [] : { node, outlet, agent: describeAgent(nameOfAgent(file)), hasChanged };
         }),
       ),
     );

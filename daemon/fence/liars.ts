@@ -1,33 +1,44 @@
 /** Finds an agent that is in no table, and takes a device that it cannot reach for "off" (R8). */
 
 import { stat } from "node:fs/promises";
-import type { NodeId } from "../../consensus/core/types.ts";
+import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import type { ClusterDocument, Outlet } from "../../consensus/ledger/types.ts";
-import { KNOWN_AGENTS } from "../../fencing/devices/agent/known.ts";
-import { type Outage, QUICK_OUTAGES } from "../../fencing/devices/agent/outages.ts";
+import { describeAgent } from "../../fencing/devices/agent/known.ts";
+import { type Outage, patienceIn, QUICK_OUTAGES } from "../../fencing/devices/agent/outages.ts";
+import { presetOf } from "../../fencing/devices/agent/parameters.ts";
 import { findAgent } from "../../fencing/devices/agent/run.ts";
-import { filesForTrials, nameOfAgent, readingIn } from "../../fencing/devices/agent.ts";
+import { filesForTrials, nameOfAgent, readingIn, untrustedAgentOf } from "../../fencing/devices/agent.ts";
 import type { NodeParts } from "../parts.ts";
 
-const agentOf = (document: ClusterDocument | null, { device }: Outlet) =>
-  document?.devices?.flatMap((spec) => (spec.name === device && spec.type === "agent" ? spec : []))[0];
+const deviceOf = (document: ClusterDocument | null, { device }: Outlet) =>
+  document?.devices?.flatMap((spec) => (spec.name === device && spec.type !== "lab" ? spec : []))[0];
 
 /** The trials that an agent has passed, by its file's version and its settings. */
 const passed = new Set<string>();
 
+export interface Trials {
+  readonly outages: readonly Outage[];
+  isOn(): Promise<boolean>;
+  /** Called before each trial, with the time that it may take. It throws to end them. */
+  announce?(outage: Outage, patience: Millis): void;
+}
+
 /** One at a time and only once, because a trial takes none of the agent's locks, and its device may be a local one. */
 async function readsAsOffInAny(
-  outages: readonly Outage[],
+  { outages, announce }: Trials,
   spec: RemoteDeviceSpec,
   outlet: string,
 ): Promise<boolean> {
-  const { ctimeMs } = await stat(await findAgent(spec.agent ?? ""));
+  const { ctimeMs } = await stat(await findAgent(presetOf(spec).agent));
   const key = JSON.stringify([ctimeMs, spec, outlet]);
   if (outages === QUICK_OUTAGES && passed.has(key)) return false;
   // The daemon's own trials ask no device, because a shot may need its only session.
   const files = outages === QUICK_OUTAGES ? "own" : await filesForTrials(spec, outlet);
-  for (const outage of outages) if ((await readingIn({ outage, files }, spec, outlet)) === "off") return true;
+  for (const outage of outages) {
+    announce?.(outage, patienceIn({ outage, files }, spec));
+    if ((await readingIn({ outage, files }, spec, outlet)) === "off") return true;
+  }
   passed.add(key);
   return false;
 }
@@ -40,21 +51,21 @@ export async function exposeLiar(
   { replica, fencing }: NodeParts,
   node: NodeId,
   outlet: Outlet,
-  outages: readonly Outage[],
-  isOn: () => Promise<boolean>,
+  trials: Trials,
 ): Promise<string | null> {
   const { document } = replica.ledger;
-  const spec = agentOf(document, outlet);
-  const name = nameOfAgent(spec?.agent ?? "");
-  if (spec === undefined || KNOWN_AGENTS.has(name)) return null;
-  if (!(await readsAsOffInAny(outages, spec, outlet.outlet)) || !(await isOn())) return null;
+  const spec = deviceOf(document, outlet);
+  const agent = untrustedAgentOf(spec);
+  if (spec === undefined || agent === null) return null;
+  if (!(await readsAsOffInAny(trials, spec, outlet.outlet)) || !(await trials.isOn())) return null;
   fencing.findings.lies.set(
-    spec.agent ?? "",
-    `${name} has read a machine as off when it could not reach its device, or was turned away; let it exit with 1 then`,
+    agent,
+    `${describeAgent(nameOfAgent(agent))} has read a machine as off when it could not reach its device, ` +
+      "or was turned away; let it exit with 1 then",
   );
   await Promise.all(
     (document?.nodes ?? []).map(({ name, power = [] }) => {
-      const outlets = power.flat().filter((each) => agentOf(document, each)?.agent === spec.agent);
+      const outlets = power.flat().filter((each) => untrustedAgentOf(deviceOf(document, each)) === agent);
       return fencing.findings.note(name, outlets, "wrong", document);
     }),
   );

@@ -95,7 +95,7 @@ export async function inspectOutlet(parts: NodeParts, node: NodeId, outlet: Outl
   const isOn = async (): Promise<boolean> => (await inspectHere(parts, outlet)).status === "on";
   // A node that cannot ask says so in `--really`, and the warning about the agent stands until then.
   if (read.status === "on" && node !== parts.self)
-    await exposeLiar(parts, node, outlet, QUICK_OUTAGES, isOn).catch(() => null);
+    await exposeLiar(parts, node, outlet, { outages: QUICK_OUTAGES, isOn }).catch(() => null);
   if (findings.of(node, outlet) === "wrong") {
     void findings.note(node, [], "wrong");
     return { status: null, trouble: findings.describe(node, outlet, "wrong"), gaveWay: false, isWrong: true };
@@ -142,7 +142,7 @@ export const untriedWarnings = ({ fencing: { findings } }: NodeParts): string[] 
     .map(
       ({ node, outlet, agent, hasChanged }) =>
         (hasChanged
-          ? `This node's ${agent} is not the file that was tested; all nodes need the same. `
+          ? `On this node, ${agent} is not the file that was tested; all nodes need the same. `
           : `Leasehold does not know when ${agent} reads a machine as off. `) +
         `Prove that ${describeOutlet(outlet)} switches ${node} off: leasehold fence test ${node} --really`,
     ),

@@ -115,10 +115,37 @@ export async function testBySwitching(switching: Switching): Promise<string> {
   return `${node} went off and came back with its outlets. It stays on standby until: leasehold online ${node}`;
 }
 
-async function refuseLiars({ parts, node, levels }: Switching): Promise<void> {
-  for (const outlet of levels.flat()) {
-    const lie = await exposeLiar(parts, node, outlet, ALL_OUTAGES, async () => isHeard(parts, node));
-    if (lie !== null) throw new Error(`nothing was switched: ${lie}`);
+/** A trial switches nothing, so any other order may end the test meanwhile. The trial itself ends in its own time. */
+async function refuseLiars(switching: Switching): Promise<void> {
+  const { parts, node, levels, report, withdrawal, isAttended } = switching;
+  const isOver = (): boolean => withdrawal?.aborted === true || !isAttended();
+  const requireWanted = (): void => {
+    if (withdrawal?.aborted) throw new Error(`another order for ${node} has ended this test; repeat it`);
+    if (!isAttended()) throw new Error("the test was interrupted");
+  };
+  switching.setIdle?.(true);
+  try {
+    for (const outlet of levels.flat()) {
+      let hasEnded = false;
+      const trials = exposeLiar(parts, node, outlet, {
+        outages: ALL_OUTAGES,
+        isOn: async () => isHeard(parts, node),
+        announce(outage, patience) {
+          requireWanted();
+          const time = `up to ${Math.ceil(patience / 1000)} s`;
+          report("wanted", `asking the agent of ${outlet.device} in a mock outage (${outage}), for ${time}`);
+        },
+      }).finally(() => {
+        hasEnded = true;
+      });
+      trials.catch(() => {}); // it is not awaited once the test is over
+      await within(parts, Number.POSITIVE_INFINITY, () => hasEnded || isOver());
+      requireWanted();
+      const lie = await trials;
+      if (lie !== null) throw new Error(`nothing was switched: ${lie}`);
+    }
+  } finally {
+    switching.setIdle?.(false);
   }
 }
 

@@ -10,8 +10,7 @@ import { type Doubt, isDoubt } from "../../consensus/ledger/outlets.ts";
 import { isConfirmedOff } from "../../consensus/ledger/shots.ts";
 import type { FenceAttempt, Incarnation, Outlet, StopRecord } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
-import { KNOWN_AGENTS } from "../../fencing/devices/agent/known.ts";
-import { nameOfAgent } from "../../fencing/devices/agent.ts";
+import { nameOfAgent, untrustedAgentOf } from "../../fencing/devices/agent.ts";
 import { openDeviceOf } from "../../fencing/devices/open.ts";
 import { carryOut, type PowerOrder, type PowerOutcome } from "../../fencing/edges/executor.ts";
 import { includes } from "../../fencing/policy.ts";
@@ -130,7 +129,7 @@ export function createPower(deps: PowerDeps): Power {
   /** The outlets of running nodes on a device whose agent is in no table. This node's own come first. */
   const controlsOf = (device: string, target: NodeId): string[] => {
     const spec = document()?.devices?.find(({ name }) => name === device);
-    if (spec?.type !== "agent" || KNOWN_AGENTS.has(nameOfAgent(spec.agent ?? ""))) return [];
+    if (untrustedAgentOf(spec) === null) return [];
     const nodes = document()?.nodes.filter(({ name }) => name !== target) ?? [];
     const isHeard = (node: NodeId): boolean => (deps.heardAt?.(node) ?? -Infinity) > now() - LATE_MS;
     const running = [

@@ -3,7 +3,8 @@
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { ONLY_OUTLET, type RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
+import { type FenceDeviceSpec, ONLY_OUTLET, type RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
+import { KNOWN_AGENTS } from "./agent/known.ts";
 import { type Metadata, metadataOf } from "./agent/metadata.ts";
 import { launchIn, patienceIn, SET_UP, specIn, TIDY_MS, type Trial } from "./agent/outages.ts";
 import { isYes, objectionsTo, plugOf, presetOf, settingsOf } from "./agent/parameters.ts";
@@ -28,12 +29,19 @@ const EXIT_BUSY = 75;
 const BUSY_PAUSE_MS = 500;
 const SAID_MAX = 300;
 
-const asked = new Map<string, Pick<Metadata, "name" | "digest">>();
+const asked = new Map<string, Pick<Metadata, "name" | "digest" | "isInTable">>();
 
 /** The name in the agent's metadata, which the table goes by. Until its first request, that of its file. */
 export const nameOfAgent = (agent: string): string => asked.get(agent)?.name ?? basename(agent);
 /** As of its last request. */
 export const digestOfAgent = (agent: string): string | undefined => asked.get(agent)?.digest;
+
+/** The agent of a device, if the table does not answer for it (R8). Until its first request, its name decides. */
+export function untrustedAgentOf(spec: FenceDeviceSpec | undefined): string | null {
+  if (spec === undefined || spec.type === "lab" || spec.type === "wti") return null;
+  const { agent } = presetOf(spec);
+  return (asked.get(agent)?.isInTable ?? KNOWN_AGENTS.has(basename(agent))) ? null : agent;
+}
 
 export function agentDriver(spec: RemoteDeviceSpec): Driver {
   /** The outlets whose last command was an "off" that has succeeded, with the time by which that must have acted. */

@@ -10,7 +10,7 @@ import { type FenceDeviceSpec, ONLY_OUTLET, type RemoteDeviceSpec } from "../../
 import { findingOf, type OutletRecord } from "../../consensus/ledger/outlets.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
-import { KNOWN_AGENTS } from "./agent/known.ts";
+import { describeAgent } from "./agent/known.ts";
 import { type Metadata, metadataOf } from "./agent/metadata.ts";
 import { type Objection, objectionsTo, objectionsToAddress, plugOf, presetOf } from "./agent/parameters.ts";
 import { findAgent } from "./agent/run.ts";
@@ -65,7 +65,8 @@ export async function withDeviceChecks(
     if (isUntested && isKnown && !unchanged) untested.push(spec.name);
     if (isUntested && !isKnown)
       warnings.push(
-        `fence device ${spec.name}: Leasehold does not know when ${spec.agent} reads a machine as off. ` +
+        `fence device ${spec.name}: Leasehold does not know when ` +
+          `${describeAgent(metadata?.name ?? "", spec.agent)} reads a machine as off. ` +
           "Prove each of its outlets: leasehold fence test NODE --really",
       );
     for (const { field, text } of objections) {
@@ -127,7 +128,7 @@ async function examineAgent(
     const metadata = await metadataOf(path, deadline);
     await launchOf(path, metadata.name);
     const objections = [...objectionsTo(spec, metadata, outlets), ...unusedLogin(spec, metadata)];
-    return { objections, isKnown: KNOWN_AGENTS.has(metadata.name), metadata };
+    return { objections, isKnown: metadata.isInTable === true, metadata };
   } catch (error) {
     const objections = [{ field: [spec.type === "agent" ? "agent" : "type"], text: messageOf(error) }];
     return { objections, isKnown: false };

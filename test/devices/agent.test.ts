@@ -78,6 +78,27 @@ test("R8: an unknown agent needs another test when its file has changed", async 
   assert.deepEqual(await untried(), [true]);
 });
 
+test("R8: the table answers for a package's agent, and not for a script around it", async () => {
+  const [node, real] = [nodeId("alpha"), "/usr/sbin/fence_ipmilan"];
+  const wrapper = fileWith(`#!/bin/sh\nexec ${real}\n`);
+  for (const [agent, untried] of [
+    [real, []],
+    [wrapper, ["a wrapper or copy of fence_ipmilan"]],
+  ] as const) {
+    const written = `type: agent, agent: ${agent}, address: 127.0.0.1, options: {ipmitool_path: /bin/false}`;
+    const spec = specWith(written);
+    const nodes = [{ name: node, power: [[{ device: spec.name, outlet: "chassis" }]] }];
+    const findings = new Findings({
+      document: () => ({ nodes, devices: [spec] }) as unknown as ClusterDocument,
+    });
+    await answerOf(deviceWith(written));
+    assert.deepEqual(
+      findings.untried().map((each) => each.agent),
+      untried,
+    );
+  }
+});
+
 test("R8: only exit code 2 is off, and not that of a broken script", async () => {
   const cases: [string, RegExp][] = [
     ["exit 0", /^on$/],

@@ -100,6 +100,10 @@ export const KNOWN_AGENTS: ReadonlyMap<string, Finding> = new Map(
   ROWS.flatMap(([agents, finding]) => agents.split(" ").map((agent) => [`fence_${agent}`, finding] as const)),
 );
 
+/** For messages about an agent that the table does not answer for. `name` is that of its metadata. */
+export const describeAgent = (name: string, otherwise = name): string =>
+  KNOWN_AGENTS.has(name) ? `a wrapper or copy of ${name}` : otherwise;
+
 /** How the description ends, of the agents that are refused or have a condition and can pass for a power agent. */
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
   alom: "for Sun ALOM",

@@ -1,9 +1,10 @@
 /** What a fence agent or a resource agent says about itself: its parameters and its actions. */
 import { createHash } from "node:crypto";
-import { readFile, stat } from "node:fs/promises";
+import { readFile, realpath, stat } from "node:fs/promises";
+import { basename } from "node:path";
 import type { XmlElement } from "@rgrove/parse-xml";
 import type { Deadline } from "../driver.ts";
-import { originalOf } from "./known.ts";
+import { KNOWN_AGENTS, originalOf } from "./known.ts";
 import { runAgent } from "./run.ts";
 
 export interface Parameter {
@@ -19,6 +20,8 @@ export interface Parameter {
 export interface Metadata {
   /** The SHA-256 of the agent's file. */
   readonly digest?: string;
+  /** Its file is the program that a row of the table is about, and no wrapper or copy, which may read otherwise. */
+  readonly isInTable?: boolean;
   readonly name: string;
   readonly parameters: ReadonlyMap<string, Parameter>;
   readonly actions: readonly string[];
@@ -29,6 +32,12 @@ export interface Metadata {
 }
 
 const known = new Map<string, { readonly changedAt: number; readonly metadata: Metadata }>();
+
+/** A site's own file lies elsewhere, or is not written on the agents' library. */
+const isOfPackage = (path: string, content: Buffer): boolean =>
+  /^\/(usr\/)?s?bin\/fence_\w+$/.test(path) &&
+  KNOWN_AGENTS.has(basename(path)) &&
+  /^from fencing import /m.test(content.toString("latin1"));
 
 /** Asks the agent once for each version of its file. Throws if it gives no metadata. */
 export async function metadataOf(program: string, deadline: Deadline): Promise<Metadata> {
@@ -42,11 +51,11 @@ export async function metadataOf(program: string, deadline: Deadline): Promise<M
       `${program} does not answer action=metadata as a fence agent does${said ? `: ${said}` : ""}`,
     );
   });
+  const content = await readFile(program);
   const metadata = {
     ...parsed,
-    digest: createHash("sha256")
-      .update(await readFile(program))
-      .digest("hex"),
+    digest: createHash("sha256").update(content).digest("hex"),
+    isInTable: KNOWN_AGENTS.has(parsed.name) && isOfPackage(await realpath(program), content),
   };
   known.set(program, { changedAt, metadata });
   return metadata;
