@@ -346,13 +346,15 @@ export async function withOutlivingChecks(
       if (!force && losesProofsOfPair(was, group) && member.type === "resource" && member.kind === "lsb")
         refuse(`${member.name}: ${NEEDS_CHOICE}`);
       const steps = member.type === "command" && !isInForce ? await shellStepsIn([member.command]) : [];
-      const compose = state?.compose ?? (await composeDoubtOf(steps, "/"));
+      const variables = async () =>
+        Object.keys(member.type === "command" ? member.environment : {}).join("\n");
+      const compose = state?.compose ?? (await composeDoubtOf(steps, { folder: "/", variables }));
       const fault =
         anywhere(faultOf, group, member) ?? containerFault(group, containerStepsAmong(steps), compose);
       if (fault === null && compose !== undefined && !isInForce && !force)
         refuse(
-          `${member.name}: Leasehold cannot read ${compose.file}, or a file that it names, and a restart: there ` +
-            "would start containers at boot without a lease; add --force if there is none",
+          `${member.name}: Leasehold cannot read all of ${compose.file}, and a restart policy there would start ` +
+            "containers at boot without a lease; add --force if `compose config` shows none",
         );
       if (fault === null) continue;
       const text = `${member.name}: ${fault}${group.proofs !== "hard" ? `, or ${OR_ANY}` : ""}`;

@@ -1,9 +1,10 @@
 /** Finds what a unit brings up beside its parts. No guard ends that, and a move leaves it behind (G14). */
 import { unitsStartedBy } from "./delegation/askedunits.ts";
-import { type ComposeDoubt, composeDoubtOf } from "./delegation/compose.ts";
+import { type ComposeDoubt, composeDoubtOf, textOfFile } from "./delegation/compose.ts";
 import { shellStepsIn, stopStepsIn } from "./delegation/texts.ts";
 import { type Reached, walkFrom } from "./reach.ts";
 import { hasOwnGuard } from "./reserved.ts";
+import { systemctl } from "./systemctl.ts";
 import { comesBack, containerStepsAmong } from "./unguarded.ts";
 import { plainStates, type UnitState, unitStates } from "./unit.ts";
 import { CONNECTION, startsAtBoot } from "./unitstate.ts";
@@ -40,9 +41,16 @@ async function delegationsOf(state: UnitState): Promise<string[]> {
   return found;
 }
 
+async function variablesOf(unit: string): Promise<string> {
+  const settings = await systemctl(["show", "-pEnvironment,EnvironmentFiles", "--", unit]);
+  const files = [...settings.matchAll(/^EnvironmentFiles=(.+) \(/gm)].map(([, file]) => textOfFile(file!));
+  return [settings.replaceAll(" ", "\n"), ...(await Promise.all(files))].join("\n");
+}
+
 async function composeOf(state: UnitState): Promise<ComposeDoubt | undefined> {
-  for (const { starts = [], workingDirectory = "/" } of [state, ...state.parts.values()]) {
-    const doubt = await composeDoubtOf(await shellStepsIn(starts), workingDirectory);
+  for (const { names, starts = [], workingDirectory = "/" } of [state, ...state.parts.values()]) {
+    const surroundings = { folder: workingDirectory, variables: () => variablesOf(names[0] ?? "") };
+    const doubt = await composeDoubtOf(await shellStepsIn(starts), surroundings);
     if (doubt !== undefined) return doubt;
   }
   return undefined;

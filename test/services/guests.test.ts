@@ -22,6 +22,7 @@ function folderWith(t: TestContext, files: Record<string, string>): string {
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
   return folder;
 }
+const at = (folder: string, variables = "") => ({ folder, variables: async () => variables });
 const WEB = "services:\n  web:\n    image: web\n";
 
 test("G14: a restart policy is found in each file that compose would read", async (t) => {
@@ -35,12 +36,12 @@ test("G14: a restart policy is found in each file that compose would read", asyn
     [`podman-compose -f docker-compose.yml --file=${file} up`, folder],
     [`docker --context a compose --project-directory ${folder} start`, "/"],
   ] as const)
-    assert.deepEqual(await composeDoubtOf(stepsOf(script), from), {
+    assert.deepEqual(await composeDoubtOf(stepsOf(script), at(from)), {
       restarts: true,
       file: join(folder, file),
     });
   for (const script of ["docker compose -f docker-compose.yml up", "docker compose down", "app up"])
-    assert.equal(await composeDoubtOf(stepsOf(script), folder), undefined, script);
+    assert.equal(await composeDoubtOf(stepsOf(script), at(folder)), undefined, script);
 });
 
 test("G14: a compose file counts as harmless only if all of it was read", async (t) => {
@@ -48,8 +49,50 @@ test("G14: a compose file counts as harmless only if all of it was read", async 
     "plain.yml": `${WEB}    restart: "no"\n    # restart: always\n    depends_on: {db: {restart: true}}\n`,
     "more.yml": "include:\n  - other.yml\n",
   });
-  const doubt = (options: string) => composeDoubtOf([`docker compose ${options} up`], folder);
+  const doubt = (options: string) => composeDoubtOf([`docker compose ${options} up`], at(folder));
   assert.equal(await doubt("-f plain.yml"), undefined);
   for (const options of ["-f more.yml", "-f $FILE", "-f plain.yml -f absent.yml", ""])
     assert.equal((await doubt(options))?.restarts, false, options);
+});
+
+test("G14: a variable may name further compose files", async (t) => {
+  const folder = folderWith(t, { "compose.yaml": WEB, "prod.env": "COMPOSE_FILE=compose.yaml:prod.yaml\n" });
+  const restarts = async (script: string, variables = "") =>
+    (await composeDoubtOf(stepsOf(script), at(folder, variables)))?.restarts;
+  for (const script of [
+    'FILES="-f compose.yaml -f prod.yaml"\ndocker-compose $FILES up',
+    "export COMPOSE_FILE=prod.yaml\ndocker compose up",
+    ". /etc/default/shop\ndocker compose up",
+    "docker compose --env-file prod.env up",
+  ])
+    assert.equal(await restarts(script), false, script);
+  assert.equal(await restarts("docker compose up", "COMPOSE_FILE=prod.yaml"), false);
+  assert.equal(await restarts("docker compose -p $NAME up $SERVICES", "TZ=UTC"), undefined);
+  writeFileSync(join(folder, ".env"), "COMPOSE_FILE=prod.yaml\n");
+  assert.equal(await restarts("docker compose up"), false);
+  assert.equal(await restarts("docker compose -f compose.yaml up"), undefined);
+});
+
+test("G14: a compose file is read as YAML, and a later file overrides an earlier one", async (t) => {
+  for (const [base, override, restarts] of [
+    [`${WEB}    restart : always\n`, "", true],
+    [`x-all: &all {restart: always}\n${WEB}    <<: *all\n`, "", true],
+    [`${WEB}    deploy: {restart_policy: {delay: 5s}}\n`, "", true],
+    ["web: {image: web, restart: on-failure}\n", "", true],
+    [`${WEB}    restart: always\n`, "services: {db: {restart: no}}", true],
+    [`${WEB}    restart: always\n`, 'services: {web: {restart: "no"}}', undefined],
+    [`${WEB}    restart: always\n`, "services: {web: {restart: !reset null}}", undefined],
+    [`${WEB}    labels: {deunhealth.restart: "yes"}\n`, "", undefined],
+    [`${WEB}    deploy: {restart_policy: {delay: 5s, condition: none}}\n`, "", undefined],
+    [`${WEB}    restart: $\{POLICY:-no}\n`, "", false],
+    [`${WEB}    extends: # shared\n      file: common.yml\n`, "", false],
+    [`${WEB}  - [`, "", false],
+  ] as const) {
+    const folder = folderWith(t, { "compose.yaml": base, "compose.override.yaml": override });
+    assert.equal(
+      (await composeDoubtOf(["docker compose up"], at(folder)))?.restarts,
+      restarts,
+      base + override,
+    );
+  }
 });
