@@ -28,9 +28,9 @@ const READY_MS: Millis = 1000;
 const AGAIN_MS: Millis = 5000;
 
 /**
- * It reads `+TAG/CGROUP` and `-/CGROUP`, and writes `ready`, then `ARGUMENTS CGROUP` with the arguments in hex. A call
- * lasts a few milliseconds, so the daemon's own threads would come too late. The youngest members and processes are
- * the likeliest callers, and come first.
+ * It reads `+TAG YOUTH UNTIL/CGROUP` and `-/CGROUP`, and writes `ready`, then `ARGUMENTS PHASE CGROUP` with the
+ * arguments in hex. A call lasts a few milliseconds, so the daemon's own threads would come too late. The youngest
+ * members and processes are the likeliest callers, and come first.
  */
 const WATCHER = String.raw`
 my ($clock_gettime, $init, $add_watch) = (${SYSTEM_CALLS.clock}, ${SYSTEM_CALLS.inotify}, ${SYSTEM_CALLS.addWatch});
@@ -41,7 +41,17 @@ ${PERL_CGROUPS}
 my $inotify = syscall($init, 0);
 $inotify >= 0 && open(my $events, '<&=', $inotify) or exit 1;
 take_precedence();
-my ($input, $until, @cgroups, %seen, %tagged) = ('', 0);
+my ($input, $until, @cgroups, @searched, %seen, %tagged, %youth, %watched_until) = ('', 0);
+sub is_young {
+  my ($cgroup) = @_;
+  my @pids = $youth{$cgroup} ? processes($cgroup) : ();
+  for (@pids) { return 0 if get("/proc/$_/stat") =~ /.*\)(?: \S+){19} (\d+)/s && $1 < clock() - $youth{$cgroup} }
+  return scalar @pids;
+}
+sub phase_of {
+  my ($pid, $cgroup) = @_;
+  return get("/proc/$pid/environ") =~ /(^|\0)SERVICE_RESULT=/ ? 'stop' : is_young($cgroup) ? 'start' : 'later';
+}
 sub cgroup_by_tag {
   my ($pid) = @_;
   my ($session) = get("/proc/$pid/cgroup") =~ m{/session-(\w+)\.scope};
@@ -50,7 +60,7 @@ sub cgroup_by_tag {
   return $tagged{0 + get("/proc/$pid/timerslack_ns")};
 }
 sub search {
-  for my $place (@cgroups, @cgroups ? $users : ()) {
+  for my $place (@searched, @searched ? $users : ()) {
     for my $pid (reverse(processes($place))) {
       return if clock() > $until;
       next if get("/proc/$pid/comm") !~ /^(${CLIENTS.join("|")})(: client)?$/;
@@ -59,7 +69,8 @@ sub search {
       # A new process has its name before its arguments, and a script may have such a name.
       next if $words !~ m{^[^\0]*(${CLIENTS.join("|")})\0};
       my $cgroup = $place eq $users ? cgroup_by_tag($pid) : $place or next;
-      syswrite(STDOUT, unpack('H*', $words) . " $cgroup\n") if $seen{$pid} ne $words;
+      next if $seen{$pid} eq $words;
+      syswrite(STDOUT, join(' ', unpack('H*', $words), phase_of($pid, $cgroup), "$cgroup\n"));
       $seen{$pid} = $words;
     }
   }
@@ -77,15 +88,17 @@ for (my $is_ready = 0; ; ) {
   next if select($set, undef, undef, $is_searching ? 0.001 : 5) < 0;
   if (vec($set, 0, 1)) {
     sysread(STDIN, $input, 65536, length $input) or exit 0;
-    while ($input =~ s/^(.)(\d*)(.*)\n//) {
-      my ($sign, $tag, $cgroup) = ($1, $2, $3);
+    while ($input =~ s/^(.)([\d ]*)(.*)\n//) {
+      my ($sign, $cgroup, $tag, @times) = ($1, $3, split / /, $2);
       $tagged{$tag} = $cgroup if $tag;
+      ($youth{$cgroup}, $watched_until{$cgroup}) = @times;
       @cgroups = ($sign eq '+' ? $cgroup : (), grep { $_ ne $cgroup } @cgroups);
     }
   }
   if (vec($set, $inotify, 1)) {
     sysread($events, my $ignored, 65536);
-    $until = clock() + $SEARCH_CS if @cgroups;
+    @searched = grep { clock() < $watched_until{$_} || is_young($_) } @cgroups;
+    $until = clock() + $SEARCH_CS if @searched;
   }
   search();
 }
@@ -105,8 +118,22 @@ function filesOfClients(): string[] {
   return [...programs, ...libraries.filter(existsSync)];
 }
 
-type Listener = (words: readonly string[]) => void;
-const listeners = new Map<string, { readonly tag: number; readonly listener: Listener }>();
+/** At the `start`, the cgroup has only young processes. systemd marks the commands of a `stop`. */
+export type Phase = "start" | "later" | "stop";
+
+export interface CallWatch {
+  readonly tag: number;
+  /** The age up to which a process is young. */
+  readonly youth: Millis;
+  /** After this time of the boot-time clock, it looks only while the cgroup has only young processes. */
+  readonly until: Millis;
+  listener(words: readonly string[], phase: Phase): void;
+}
+
+const orderFor = (cgroup: string, { tag, youth, until }: CallWatch): string =>
+  `+${tag} ${Math.ceil(youth / 10)} ${Math.ceil(Math.min(until / 10, 9e15))}${cgroup}`;
+
+const listeners = new Map<string, CallWatch>();
 let watcher: { readonly ready: Promise<boolean>; tell(line: string): void } | null = null;
 
 function startWatcher(): NonNullable<typeof watcher> {
@@ -128,13 +155,14 @@ function startWatcher(): NonNullable<typeof watcher> {
     child.stdin.on("error", () => {});
     createInterface(child.stdout).on("line", (line) => {
       if (line === "ready") return resolve(true);
-      const [hex = "", cgroup = ""] = line.split(/ (.*)/);
-      listeners.get(cgroup)?.listener(Buffer.from(hex, "hex").toString().split("\0").slice(0, -1));
+      const [hex = "", phase, cgroup = ""] = line.split(/ (\w+) (.*)/);
+      const words = Buffer.from(hex, "hex").toString().split("\0").slice(0, -1);
+      listeners.get(cgroup)?.listener(words, phase as Phase);
     });
     for (const each of [child, child.stdin as Socket, child.stdout as Socket]) each.unref();
   });
   const tell = (line: string): void => void child.stdin?.write(`${line}\n`);
-  for (const [cgroup, { tag }] of listeners) tell(`+${tag}${cgroup}`);
+  for (const [cgroup, watch] of listeners) tell(orderFor(cgroup, watch));
   return { ready, tell };
 }
 
@@ -147,17 +175,12 @@ export const UNWATCHED =
   "its calls of systemd are not watched, so they may escape its guard; raise fs.inotify.max_user_instances";
 
 /** Reports the calls from a cgroup and its sessions until `over`. Resolves with whether they are watched. */
-export async function watchCalls(
-  cgroup: string,
-  tag: number,
-  over: AbortSignal,
-  listener: Listener,
-): Promise<boolean> {
+export async function watchCalls(cgroup: string, watch: CallWatch, over: AbortSignal): Promise<boolean> {
   const { ready, tell } = ensureWatcher();
-  listeners.set(cgroup, { tag, listener });
-  tell(`+${tag}${cgroup}`);
+  listeners.set(cgroup, watch);
+  tell(orderFor(cgroup, watch));
   over.addEventListener("abort", () => {
-    if (listeners.get(cgroup)?.listener !== listener) return;
+    if (listeners.get(cgroup) !== watch) return;
     listeners.delete(cgroup);
     watcher?.tell(`-${cgroup}`);
   });

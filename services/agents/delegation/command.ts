@@ -32,7 +32,7 @@ import {
   unitsAtWork,
   unitsBegunSince,
 } from "./begununits.ts";
-import { UNWATCHED, watchCalls } from "./calls.ts";
+import { type Phase, UNWATCHED, watchCalls } from "./calls.ts";
 import { guestServerAskedBy, workOfGuests } from "./guests.ts";
 import {
   allProcesses,
@@ -103,8 +103,8 @@ export interface Watched {
   /** Its own, and those of the parts that start with it. */
   readonly cgroups: readonly string[];
   readonly runtimeDirectory: string;
-  /** The words of their start commands. */
-  readonly starts: readonly (readonly string[])[];
+  /** The unit and those parts. */
+  readonly units: readonly Pick<UnitState, "names" | "starts">[];
   /** It runs already, so only its calls from now on count. */
   readonly isAdopted: boolean;
   readonly leftWork: LeftWork;
@@ -115,7 +115,7 @@ export interface Watched {
   warn(text: string): void;
 }
 
-/** From when on the new processes of each launcher count, or the new guests of each program. */
+/** From when on the new processes of each launcher count, or the new guests of each request. */
 type Asked = Map<Launcher | string, Millis>;
 
 /** Looks for the units of one start. */
@@ -251,42 +251,61 @@ async function refuseLaunched(asked: Asked, watched: Watched): Promise<string | 
   return refusal;
 }
 
-function textsOf({ spec, starts }: Watched): Promise<{ run: string[]; named: string[] }> {
-  const [commands, path] = spec.type === "command" ? [[spec.command], spec.environment.PATH] : [starts];
-  return textsOfCommands(commands, path ?? ownPath());
+interface Texts {
+  /** Null for a command. */
+  readonly unit: string | null;
+  readonly run: readonly string[];
+  readonly named: readonly string[];
 }
 
-/** The user whose default tmux server the member would reach. Empty if it has sockets of its own. */
-async function userOf({ spec }: Watched): Promise<string> {
+async function textsOf({ spec, units, isAdopted }: Watched): Promise<Texts[]> {
+  if (spec.type === "unit")
+    return Promise.all(
+      units.map(async ({ names, starts = [] }) => ({
+        unit: names[0] ?? spec.unit,
+        ...(await textsOfCommands(starts, ownPath())),
+      })),
+    );
+  if (isAdopted) return [];
+  return [{ unit: null, ...(await textsOfCommands([spec.command], spec.environment.PATH ?? ownPath())) }];
+}
+
+const shellStepsOf = ({ run, named }: Texts): string[] => [...run, ...named].filter(isShell).flatMap(stepsOf);
+
+/** The user whose default tmux server those texts would reach. Empty if they have sockets of their own. */
+async function userOf({ spec }: Watched, { unit }: Texts): Promise<string> {
   if (spec.type === "command") return spec.environment.TMUX_TMPDIR ? "" : "root";
-  const settings = await systemctl(["show", "-pUser,PrivateTmp,Environment", "--", spec.unit]);
+  const settings = await systemctl(["show", "-pUser,PrivateTmp,Environment", "--", unit ?? spec.unit]);
   return /^PrivateTmp=yes|TMUX_TMPDIR=/m.test(settings) ? "" : (/^User=(.+)/m.exec(settings)?.[1] ?? "root");
 }
 
 /**
- * Call it just before the member starts. It looks for `startTimeout` after the start, and after each call. A unit's
- * later calls do not count, because it may run the work of others, as cron does. Throws if the member's text
- * shows that it would have a launcher run its service.
+ * Call it just before the member starts. It looks for `startTimeout` after the start, and after each call. A unit may
+ * run the work of others, as cron does. So its calls count only for that long after each start of it or of a part,
+ * unless its text spells them out. Throws if the text shows that it would have a launcher run its service.
  */
 export async function watchDelegation(watched: Watched): Promise<DelegationWatch> {
   if (!hasSystemd()) return { end: async () => null, isRefusing: () => false };
-  const { spec } = watched;
+  const { spec, isAdopted } = watched;
   const { startTimeout } = spec;
-  const { run, named } = watched.isAdopted ? { run: [], named: [] } : await textsOf(watched);
-  const texts = [...run, ...named];
-  const shellSteps = texts.filter(isShell).flatMap(stepsOf);
-  const certain = run.filter(isShell).flatMap(certainStepsOf);
-  const objection = await objectionTo(shellSteps, certain, () => userOf(watched));
-  if (objection !== null) throw wrongHere(objection);
+  const written = await textsOf(watched);
+  const starting = isAdopted ? [] : written;
+  for (const each of starting) {
+    const certain = each.run.filter(isShell).flatMap(certainStepsOf);
+    const objection = await objectionTo(shellStepsOf(each), certain, () => userOf(watched, each));
+    if (objection !== null) throw wrongHere(objection);
+  }
+  const texts = starting.flatMap(({ run, named }) => [...run, ...named]);
+  const shellSteps = starting.flatMap(shellStepsOf);
   const asked: Asked = new Map();
   const watchedFrom = bootNow();
+  const startEnds = isAdopted ? 0 : watchedFrom + startTimeout;
   // `apply` has judged the guests that the text shows.
-  const shown = containerStepsAmong(shellSteps);
-  const isJudged = (): boolean => watched.isAdopted || bootNow() > watchedFrom + startTimeout;
+  const shown = containerStepsAmong(written.flatMap(shellStepsOf));
+  const spelt = unitsStartedBy(written.flatMap(shellStepsOf)).filter((unit) => !unit.includes("$"));
   let hasRestartPolicy = false;
   const [before, beganAt] = [unitRuns(), monotonicNow()];
   const over = new AbortController();
-  if (spec.type === "unit") setTimeout(() => over.abort(), startTimeout).unref();
   /** By the text of the call, which a command may repeat without end. */
   const looks = new Map<string, { readonly look: Look; readonly until: Millis }>();
   let news = new AbortController();
@@ -296,12 +315,15 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   };
   const isForOwnServer = ownServerTest();
   const tag = tagOf(watched.runtimeDirectory, spec.name);
-  const called = (call: readonly string[]): void => {
+  const called = (call: readonly string[], phase: Phase): void => {
     const text = call.join(" ");
+    const isOfStart = phase === "start" || bootNow() < startEnds;
+    const isSpelt = phase !== "stop" && unitsStartedBy([text]).some((unit) => spelt.includes(unit));
+    if (spec.type === "unit" && !isOfStart && !isSpelt) return;
     if (OF_PODMAN.test(text) || isForOwnServer(text)) return;
     const program = basename(call[0] ?? "");
     const launcher = launcherAskedBy(text);
-    const isOfGuests = GUEST_PROGRAMS.includes(program) && !isJudged();
+    const isOfGuests = GUEST_PROGRAMS.includes(program) && isOfStart;
     if (isOfGuests && comesBack(text) && !shown.some(comesBack)) {
       hasRestartPolicy = true;
       news.abort();
@@ -320,14 +342,18 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       add(text, lookForCall(watched, call, before, beganAt));
     }
   };
-  const watches = watched.cgroups.map((cgroup) => watchCalls(cgroup, tag, over.signal, called));
+  const youth = spec.type === "unit" ? startTimeout : 0;
+  const until = spec.type === "unit" && spelt.length === 0 ? startEnds : Number.POSITIVE_INFINITY;
+  const watches = watched.cgroups.map((cgroup) =>
+    watchCalls(cgroup, { tag, youth, until, listener: called }, over.signal),
+  );
   if ((await Promise.all(watches)).includes(false)) watched.warn(UNWATCHED);
   const steps = spec.type === "command" ? texts.flatMap(startingSteps) : [];
   if (steps.length > 0) add("", lookForSteps(watched, steps, before));
   if (unitsStartedBy(steps).length > 0) watched.asked(unitsStartedBy(steps));
   // The watcher may miss a call.
-  for (const call of watched.isAdopted ? [] : watched.starts)
-    if (basename(call[0] ?? "") === "systemctl") called(call);
+  for (const call of isAdopted ? [] : watched.units.flatMap(({ starts = [] }) => starts))
+    if (basename(call[0] ?? "") === "systemctl") called(call, "start");
   const triggers = unitsStartedBy(shellSteps).filter(isTrigger);
   if (triggers.length > 0) add("triggers", () => unitsArmedBy(triggers, beganAt, before));
   for (const step of shellSteps) {

@@ -5,6 +5,7 @@
 import { basename } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
+import { cgroupOf } from "../resources/strays.ts";
 import { containerOf, describeGuest } from "../unguarded.ts";
 import { allProcesses, begunSince, type Placed } from "./launchers.ts";
 import type { Work } from "./leftwork.ts";
@@ -16,35 +17,46 @@ const LOOK_MS: Millis = 1000;
 /** How often it looks while the client runs and no guest has begun, as during the pull of an image. */
 const LOOKS = 30;
 
-/** The program of a call that has a server run a guest, or null. Podman itself passes the member's tag on. */
+/**
+ * The program of a call that has a server run a guest, with `exec` if it enters one that runs; or null. Podman itself
+ * passes the member's tag on.
+ */
 export function guestServerAskedBy([path = "", ...words]: readonly string[]): string | null {
   const program = basename(path);
   const isLocal = /^podman(-compose)?$/.test(program) && !REMOTE.test(words[0] ?? "");
   // A later word may be free text, such as a container's command.
   const call = [program, ...words.filter((word) => !/[\s$]/.test(word))].join(" ");
-  return !isLocal && containerOf(call) === program ? program : null;
+  if (isLocal || containerOf(call) !== program) return null;
+  return words.includes("exec") ? `${program} exec` : program;
 }
 
-/** The first processes of the guests that have begun since then. Older guests start processes all the time. */
-function guestsSince(all: readonly Placed[], since: Millis): Placed[] {
-  const guestOf = ({ cgroup }: Placed): string | undefined => GUEST.exec(cgroup)?.[0];
+/**
+ * The processes of the guests that have begun since then. Older guests start processes all the time, but only those
+ * of an `exec` have their parent outside.
+ */
+function guestsSince(all: readonly Placed[], since: Millis, isExec: boolean): Placed[] {
+  const guestOf = ({ cgroup }: Pick<Placed, "cgroup">): string | undefined => GUEST.exec(cgroup)?.[0];
+  const hasEntered = (each: Placed): boolean => guestOf({ cgroup: cgroupOf(each.parent) }) !== guestOf(each);
   const begun = new Set(begunSince(all, since));
   const older = new Set(all.filter((each) => !begun.has(each)).map(guestOf));
-  return [...begun].filter((each) => guestOf(each) !== undefined && !older.has(guestOf(each)));
+  return [...begun].filter(
+    (each) => guestOf(each) !== undefined && (!older.has(guestOf(each)) || (isExec && hasEntered(each))),
+  );
 }
 
 /** Nothing if the client and its guest have ended within a moment, as a probe or a short task does. */
 export async function workOfGuests(
-  program: string,
+  request: string,
   name: string,
   runtimeDirectory: string,
   since: Millis,
 ): Promise<Work[]> {
+  const [program = "", verb] = request.split(" ");
   const refusal = `${describeGuest(program)}, or call it in the member's own shell script and write proofs: any`;
   for (let looks = 1; ; looks++) {
     await wait(LOOK_MS);
     const all = await allProcesses(runtimeDirectory);
-    const processes = guestsSince(all, since).filter(({ member }) => member !== name);
+    const processes = guestsSince(all, since, verb === "exec").filter(({ member }) => member !== name);
     const isCalling = all.some((each) => each.member === name && each.program === program);
     if (processes.length === 0 && !isCalling) return [];
     if (looks === LOOKS || (looks > 1 && processes.length > 0)) return [{ refusal, processes }];

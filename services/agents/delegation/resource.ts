@@ -102,8 +102,9 @@ export async function suspectsOfStart(trial: Trial): Promise<Suspects> {
   const calls: (readonly string[])[] = [];
   const over = new AbortController();
   const tag = tagOf(trial.runtimeDirectory, trial.name);
-  if (hasSystemd() && !(await watchCalls(cgroup, tag, over.signal, (call) => calls.push(call))))
-    warn(UNWATCHED);
+  const listener = (call: readonly string[]): void => void calls.push(call);
+  const watch = { tag, youth: 0, until: Number.POSITIVE_INFINITY, listener };
+  if (hasSystemd() && !(await watchCalls(cgroup, watch, over.signal))) warn(UNWATCHED);
   const [before, beganAt, calledAt] = [unitRuns(), bootNow(), monotonicNow()];
   await start().finally(() => over.abort());
   const unanswered = (error: unknown): never[] => {

@@ -157,8 +157,10 @@ export class CgroupRunner implements ServiceRunner {
       if (left !== null && this.#endings.hasLapsed(spec.name)) throw new NotAdopted();
       if (spec.type === "unit") {
         // What a unit without a process starts, its stop command ends (G8).
-        const isWatched = left === null && state?.endsBy === undefined;
-        if (isWatched) return await this.#runWatchedUnit(spec, deadline, service);
+        const isWatched = state?.endsBy === undefined;
+        if (isWatched && left === null) return await this.#runWatchedUnit(spec, deadline, service);
+        if (isWatched)
+          void this.#watchDelegation(spec, service, true).then((it) => (service.over ? it.end() : null));
         return await this.#runUnit(spec, deadline, service, left !== null);
       }
       const output = await opening!;
@@ -343,7 +345,7 @@ export class CgroupRunner implements ServiceRunner {
       spec,
       cgroups: [this.#places.cgroups(spec.name)[0], ...service.callers.slice(1).map(({ cgroup }) => cgroup)],
       runtimeDirectory: this.#options.runtimeDirectory,
-      starts: service.callers.flatMap(({ starts = [] }) => starts),
+      units: service.callers,
       isAdopted,
       leftWork: this.#places.leftWork,
       refused,

@@ -29,7 +29,7 @@ export interface RunningService {
   /** For a unit: the sockets, timers and paths that start it. Null if it was adopted without asking systemd. */
   readonly triggers: readonly string[] | null;
   /** A unit, and the parts that start with it. */
-  readonly callers: readonly Pick<UnitState, "cgroup" | "starts">[];
+  readonly callers: readonly Pick<UnitState, "cgroup" | "names" | "starts">[];
   /** Of a unit and its parts, as systemd has last named them. */
   mainPids: readonly number[];
   /** Null when adopted. */

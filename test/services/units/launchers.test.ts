@@ -140,3 +140,31 @@ test("G14: a restart policy that only the call shows is refused, also with stora
   await until("its refusal", () => driver.exits.length > 0);
   assert.match(driver.exits[0]!.why, /would start again without a lease/);
 });
+
+test("G14: so is a process that another program has an older container run", async (t) => {
+  await installEngine();
+  const enter = "read s < /run/exec; sh -c 'echo $$ > $0/cgroup.procs; exec sleep $1' $1 $s";
+  await machine.write("/run/shim", `${enter} & wait`);
+  await machine.write("/opt/exec", 'open(my $f, ">", "/run/exec"); print $f "3496\\n"; close($f); sleep 1');
+  const setUp = `mkfifo /run/exec; systemd-run --scope -u docker-2 setsid -f sleep 999 >/dev/null 2>&1
+    systemd-run sh /run/shim $(find /sys/fs/cgroup -name docker-2.scope | grep -v /systemd/); sleep 1`;
+  await machine.run(["sh", "-c", setUp]);
+  t.after(() => machine.run(["systemctl", "stop", "docker-2.scope"]));
+  const driver = newDriver();
+  await driver.ask("start", { spec: { ...command("").spec, command: ["/opt/up", "exec", "-d", "tools"] } });
+  await until("its refusal", () => driver.exits.length > 0);
+  assert.match(String((await driver.ask("kill")).value), /end them yourself: sleep \(pid \d+\)$/);
+});
+
+test("G14: root's tmux server is no reason to refuse a part of another user", async (t) => {
+  const write = (name: string, text: string) => machine.write(`/etc/systemd/system/${name}`, text);
+  await write("game.service", "[Unit]\nWants=play.service\n[Service]\nExecStart=/bin/sleep 999\n");
+  const play =
+    "User=daemon\nEnvironment=SHELL=/bin/sh\nType=forking\nExecStart=tmux new-session -d sleep 999";
+  await write("play.service", `[Unit]\nPartOf=game.service\n[Service]\n${play}\n`);
+  await machine.run(["sh", "-c", "systemctl daemon-reload; tmux new-session -d sleep 999"]);
+  t.after(() => machine.run(["tmux", "kill-server"]));
+  const driver = newDriver();
+  await driver.ask("reserve", { unit: "game.service" });
+  assert.equal((await driver.ask("start", { unit: "game.service" })).value, null);
+});

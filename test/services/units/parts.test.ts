@@ -227,3 +227,37 @@ test("G14: a unit is refused if its part has systemd start a server", async () =
   await until("its refusal", () => value !== null || driver.exits.length > 0);
   assert.match(String(value ?? driver.exits[0]!.why), /it has systemd run aside\.service/);
 });
+
+test("G14: so it is at any later start of the part, and whenever its own text spells the call out", async () => {
+  const unit = "late.service";
+  const spec = { type: "unit", name: "group.unit", unit, startTimeout: 4000 };
+  const write = (name: string, text: string) => machine.write(`/etc/systemd/system/${name}`, text);
+  const calls = "while test -e /run/go; do /bin/systemctl start aside; sleep 1; done";
+  await write("aside.service", "[Service]\nExecStart=/bin/sleep 995\n");
+  await machine.write("/opt/hidden", `system("${calls}"); sleep 999`);
+  await machine.write("/opt/spelt", `until test -e /run/go; do sleep 1; done; ${calls}`);
+  for (const [start, order, isAdopted] of [
+    ["perl /opt/hidden", "systemctl restart latepart", false],
+    ["perl /opt/hidden", "systemctl restart late", true],
+    ["sh /opt/spelt", "true", false],
+  ] as const) {
+    await write(unit, "[Unit]\nWants=latepart.service\n[Service]\nExecStart=/bin/sleep 999\n");
+    await write("latepart.service", `[Unit]\nPartOf=${unit}\n[Service]\nExecStart=${start}\n`);
+    await machine.run(["sh", "-c", "rm -f /run/go; systemctl daemon-reload"]);
+    let driver = newDriver();
+    await driver.ask("reserve", { unit });
+    assert.equal((await driver.ask("start", { spec })).value, null);
+    await machine.run(["sleep", "5"]);
+    if (isAdopted) {
+      await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+      driver = newDriver();
+      assert.equal((await driver.ask("start", { spec })).value, null);
+      await machine.run(["sleep", "1"]);
+    }
+    await machine.tryRun(["sh", "-c", `touch /run/go; ${order}`]);
+    const isRefusal = ({ why }: { why: string }) => /it has systemd run aside\.service/.test(why);
+    await until(`its refusal after ${order}`, () => driver.exits.some(isRefusal));
+    await driver.ask("kill");
+    await machine.run(["sh", "-c", "pkill -KILL -f 'unitdrive[r]'; systemctl stop aside"]);
+  }
+});
