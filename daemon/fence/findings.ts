@@ -111,8 +111,8 @@ export class Findings {
           if (outlet.device !== device) return [];
           const found = this.of(node, outlet);
           const tested = testOf(this.#all(), document, recordOf(document, node, outlet, "on"))?.digest;
-          const hasChanged =
-            found === "proven" && tested !== undefined && tested !== (digestOfAgent(file) ?? tested);
+          // A test of the package's own file records no digest.
+          const hasChanged = found === "proven" && tested !== (digestOfAgent(file) ?? tested);
           const isSettled = found === "wrong" || (found === "proven" && !hasChanged);
           return isSettled ? [] : { node, outlet, agent: describeAgent(nameOfAgent(file)), hasChanged };
         }),

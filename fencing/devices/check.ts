@@ -7,8 +7,8 @@ import { fieldName, type Problem, type Source } from "../../configuration/yaml.t
 import type { NodeId } from "../../consensus/core/types.ts";
 import { whyCopied } from "../../consensus/ledger/copiedoutlets.ts";
 import { type FenceDeviceSpec, ONLY_OUTLET, type RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
-import { findingOf, type OutletRecord } from "../../consensus/ledger/outlets.ts";
-import type { ClusterDocument } from "../../consensus/ledger/types.ts";
+import { findingOf, type OutletRecord, recordOf, testOf } from "../../consensus/ledger/outlets.ts";
+import type { ClusterDocument, Outlet } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
 import { describeAgent } from "./agent/known.ts";
 import { type Metadata, metadataOf } from "./agent/metadata.ts";
@@ -61,7 +61,8 @@ export async function withDeviceChecks(
       else if (outlets.some((each) => each !== ONLY_OUTLET))
         warnings.push(`fence device ${spec.name}: ${ignored}`);
     }
-    const isUntested = objections.length === 0 && !isProven(records, verdict.document, spec.name);
+    const digest = isKnown ? undefined : metadata?.digest;
+    const isUntested = objections.length === 0 && !isProven(records, verdict.document, spec.name, digest);
     if (isUntested && isKnown && !unchanged) untested.push(spec.name);
     if (isUntested && !isKnown)
       warnings.push(
@@ -86,12 +87,21 @@ export async function withDeviceChecks(
   return problems.length > 0 ? { ok: false, problems } : { ...verdict, warnings };
 }
 
-const isProven = (records: readonly OutletRecord[], document: ClusterDocument, device: string): boolean =>
-  document.nodes.every(({ name, power = [] }) =>
-    power
-      .flat()
-      .every((each) => each.device !== device || findingOf(records, document, name, each) === "proven"),
+/** With a `digest`, only a test of that file counts. */
+function isProven(
+  records: readonly OutletRecord[],
+  document: ClusterDocument,
+  device: string,
+  digest?: string,
+): boolean {
+  const hasPassed = (node: NodeId, outlet: Outlet): boolean =>
+    findingOf(records, document, node, outlet) === "proven" &&
+    (digest === undefined ||
+      digest === testOf(records, document, recordOf(document, node, outlet, "on"))?.digest);
+  return document.nodes.every(({ name, power = [] }) =>
+    power.flat().every((each) => each.device !== device || hasPassed(name, each)),
   );
+}
 
 /** Whether the device would be in doubt for a node, but for the outlet that is written there (F10). */
 function shedsDoubt(records: readonly OutletRecord[], document: ClusterDocument, device: string): boolean {

@@ -2,7 +2,16 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { createServer } from "node:https";
 import { type AddressInfo, createServer as createSocketServer } from "node:net";
 import { type TestContext, test } from "node:test";
@@ -97,6 +106,23 @@ test("R8: the table answers for a package's agent, and not for a script around i
       untried,
     );
   }
+});
+
+test("R8: a test of a package's agent says nothing of a script that takes its place", async () => {
+  const agent = fileWith("");
+  rmSync(agent);
+  symlinkSync("/usr/sbin/fence_ipmilan", agent);
+  const written = `type: agent, agent: ${agent}, address: 127.0.0.1, options: {ipmitool_path: /bin/false}`;
+  const [node, spec] = [nodeId("alpha"), specWith(written)];
+  const outlet = { device: spec.name, outlet: "chassis" };
+  const document = { nodes: [{ name: node, power: [[outlet]] }], devices: [spec] };
+  const findings = new Findings({ document: () => document as unknown as ClusterDocument });
+  await answerOf(deviceWith(written));
+  await findings.note(node, [outlet], "proven");
+  assert.deepEqual(findings.untried(), []);
+  renameSync(fileWith("#!/bin/sh\nexec /usr/sbin/fence_ipmilan\n"), agent);
+  await answerOf(deviceWith(written));
+  assert.equal(findings.untried()[0]?.hasChanged, true);
 });
 
 test("R8: only exit code 2 is off, and not that of a broken script", async () => {

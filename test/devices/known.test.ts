@@ -115,7 +115,11 @@ test("apply refuses a password-file that an SNMP agent would ignore", async () =
 
 test("apply warns of an agent that is not in the table", async () => {
   assert.match(await applied(agentNamed("fence_homemade")), /^accepted: .*does not know when .* --really/);
-  const known = await applied(agentNamed("fence_netio"));
+  assert.match(
+    await applied(agentNamed("fence_netio")),
+    /does not know when a wrapper or copy of fence_netio/,
+  );
+  const known = await applied("fence_docker, address: 192.0.2.9");
   assert.doesNotMatch(known, /does not know when/);
   assert.match(known, /a wrong outlet .* fence test NODE --really/);
 });
