@@ -44,7 +44,11 @@ take_precedence();
 my ($input, $until, @cgroups, @searched, %seen, %tagged, %youth, %watched_until) = ('', 0);
 sub is_young {
   my ($cgroup) = @_;
-  my @pids = $youth{$cgroup} ? processes($cgroup) : ();
+  return 0 if !$youth{$cgroup};
+  # systemd makes this link at each start. With KillMode=process, older processes may have stayed.
+  my $started = (lstat($cgroup =~ s{.*/_?}{/run/systemd/units/invocation:}r))[9];
+  return 1 if $started && abs(time() - $started) <= $youth{$cgroup} / 100;
+  my @pids = processes($cgroup);
   for (@pids) { return 0 if get("/proc/$_/stat") =~ /.*\)(?: \S+){19} (\d+)/s && $1 < clock() - $youth{$cgroup} }
   return scalar @pids;
 }
@@ -118,14 +122,14 @@ function filesOfClients(): string[] {
   return [...programs, ...libraries.filter(existsSync)];
 }
 
-/** At the `start`, the cgroup has only young processes. systemd marks the commands of a `stop`. */
+/** At the `start`, the unit's run is young, or all its processes are. systemd marks the commands of a `stop`. */
 export type Phase = "start" | "later" | "stop";
 
 export interface CallWatch {
   readonly tag: number;
-  /** The age up to which a process is young. */
+  /** The age up to which those are young. */
   readonly youth: Millis;
-  /** After this time of the boot-time clock, it looks only while the cgroup has only young processes. */
+  /** After this time of the boot-time clock, it looks only during a start. */
   readonly until: Millis;
   listener(words: readonly string[], phase: Phase): void;
 }

@@ -234,11 +234,12 @@ test("G14: so it is at any later start of the part, and whenever its own text sp
   const write = (name: string, text: string) => machine.write(`/etc/systemd/system/${name}`, text);
   const calls = "while test -e /run/go; do /bin/systemctl start aside; sleep 1; done";
   await write("aside.service", "[Service]\nExecStart=/bin/sleep 995\n");
-  await machine.write("/opt/hidden", `system("${calls}"); sleep 999`);
+  await machine.write("/opt/hidden", `fork and system("${calls}"); sleep 999`);
   await machine.write("/opt/spelt", `until test -e /run/go; do sleep 1; done; ${calls}`);
   for (const [start, order, isAdopted] of [
     ["perl /opt/hidden", "systemctl restart latepart", false],
     ["perl /opt/hidden", "systemctl restart late", true],
+    ["perl /opt/hidden\nKillMode=process", "systemctl restart latepart", false],
     ["sh /opt/spelt", "true", false],
   ] as const) {
     await write(unit, "[Unit]\nWants=latepart.service\n[Service]\nExecStart=/bin/sleep 999\n");
