@@ -211,8 +211,10 @@ export function jobFault(unit: string, state: UnitState, failing: readonly strin
 
 function containerFault(group: GroupSpec, steps: readonly string[], compose?: ComposeDoubt): string | null {
   if (steps.some(comesBack)) return RESTART_POLICY;
-  if (compose?.restarts)
-    return `its containers would start at boot without a lease; remove each restart: from ${compose.file}`;
+  if (compose?.restarts) {
+    const { file, remedy = `remove each restart: from ${file}` } = compose;
+    return `its containers would start at boot without a lease; ${remedy}`;
+  }
   const [program] = steps.flatMap((step) => containerOf(step) ?? []);
   // Such a group is not released until its storage has stopped.
   if (program === undefined || group.members.some(impliesHardProofs)) return null;
@@ -354,7 +356,7 @@ export async function withOutlivingChecks(
       if (fault === null && compose !== undefined && !isInForce && !force)
         refuse(
           `${member.name}: Leasehold cannot read all of ${compose.file}, and a restart policy there would start ` +
-            "containers at boot without a lease; add --force if `compose config` shows none",
+            "containers at boot without a lease; add --force if there is none",
         );
       if (fault === null) continue;
       const text = `${member.name}: ${fault}${group.proofs !== "hard" ? `, or ${OR_ANY}` : ""}`;

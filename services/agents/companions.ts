@@ -1,6 +1,6 @@
 /** Finds what a unit brings up beside its parts. No guard ends that, and a move leaves it behind (G14). */
 import { unitsStartedBy } from "./delegation/askedunits.ts";
-import { type ComposeDoubt, composeDoubtOf, textOfFile } from "./delegation/compose.ts";
+import { ANY_VARIABLE, type ComposeDoubt, composeDoubtOf, textOfFile } from "./delegation/compose.ts";
 import { shellStepsIn, stopStepsIn } from "./delegation/texts.ts";
 import { type Reached, walkFrom } from "./reach.ts";
 import { hasOwnGuard } from "./reserved.ts";
@@ -43,7 +43,10 @@ async function delegationsOf(state: UnitState): Promise<string[]> {
 
 async function variablesOf(unit: string): Promise<string> {
   const settings = await systemctl(["show", "-pEnvironment,EnvironmentFiles", "--", unit]);
-  const files = [...settings.matchAll(/^EnvironmentFiles=(.+) \(/gm)].map(([, file]) => textOfFile(file!));
+  const files = [...settings.matchAll(/^EnvironmentFiles=(.+) \(ignore_errors=(\w+)/gm)].map(
+    async ([, file = "", isOptional]) =>
+      (await textOfFile(file)) || (isOptional === "yes" && !/[*?[]/.test(file) ? "" : ANY_VARIABLE),
+  );
   return [settings.replaceAll(" ", "\n"), ...(await Promise.all(files))].join("\n");
 }
 

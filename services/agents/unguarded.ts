@@ -144,7 +144,7 @@ export const comesBack = (step: string): boolean =>
   /(^|[\s=])--(restart|health-on-failure)[= ]+["']?(always|unless-stopped|on-failure|restart|\$)/.test(step);
 
 export const RESTART_POLICY =
-  "its container would start again without a lease; remove --restart and --health-on-failure=restart";
+  "its container would start again without a lease; remove --restart, restart: and --health-on-failure=restart";
 
 /** Those of one unit's or command's steps that run one. A quoted semicolon may cut Podman's option off. */
 export function containerStepsAmong(written: readonly string[]): string[] {

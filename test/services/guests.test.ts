@@ -34,6 +34,7 @@ test("G14: a restart policy is found in each file that compose would read", asyn
     ['docker compose "$@"', folder],
     [`cd ${folder} && exec docker-compose up`, "/"],
     [`podman-compose -f docker-compose.yml --file=${file} up`, folder],
+    [`podman-compose -p run -f${file} up`, folder],
     [`docker --context a compose --project-directory ${folder} start`, "/"],
   ] as const)
     assert.deepEqual(await composeDoubtOf(stepsOf(script), at(from)), {
@@ -64,6 +65,10 @@ test("G14: a variable may name further compose files", async (t) => {
     "export COMPOSE_FILE=prod.yaml\ndocker compose up",
     ". /etc/default/shop\ndocker compose up",
     "docker compose --env-file prod.env up",
+    "env $(cat prod.env) docker compose up",
+    "env -C /srv docker compose up",
+    "COMPOSE_PROJECT_DIR=/srv podman-compose -f compose.yaml up",
+    "docker compose --new-option value up",
   ])
     assert.equal(await restarts(script), false, script);
   assert.equal(await restarts("docker compose up", "COMPOSE_FILE=prod.yaml"), false);
@@ -86,6 +91,7 @@ test("G14: a compose file is read as YAML, and a later file overrides an earlier
     [`${WEB}    deploy: {restart_policy: {delay: 5s, condition: none}}\n`, "", undefined],
     [`${WEB}    restart: $\{POLICY:-no}\n`, "", false],
     [`${WEB}    extends: # shared\n      file: common.yml\n`, "", false],
+    [`${WEB}    extends: {service: other}\n`, "", false],
     [`${WEB}  - [`, "", false],
   ] as const) {
     const folder = folderWith(t, { "compose.yaml": base, "compose.override.yaml": override });
@@ -95,4 +101,28 @@ test("G14: a compose file is read as YAML, and a later file overrides an earlier
       base + override,
     );
   }
+});
+
+test("G14: an override counts only if every kind of Compose applies it", async (t) => {
+  const files = {
+    "compose.yaml": `${WEB}    restart: always\n`,
+    "podman-compose.override.yml": `${WEB}    restart: no\n`,
+  };
+  assert.equal((await composeDoubtOf(["podman-compose up"], at(folderWith(t, files))))?.restarts, true);
+});
+
+test("G14: a pod and a swarm's service restart by default", async (t) => {
+  const pod = "kind: Pod\nspec:\n  containers: []\n";
+  const folder = folderWith(t, {
+    "a.yml": pod,
+    "b.yml": `kind: ConfigMap\n---\n${pod}  restartPolicy: Never\n`,
+  });
+  for (const [step, restarts] of [
+    ["podman kube play --replace a.yml", true],
+    ["podman play kube b.yml --replace", undefined],
+    ["podman kube play $FILE", false],
+    ["podman kube down a.yml", undefined],
+    ["docker stack deploy -c b.yml shop", true],
+  ] as const)
+    assert.equal((await composeDoubtOf([step], at(folder)))?.restarts, restarts, step);
 });
