@@ -8,7 +8,7 @@ import { KNOWN_AGENTS } from "./agent/known.ts";
 import { type Metadata, metadataOf } from "./agent/metadata.ts";
 import { launchIn, patienceIn, SET_UP, specIn, TIDY_MS, type Trial } from "./agent/outages.ts";
 import { isYes, objectionsTo, plugOf, presetOf, settingsOf } from "./agent/parameters.ts";
-import { findAgent, type Ran, runAgent } from "./agent/run.ts";
+import { findAgent, type Launch, type Ran, runAgent } from "./agent/run.ts";
 import { launchOf } from "./agent/strict.ts";
 import { type Deadline, type Driver, UnconfirmedOff } from "./driver.ts";
 import { readSecret, withoutSecrets } from "./secret.ts";
@@ -79,10 +79,11 @@ export async function readingIn(
   trial: Trial,
   spec: RemoteDeviceSpec,
   outlet: string,
+  failed: (why: string) => void = () => {},
 ): Promise<"on" | "off" | null> {
   const patience = patienceIn(trial, spec) + TIDY_MS;
   const deadline = { signal: AbortSignal.timeout(patience), left: () => patience };
-  const { code, stdout, stderr } = await ask(specIn(trial, spec), outlet, "status", deadline, trial);
+  const { code, stdout, stderr, failure } = await ask(specIn(trial, spec), outlet, "status", deadline, trial);
   const [before, said] = stderr.split(SET_UP);
   if (said === undefined)
     throw new Error(
@@ -90,14 +91,19 @@ export async function readingIn(
         "run the test on a node that has `ip`, and may run `unshare --net --mount`",
     );
   if (code === 0) return "on";
+  failed(failure.replace(SET_UP.trim(), "").trim());
   return code === EXIT_OFF && (/^Status: OFF\b/im.test(stdout) || said.trim() === "") ? "off" : null;
 }
 
 /** An agent that cannot even read its password would pass every trial. The outlet must be on. */
 export async function filesForTrials(spec: RemoteDeviceSpec, outlet: string): Promise<Trial["files"]> {
+  const failures: string[] = [];
   for (const files of ["own", "shared"] as const)
-    if ((await readingIn({ outage: null, files }, spec, outlet)) === "on") return files;
-  throw new Error(`${spec.name} did not read as on before its trials. Nothing was switched; repeat the test`);
+    if ((await readingIn({ outage: null, files }, spec, outlet, (why) => failures.push(why))) === "on")
+      return files;
+  throw new Error(
+    `${spec.name} did not read as on before its trials (${failures.at(-1)}). Nothing was switched`,
+  );
 }
 
 /** Many switches admit one session. The last try begins in the first half of the time, so that no shot is late (F8). */
@@ -129,7 +135,11 @@ async function ask(
   const { options, variables, secrets } = await inputOf(spec, metadata);
   const plug = plugOf(spec, metadata);
   if (plug !== undefined && outlet !== ONLY_OUTLET) options[plug.name] = outlet;
-  const launch = trial ? launchIn(trial, program, spec) : await launchOf(program, metadata.name, spec.settle);
+  const own: Launch = (await launchOf(program, metadata.name, spec.settle)) ?? {
+    program,
+    input: (text) => text,
+  };
+  const launch = trial ? launchIn(trial, own, spec) : own;
   const ran = await runAgent(program, { ...options, action }, deadline, variables, launch);
   const output = withoutTraceback(ran.stderr).trim() || ran.stdout;
   const said = withoutSecrets(output, secrets)

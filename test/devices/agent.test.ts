@@ -14,6 +14,7 @@ import {
 } from "node:fs";
 import { createServer } from "node:https";
 import { type AddressInfo, createServer as createSocketServer } from "node:net";
+import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { nodeId } from "../../consensus/core/types.ts";
 import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
@@ -123,6 +124,17 @@ test("R8: a test of a package's agent says nothing of a script that takes its pl
   renameSync(fileWith("#!/bin/sh\nexec /usr/sbin/fence_ipmilan\n"), agent);
   await answerOf(deviceWith(written));
   assert.equal(findings.untried()[0]?.hasChanged, true);
+});
+
+test("R8: a copy of an agent has its amendment in a trial, as it has in a shot", async () => {
+  const copy = fileWith(readFileSync("/usr/sbin/fence_ipmilan", "utf8"));
+  const agent = join(mkdtempSync(`${copy}-`), "fence_ipmilan");
+  renameSync(copy, agent);
+  const ipmitool = fileWith("#!/bin/sh\necho Unable to establish IPMI v2 session >&2; exit 1\n");
+  const spec = specWith(
+    `type: agent, agent: ${agent}, address: 127.0.0.1, options: {ipmitool_path: ${ipmitool}}`,
+  );
+  await assert.rejects(filesForTrials(spec as RemoteDeviceSpec, "chassis"), /the BMC opens no session/);
 });
 
 test("R8: only exit code 2 is off, and not that of a broken script", async () => {
@@ -307,7 +319,10 @@ test("R8: an agent that needs the machine's files is tried with them, and can ti
   assert.equal(await filesForTrials(specOf("[ -c /dev/pts/ptmx ]"), "1"), "own");
   assert.equal(await filesForTrials(specOf(`cat ${folder}/password`), "1"), "own");
   assert.equal(await filesForTrials(specOf(`touch ${folder}/session`), "1"), "shared");
-  await assert.rejects(filesForTrials(specOf("exit 1"), "1"), /did not read as on before its trials/);
+  await assert.rejects(
+    filesForTrials(specOf("echo no login >&2; exit 1"), "1"),
+    /before its trials .*no login/,
+  );
   const retrying = specOf(`trap 'rmdir ${folder}/lock' EXIT; mkdir ${folder}/lock; sleep 2; exit 1`, "1s");
   assert.equal(await readingIn({ outage: "unplugged", files: "shared" }, retrying, "1"), null);
   assert.equal(existsSync(`${folder}/lock`), false);

@@ -103,7 +103,8 @@ function portsOf({ port, options }: RemoteDeviceSpec): string {
   return [...new Set(numbers)].slice(0, 16).join(" ");
 }
 
-export function launchIn(trial: Trial, program: string, spec: RemoteDeviceSpec): Launch {
+/** The agent runs as it does for a shot. */
+export function launchIn(trial: Trial, { program, input }: Launch, spec: RemoteDeviceSpec): Launch {
   const { outage, files } = trial;
   const network = outage === null || outage === "misaddressed" ? [] : [OUTAGES[outage]];
   const script = [
@@ -118,6 +119,6 @@ export function launchIn(trial: Trial, program: string, spec: RemoteDeviceSpec):
   return {
     program: "unshare",
     args: [...namespaces, "--", "sh", "-ec", script.join("\n"), program, SET_UP, portsOf(spec)],
-    input: (text) => text,
+    input,
   };
 }
