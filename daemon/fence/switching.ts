@@ -205,7 +205,14 @@ export async function switchOff(switching: Switching, levels = switching.levels)
     throw new Error(
       why +
         (back.length > 0 || isHeard(parts, node) ? "" : advice) +
-        say(back, "has its power back") +
+        say(
+          back.filter((each) => includes(leftOff, each)),
+          "has its power back",
+        ) +
+        say(
+          back.filter((each) => !includes(leftOff, each)),
+          `reads as on now; if it goes off later, run: leasehold fence ${node} --on`,
+        ) +
         say(rest, rest.every((each) => includes(leftOff, each)) ? `stays ${until}` : `may stay ${until}`),
     );
   };

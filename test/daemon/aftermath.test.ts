@@ -309,9 +309,9 @@ test("F9: an order that fails halfway gives the power back, and names another no
 test("F9: a reboot gives the power back if the device is deaf after its cut", async (t) => {
   const dead = { device: "dead", outlet: "1" };
   for (const [levels, hangs, said] of [
-    [[[outlet]], false, /again. pdu \(1\) has its power back$/],
-    [[[outlet]], true, /again. pdu \(1\) has its power back$/],
-    [[[outlet], [dead]], false, /pdu \(1\) has its power back. dead \(1\) may stay off until/],
+    [[[outlet]], false, /again. pdu \(1\) reads as on now; .* --on$/],
+    [[[outlet]], true, /again. pdu \(1\) reads as on now; .* --on$/],
+    [[[outlet], [dead]], false, /pdu \(1\) reads as on now; .* --on. dead \(1\) may stay off until/],
   ] as const) {
     const { state, pdu, ledger, boot } = await rack(t);
     const device = { ...ledger.document!.devices![0]!, timeout: 1000 };
