@@ -32,6 +32,7 @@ import {
   sharedUnitFault,
   stopCommandFault,
 } from "./outliving.ts";
+import { restartingCommands } from "./unguarded.ts";
 
 export interface ForeignSources {
   /** State of each unit, by its name. */
@@ -62,6 +63,7 @@ export async function findForeign(document: ClusterDocument, sources: ForeignSou
   return [
     ...foreignAddresses(document, sources),
     ...(await foreignUnits(document, sources)),
+    ...(await restartingCommands(document)),
     ...(sources.lacking?.(document) ?? []),
   ];
 }
@@ -140,7 +142,9 @@ async function foreignUnits(document: ClusterDocument, sources: ForeignSources):
         const fault =
           stopCommandFault(spec, unit, state) ??
           // `starters` names what the unit's own command line shows.
-          (delegationOf(state.command) === null ? delegationFault(spec, state) : null) ??
+          (delegationOf(state.command) === null || state.bootDoubt?.remedy
+            ? delegationFault(spec, state)
+            : null) ??
           sharedUnitFault(document.groups, spec, unit, states) ??
           describeFalseParts(unit, state) ??
           (spec.proofs === "hard" ? describeCleanup(spec, unit, state) : null);

@@ -6,7 +6,7 @@ import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
 import { unitsStartedBy } from "../../services/agents/delegation/askedunits.ts";
-import { type ComposeDoubt, composeDoubtOf } from "../../services/agents/delegation/compose.ts";
+import { type BootDoubt, bootDoubtOf, describePolicy } from "../../services/agents/delegation/bootguests.ts";
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
 import { hasOwnGuard } from "../../services/agents/reserved.ts";
 import { lsbProgram } from "../../services/agents/resources/lsb.ts";
@@ -209,12 +209,9 @@ export function jobFault(unit: string, state: UnitState, failing: readonly strin
     : `${unit} requires ${job}, which cannot start because it mounts a member's disk; remove that requirement`;
 }
 
-function containerFault(group: GroupSpec, steps: readonly string[], compose?: ComposeDoubt): string | null {
+function containerFault(group: GroupSpec, steps: readonly string[], doubt?: BootDoubt): string | null {
   if (steps.some(comesBack)) return RESTART_POLICY;
-  if (compose?.restarts) {
-    const { file, remedy = `remove each restart: from ${file}` } = compose;
-    return `its containers would start at boot without a lease; ${remedy}`;
-  }
+  if (doubt?.remedy) return describePolicy(doubt.remedy);
   const [program] = steps.flatMap((step) => containerOf(step) ?? []);
   // Such a group is not released until its storage has stopped.
   if (program === undefined || group.members.some(impliesHardProofs)) return null;
@@ -224,7 +221,7 @@ function containerFault(group: GroupSpec, steps: readonly string[], compose?: Co
 /** What the unit or its parts have another program run. The stop command of a unit without a process ends that. */
 export function delegationFault(
   group: GroupSpec,
-  { command, endsBy, compose, delegations = [] }: UnitState,
+  { command, endsBy, bootDoubt, delegations = [] }: UnitState,
 ): string | null {
   const step = delegations.find((each) => containerOf(each) === null && !comesBack(each));
   if (step !== undefined)
@@ -235,7 +232,7 @@ export function delegationFault(
   return containerFault(
     group,
     [...containerStepsAmong(endsBy === undefined ? [command] : []), ...delegations],
-    compose,
+    bootDoubt,
   );
 }
 
@@ -348,15 +345,15 @@ export async function withOutlivingChecks(
       if (!force && losesProofsOfPair(was, group) && member.type === "resource" && member.kind === "lsb")
         refuse(`${member.name}: ${NEEDS_CHOICE}`);
       const steps = member.type === "command" && !isInForce ? await shellStepsIn([member.command]) : [];
-      const variables = async () =>
-        Object.keys(member.type === "command" ? member.environment : {}).join("\n");
-      const compose = state?.compose ?? (await composeDoubtOf(steps, { folder: "/", variables }));
+      const doubt =
+        everywhere.map((each) => each.get(workOf(member)!)?.bootDoubt).find(Boolean) ??
+        (await bootDoubtOf(steps, "/"));
       const fault =
-        anywhere(faultOf, group, member) ?? containerFault(group, containerStepsAmong(steps), compose);
-      if (fault === null && compose !== undefined && !isInForce && !force)
+        anywhere(faultOf, group, member) ?? containerFault(group, containerStepsAmong(steps), doubt);
+      if (fault === null && doubt !== undefined && !force)
         refuse(
-          `${member.name}: Leasehold cannot read all of ${compose.file}, and a restart policy there would start ` +
-            "containers at boot without a lease; add --force if there is none",
+          `${member.name}: it runs "${doubt.step}", and Leasehold cannot keep the engine from starting that at ` +
+            "boot, without a lease. Make sure that it has no restart policy or autostart on any node, and add --force",
         );
       if (fault === null) continue;
       const text = `${member.name}: ${fault}${group.proofs !== "hard" ? `, or ${OR_ANY}` : ""}`;

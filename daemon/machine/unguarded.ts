@@ -1,5 +1,9 @@
 /** Reports work that a group runs outside its guard, where it would outlive the lease. */
+
+import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
 import { type ClusterDocument, type GroupName, groupName, servicesOf } from "../../consensus/ledger/types.ts";
+import { bootDoubtOf, describePolicy } from "../../services/agents/delegation/bootguests.ts";
+import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
 import { delegationOf } from "../../services/agents/unguarded.ts";
 import type { Runner } from "../../services/runner.ts";
 import type { Finding } from "../../services/types.ts";
@@ -23,6 +27,19 @@ export const delegatingCommands = ({ groups }: ClusterDocument): Foreign[] =>
       return text === null ? [] : [{ group: group.name, address: null, text, advice: true } as const];
     }),
   );
+
+/** A compose file can get a policy after `apply`. Without storage, a group has containers only with `proofs: any`. */
+export async function restartingCommands({ groups }: ClusterDocument): Promise<Foreign[]> {
+  const found: Foreign[] = [];
+  for (const { name: group, members } of groups.filter(({ members }) => members.some(impliesHardProofs)))
+    for (const member of members) {
+      const steps = member.type === "command" ? await shellStepsIn([member.command]) : [];
+      const { remedy } = (await bootDoubtOf(steps, "/")) ?? {};
+      if (remedy)
+        found.push({ group, address: null, text: `${member.name}: ${describePolicy(remedy)}`, advice: true });
+    }
+  return found;
+}
 
 /** A process can escape at any time: a service that changes its user may get its own login session. */
 const LOOK_MS = 60_000;

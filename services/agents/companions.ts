@@ -1,10 +1,9 @@
 /** Finds what a unit brings up beside its parts. No guard ends that, and a move leaves it behind (G14). */
 import { unitsStartedBy } from "./delegation/askedunits.ts";
-import { ANY_VARIABLE, type ComposeDoubt, composeDoubtOf, textOfFile } from "./delegation/compose.ts";
+import { type BootDoubt, bootDoubtOf } from "./delegation/bootguests.ts";
 import { shellStepsIn, stopStepsIn } from "./delegation/texts.ts";
 import { type Reached, walkFrom } from "./reach.ts";
 import { hasOwnGuard } from "./reserved.ts";
-import { systemctl } from "./systemctl.ts";
 import { comesBack, containerStepsAmong } from "./unguarded.ts";
 import { plainStates, type UnitState, unitStates } from "./unit.ts";
 import { CONNECTION, startsAtBoot } from "./unitstate.ts";
@@ -41,22 +40,11 @@ async function delegationsOf(state: UnitState): Promise<string[]> {
   return found;
 }
 
-async function variablesOf(unit: string): Promise<string> {
-  const settings = await systemctl(["show", "-pEnvironment,EnvironmentFiles", "--", unit]);
-  const files = [...settings.matchAll(/^EnvironmentFiles=(.+) \(ignore_errors=(\w+)/gm)].map(
-    async ([, file = "", isOptional]) =>
-      (await textOfFile(file)) || (isOptional === "yes" && !/[*?[]/.test(file) ? "" : ANY_VARIABLE),
-  );
-  return [settings.replaceAll(" ", "\n"), ...(await Promise.all(files))].join("\n");
-}
-
-async function composeOf(state: UnitState): Promise<ComposeDoubt | undefined> {
-  for (const { names, starts = [], workingDirectory = "/" } of [state, ...state.parts.values()]) {
-    const surroundings = { folder: workingDirectory, variables: () => variablesOf(names[0] ?? "") };
-    const doubt = await composeDoubtOf(await shellStepsIn(starts), surroundings);
-    if (doubt !== undefined) return doubt;
-  }
-  return undefined;
+async function bootDoubtAbout(state: UnitState): Promise<BootDoubt | undefined> {
+  const doubts: (BootDoubt | undefined)[] = [];
+  for (const { starts = [], workingDirectory = "/" } of [state, ...state.parts.values()])
+    doubts.push(await bootDoubtOf(await shellStepsIn(starts), workingDirectory));
+  return doubts.find((each) => each?.remedy) ?? doubts.find(Boolean);
 }
 
 async function withTexts(state: UnitState): Promise<Reached> {
@@ -82,7 +70,7 @@ async function reachOf(members: ReadonlyMap<string, UnitState>) {
   }
 }
 
-/** Completes `furtherJobs`, `bootStarters`, `leftUnits`, `delegations` and `compose`. */
+/** Completes `furtherJobs`, `bootStarters`, `leftUnits`, `delegations` and `bootDoubt`. */
 export async function withCompanions(
   states: ReadonlyMap<string, UnitState>,
 ): Promise<Map<string, Accompanied>> {
@@ -94,7 +82,12 @@ export async function withCompanions(
     const { unknown: _, ...reach } = walks.get(unit)!;
     const pulled = (state.onlyStarts ?? []).flatMap((each) => others.get(each) ?? []);
     found.set(unit, {
-      state: { ...state, ...reach, delegations: await delegationsOf(state), compose: await composeOf(state) },
+      state: {
+        ...state,
+        ...reach,
+        delegations: await delegationsOf(state),
+        bootDoubt: await bootDoubtAbout(state),
+      },
       pulled: pulled.filter((each) => !startsAtBoot(each)),
     });
   }

@@ -8,7 +8,19 @@ import { join } from "node:path";
 import { cgroupMount } from "./cgroup.ts";
 
 /** The subcommands by which Docker, Podman and their kin let a container run, alone or after `compose` or `kube`. */
-const RUNS = ["run", "start", "restart", "up", "play", "unpause", "restore", "runlabel", "deploy", "scale"];
+const RUNS = [
+  "run",
+  "start",
+  "restart",
+  "up",
+  "play",
+  "unpause",
+  "restore",
+  "runlabel",
+  "deploy",
+  "scale",
+  "watch",
+];
 /** Programs that have a container or a virtual machine run, with the subcommands that do. */
 const OF_GUESTS: Readonly<Record<string, readonly string[]>> = {
   docker: [...RUNS, "exec"],

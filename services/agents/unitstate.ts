@@ -1,6 +1,6 @@
 /** Parses the output of `systemctl show`. Pure. */
 import { join } from "node:path";
-import type { ComposeDoubt } from "./delegation/compose.ts";
+import type { BootDoubt } from "./delegation/bootguests.ts";
 
 export interface UnitState {
   /** Where systemd would mount a disk for it. Only `unitStatesWithMounts` asks for that. */
@@ -9,8 +9,8 @@ export interface UnitState {
   readonly mountStep?: string | undefined;
   /** Likewise the steps by which it or a part has a container run, or a job has systemd run a program. */
   readonly delegations?: readonly string[];
-  /** Likewise its compose file, or that of a part, unless that is known to have no restart policy. */
-  readonly compose?: ComposeDoubt | undefined;
+  /** Likewise a guest of it or of a part, which its engine may start at boot. */
+  readonly bootDoubt?: BootDoubt | undefined;
   readonly workingDirectory?: string;
   /** active, inactive, failed, activating, deactivating, ... */
   readonly active: string;

@@ -106,19 +106,28 @@ test("G8: a new container outside the guard is refused, and one in force gets a 
   assert.match(inForce.ok ? inForce.warnings.join() : "", /docker runs its container where no guard/);
 });
 
-test("G14: a new unit with hard proofs needs a compose file that is known to restart nothing", async () => {
+test("G14: a new unit with hard proofs needs --force for a guest that its engine may start at boot", async () => {
   const yaml = yamlOf("hard");
   async function check(restarts: boolean, force: boolean): Promise<string> {
     const state = stateOf("export.service", EXPORT.replace("ExecStop", "ExecStopPost"), "/", "", new Map());
     const states = new Map([
-      ["export.service", { ...state, compose: { restarts, file: "/a/compose.yaml" } }],
+      [
+        "export.service",
+        {
+          ...state,
+          bootDoubt: {
+            step: "docker compose up",
+            ...(restarts && { remedy: "remove each restart: from /a/compose.yaml" }),
+          },
+        },
+      ],
     ]);
     const [verdict, source] = [verdictOf(yaml), parseYaml("c.yaml", yaml)];
     const checked = await withOutlivingChecks(verdict, source, null, async () => states, new Map(), force);
     return checked.ok ? "" : checked.problems[0]!.text;
   }
   assert.match(await check(true, true), /remove each restart: from \/a\/compose\.yaml/);
-  assert.match(await check(false, false), /cannot read \/a\/compose\.yaml.*--force/);
+  assert.match(await check(false, false), /it runs "docker compose up", .* at boot.*--force/);
   assert.equal(await check(false, true), "");
 });
 

@@ -32,6 +32,7 @@ import {
   unitsAtWork,
   unitsBegunSince,
 } from "./begununits.ts";
+import { hidesPolicy } from "./bootguests.ts";
 import { type Phase, UNWATCHED, watchCalls } from "./calls.ts";
 import { guestServerAskedBy, workOfGuests } from "./guests.ts";
 import {
@@ -329,6 +330,10 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       news.abort();
     }
     const mayRunGuests = !hasRestartPolicy && (spec.hasStorage || shown.length > 0);
+    if (isOfGuests && spec.hasStorage && shown.length === 0 && guestServerAskedBy(call) && hidesPolicy(text))
+      watched.warn(
+        `it calls ${program}; a restart policy or autostart there would run that at boot, without a lease`,
+      );
     const ofGuests = isOfGuests && !mayRunGuests ? guestServerAskedBy(call) : null;
     const server = program === launcher?.name ? launcher : ofGuests;
     if (server !== null) {
