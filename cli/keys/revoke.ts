@@ -184,7 +184,7 @@ export async function nameUnaware(cluster: ClusterClient, node: string | null): 
   if (node !== null) {
     print(
       `Clients accept the revoked keys of ${node} until they start with a new list in their key directory: ` +
-        "leasehold keys list --revoked-nodes > list && mv list DIR/revoked-nodes",
+        "leasehold keys list --revoked-nodes > list && cat list > DIR/revoked-nodes",
     );
   }
   // The revocation may have ended this command's own key, so a failure here is no error.
