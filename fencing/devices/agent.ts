@@ -3,6 +3,7 @@
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
 import { type FenceDeviceSpec, ONLY_OUTLET, type RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import { KNOWN_AGENTS } from "./agent/known.ts";
 import { type Metadata, metadataOf } from "./agent/metadata.ts";
@@ -19,6 +20,8 @@ const PACKAGES = [
   ["/usr/bin/snmpwalk", "snmp (net-snmp-utils on RHEL)"],
   ["/usr/bin/telnet", "telnet"],
 ] as const;
+
+const IPMITOOL = fileURLToPath(new URL("./agent/ipmitool.sh", import.meta.url));
 
 const CRASHED = "the agent itself has crashed; it may not support this device, or this version of Python";
 
@@ -151,7 +154,11 @@ async function ask(
   if (lacking !== undefined)
     return { ...ran, failure: `${metadata.name} needs ${lacking[0]}; install the package ${lacking[1]}` };
   const end = ran.code === null ? "did not finish" : `exited with ${ran.code}`;
-  return { ...ran, failure: `${metadata.name} ${end}${said === "" ? "" : `: ${said}`}` };
+  const isWrapped = own.program === program && variables.IPMI_PASSWORD !== undefined && !metadata.isInTable;
+  const hint = isWrapped
+    ? `; ${program} must pass its environment on, and may need options: {cipher: 3}`
+    : "";
+  return { ...ran, failure: `${metadata.name} ${end}${said === "" ? "" : `: ${said}`}${hint}` };
 }
 
 /** An agent may trip over the error of a program that it calls, which has then named the cause. */
@@ -186,8 +193,8 @@ async function inputOf(spec: RemoteDeviceSpec, metadata: Metadata) {
   if (Number(metadata.parameters.get("delay")?.default) > 0) options.delay = "0";
   if (variables.IPMI_PASSWORD !== undefined) {
     variables.LEASEHOLD_IPMITOOL = options.ipmitool_path ?? "ipmitool";
-    // Relative to the agent's working directory, because it splits the path at blanks.
-    options.ipmitool_path = "./ipmitool.sh";
+    // The agent splits the path at blanks. It begins in that folder, which a script around it may leave.
+    options.ipmitool_path = /[\s'"\\]/.test(IPMITOOL) ? "./ipmitool.sh" : IPMITOOL;
   }
   return { options, variables, secrets };
 }

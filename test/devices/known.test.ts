@@ -90,6 +90,23 @@ test("R8: a script around an agent that needs a stricter reading is refused", as
   assert.equal(await answerOf(deviceWith(`type: agent, agent: ${agentNamed("fence_ipmilan")}`)), "off");
 });
 
+test("R8: so is one in Python, where the amendment would not reach the agent", async () => {
+  const calls = 'subprocess.run(["/usr/sbin/fence_pve"], input=sys.stdin.read(), text=True).returncode';
+  const agent = fileWith(`#!/usr/bin/python3\nimport subprocess, sys\nsys.exit(${calls})\n`);
+  assert.match(await applied(agent), /^refused: .*name fence_pve itself/);
+});
+
+test("a script around fence_ipmilan may change its folder, and is named if it drops its environment", async () => {
+  const ipmitool = fileWith('#!/bin/sh\n[ -n "$IPMI_PASSWORD" ] && echo Chassis Power is on\n');
+  const rest = `address: 127.0.0.1, user: a, password-file: ${passwordFile}, options: {ipmitool_path: ${ipmitool}}`;
+  const answer = (line: string) =>
+    answerOf(
+      deviceWith(`type: agent, agent: ${fileWith(`#!/bin/sh\n${line} /usr/sbin/fence_ipmilan\n`)}, ${rest}`),
+    );
+  assert.equal(await answer("cd /; exec"), "on");
+  assert.match(await answer("exec env -i"), /file-\d+ must pass its environment on/);
+});
+
 test("an agent's crash is named as such", async () => {
   const agent = agentNamed("fence_eps", "python3 -c '{}[None]'");
   assert.match(

@@ -1,6 +1,6 @@
 /** Runs an agent with the amendment that its row in `known.ts` names. `strict.py` has the amendments. */
 import { readFileSync } from "node:fs";
-import { open } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { KNOWN_AGENTS } from "./known.ts";
 import type { Launch } from "./run.ts";
 
@@ -26,13 +26,12 @@ export async function launchOf(path: string, name: string, settle = 0): Promise<
   return { program, input: (options) => `${SCRIPT}\nrun("${order(options)}")\n` };
 }
 
-/** The interpreter that the first line names, because that one has the agent's libraries. */
+/**
+ * The interpreter that the first line names, because that one has the agent's libraries. Null for a script that
+ * leaves the request to another program, in which nothing would be amended.
+ */
 async function pythonOf(path: string): Promise<string | null> {
-  const file = await open(path);
-  try {
-    const { buffer } = await file.read(Buffer.alloc(256));
-    return /^#! *(?:\S+\/env +)?(\S*python[\d.]*)\s/.exec(buffer.toString("latin1"))?.[1] ?? null;
-  } finally {
-    await file.close();
-  }
+  const text = await readFile(path, "latin1");
+  const isAgent = /^def main\(/m.test(text) && /^[^#\n]*\bfence_action\(/m.test(text);
+  return (isAgent && /^#! *(?:\S+\/env +)?(\S*python[\d.]*)\s/.exec(text)?.[1]) || null;
 }
