@@ -82,9 +82,10 @@ const LONG = {
     "e2e/",
     "network/macrules.test.ts",
     "services/resources.test.ts",
+    "services/units/",
   ],
-  /** With root, beside those, because they mostly wait for slow devices or for systemd. */
-  longWaiting: ["e2e/orders.test.ts", "services/units/"],
+  /** With root, beside those, because it only waits for slow devices. */
+  longWaiting: ["e2e/orders.test.ts"],
   /** With root, one at a time, because another lab would disturb them. */
   longAlone: ["chaos/chaos.test.ts", "edges/", "untrusted/siege.test.ts", "upgrade/"],
 };
