@@ -14,13 +14,19 @@ export function neighboursOf(ledger: Ledger, self: NodeId): readonly Neighbour[]
 }
 
 function listNeighbours(ledger: Ledger, self: NodeId): readonly Neighbour[] {
-  const members = [...ledger.cards]
-    .filter(([name]) => name !== self)
-    .map(([name, interfaces]) => ({
+  // A node that died just after a restart has not reported its interfaces again.
+  const known = new Map(ledger.document?.nodes.map(({ name, addresses }) => [name, addresses]));
+  for (const [name, interfaces] of ledger.cards)
+    known.set(
       name,
-      addresses: interfaces.flatMap(({ addresses }) => addresses.map(({ ip }) => ip)),
-      silent: !stoppedByConfirmation(ledger, name),
-    }));
+      interfaces.flatMap(({ addresses }) => addresses.map(({ ip }) => ip)),
+    );
+  known.delete(self);
+  const members = [...known].map(([name, addresses]) => ({
+    name,
+    addresses,
+    silent: !stoppedByConfirmation(ledger, name),
+  }));
   const targets = ledger.document?.arbitration?.targets ?? [];
   return [...members, ...targets.map((ip) => ({ name: ip, addresses: [ip], silent: false }))];
 }

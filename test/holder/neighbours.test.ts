@@ -26,12 +26,20 @@ test("G10: another member counts as silent, unless only an operator confirmed it
   world.commit({ type: "cards", session: other, cards: interfaces });
   world.grant("web", other);
   world.expire(other);
-  const seen = (silent: boolean) => [{ name: OTHER, addresses: ["10.0.0.2"], silent }];
-  assert.deepEqual(neighboursOf(world.ledger, SELF), seen(true));
+  const seen = (silent: boolean) => ({ name: OTHER, addresses: ["10.0.0.2"], silent });
+  assert.deepEqual(neighboursOf(world.ledger, SELF)[0], seen(true));
   const stop = { type: "prove-stop", node: OTHER, by: SELF, evidence: "", attempts: [] } as const;
   world.commit({ ...stop, incarnation: incarnation(1), kind: "operator" });
-  assert.deepEqual(neighboursOf(world.ledger, SELF), seen(false), "a person may be wrong");
+  assert.deepEqual(neighboursOf(world.ledger, SELF)[0], seen(false), "a person may be wrong");
   world.commit({ type: "open", session: { ...other, incarnation: incarnation(2) }, bootId: "other" });
   world.commit({ type: "cards", session: { ...other, incarnation: incarnation(2) }, cards: interfaces });
-  assert.deepEqual(neighboursOf(world.ledger, SELF), seen(true), "it has looked after what was left");
+  assert.deepEqual(neighboursOf(world.ledger, SELF)[0], seen(true), "it has looked after what was left");
+});
+
+test("G10: a member that died before it reported its interfaces again is known by the document", () => {
+  const world = World.ready();
+  const other = world.other();
+  world.commit({ type: "open", session: { ...other, incarnation: incarnation(2) }, bootId: "other" });
+  const { addresses } = world.ledger.document!.nodes.find(({ name }) => name === OTHER)!;
+  assert.deepEqual(neighboursOf(world.ledger, SELF)[0], { name: OTHER, addresses, silent: true });
 });

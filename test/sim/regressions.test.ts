@@ -12,6 +12,7 @@ const SEEDS: readonly (readonly [Profile, number])[] = [
   ["ordinary", 339570042],
   ["ordinary", 658587701],
   ["ordinary", 103056538],
+  ["ordinary", 1522818621],
   ["threads", 110555820],
   ["beyond-rho", 116236407],
   ["two-nodes", 17],

@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { bootNow } from "../../network/kernel/clock.ts";
 import { homeOf } from "../../services/agents/cgroup.ts";
 import { endKeepers, isKept, keeperProcesses, keepersIn } from "../../services/agents/storage/keeper.ts";
+import { namesIn, realPathOf, textOf } from "../../services/agents/storage/kernelfiles.ts";
 import { ReservedDisks } from "../../services/agents/storage/reserveddisks.ts";
 import { until } from "../lab/shell.ts";
 import {
@@ -54,6 +55,16 @@ test("X11: a reserved disk takes no mount, check or format, and is free for its 
   assert.ok(await isFree(device));
 });
 
+/** A keeper's other children look the same at first, and so does a spare from before it had the disk. */
+function isSpareOf(device: string, pid: number): boolean {
+  const files = namesIn(`/proc/${pid}/fd`);
+  return (
+    textOf(`/proc/${pid}/cmdline`).startsWith("@") &&
+    files.some((file) => /^scm_fds: 1/m.test(textOf(`/proc/${pid}/fdinfo/${file}`))) &&
+    files.every((file) => realPathOf(`/proc/${pid}/fd/${file}`) !== device)
+  );
+}
+
 test("X11: a disk stays reserved when the process that has it open is killed, also without a daemon", async (t) => {
   const device = await newDisk("killed");
   const boot = new ReservedDisks({
@@ -66,19 +77,15 @@ test("X11: a disk stays reserved when the process that has it open is killed, al
   await boot.set([await reservationOf("killed", device)]);
   boot.close();
   for (let round = 0; round < 3; round++) {
-    await until("a spare", PATIENCE_MS, 20, async () => {
-      const pids = keeperProcesses(keepersIn(homeOf(node)));
-      return (
-        pids.filter((pid) => readFileSync(`/proc/${pid}/cmdline`, "utf8").includes(" killed ")).length > 1 ||
-        null
-      );
+    const spare = await until("a spare", PATIENCE_MS, 20, async () => {
+      return keeperProcesses(keepersIn(homeOf(node))).find((pid) => isSpareOf(device, pid)) ?? null;
     });
     // The spare need not be quick.
-    await sh("pkill -STOP -f '^@leasehold-disk .* killed '");
+    process.kill(spare, "SIGSTOP");
     await sh(`find /proc/[0-9]*/fd -lname ${device} 2>/dev/null | cut -d/ -f3 | xargs kill -KILL`);
     await sh("while pgrep -f '^leasehold-disk .* killed '; do sleep 0.01; done");
     assert.ok(!(await isFree(device)));
-    await sh("pkill -CONT -f '^@leasehold-disk .* killed '");
+    process.kill(spare, "SIGCONT");
     await until("its heir", PATIENCE_MS, 20, async () => isKept(device, homeOf(node)) || null);
   }
 });

@@ -160,7 +160,10 @@ export class CgroupRunner implements ServiceRunner {
         const isWatched = state?.endsBy === undefined;
         if (isWatched && left === null) return await this.#runWatchedUnit(spec, deadline, service);
         if (isWatched)
-          void this.#watchDelegation(spec, service, true).then((it) => (service.over ? it.end() : null));
+          void this.#watchDelegation(spec, service, true).then(
+            (watch) => (service.over ? watch.end() : null),
+            (error) => this.#options.onTrouble(spec.name, `its calls are not watched: ${messageOf(error)}`),
+          );
         return await this.#runUnit(spec, deadline, service, left !== null);
       }
       const output = await opening!;
