@@ -394,7 +394,8 @@ function serviceSpecOf(local: LocalGroup, { spec }: LocalService): ServiceSpec {
     return { ...resourceSpecOf(local.spec!, spec, position), ...clearedDiskOf(local, spec) };
   }
   const storage = local.spec?.members.some(impliesHardProofs) && { hasStorage: true as const };
-  const common = { name, startTimeout, ...storage };
+  const proofs = local.spec?.accepts.includes("guard") === false && { isHard: true as const };
+  const common = { name, startTimeout, ...storage, ...proofs };
   return spec.type === "unit"
     ? { type: "unit", unit: spec.unit, ...common }
     : { type: "command", command: spec.command, environment: spec.environment, ...common };

@@ -17,6 +17,8 @@ export type ServiceSpec =
       readonly startTimeout: Millis;
       /** Its group is not released until that has stopped, so the member may run a container (G14). */
       readonly hasStorage?: true;
+      /** Its group needs hard proofs, so no engine may start its containers at boot (G14). */
+      readonly isHard?: true;
     }
   /** The unit's cgroup is what its guard process kills at the deadline. */
   | {
@@ -25,6 +27,7 @@ export type ServiceSpec =
       readonly unit: string;
       readonly startTimeout: Millis;
       readonly hasStorage?: true;
+      readonly isHard?: true;
     }
   | ResourceSpec;
 

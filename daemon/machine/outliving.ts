@@ -31,6 +31,9 @@ export type PeerUnits = ReadonlyMap<string, UnitStates>;
 const OR_ANY = "proofs: any if it may be active on two nodes";
 const reliesOnGuard = ({ accepts }: GroupSpec): boolean => accepts.includes("guard");
 
+const asksForHardProofs = ({ proofs, members }: GroupSpec): boolean =>
+  proofs === "hard" || members.some(impliesHardProofs);
+
 /** A third voter ends a pair's default, and no line of the document shows that. */
 const losesProofsOfPair = (was: GroupSpec | undefined, group: GroupSpec): boolean =>
   was !== undefined && was.proofs !== "hard" && !reliesOnGuard(was) && reliesOnGuard(group);
@@ -236,12 +239,26 @@ export function delegationFault(
   );
 }
 
+/** A resource ends its containers by its stop (X1), but no stop runs before their engine does at boot. */
+async function policyFault(member: MemberSpec): Promise<string | null> {
+  if (member.type !== "resource") return null;
+  const steps =
+    member.kind === "lsb"
+      ? containerStepsAmong(await shellStepsIn([[lsbProgram(member.subject)]]))
+      : Object.values(member.parameters).filter(() => /docker|podman/.test(member.subject));
+  return steps.some(comesBack) ? RESTART_POLICY : null;
+}
+
 function faultOf(group: GroupSpec, member: MemberSpec, states: UnitStates): string | null {
   if (member.type === "command")
     return containerFault(group, containerStepsAmong([member.command.join(" ")]));
   const state = member.type === "unit" ? states.get(member.unit) : undefined;
-  if (member.type !== "unit" || state === undefined) return null;
-  return stopCommandFault(group, member.unit, state) ?? delegationFault(group, state);
+  return state === undefined ? null : (stopFaultOf(group, member, states) ?? delegationFault(group, state));
+}
+
+function stopFaultOf(group: GroupSpec, member: MemberSpec, states: UnitStates): string | null {
+  const state = member.type === "unit" ? states.get(member.unit) : undefined;
+  return member.type === "unit" && state !== undefined ? stopCommandFault(group, member.unit, state) : null;
 }
 
 function neededMountOf(group: GroupSpec, member: MemberSpec, states: UnitStates): string | null {
@@ -344,12 +361,17 @@ export async function withOutlivingChecks(
       if (cleanup) warnings.push(`group ${group.name}: ${cleanup}`);
       if (!force && losesProofsOfPair(was, group) && member.type === "resource" && member.kind === "lsb")
         refuse(`${member.name}: ${NEEDS_CHOICE}`);
-      const steps = member.type === "command" && !isInForce ? await shellStepsIn([member.command]) : [];
+      // `proofs: any` may have spared its containers these checks.
+      const isChecked = isInForce && !(reliesOnGuard(was!) && asksForHardProofs(group));
+      const steps = member.type === "command" && !isChecked ? await shellStepsIn([member.command]) : [];
       const doubt =
-        everywhere.map((each) => each.get(workOf(member)!)?.bootDoubt).find(Boolean) ??
-        (await bootDoubtOf(steps, "/"));
+        (isChecked || member.type !== "unit" ? [] : [states, ...peers.values()])
+          .map((each) => each.get(workOf(member)!)?.bootDoubt)
+          .find(Boolean) ?? (await bootDoubtOf(steps, "/"));
       const fault =
-        anywhere(faultOf, group, member) ?? containerFault(group, containerStepsAmong(steps), doubt);
+        anywhere(faultOf, group, member) ??
+        containerFault(group, containerStepsAmong(steps), doubt) ??
+        (isChecked ? null : await policyFault(member));
       if (fault === null && doubt !== undefined && !force)
         refuse(
           `${member.name}: it runs "${doubt.step}", and Leasehold cannot keep the engine from starting that at ` +
@@ -357,7 +379,8 @@ export async function withOutlivingChecks(
         );
       if (fault === null) continue;
       const text = `${member.name}: ${fault}${group.proofs !== "hard" ? `, or ${OR_ANY}` : ""}`;
-      if (isInForce && wasSame(faultOf)) warnings.push(`group ${group.name}: ${text}`);
+      if (isInForce && wasSame(isChecked ? faultOf : stopFaultOf))
+        warnings.push(`group ${group.name}: ${text}`);
       else refuse(text);
     }
   }

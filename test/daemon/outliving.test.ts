@@ -1,5 +1,8 @@
 /** What `apply` says of a member whose work would outlive its lease (G8). */
 import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { parseYaml } from "../../configuration/yaml.ts";
 import { nodeId } from "../../consensus/core/types.ts";
@@ -129,6 +132,41 @@ test("G14: a new unit with hard proofs needs --force for a guest that its engine
   assert.match(await check(true, true), /remove each restart: from \/a\/compose\.yaml/);
   assert.match(await check(false, false), /it runs "docker compose up", .* at boot.*--force/);
   assert.equal(await check(false, true), "");
+});
+
+test("G14: a member that leaves proofs: any for hard proofs is checked as a new one", async () => {
+  const member = "{command: [docker, run, --restart=always, db]}";
+  const [yaml, was] = [yamlWith(member, "proofs: hard"), documentOf(yamlWith(member, "proofs: any"))];
+  const checked = await withOutlivingChecks(
+    verdictOf(yaml),
+    parseYaml("c.yaml", yaml),
+    was,
+    async () => new Map(),
+  );
+  assert.match(checked.ok ? "" : checked.problems[0]!.text, /would start again without a lease/);
+});
+
+test("G14: a new resource is refused if its text gives a container a restart policy", async (t) => {
+  const script = join(mkdtempSync(join(tmpdir(), "leasehold-policy-")), "box");
+  t.after(() => rmSync(dirname(script), { recursive: true }));
+  for (const [option, isTaken] of [
+    ["--restart=always", false],
+    ["--init", true],
+  ] as const) {
+    writeFileSync(script, `#!/bin/sh\ncase $1 in start) docker run -d ${option} db;; esac\n`, {
+      mode: 0o755,
+    });
+    for (const member of [`{lsb: ${script}}`, `{ocf: "heartbeat:docker", params: {run_opts: "${option}"}}`]) {
+      const yaml = yamlWith(member, "proofs: hard");
+      const checked = await withOutlivingChecks(
+        verdictOf(yaml),
+        parseYaml("c.yaml", yaml),
+        null,
+        async () => new Map(),
+      );
+      assert.equal(checked.ok, isTaken, member);
+    }
+  }
 });
 
 test("X5: proofs: any does not let a new member mount a disk", async () => {

@@ -521,6 +521,7 @@ def ipmi(agent):
 def run(order):
     path, amendment, options, settle_ms = json.loads(bytes.fromhex(order).decode())
     sys.argv = [path]
+    sys.path.insert(0, os.path.dirname(os.path.realpath(path)))
     sys.stdin = io.StringIO(options)
     agent = types.ModuleType("agent")
     agent.__file__ = path

@@ -33,5 +33,5 @@ export async function launchOf(path: string, name: string, settle = 0): Promise<
 async function pythonOf(path: string): Promise<string | null> {
   const text = await readFile(path, "latin1");
   const isAgent = /^def main\(/m.test(text) && /^[^#\n]*\bfence_action\(/m.test(text);
-  return (isAgent && /^#! *(?:\S+\/env +)?(\S*python[\d.]*)\s/.exec(text)?.[1]) || null;
+  return (isAgent && /^#! *(?:\S+\/env +(?:-S +)?)?(\S*python[\d.]*)\s/.exec(text)?.[1]) || null;
 }

@@ -25,7 +25,7 @@ const SWARM = /(?:^|[\s/])docker\s(?:.*\s)?(stack +(deploy|up)|service +create)\
 const RESTARTS = /^(always|unless-stopped|on-failure|any)/;
 
 /** Of a call that runs a guest. */
-export const hidesPolicy = (call: string): boolean => COMPOSE.test(call) || !PLAIN.test(call);
+const hidesPolicy = (call: string): boolean => COMPOSE.test(call) || !PLAIN.test(call);
 
 const textOf = (file: string): Promise<string> => textWithin(readFile(file, "utf8"));
 

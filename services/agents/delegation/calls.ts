@@ -24,13 +24,14 @@ const CLIENTS = [
   ...LAUNCHERS.map(({ name }) => name),
   ...GUEST_PROGRAMS,
 ];
+export const PROGRAM_FOLDERS = ["/bin", "/usr/bin", "/usr/local/bin"];
 const READY_MS: Millis = 1000;
 const AGAIN_MS: Millis = 5000;
 
 /**
- * It reads `+TAG YOUTH UNTIL/CGROUP` and `-/CGROUP`, and writes `ready`, then `ARGUMENTS PHASE CGROUP` with the
- * arguments in hex. A call lasts a few milliseconds, so the daemon's own threads would come too late. The youngest
- * members and processes are the likeliest callers, and come first.
+ * It reads `+TAG YOUTH UNTIL/CGROUP` and `-/CGROUP`, and writes `ready`, then `WORDS PHASE CGROUP`. The words, in hex,
+ * are the caller's folder, its COMPOSE_FILE and its arguments. A call lasts a few milliseconds, so the daemon's own
+ * threads would come too late. The youngest members and processes are the likeliest callers, and come first.
  */
 const WATCHER = String.raw`
 my ($clock_gettime, $init, $add_watch) = (${SYSTEM_CALLS.clock}, ${SYSTEM_CALLS.inotify}, ${SYSTEM_CALLS.addWatch});
@@ -74,7 +75,9 @@ sub search {
       next if $words !~ m{^[^\0]*(${CLIENTS.join("|")})\0};
       my $cgroup = $place eq $users ? cgroup_by_tag($pid) : $place or next;
       next if $seen{$pid} eq $words;
-      syswrite(STDOUT, join(' ', unpack('H*', $words), phase_of($pid, $cgroup), "$cgroup\n"));
+      my ($file) = get("/proc/$pid/environ") =~ /(?:^|\0)COMPOSE_FILE=([^\0]*)/;
+      my $all = join("\0", readlink("/proc/$pid/cwd") // '/', $file // '', $words);
+      syswrite(STDOUT, join(' ', unpack('H*', $all), phase_of($pid, $cgroup), "$cgroup\n"));
       $seen{$pid} = $words;
     }
   }
@@ -116,14 +119,20 @@ function filesOfClients(): string[] {
     `${folder}/libcap.so.2`,
     `${folder}/libutempter.so.0`,
   ]);
-  const programs = CLIENTS.flatMap((name) =>
-    ["/usr/bin", "/bin", "/usr/local/bin"].map((folder) => `${folder}/${name}`),
-  );
+  const programs = CLIENTS.flatMap((name) => PROGRAM_FOLDERS.map((folder) => `${folder}/${name}`));
   return [...programs, ...libraries.filter(existsSync)];
 }
 
 /** At the `start`, the unit's run is young, or all its processes are. systemd marks the commands of a `stop`. */
 export type Phase = "start" | "later" | "stop";
+
+export interface Call {
+  readonly words: readonly string[];
+  readonly phase: Phase;
+  readonly folder: string;
+  /** The caller's COMPOSE_FILE, or empty. */
+  readonly composeFile: string;
+}
 
 export interface CallWatch {
   readonly tag: number;
@@ -131,13 +140,18 @@ export interface CallWatch {
   readonly youth: Millis;
   /** After this time of the boot-time clock, it looks only during a start. */
   readonly until: Millis;
-  listener(words: readonly string[], phase: Phase): void;
+  listener(call: Call): void;
 }
 
-const orderFor = (cgroup: string, { tag, youth, until }: CallWatch): string =>
-  `+${tag} ${Math.ceil(youth / 10)} ${Math.ceil(Math.min(until / 10, 9e15))}${cgroup}`;
+const listeners = new Map<string, readonly CallWatch[]>();
 
-const listeners = new Map<string, CallWatch>();
+function orderFor(cgroup: string): string {
+  const watches = listeners.get(cgroup);
+  if (watches === undefined) return `-${cgroup}`;
+  const times = (["youth", "until"] as const).map((field) => Math.max(...watches.map((each) => each[field])));
+  return `+${watches.at(-1)!.tag} ${times.map((time) => Math.ceil(Math.min(time / 10, 9e15))).join(" ")}${cgroup}`;
+}
+
 let watcher: { readonly ready: Promise<boolean>; tell(line: string): void } | null = null;
 
 function startWatcher(): NonNullable<typeof watcher> {
@@ -160,13 +174,17 @@ function startWatcher(): NonNullable<typeof watcher> {
     createInterface(child.stdout).on("line", (line) => {
       if (line === "ready") return resolve(true);
       const [hex = "", phase, cgroup = ""] = line.split(/ (\w+) (.*)/);
-      const words = Buffer.from(hex, "hex").toString().split("\0").slice(0, -1);
-      listeners.get(cgroup)?.listener(words, phase as Phase);
+      const [folder = "/", composeFile = "", ...words] = Buffer.from(hex, "hex")
+        .toString()
+        .split("\0")
+        .slice(0, -1);
+      for (const watch of listeners.get(cgroup) ?? [])
+        watch.listener({ words, phase: phase as Phase, folder, composeFile });
     });
     for (const each of [child, child.stdin as Socket, child.stdout as Socket]) each.unref();
   });
   const tell = (line: string): void => void child.stdin?.write(`${line}\n`);
-  for (const [cgroup, watch] of listeners) tell(orderFor(cgroup, watch));
+  for (const cgroup of listeners.keys()) tell(orderFor(cgroup));
   return { ready, tell };
 }
 
@@ -181,12 +199,13 @@ export const UNWATCHED =
 /** Reports the calls from a cgroup and its sessions until `over`. Resolves with whether they are watched. */
 export async function watchCalls(cgroup: string, watch: CallWatch, over: AbortSignal): Promise<boolean> {
   const { ready, tell } = ensureWatcher();
-  listeners.set(cgroup, watch);
-  tell(orderFor(cgroup, watch));
+  listeners.set(cgroup, [...(listeners.get(cgroup) ?? []), watch]);
+  tell(orderFor(cgroup));
   over.addEventListener("abort", () => {
-    if (listeners.get(cgroup) !== watch) return;
-    listeners.delete(cgroup);
-    watcher?.tell(`-${cgroup}`);
+    const others = listeners.get(cgroup)?.filter((each) => each !== watch) ?? [];
+    if (others.length > 0) listeners.set(cgroup, others);
+    else listeners.delete(cgroup);
+    watcher?.tell(orderFor(cgroup));
   });
   const patience = new AbortController();
   // A watcher that is only slow begins a moment later.

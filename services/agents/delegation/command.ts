@@ -32,8 +32,7 @@ import {
   unitsAtWork,
   unitsBegunSince,
 } from "./begununits.ts";
-import { hidesPolicy } from "./bootguests.ts";
-import { type Phase, UNWATCHED, watchCalls } from "./calls.ts";
+import { type Call, UNWATCHED, watchCalls } from "./calls.ts";
 import { guestServerAskedBy, workOfGuests } from "./guests.ts";
 import {
   allProcesses,
@@ -316,7 +315,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   };
   const isForOwnServer = ownServerTest();
   const tag = tagOf(watched.runtimeDirectory, spec.name);
-  const called = (call: readonly string[], phase: Phase): void => {
+  const called = ({ words: call, phase }: Pick<Call, "words" | "phase">): void => {
     const text = call.join(" ");
     const isOfStart = phase === "start" || bootNow() < startEnds;
     const isSpelt = phase !== "stop" && unitsStartedBy([text]).some((unit) => spelt.includes(unit));
@@ -330,10 +329,6 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       news.abort();
     }
     const mayRunGuests = !hasRestartPolicy && (spec.hasStorage || shown.length > 0);
-    if (isOfGuests && spec.hasStorage && shown.length === 0 && guestServerAskedBy(call) && hidesPolicy(text))
-      watched.warn(
-        `it calls ${program}; a restart policy or autostart there would run that at boot, without a lease`,
-      );
     const ofGuests = isOfGuests && !mayRunGuests ? guestServerAskedBy(call) : null;
     const server = program === launcher?.name ? launcher : ofGuests;
     if (server !== null) {
@@ -358,7 +353,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   if (unitsStartedBy(steps).length > 0) watched.asked(unitsStartedBy(steps));
   // The watcher may miss a call.
   for (const call of isAdopted ? [] : watched.units.flatMap(({ starts = [] }) => starts))
-    if (basename(call[0] ?? "") === "systemctl") called(call, "start");
+    if (basename(call[0] ?? "") === "systemctl") called({ words: call, phase: "start" });
   const triggers = unitsStartedBy(shellSteps).filter(isTrigger);
   if (triggers.length > 0) add("triggers", () => unitsArmedBy(triggers, beganAt, before));
   for (const step of shellSteps) {

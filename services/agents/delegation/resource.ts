@@ -24,7 +24,7 @@ import {
   unitsArmedBy,
   unitsBegunSince,
 } from "./begununits.ts";
-import { UNWATCHED, watchCalls } from "./calls.ts";
+import { type Call, UNWATCHED, watchCalls } from "./calls.ts";
 import { asksFor } from "./command.ts";
 import {
   allProcesses,
@@ -102,7 +102,7 @@ export async function suspectsOfStart(trial: Trial): Promise<Suspects> {
   const calls: (readonly string[])[] = [];
   const over = new AbortController();
   const tag = tagOf(trial.runtimeDirectory, trial.name);
-  const listener = (call: readonly string[]): void => void calls.push(call);
+  const listener = ({ words }: Call): void => void calls.push(words);
   const watch = { tag, youth: 0, until: Number.POSITIVE_INFINITY, listener };
   if (hasSystemd() && !(await watchCalls(cgroup, watch, over.signal))) warn(UNWATCHED);
   const [before, beganAt, calledAt] = [unitRuns(), bootNow(), monotonicNow()];

@@ -11,6 +11,7 @@ import { type Cause, NotAdopted, unguarded } from "../../resources.ts";
 import { reopen } from "../activators.ts";
 import { createCgroup, isPopulated, killAll } from "../cgroup.ts";
 import { type DelegationWatch, refusingPath, watchDelegation } from "../delegation/command.ts";
+import { watchPolicies } from "../delegation/policies.ts";
 import { SessionWatch } from "../delegation/sessions.ts";
 import { EscapeWatch } from "../escapewatch.ts";
 import { isAlive, type MainProcess, recallMain } from "../exec.ts";
@@ -144,6 +145,7 @@ export class CgroupRunner implements ServiceRunner {
       callers: state === null ? [] : callersIn(state),
       mainPids: [],
       child: null,
+      policies: new AbortController(),
       untagged: [],
       over: false,
       isDown: false,
@@ -152,6 +154,8 @@ export class CgroupRunner implements ServiceRunner {
     this.#relyOnGuard(spec.name, service, deadline);
     this.#watchSessions(spec, service, left !== null);
     if (left !== null && spec.type !== "unit") void moveInside(cgroup);
+    const isHard = spec.type === "resource" ? spec.reliesOnGuard === false : spec.isHard;
+    if (isHard) await this.#watchPolicies(spec, service, state);
     if (spec.type === "resource") return; // its agent starts it
     try {
       if (left !== null && this.#endings.hasLapsed(spec.name)) throw new NotAdopted();
@@ -356,6 +360,22 @@ export class CgroupRunner implements ServiceRunner {
       warn: (text) => this.#options.onTrouble(spec.name, text),
     });
     return service.delegation;
+  }
+
+  #watchPolicies(spec: ServiceSpec, service: RunningService, state: UnitState | null): Promise<void> {
+    const { name, startTimeout } = spec;
+    // A server may later run the work of others, as cron does.
+    const isServer = spec.type !== "command" && state?.endsBy === undefined;
+    const parts = [...(state?.parts.values() ?? [])].filter(({ isOnDemand }) => !isOnDemand);
+    const watch = {
+      cgroups: [service.cgroups[0]!, ...parts.map(({ cgroup }) => cgroup)],
+      tag: tagOf(this.#options.runtimeDirectory, name),
+      youth: spec.type === "unit" ? startTimeout : 0,
+      until: isServer ? this.#options.now() + startTimeout : Number.POSITIVE_INFINITY,
+      warn: (text: string) => this.#options.onTrouble(name, text),
+      refused: (why: string) => this.#refuse(name, service, why),
+    };
+    return watchPolicies(watch, service.policies.signal);
   }
 
   #watchSessions(spec: ServiceSpec, service: RunningService, isAdopted: boolean): void {

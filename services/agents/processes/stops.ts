@@ -35,6 +35,8 @@ export interface RunningService {
   /** Null when adopted. */
   child: ChildProcess | null;
   delegation?: DelegationWatch;
+  /** Ends the watch of its containers' restart policies. */
+  readonly policies: AbortController;
   /** Its login sessions without a tag. A stop ends them, and the guard does not. */
   readonly untagged: string[];
   /** A stop was requested, or a final exit was reported. A unit's exit is not final while its guard lives. */
@@ -52,6 +54,7 @@ const triggersOf = async (service: RunningService | undefined, unit: string): Pr
 export function stopWatching(service: RunningService): void {
   service.over = true;
   service.mainPids = [];
+  service.policies.abort();
   for (const unwatch of service.unwatch.splice(0)) unwatch();
 }
 

@@ -153,7 +153,7 @@ async function start(resource: Resource, operation: StartOperation): Promise<voi
 }
 
 const isForReading = ({ parameters: { options = "" } }: Resource): boolean =>
-  options.split(",").includes("ro");
+  options.split(",").some((option) => /^ro(=|$)/.test(option));
 
 export const isWronglyReadOnly = (resource: Resource, { options }: Mount): boolean =>
   !isForReading(resource) && READ_ONLY.some((flag) => options.includes(flag));

@@ -1,0 +1,69 @@
+/** Which containers belong to a member's call, and lose their restart policy (G14). */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type Container, isOfCall } from "../../services/agents/delegation/policies.ts";
+
+const [BEFORE, CALLED, AFTER] = [
+  "2026-01-01T10:00:00Z",
+  "2026-01-01T11:00:00Z",
+  "2026-01-01T11:00:01.123456789Z",
+];
+
+function container(name: string, at: string, file?: string, stoppedAt = BEFORE): Container {
+  const labels = {
+    "com.docker.compose.project": "shop",
+    "com.docker.compose.service": name,
+    "com.docker.compose.project.working_dir": "/opt/shop",
+    "com.docker.compose.project.config_files": file ?? "",
+  };
+  return {
+    Id: "4f2a9c0de1b7",
+    Name: `/${name}`,
+    Created: at,
+    State: { StartedAt: at, FinishedAt: stoppedAt },
+    Config: { Image: "docker.io/library/redis:latest", Labels: file === undefined ? null : labels },
+  };
+}
+
+const isOf = (each: Container, call: string, folder = "/", composeFile = ""): boolean =>
+  isOfCall(each, { words: call.split(" "), folder, composeFile, since: Date.parse(CALLED) });
+
+test("G14: a call owns the container that it names, and one of its image that it has made", () => {
+  const [old, young] = [container("db", BEFORE), container("db", AFTER)];
+  for (const call of ["docker start -a db", "podman container start 4f2a", "docker run --name=db redis"])
+    assert.ok(isOf(old, call), call);
+  for (const call of [
+    "docker start web",
+    "docker exec db start db",
+    "docker run redis",
+    "docker run --link db app",
+  ])
+    assert.ok(!isOf(old, call), call);
+  assert.ok(isOf(young, "docker run -d redis"));
+  assert.ok(!isOf(young, "docker run --name cache redis"));
+});
+
+test("G14: a restart owns only a container that was stopped", () => {
+  assert.ok(isOf(container("proxy", AFTER), "docker restart proxy"));
+  assert.ok(!isOf(container("proxy", AFTER, undefined, AFTER), "docker restart proxy"));
+});
+
+test("G14: a call of Compose owns its project, however it names that", () => {
+  const db = container("db", BEFORE, "/opt/shop/compose.yaml");
+  assert.ok(isOf(db, "docker compose up -d", "/opt/shop"));
+  assert.ok(isOf(db, "docker compose -p shop start db"));
+  assert.ok(isOf(db, "docker compose --file=shop/compose.yaml up", "/opt"));
+  assert.ok(isOf(db, "docker compose up", "/", "/opt/shop/compose.yaml:/opt/more.yaml"));
+  assert.ok(
+    isOf(container("db", BEFORE, "compose.yaml"), "/usr/bin/docker-compose --project-directory /opt/shop up"),
+  );
+  assert.ok(isOf(container("db", AFTER, "compose.yaml"), "docker compose up web", "/opt/shop/deploy"));
+});
+
+test("G14: a call of Compose spares another project, and a running service that it does not name", () => {
+  assert.ok(!isOf(container("db", AFTER, "compose.yaml"), "docker compose up", "/opt/blog"));
+  assert.ok(!isOf(container("db", AFTER, "watch.yaml"), "docker compose -f app.yaml up", "/opt/shop"));
+  assert.ok(!isOf(container("db", BEFORE, "watch.yaml"), "docker compose up", "/opt/shop"));
+  assert.ok(!isOf(container("db", BEFORE, "compose.yaml"), "docker compose up -d web", "/opt/shop"));
+  assert.ok(!isOf(container("db", AFTER), "docker compose up", "/opt/shop"));
+});
