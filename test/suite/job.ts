@@ -38,6 +38,13 @@ const reporters = (verdictFile: string): string[] => [
 /** With these, a test file would report to a parent's test runner, or programs would print in other ways. */
 const OF_THE_CALLER = /^(NODE_TEST_CONTEXT|NODE_DEBUG|FORCE_COLOR|CLICOLOR_FORCE|GRPC_(TRACE|VERBOSITY))$/;
 
+/** Each Node.js would read all those certificates, at five times the cost of its start. Only npm needs them. */
+function environment(): NodeJS.ProcessEnv {
+  const { NODE_EXTRA_CA_CERTS: certificates, ...rest } = process.env;
+  const kept = Object.entries(rest).filter(([name]) => !OF_THE_CALLER.test(name));
+  return { ...(certificates && { npm_config_cafile: certificates }), ...Object.fromEntries(kept) };
+}
+
 const running = new Set<ChildProcess>();
 
 /** Passes a signal on to every job that runs, so that its labs close. */
@@ -72,12 +79,11 @@ export async function runJob(job: Job, limitMs = HANGS_MS): Promise<Outcome> {
  */
 function execute(command: readonly string[], outputFile: string, limitMs: number): Promise<string | null> {
   const output = openSync(outputFile, "a");
-  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !OF_THE_CALLER.test(name)));
   // Tests check the modes of files.
   process.umask(0o022);
   const child = spawn(command[0]!, command.slice(1), {
     cwd: ROOT,
-    env,
+    env: environment(),
     stdio: ["ignore", output, output],
     timeout: limitMs,
     killSignal: "SIGKILL",
