@@ -159,9 +159,10 @@ export class FieldReader {
     if (lacksUnit(at.value) && (at.up?.key !== "timing" || at.value < 10))
       this.doubt(at, withoutUnit(at.value));
     if (ms !== null && ms >= min && ms <= DURATION_MAX_MS) return ms;
+    const seconds = /^\d{1,4}$/.test(`${at.value}`) && Number(at.value) > 0 ? at.value : 10;
     return this.wrong(
       at,
-      `a time from ${min} ms to 24 h: whole milliseconds, or text such as 500ms, 10s, 2m`,
+      `a time from ${min} ms to 24 h: whole milliseconds, or text such as 500ms, ${seconds}s, 2m`,
     );
   }
 }

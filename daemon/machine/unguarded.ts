@@ -4,7 +4,12 @@ import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
 import { type ClusterDocument, type GroupName, groupName, servicesOf } from "../../consensus/ledger/types.ts";
 import { bootDoubtOf, describePolicy } from "../../services/agents/delegation/bootguests.ts";
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
-import { delegationOf } from "../../services/agents/unguarded.ts";
+import {
+  comesBack,
+  containerStepsAmong,
+  delegationOf,
+  RESTART_POLICY,
+} from "../../services/agents/unguarded.ts";
 import type { Runner } from "../../services/runner.ts";
 import type { Finding } from "../../services/types.ts";
 import type { Foreign } from "./foreign.ts";
@@ -28,15 +33,17 @@ export const delegatingCommands = ({ groups }: ClusterDocument): Foreign[] =>
     }),
   );
 
-/** A compose file can get a policy after `apply`. Without storage, a group has containers only with `proofs: any`. */
+/** A script or compose file can get a policy after `apply`. Without storage, containers need `proofs: any`. */
 export async function restartingCommands({ groups }: ClusterDocument): Promise<Foreign[]> {
   const found: Foreign[] = [];
   for (const { name: group, members } of groups.filter(({ members }) => members.some(impliesHardProofs)))
     for (const member of members) {
       const steps = member.type === "command" ? await shellStepsIn([member.command]) : [];
       const { remedy } = (await bootDoubtOf(steps, "/")) ?? {};
-      if (remedy)
-        found.push({ group, address: null, text: `${member.name}: ${describePolicy(remedy)}`, advice: true });
+      const fault = containerStepsAmong(steps).some(comesBack)
+        ? RESTART_POLICY
+        : remedy && describePolicy(remedy);
+      if (fault) found.push({ group, address: null, text: `${member.name}: ${fault}`, advice: true });
     }
   return found;
 }

@@ -45,6 +45,7 @@ test("G14: only a plain run or exec is known not to return at boot", async (t) =
     assert.ok(await doubtOf(script, folder), script);
   for (const script of [
     "/usr/bin/docker run --rm web start",
+    "docker --log-level error run --rm web",
     "docker exec db pg_isready",
     "podman create --cgroups=split --name web web; podman start -a web",
     "docker compose down",
@@ -109,6 +110,13 @@ test("G14: a pod and a swarm's service restart by default", async (t) => {
   );
   assert.equal((await doubtOf("podman play kube b.yml --replace", folder))!.remedy, undefined);
   assert.match((await doubtOf("docker stack deploy -c b.yml shop"))?.remedy ?? "", /without a swarm/);
+});
+
+test("G14: each node reports a policy that the script of a command gets later", async (t) => {
+  const file = join(folderWith(t, { up: "#!/bin/sh\ndocker run --restart=always db\n" }), "up");
+  const groups = [groupWith(`{filesystem: /dev/data, at: /srv/data}, {command: [sh, ${file}]}`)];
+  const [found] = await restartingCommands({ groups } as unknown as ClusterDocument);
+  assert.match(found?.text ?? "", /would start again without a lease/);
 });
 
 test("G14: each node reports a policy that the compose file of a command gets later", async (t) => {

@@ -18,7 +18,10 @@ interface Service {
   readonly deploy?: { readonly restart_policy?: { readonly condition?: unknown } | null };
 }
 
-const PLAIN = /(?:^|[\s/])(?:docker|podman(?:-remote)?|nerdctl)\s+(?:container\s+|-\S+\s+)*(?:run|exec)\s/;
+const OPTION = String.raw`(?:-[Hcl]|--(?:host|context|config|log-level))\s+\S+|-\S+`;
+const PLAIN = new RegExp(
+  String.raw`(?:^|[\s/])(?:docker|podman(?:-remote)?|nerdctl)\s+(?:(?:container|${OPTION})\s+)*(?:run|exec)\s`,
+);
 const COMPOSE = /(?:^|[\s/])(?:docker|podman|nerdctl)(?:-|\s(?:.*\s)?)compose\s(.*)/;
 const KUBE = /(?:^|[\s/])podman\s(?:.*\s)?(?:kube +play|play +kube)\s(.*)/;
 const SWARM = /(?:^|[\s/])docker\s(?:.*\s)?(stack +(deploy|up)|service +create)\s/;

@@ -47,6 +47,7 @@ import {
   stillRuns,
 } from "./launchers.ts";
 import type { LeftWork, Work } from "./leftwork.ts";
+import { engineOf } from "./policies.ts";
 import { certainStepsOf, isShell, stepsOf, textsOfCommands } from "./texts.ts";
 
 const SYSTEMCTL = fileURLToPath(new URL("./systemctl.sh", import.meta.url));
@@ -329,6 +330,8 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       news.abort();
     }
     const mayRunGuests = !hasRestartPolicy && (spec.hasStorage || shown.length > 0);
+    if (isOfGuests && spec.hasStorage && shown.length === 0 && guestServerAskedBy(call) && !engineOf(program))
+      watched.warn(`it calls ${program}; an autostart there would run that guest at boot, without a lease`);
     const ofGuests = isOfGuests && !mayRunGuests ? guestServerAskedBy(call) : null;
     const server = program === launcher?.name ? launcher : ofGuests;
     if (server !== null) {

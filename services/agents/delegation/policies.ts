@@ -97,6 +97,10 @@ export function isOfCall(container: Container, call: EngineCall): boolean {
   return isSince(container.Created, call) && after.some((word) => isImage(word.replace(/:latest$/, "")));
 }
 
+/** The program that answers for this client, such as `docker` for `docker-compose`. */
+export const engineOf = (client: string): string | undefined =>
+  ENGINES.find((name) => basename(client).startsWith(name));
+
 const pathOf = (engine: string): string | undefined =>
   PROGRAM_FOLDERS.map((folder) => `${folder}/${engine}`).findLast((path) => existsSync(path));
 
@@ -165,7 +169,7 @@ export async function watchPolicies(watch: PolicyWatch, over: AbortSignal): Prom
     }
   }
   function listener(call: Call): void {
-    const engine = pathOf(ENGINES.find((name) => basename(call.words[0] ?? "").startsWith(name)) ?? "-");
+    const engine = pathOf(engineOf(call.words[0] ?? "") ?? "-");
     if (engine === undefined || parse(call) === null || (call.phase !== "start" && bootNow() > watch.until))
       return;
     const [text, isIdle] = [[call.folder, ...call.words].join(" "), calls.size === 0];
