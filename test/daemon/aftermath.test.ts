@@ -471,6 +471,20 @@ test("F8: a pair refuses an operator's shot that a further node's absence would 
   );
 });
 
+test("F10: --really gives way to another order before it has switched anything", async (t) => {
+  const { state, ledger, boot } = await rack(t);
+  state.heard = 5;
+  ledger.standby.set(alpha, {} as never);
+  const control = new AbortController();
+  const setIdle = (isIdle: boolean) => isIdle && control.abort();
+  const switching = { parts: boot(), node: alpha, levels: [[outlet]], ...ATTENDED, setIdle };
+  await assert.rejects(
+    testBySwitching({ ...switching, withdrawal: control.signal } as unknown as Switching),
+    /another order for alpha has ended this test/,
+  );
+  assert.equal(state.isOn, true);
+});
+
 test("an operator's shot that waits for its turn can be withdrawn", async (t) => {
   const [parts, control] = [(await rack(t)).boot(), new AbortController()];
   Object.assign(parts.replica, { turnAgainst: () => ({ mine: false, at: Number.MAX_SAFE_INTEGER }) });
