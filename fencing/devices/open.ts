@@ -43,9 +43,17 @@ function create(spec: FenceDeviceSpec): InspectableDevice {
 const SPEAKS_SNMP = /snmp$|fence_(emerson|ibmblade|intelmodular|ipdu|lindypdu)$/;
 
 /** A BMC's closed UDP port is as silent as a dead BMC, and so is SNMP with a wrong community. */
-function adviceOn({ type, agent = "", address = "the device", port = 623 }: RemoteDeviceSpec): string {
+function adviceOn({
+  type,
+  agent = "",
+  address = "the device",
+  port = 623,
+  options = {},
+}: RemoteDeviceSpec): string {
   const ipmi = type === "ipmi" ? `, and that it serves IPMI over LAN on UDP port ${port}` : "";
   const snmp = SPEAKS_SNMP.test(agent) ? ", and that the SNMP version and the community are right" : "";
-  const reached = `check that ${address} has power and can be reached from this node${ipmi}${snmp}`;
+  const cipher =
+    /\/.*ipmi/.test(agent) || "lanplus" in options ? ", and whether it needs options: {cipher: 3}" : "";
+  const reached = `check that ${address} has power and can be reached from this node${ipmi}${snmp}${cipher}`;
   return `${reached}. If it is only slow, raise its timeout`;
 }

@@ -30,17 +30,22 @@ const isOf = (each: Container, call: string, folder = "/", composeFile = ""): bo
 
 test("G14: a call owns the container that it names, and one of its image that it has made", () => {
   const [old, young] = [container("db", BEFORE), container("db", AFTER)];
-  for (const call of ["docker start -a db", "podman container start 4f2a", "docker run --name=db redis"])
+  for (const call of [
+    "docker start -a db",
+    "podman container start 4f2a",
+    "docker run --restart always --name=db redis",
+  ])
     assert.ok(isOf(old, call), call);
   for (const call of [
     "docker start web",
     "docker exec db start db",
-    "docker run redis",
-    "docker run --link db app",
+    "docker run --restart=always redis",
+    "docker update --memory 1g db",
   ])
     assert.ok(!isOf(old, call), call);
-  assert.ok(isOf(young, "docker run -d redis"));
-  assert.ok(!isOf(young, "docker run --name cache redis"));
+  assert.ok(isOf(young, "docker run --restart=always redis"));
+  assert.ok(!isOf(young, "docker run redis"));
+  assert.ok(!isOf(young, "docker run --restart=always --name cache redis"));
 });
 
 test("G14: a restart owns only a container that was stopped", () => {
