@@ -30,7 +30,7 @@ const AGAIN_MS: Millis = 5000;
 
 /**
  * It reads `+TAG YOUTH UNTIL/CGROUP` and `-/CGROUP`, and writes `ready`, then `WORDS PHASE CGROUP`. The words, in hex,
- * are the caller's folder, its COMPOSE_FILE and its arguments. A call lasts a few milliseconds, so the daemon's own
+ * are the caller's id, folder, COMPOSE_FILE and arguments. A call lasts a few milliseconds, so the daemon's own
  * threads would come too late. The youngest members and processes are the likeliest callers, and come first.
  */
 const WATCHER = String.raw`
@@ -76,7 +76,7 @@ sub search {
       my $cgroup = $place eq $users ? cgroup_by_tag($pid) : $place or next;
       next if $seen{$pid} eq $words;
       my ($file) = get("/proc/$pid/environ") =~ /(?:^|\0)COMPOSE_FILE=([^\0]*)/;
-      my $all = join("\0", readlink("/proc/$pid/cwd") // '/', $file // '', $words);
+      my $all = join("\0", $pid, readlink("/proc/$pid/cwd") // '/', $file // '', $words);
       syswrite(STDOUT, join(' ', unpack('H*', $all), phase_of($pid, $cgroup), "$cgroup\n"));
       $seen{$pid} = $words;
     }
@@ -129,6 +129,7 @@ export type Phase = "start" | "later" | "stop";
 export interface Call {
   readonly words: readonly string[];
   readonly phase: Phase;
+  readonly pid: number;
   readonly folder: string;
   /** The caller's COMPOSE_FILE, or empty. */
   readonly composeFile: string;
@@ -174,12 +175,12 @@ function startWatcher(): NonNullable<typeof watcher> {
     createInterface(child.stdout).on("line", (line) => {
       if (line === "ready") return resolve(true);
       const [hex = "", phase, cgroup = ""] = line.split(/ (\w+) (.*)/);
-      const [folder = "/", composeFile = "", ...words] = Buffer.from(hex, "hex")
+      const [pid, folder = "/", composeFile = "", ...words] = Buffer.from(hex, "hex")
         .toString()
         .split("\0")
         .slice(0, -1);
       for (const watch of listeners.get(cgroup) ?? [])
-        watch.listener({ words, phase: phase as Phase, folder, composeFile });
+        watch.listener({ words, phase: phase as Phase, pid: Number(pid), folder, composeFile });
     });
     for (const each of [child, child.stdin as Socket, child.stdout as Socket]) each.unref();
   });

@@ -145,6 +145,7 @@ test("G14: with hard proofs, a member of any kind has the restart policy taken o
   const listed = ["own", "other"].map((name) => ({
     Id: `id-of-${name}`,
     Name: `/${name}`,
+    State: {},
     Config: { Labels: { "containerd.io/restart.policy": "always" } },
   }));
   t.after(() => machine.run(["sh", "-c", "rm /usr/bin/nerdctl /usr/local/bin/nerdctl"]));

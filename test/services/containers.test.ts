@@ -1,7 +1,7 @@
 /** Which containers belong to a member's call, and lose their restart policy (G14). */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Container, isOfCall } from "../../services/agents/delegation/policies.ts";
+import { type Container, containersOfCall } from "../../services/agents/delegation/containers.ts";
 
 const [BEFORE, CALLED, AFTER] = [
   "2026-01-01T10:00:00Z",
@@ -25,8 +25,25 @@ function container(name: string, at: string, file?: string, stoppedAt = BEFORE):
   };
 }
 
-const isOf = (each: Container, call: string, folder = "/", composeFile = ""): boolean =>
-  isOfCall(each, { words: call.split(" "), folder, composeFile, since: Date.parse(CALLED) });
+function ownedBy(
+  all: readonly Container[],
+  call: string,
+  folder = "/",
+  composeFile = "",
+  doneAt: number | null = null,
+) {
+  const real = (path: string) => path.replace("/opt/shop", "/opt/releases/2");
+  const asked = {
+    words: call.split(" "),
+    folder: real(folder),
+    composeFile,
+    since: Date.parse(CALLED),
+    doneAt,
+  };
+  return containersOfCall(all, asked, real).map(({ Name }) => Name);
+}
+const isOf = (each: Container, call: string, folder?: string, composeFile?: string): boolean =>
+  ownedBy([each], call, folder, composeFile).length > 0;
 
 test("G14: a call owns the container that it names, and one of its image that it has made", () => {
   const [old, young] = [container("db", BEFORE), container("db", AFTER)];
@@ -62,13 +79,28 @@ test("G14: a call of Compose owns its project, however it names that", () => {
   assert.ok(
     isOf(container("db", BEFORE, "compose.yaml"), "/usr/bin/docker-compose --project-directory /opt/shop up"),
   );
-  assert.ok(isOf(container("db", AFTER, "compose.yaml"), "docker compose up web", "/opt/shop/deploy"));
+  assert.ok(isOf(db, "docker compose --profile logs up --pull always", "/opt/shop"));
 });
 
 test("G14: a call of Compose spares another project, and a running service that it does not name", () => {
   assert.ok(!isOf(container("db", AFTER, "compose.yaml"), "docker compose up", "/opt/blog"));
   assert.ok(!isOf(container("db", AFTER, "watch.yaml"), "docker compose -f app.yaml up", "/opt/shop"));
   assert.ok(!isOf(container("db", BEFORE, "watch.yaml"), "docker compose up", "/opt/shop"));
-  assert.ok(!isOf(container("db", BEFORE, "compose.yaml"), "docker compose up -d web", "/opt/shop"));
+  const all = [
+    container("db", BEFORE, "compose.yaml"),
+    container("web", BEFORE, "compose.yaml"),
+    container("cache", AFTER, "compose.yaml"),
+  ];
+  assert.deepEqual(ownedBy(all, "docker compose up -d web", "/opt/shop"), ["/web", "/cache"]);
   assert.ok(!isOf(container("db", AFTER), "docker compose up", "/opt/shop"));
+});
+
+test("G14: a call of Compose whose project is not found owns the services that began during it", () => {
+  const [old, young] = [container("old", BEFORE, "compose.yaml"), container("young", AFTER, "compose.yaml")];
+  const all = [old, young, { ...young, Name: "/crashing", RestartCount: 3 }, container("alone", AFTER)];
+  const owned = (doneAt: number | null) => ownedBy(all, "docker compose up -d", "/etc/shop", "", doneAt);
+  assert.deepEqual(
+    [owned(null), owned(Date.parse(CALLED)), owned(Date.parse(AFTER) + 1)],
+    [[], [], ["/young"]],
+  );
 });

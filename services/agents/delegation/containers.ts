@@ -1,0 +1,109 @@
+/** Says which of an engine's containers belong to a call of its client (G14). Pure. */
+import { basename, dirname, resolve } from "node:path";
+import type { Call } from "./calls.ts";
+
+const STARTS = /^(run|create|start|restart|up|update|watch|scale)$/;
+const OTHER_VERBS = /^(exec|logs|inspect|ps|stop|kill|rm|down|build|pull|cp|wait)$/;
+/** The options before a verb whose value may look like one. */
+const HAS_VALUE =
+  /^(-[cfnp]|--(context|config|file|env-file|namespace|profile|project-name|project-directory))$/;
+const USUAL_FILE = /^((docker|podman|container)-)?compose\.ya?ml$/;
+
+/** The part of an engine's `inspect` that matters here. */
+export interface Container {
+  readonly Id: string;
+  readonly Name: string;
+  readonly Created: string;
+  readonly RestartCount?: number;
+  readonly State: { readonly StartedAt: string; readonly FinishedAt: string };
+  readonly HostConfig?: { readonly RestartPolicy?: { readonly Name: string } };
+  readonly Config: { readonly Image: string; readonly Labels: Readonly<Record<string, string>> | null };
+}
+
+/** Times are by the engine's clock: milliseconds since 1970. */
+export interface EngineCall extends Pick<Call, "words" | "folder" | "composeFile"> {
+  /** Not after its beginning. */
+  readonly since: number;
+  /** By when it has done its work. Null while it may not have made its containers. */
+  readonly doneAt: number | null;
+}
+
+/** Follows the links of a path. Compose records a folder as the shell has named it, and the kernel does not. */
+export type RealPath = (path: string) => string;
+
+export const nameOf = ({ Name }: Container): string => Name.replace(/^\//, "");
+export const hasPolicy = ({ HostConfig, Config }: Container): boolean =>
+  !/^(no)?$/.test(HostConfig?.RestartPolicy?.Name || (Config.Labels?.["containerd.io/restart.policy"] ?? ""));
+const labelOf = ({ Config }: Container, name: string): string =>
+  Config.Labels?.[`com.docker.compose.${name}`] ?? "";
+const isSince = (time: string, { since }: EngineCall): boolean => Date.parse(time) >= since;
+/** The engine counts only the starts that a policy has made. */
+const hasBegun = ({ State, RestartCount }: Container, call: EngineCall): boolean =>
+  isSince(State.StartedAt, call) && !RestartCount;
+const optionIn = (words: readonly string[], ...options: readonly string[]): string | undefined =>
+  words.find((_, i) => options.includes(words[i - 1] ?? ""));
+
+/** The call's verb, and the words on each side of it. Null if it leaves no container with a policy. */
+export function parseCall(words: readonly string[]) {
+  const all = words.flatMap((word) => /^(--[\w-]+(?==)|-f(?=.))=?(.*)/s.exec(word)?.slice(1) ?? word);
+  const at = all.findIndex(
+    (word, i) => (STARTS.test(word) || OTHER_VERBS.test(word)) && !HAS_VALUE.test(all[i - 1] ?? ""),
+  );
+  const [before, verb = "", after] = [all.slice(0, at), all[at], all.slice(at + 1)];
+  const isCompose = before.some((word) => /(^|[-/])compose$/.test(word));
+  const showsPolicy = !isCompose && /^(run|create|update)$/.test(verb);
+  return STARTS.test(verb) && (!showsPolicy || after.includes("--restart"))
+    ? { verb, before, after, isCompose }
+    : null;
+}
+
+function isOfProject(
+  container: Container,
+  call: EngineCall,
+  options: readonly string[],
+  real: RealPath,
+): boolean {
+  const project = optionIn(options, "-p", "--project-name");
+  if (project !== undefined) return project === labelOf(container, "project");
+  const named = optionIn(options, "-f", "--file") ?? call.composeFile.split(":")[0]!;
+  const folder = real(resolve(call.folder, optionIn(options, "--project-directory") ?? dirname(named)));
+  const home = labelOf(container, "project.working_dir");
+  // nerdctl records only the project's name, which is that of its folder.
+  if (home === "") return labelOf(container, "project") === basename(folder);
+  const file = resolve(home, labelOf(container, "project.config_files").split(",")[0]!);
+  if (named !== "") return real(file) === real(resolve(call.folder, named));
+  return real(home) === folder && (USUAL_FILE.test(basename(file)) || hasBegun(container, call));
+}
+
+function isNamedBy(container: Container, call: EngineCall, verb: string, words: readonly string[]): boolean {
+  if (verb !== "run" && verb !== "create")
+    return words.some(
+      (word) => word === nameOf(container) || (word.length > 3 && container.Id.startsWith(word)),
+    );
+  const name = optionIn(words, "--name");
+  if (name !== undefined) return name === nameOf(container);
+  const untagged = (image: string): string => `/${image}`.replace(/:latest$/, "");
+  return (
+    isSince(container.Created, call) &&
+    words.some((word) => untagged(container.Config.Image).endsWith(untagged(word)))
+  );
+}
+
+/** Those that the call has made or started, or would have if they had not been running. */
+export function containersOfCall(all: readonly Container[], call: EngineCall, real: RealPath): Container[] {
+  const parsed = parseCall(call.words);
+  if (parsed === null) return [];
+  const { verb, before, after, isCompose } = parsed;
+  // A member may restart a container that the machine runs anyway, such as a proxy.
+  const candidates = all.filter(({ State }) => verb !== "restart" || !isSince(State.FinishedAt, call));
+  if (!isCompose) return candidates.filter((each) => isNamedBy(each, call, verb, after));
+  const composed = candidates.filter((each) => labelOf(each, "project") !== "");
+  const project = composed.filter((each) => isOfProject(each, call, before, real));
+  const isAsked = (each: Container): boolean => after.includes(labelOf(each, "service"));
+  if (project.length > 0)
+    return project.filter((each) => isAsked(each) || hasBegun(each, call) || !project.some(isAsked));
+  // Compose has more ways to find its project, such as a parent folder or a file `.env`.
+  return composed.filter(
+    (each) => hasBegun(each, call) && Date.parse(each.State.StartedAt) <= (call.doneAt ?? 0),
+  );
+}
