@@ -240,13 +240,16 @@ export function delegationFault(
 }
 
 /** A resource ends its containers by its stop (X1), but no stop runs before their engine does at boot. */
-async function policyFault(member: MemberSpec): Promise<string | null> {
-  if (member.type !== "resource") return null;
-  const steps =
-    member.kind === "lsb"
-      ? containerStepsAmong(await shellStepsIn([[lsbProgram(member.subject)]]))
-      : Object.values(member.parameters).filter(() => /docker|podman/.test(member.subject));
-  return steps.some(comesBack) ? RESTART_POLICY : null;
+async function policyOfResource(member: MemberSpec): Promise<{ fault?: string; doubt?: BootDoubt }> {
+  if (member.type !== "resource") return {};
+  if (member.kind !== "lsb") {
+    const restarts = /docker|podman/.test(member.subject) && Object.values(member.parameters).some(comesBack);
+    return restarts ? { fault: RESTART_POLICY } : {};
+  }
+  const steps = await shellStepsIn([[lsbProgram(member.subject)]]);
+  const doubt = await bootDoubtOf(steps, "/");
+  if (containerStepsAmong(steps).some(comesBack)) return { fault: RESTART_POLICY };
+  return doubt?.remedy ? { fault: describePolicy(doubt.remedy) } : { ...(doubt && { doubt }) };
 }
 
 function faultOf(group: GroupSpec, member: MemberSpec, states: UnitStates): string | null {
@@ -364,14 +367,18 @@ export async function withOutlivingChecks(
       // `proofs: any` may have spared its containers these checks.
       const isChecked = isInForce && !(reliesOnGuard(was!) && asksForHardProofs(group));
       const steps = member.type === "command" && !isChecked ? await shellStepsIn([member.command]) : [];
+      const ofResource = isChecked ? {} : await policyOfResource(member);
       const doubt =
         (isChecked || member.type !== "unit" ? [] : [states, ...peers.values()])
           .map((each) => each.get(workOf(member)!)?.bootDoubt)
-          .find(Boolean) ?? (await bootDoubtOf(steps, "/"));
+          .find(Boolean) ??
+        ofResource.doubt ??
+        (await bootDoubtOf(steps, "/"));
       const fault =
         anywhere(faultOf, group, member) ??
         containerFault(group, containerStepsAmong(steps), doubt) ??
-        (isChecked ? null : await policyFault(member));
+        ofResource.fault ??
+        null;
       if (fault === null && doubt !== undefined && !force)
         refuse(
           `${member.name}: it runs "${doubt.step}", and Leasehold cannot keep the engine from starting that at ` +

@@ -169,6 +169,22 @@ test("G14: a new resource is refused if its text gives a container a restart pol
   }
 });
 
+test("G14: a new init script needs --force for a guest whose policy it hides, and may run no swarm", async (t) => {
+  const script = join(mkdtempSync(join(tmpdir(), "leasehold-policy-")), "box");
+  t.after(() => rmSync(dirname(script), { recursive: true }));
+  const yaml = yamlWith(`{lsb: ${script}}`, "proofs: hard");
+  async function isTaken(start: string, force: boolean): Promise<boolean> {
+    writeFileSync(script, `#!/bin/sh\ncase $1 in start) ${start};; esac\n`, { mode: 0o755 });
+    const [verdict, source] = [verdictOf(yaml), parseYaml("c.yaml", yaml)];
+    return (await withOutlivingChecks(verdict, source, null, async () => new Map(), new Map(), force)).ok;
+  }
+  assert.deepEqual(
+    [await isTaken("virsh start db", false), await isTaken("virsh start db", true)],
+    [false, true],
+  );
+  assert.equal(await isTaken("docker stack deploy -c a.yaml db", true), false);
+});
+
 test("X5: proofs: any does not let a new member mount a disk", async () => {
   const needing = { ...stateOf("db.service", "", "/", "", new Map()), mounts: ["/srv/app"] };
   for (const member of ["{unit: db.service}", "{command: [sh, -c, 'mount /dev/sdb /a; app']}"]) {

@@ -104,3 +104,9 @@ test("G14: a call of Compose whose project is not found owns the services that b
     [[], [], ["/young"]],
   );
 });
+
+test("G14: a call that names a pod owns the containers that began during it", () => {
+  const all = [container("old", BEFORE), container("young", AFTER)];
+  for (const call of ["podman pod start shop", "podman kube play shop.yaml"])
+    assert.deepEqual(ownedBy(all, call, "/", "", Date.parse(AFTER) + 1), ["/young"], call);
+});

@@ -94,8 +94,11 @@ async function kubeRemedy(call: string, current: string): Promise<string | undef
   return restarts ? `write restartPolicy: Never in ${file}` : undefined;
 }
 
+export const swarmRemedy = (call: string): string | undefined =>
+  SWARM.test(call) ? "run them without a swarm" : undefined;
+
 async function remedyOf(step: string, current: string): Promise<string | undefined> {
-  if (SWARM.test(step)) return "run them without a swarm";
+  if (SWARM.test(step)) return swarmRemedy(step);
   const [compose, kube] = [COMPOSE.exec(step)?.[1], KUBE.exec(step)?.[1]];
   if (compose !== undefined) return composeRemedy(` ${compose}`, current);
   return kube === undefined ? undefined : kubeRemedy(kube, current);

@@ -120,7 +120,10 @@ function filesOfClients(): string[] {
     `${folder}/libutempter.so.0`,
   ]);
   const programs = CLIENTS.flatMap((name) => PROGRAM_FOLDERS.map((folder) => `${folder}/${name}`));
-  return [...programs, ...libraries.filter(existsSync)];
+  const plugins = ["lib", "libexec", "local/lib"].map(
+    (each) => `/usr/${each}/docker/cli-plugins/docker-compose`,
+  );
+  return [...programs, ...plugins, ...libraries.filter(existsSync)];
 }
 
 /** At the `start`, the unit's run is young, or all its processes are. systemd marks the commands of a `stop`. */

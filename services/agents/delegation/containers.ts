@@ -2,7 +2,7 @@
 import { basename, dirname, resolve } from "node:path";
 import type { Call } from "./calls.ts";
 
-const STARTS = /^(run|create|start|restart|up|update|watch|scale)$/;
+const STARTS = /^(run|create|start|restart|up|update|watch|scale|play)$/;
 const OTHER_VERBS = /^(exec|logs|inspect|ps|stop|kill|rm|down|build|pull|cp|wait)$/;
 /** The options before a verb whose value may look like one. */
 const HAS_VALUE =
@@ -96,14 +96,16 @@ export function containersOfCall(all: readonly Container[], call: EngineCall, re
   const { verb, before, after, isCompose } = parsed;
   // A member may restart a container that the machine runs anyway, such as a proxy.
   const candidates = all.filter(({ State }) => verb !== "restart" || !isSince(State.FinishedAt, call));
-  if (!isCompose) return candidates.filter((each) => isNamedBy(each, call, verb, after));
-  const composed = candidates.filter((each) => labelOf(each, "project") !== "");
-  const project = composed.filter((each) => isOfProject(each, call, before, real));
-  const isAsked = (each: Container): boolean => after.includes(labelOf(each, "service"));
-  if (project.length > 0)
-    return project.filter((each) => isAsked(each) || hasBegun(each, call) || !project.some(isAsked));
-  // Compose has more ways to find its project, such as a parent folder or a file `.env`.
-  return composed.filter(
+  const possible = candidates.filter((each) => !isCompose || labelOf(each, "project") !== "");
+  const named = possible.filter((each) =>
+    isCompose ? isOfProject(each, call, before, real) : isNamedBy(each, call, verb, after),
+  );
+  const isAsked = (each: Container): boolean => isCompose && after.includes(labelOf(each, "service"));
+  if (named.length > 0)
+    return named.filter((each) => isAsked(each) || hasBegun(each, call) || !named.some(isAsked));
+  if (verb === "restart") return [];
+  // A call has more ways to name them, such as a parent folder, a file `.env` or a pod.
+  return possible.filter(
     (each) => hasBegun(each, call) && Date.parse(each.State.StartedAt) <= (call.doneAt ?? 0),
   );
 }

@@ -12,6 +12,7 @@ import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { ownTurn } from "../spawnqueue.ts";
+import { describePolicy, swarmRemedy } from "./bootguests.ts";
 import { type Call, type CallWatch, PROGRAM_FOLDERS, watchCalls } from "./calls.ts";
 import {
   type Container,
@@ -137,7 +138,11 @@ export async function watchPolicies(watch: PolicyWatch, over: AbortSignal): Prom
   function listener(call: Call): void {
     const engine = pathOf(engineOf(call.words[0] ?? "") ?? "-");
     const isOfMember = call.phase === "start" || bootNow() < watch.until;
-    if (engine === undefined || !isOfMember || parseCall(call.words) === null) return;
+    if (engine === undefined || !isOfMember) return;
+    // A later word may be free text.
+    const remedy = swarmRemedy(`${call.words.slice(0, 3).join(" ")} `);
+    if (remedy !== undefined) watch.refused(describePolicy(remedy));
+    if (parseCall(call.words) === null) return;
     const [text, isIdle] = [[call.folder, ...call.words].join(" "), calls.size === 0];
     calledAt = calls.has(text) ? Math.max(calledAt, bootNow() - NEWS_MS) : bootNow();
     const since = Date.now() - NEWS_MS;

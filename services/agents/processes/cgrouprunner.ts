@@ -365,7 +365,9 @@ export class CgroupRunner implements ServiceRunner {
   #watchPolicies(spec: ServiceSpec, service: RunningService, state: UnitState | null): Promise<void> {
     const { name, startTimeout } = spec;
     // A server may later run the work of others, as cron does.
-    const isServer = spec.type !== "command" && state?.endsBy === undefined;
+    const hasProcess = (): boolean =>
+      state === null ? this.#places.hasProcesses(name) : state.endsBy === undefined;
+    const isServer = spec.type === "resource" || (spec.type === "unit" && hasProcess());
     const parts = [...(state?.parts.values() ?? [])].filter(({ isOnDemand }) => !isOnDemand);
     const watch = {
       cgroups: [service.cgroups[0]!, ...parts.map(({ cgroup }) => cgroup)],

@@ -153,7 +153,10 @@ async function start(resource: Resource, operation: StartOperation): Promise<voi
 }
 
 const isForReading = ({ parameters: { options = "" } }: Resource): boolean =>
-  options.split(",").some((option) => /^ro(=|$)/.test(option));
+  options
+    .split(",")
+    .findLast((option) => /^r[ow](=|$)/.test(option))
+    ?.startsWith("ro") === true;
 
 export const isWronglyReadOnly = (resource: Resource, { options }: Mount): boolean =>
   !isForReading(resource) && READ_ONLY.some((flag) => options.includes(flag));
