@@ -285,7 +285,9 @@ export class Wire {
       ? "a node ends connections when it stops, when they come too fast, and beyond the 64 that one key may have. " +
         "Its log says why"
       : "is leaseholdd running there, and may you open it?";
-    const text = `${this.target}: ${why.message}; ${hint}`;
+    // A name with several addresses fails once for each.
+    const reason = why instanceof AggregateError ? why.errors.map(messageOf).join(", ") : why.message;
+    const text = `${this.target}: ${reason}; ${hint}`;
     return new LeaseholdError("unreachable", text, { cause: error });
   }
 }

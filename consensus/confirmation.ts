@@ -10,6 +10,17 @@ import { currentSession, nodeSpecOf, sessionsOf } from "./ledger/query.ts";
 import type { Command, Incarnation, Ledger } from "./ledger/types.ts";
 import { heardOf, newestOf, type PeerLiveness, reportOf } from "./sessions/liveness.ts";
 
+const FOR_FORMER_STORE =
+  ". Its new store cannot answer for the groups of the former one: stop its daemon, confirm, and start it again";
+
+/** Whether a group waits for a proof about a store of the node that has been replaced (R13.5). */
+export function isLeftByFormerStore({ leases, stores }: Ledger, node: NodeId): boolean {
+  const since = stores.get(node)?.since ?? NEVER_SEEN;
+  return [...leases.values()].some(
+    ({ state, holder }) => state === "orphaned" && holder?.node === node && holder.incarnation < since,
+  );
+}
+
 export function stopByConfirmation(
   ledger: Ledger,
   liveness: PeerLiveness,
@@ -21,8 +32,9 @@ export function stopByConfirmation(
   if (node === self) return refuse(`${node} is the node that you are asking: it is not down`);
   if (nodeSpecOf(ledger, node) === null) return refuse(`${node} is not a node of the cluster`);
   const hearer = whoHears(liveness, node, suspectAfter, now);
-  if (hearer === self) return refuse(`${node} is heard: it is not down`);
-  if (hearer !== null) return refuse(`${hearer} hears ${node}: it is not down`);
+  const advice = isLeftByFormerStore(ledger, node) ? FOR_FORMER_STORE : "";
+  if (hearer === self) return refuse(`${node} is heard: it is not down${advice}`);
+  if (hearer !== null) return refuse(`${hearer} hears ${node}: it is not down${advice}`);
   const known = currentSession(ledger, node)?.id ?? ledger.ended.get(node);
   const incarnation = Math.max(newestOf(liveness, node) ?? NEVER_SEEN, known?.incarnation ?? NEVER_SEEN);
   const judged = operatorEvidence(node, typed, by, incarnation as Incarnation, now);

@@ -113,6 +113,8 @@ test("R8: redfish: of several systems, the document must name one", async (t) =>
   const two = systems(["Host", "Accelerators"]);
   assert.match(await answerOf(await served(t, "redfish", two)), /2 systems \(\/Systems\/Host, .*systems_uri/);
   assert.equal(await answerOf(await served(t, "redfish", two, ", systems_uri: /Systems/Host")), "on");
+  const paged = (path: string) => ({ ...systems(["Host"])(path), "Members@odata.count": 2 });
+  assert.match(await answerOf(await served(t, "redfish", paged)), /2 systems/);
 });
 
 test("redfish: a refused login is named", async (t) => {

@@ -59,5 +59,14 @@ test("R13.5: no process on a readmitted store releases what the store before it 
   untilOpened(stage);
   world.run(10 * stage.ttl);
   assert.equal(leaseOf(stage).state, "orphaned");
+  let refusal = "";
+  const { daemon } = world.nodes.find((node) => node !== holder)!;
+  daemon!.loop.arrive(() =>
+    daemon!.confirm(holder.name, (result) => {
+      refusal = result.ok ? "" : result.reason;
+    }),
+  );
+  world.run(stage.ttl);
+  assert.match(refusal, /stop its daemon, confirm, and start it again/);
   stage.noViolation();
 });

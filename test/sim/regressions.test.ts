@@ -17,6 +17,7 @@ const SEEDS: readonly (readonly [Profile, number])[] = [
   ["beyond-rho", 116236407],
   ["two-nodes", 17],
   ["two-nodes", 49000047],
+  ["two-nodes", 56200168],
   ["two-nodes", 771225116],
   ["two-nodes", 771225300],
   ["two-nodes", 912250562],

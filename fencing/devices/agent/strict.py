@@ -137,6 +137,8 @@ def redfish(agent):
         if response.status_code >= 400:
             refuse("the BMC answers %d (%.120s) for %s"
                    % (response.status_code, reason(response), response.request.path_url))
+        if response.request.method == "GET" and response.status_code == 200 and response.text.lstrip()[:1] == "<":
+            refuse("the address answers with a web page, so it does not speak Redfish; try type: ipmi")
         return response
 
     def checked(options, uri):
@@ -145,9 +147,10 @@ def redfish(agent):
         if "error" in data:
             refuse("the BMC refuses %s; check the user and the password: %s" % (uri, json.dumps(data["error"])[:120]))
         systems = [member.get("@odata.id") for member in data.get("Members", [])]
-        if "--systems-uri" not in options and len(systems) != 1 and "Members" in data:
+        count = max(len(systems), data.get("Members@odata.count", 0))
+        if "--systems-uri" not in options and count != 1 and "Members" in data:
             refuse("the BMC has %d systems (%s); name the node's in options: {systems_uri: ...}"
-                   % (len(systems), ", ".join(systems[:4])))
+                   % (count, ", ".join(systems[:4])))
         return response
 
     agent.requests.Session.request = explained

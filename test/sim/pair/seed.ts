@@ -1,4 +1,6 @@
 /** Runs one `two-nodes` seed. After each act, both nodes must agree and serve every group (P4). */
+import { isLeftByFormerStore } from "../../../consensus/confirmation.ts";
+import { nodeId } from "../../../consensus/core/types.ts";
 import { judgeHistories } from "../locks.ts";
 import { createRandom } from "../random.ts";
 import type { SeedOptions, SeedResult } from "../seed.ts";
@@ -76,7 +78,9 @@ export function playPair(seed: number, options: SeedOptions): SeedResult {
   function settle(): number | null {
     const from = timeline.now;
     const over = () => judge.violations.length > 0 || stated.because !== null;
-    world.run(HEALED_WITHIN, () => over() || apart(world) === null);
+    const isSettled = () => over() || apart(world) === null;
+    world.run(HEALED_WITHIN, isSettled);
+    if (!isSettled() && confirmFormerStore()) world.run(HEALED_WITHIN, isSettled);
     if (judge.violations.length > 0) return null;
     if (stated.because !== null) return afterwards();
     const wrong = apart(world);
@@ -91,6 +95,22 @@ export function playPair(seed: number, options: SeedOptions): SeedResult {
     tell(`both agree and everything is served ${took.toFixed(0)} ms after healing`);
     keepsServing();
     return took;
+  }
+
+  /** A crash has lost a confirmation, and the disk of its subject is gone. The person follows the manual then. */
+  function confirmFormerStore(): boolean {
+    const ledger = world.leader()?.daemon?.replica.ledger;
+    const replaced = world.nodes.find(({ name }) => ledger && isLeftByFormerStore(ledger, nodeId(name)));
+    if (replaced === undefined) return false;
+    tell(`a person switches ${replaced.name} off, confirms that, and switches it on`);
+    replaced.powerCut();
+    world.run(5 * timing.ttl);
+    const daemon = world.nodes.find((node) => node !== replaced)?.daemon;
+    daemon?.loop.arrive(() => daemon.confirm(replaced.name, () => {}));
+    world.run(timing.ttl);
+    world.room!.switches.byHand(replaced.name);
+    replaced.start();
+    return true;
   }
 
   /** After both went solo under the accepted risk, one must give up and stop serving. */
