@@ -110,3 +110,11 @@ test("G14: a call that names a pod owns the containers that began during it", ()
   for (const call of ["podman pod start shop", "podman kube play shop.yaml"])
     assert.deepEqual(ownedBy(all, call, "/", "", Date.parse(AFTER) + 1), ["/young"], call);
 });
+
+test("G14: a project keeps a container that was made in another folder", () => {
+  const all = [
+    container("db", BEFORE, "/opt/releases/1/app.yaml"),
+    container("web", AFTER, "/opt/shop/app.yaml"),
+  ];
+  assert.deepEqual(ownedBy(all, "docker compose -f app.yaml up -d", "/opt/shop"), ["/db", "/web"]);
+});

@@ -97,8 +97,12 @@ export function containersOfCall(all: readonly Container[], call: EngineCall, re
   // A member may restart a container that the machine runs anyway, such as a proxy.
   const candidates = all.filter(({ State }) => verb !== "restart" || !isSince(State.FinishedAt, call));
   const possible = candidates.filter((each) => !isCompose || labelOf(each, "project") !== "");
+  // A container that Compose has not made anew keeps the folder of an earlier release.
+  const projects = possible.filter((each) => isCompose && isOfProject(each, call, before, real));
   const named = possible.filter((each) =>
-    isCompose ? isOfProject(each, call, before, real) : isNamedBy(each, call, verb, after),
+    isCompose
+      ? projects.some((other) => labelOf(other, "project") === labelOf(each, "project"))
+      : isNamedBy(each, call, verb, after),
   );
   const isAsked = (each: Container): boolean => isCompose && after.includes(labelOf(each, "service"));
   if (named.length > 0)
