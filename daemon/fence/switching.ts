@@ -315,7 +315,10 @@ export async function awaitTakeover(switching: Switching): Promise<void> {
   const ms = TAKEOVER_MS + 4 * (shot + 2 * timing.ttl);
   const wrong = () => parts.fencing.noteIfRanOn(node);
   const isMoot = () => wrong().length > 0 || switching.withdrawal?.aborted === true;
-  const isOver = await within(parts, ms, () => !isAwaited(parts, node) || isMoot());
+  const isDone = () => !isAwaited(parts, node) || isMoot();
+  if (!(await within(parts, ms / 10, isDone)))
+    report("wanted", `waiting up to ${Math.ceil(ms / 1000)} s for the cluster to take over from ${node}`);
+  const isOver = await within(parts, ms - ms / 10, isDone);
   if (wrong().length > 0)
     await takeBack(
       switching,
