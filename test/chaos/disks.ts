@@ -36,6 +36,14 @@ interface Scene {
   readonly pause: (atMostMs: number) => Promise<unknown>;
 }
 
+/** On a busy machine, a holder whose groups cannot move rightly stays as it is (H3). */
+async function reload(cluster: Cluster, node: string): Promise<void> {
+  const since = Date.now();
+  await cluster.reload(node).catch((error: unknown) => {
+    if (!cluster.log(node, since).some(({ msg }) => msg.includes("waits for an operator"))) throw error;
+  });
+}
+
 /** Cuts a node off until a shot at it has been asked for, or for three seconds. */
 async function cutUntilShot({ cluster }: Scene, node: string): Promise<void> {
   const since = Date.now();
@@ -97,7 +105,7 @@ const ACTS: Record<string, (scene: Scene) => Promise<unknown>> = {
       `mount ${path(node, node === holder && random.chance(0.5) ? "usual" : "second")} hand || true`,
     );
     const started = order(holder, "start", GROUP);
-    await pause(2000).then(() => (random.chance(0.5) ? cluster.reload(node) : undefined));
+    await pause(2000).then(() => (random.chance(0.5) ? reload(cluster, node) : undefined));
     await pause(4000);
     await shell(node, "! mountpoint -q hand || umount hand");
     await started;
@@ -123,7 +131,7 @@ const ACTS: Record<string, (scene: Scene) => Promise<unknown>> = {
   "reloads during a move": ({ cluster, holder, others, random, order, pause }) =>
     Promise.all([
       order(others[1], "move", GROUP, others[0]),
-      pause(300).then(() => cluster.reload(random.pick([holder, others[0]]))),
+      pause(300).then(() => reload(cluster, random.pick([holder, others[0]]))),
     ]),
   async "the holder's daemon hangs"({ cluster, holder, pause }) {
     cluster.freeze(holder);
