@@ -39,6 +39,8 @@ function ownedBy(
     composeFile,
     since: Date.parse(CALLED),
     doneAt,
+    listed: [],
+    services: [],
   };
   return containersOfCall(all, asked, real).map(({ Name }) => Name);
 }
@@ -82,27 +84,37 @@ test("G14: a call of Compose owns its project, however it names that", () => {
   assert.ok(isOf(db, "docker compose --profile logs up --pull always", "/opt/shop"));
 });
 
-test("G14: a call of Compose spares another project, and a running service that it does not name", () => {
+test("G14: a call of Compose spares another project", () => {
   assert.ok(!isOf(container("db", AFTER, "compose.yaml"), "docker compose up", "/opt/blog"));
   assert.ok(!isOf(container("db", AFTER, "watch.yaml"), "docker compose -f app.yaml up", "/opt/shop"));
   assert.ok(!isOf(container("db", BEFORE, "watch.yaml"), "docker compose up", "/opt/shop"));
-  const all = [
-    container("db", BEFORE, "compose.yaml"),
-    container("web", BEFORE, "compose.yaml"),
-    container("cache", AFTER, "compose.yaml"),
-  ];
-  assert.deepEqual(ownedBy(all, "docker compose up -d web", "/opt/shop"), ["/web", "/cache"]);
   assert.ok(!isOf(container("db", AFTER), "docker compose up", "/opt/shop"));
 });
 
-test("G14: a call of Compose whose project is not found owns the services that began during it", () => {
-  const [old, young] = [container("old", BEFORE, "compose.yaml"), container("young", AFTER, "compose.yaml")];
-  const all = [old, young, { ...young, Name: "/crashing", RestartCount: 3 }, container("alone", AFTER)];
-  const owned = (doneAt: number | null) => ownedBy(all, "docker compose up -d", "/etc/shop", "", doneAt);
+test("G14: a call of Compose whose project is not found owns the projects that began during it", () => {
+  const crashed = { ...container("crashed", AFTER, "compose.yaml"), RestartCount: 2 };
+  const looping = { ...crashed, Created: BEFORE };
+  const owned = (all: readonly Container[], doneAt: number | null) =>
+    ownedBy([...all, container("alone", AFTER)], "docker compose up -d", "/etc/shop", "", doneAt);
+  const [old, end] = [container("old", BEFORE, "compose.yaml"), Date.parse(AFTER) + 1];
+  assert.deepEqual(owned([old, crashed], end), ["/old", "/crashed"]);
   assert.deepEqual(
-    [owned(null), owned(Date.parse(CALLED)), owned(Date.parse(AFTER) + 1)],
-    [[], [], ["/young"]],
+    [owned([crashed], null), owned([crashed], Date.parse(CALLED)), owned([old, looping], end)],
+    [[], [], []],
   );
+});
+
+test("G14: a call of Compose owns the services that Compose lists, and no namesake's", () => {
+  const db = container("db", BEFORE, "compose.yaml");
+  const call = {
+    words: ["docker-compose", "up", "web"],
+    folder: "/",
+    composeFile: "",
+    since: Date.parse(CALLED),
+  };
+  const stranger = { ...container("exporter", BEFORE, "/opt/watch/shop/compose.yaml"), Id: "77" };
+  const answers = { doneAt: null, listed: [db.Id, stranger.Id], services: ["db", "web"] };
+  assert.deepEqual(containersOfCall([db, stranger], { ...call, ...answers }, String), [db]);
 });
 
 test("G14: a call that names a pod owns the containers that began during it", () => {

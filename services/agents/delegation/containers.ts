@@ -26,6 +26,9 @@ export interface EngineCall extends Pick<Call, "words" | "folder" | "composeFile
   readonly since: number;
   /** By when it has done its work. Null while it may not have made its containers. */
   readonly doneAt: number | null;
+  /** The containers and services that Compose has listed for the call's project, if it could be asked. */
+  readonly listed: readonly string[];
+  readonly services: readonly string[];
 }
 
 /** Follows the links of a path. Compose records a folder as the shell has named it, and the kernel does not. */
@@ -38,8 +41,10 @@ const labelOf = ({ Config }: Container, name: string): string =>
   Config.Labels?.[`com.docker.compose.${name}`] ?? "";
 const isSince = (time: string, { since }: EngineCall): boolean => Date.parse(time) >= since;
 /** The engine counts only the starts that a policy has made. */
-const hasBegun = ({ State, RestartCount }: Container, call: EngineCall): boolean =>
-  isSince(State.StartedAt, call) && !RestartCount;
+const isDuring = ({ Created, State, RestartCount }: Container, call: EngineCall): boolean =>
+  [Created, RestartCount ? "" : State.StartedAt].some(
+    (time) => isSince(time, call) && Date.parse(time) <= (call.doneAt ?? 0),
+  );
 const optionIn = (words: readonly string[], ...options: readonly string[]): string | undefined =>
   words.find((_, i) => options.includes(words[i - 1] ?? ""));
 
@@ -72,7 +77,7 @@ function isOfProject(
   if (home === "") return labelOf(container, "project") === basename(folder);
   const file = resolve(home, labelOf(container, "project.config_files").split(",")[0]!);
   if (named !== "") return real(file) === real(resolve(call.folder, named));
-  return real(home) === folder && (USUAL_FILE.test(basename(file)) || hasBegun(container, call));
+  return real(home) === folder && USUAL_FILE.test(basename(file));
 }
 
 function isNamedBy(container: Container, call: EngineCall, verb: string, words: readonly string[]): boolean {
@@ -97,19 +102,20 @@ export function containersOfCall(all: readonly Container[], call: EngineCall, re
   // A member may restart a container that the machine runs anyway, such as a proxy.
   const candidates = all.filter(({ State }) => verb !== "restart" || !isSince(State.FinishedAt, call));
   const possible = candidates.filter((each) => !isCompose || labelOf(each, "project") !== "");
-  // A container that Compose has not made anew keeps the folder of an earlier release.
-  const projects = possible.filter((each) => isCompose && isOfProject(each, call, before, real));
   const named = possible.filter((each) =>
     isCompose
-      ? projects.some((other) => labelOf(other, "project") === labelOf(each, "project"))
+      ? call.listed.includes(each.Id) || isOfProject(each, call, before, real)
       : isNamedBy(each, call, verb, after),
   );
-  const isAsked = (each: Container): boolean => isCompose && after.includes(labelOf(each, "service"));
-  if (named.length > 0)
-    return named.filter((each) => isAsked(each) || hasBegun(each, call) || !named.some(isAsked));
-  if (verb === "restart") return [];
-  // A call has more ways to name them, such as a parent folder, a file `.env` or a pod.
+  // A call has more ways to name them, such as a pod.
+  const found =
+    named.length > 0 || verb === "restart" ? named : possible.filter((each) => isDuring(each, call));
+  if (!isCompose) return found;
+  // A container may keep the folder of an earlier release. A stranger's folder may give its project the same name.
+  const projects = found.map((each) => labelOf(each, "project"));
+  const isService = (each: Container): boolean =>
+    call.services.length === 0 || [...call.services, ...after].includes(labelOf(each, "service"));
   return possible.filter(
-    (each) => hasBegun(each, call) && Date.parse(each.State.StartedAt) <= (call.doneAt ?? 0),
+    (each) => projects.includes(labelOf(each, "project")) && (isService(each) || isDuring(each, call)),
   );
 }

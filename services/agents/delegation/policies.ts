@@ -4,7 +4,7 @@
  */
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { realpath } from "node:fs/promises";
+import { readFile, realpath } from "node:fs/promises";
 import { basename } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { promisify } from "node:util";
@@ -45,16 +45,18 @@ export const engineOf = (client: string): string | undefined =>
 const pathOf = (engine: string): string | undefined =>
   PROGRAM_FOLDERS.map((folder) => `${folder}/${engine}`).findLast((path) => existsSync(path));
 
-async function ask(engine: string, ...args: readonly string[]): Promise<string> {
+async function ask(program: string, args: readonly string[], env = process.env): Promise<string> {
   await ownTurn();
-  return (await promisify(execFile)(engine, args, { timeout: ASK_MS, maxBuffer: 1 << 26 })).stdout;
+  const running = promisify(execFile)(program, args, { env, timeout: ASK_MS, maxBuffer: 1 << 26 });
+  running.child.stdin?.end();
+  return (await running).stdout;
 }
 
 async function containersOf(engine: string): Promise<Container[]> {
-  const ids = (await ask(engine, "ps", "-aq")).split(/\s+/).filter(Boolean);
+  const ids = (await ask(engine, ["ps", "-aq"])).split(/\s+/).filter(Boolean);
   const all: Container[] = [];
   // It fails if one has gone meanwhile, and still lists the others.
-  const inspect = () => ask(engine, "inspect", ...ids.splice(0, PER_TURN)).catch(({ stdout }) => stdout);
+  const inspect = () => ask(engine, ["inspect", ...ids.splice(0, PER_TURN)]).catch(({ stdout }) => stdout);
   while (ids.length > 0) all.push(...JSON.parse(await inspect()));
   return all;
 }
@@ -71,9 +73,36 @@ interface Noted extends Call, Pick<EngineCall, "since"> {
   readonly until: Millis;
   /** By the same clock as `since`. */
   endedAt?: number;
+  /** The caller's, if that is root's call of Compose. */
+  readonly environment: Promise<NodeJS.ProcessEnv | null>;
+  listed: readonly string[];
+  services: readonly string[];
+}
+
+/** Another user's environment must not steer a program of root. */
+async function environmentOf(pid: number): Promise<NodeJS.ProcessEnv | null> {
+  const [status, text] = await Promise.all(
+    ["status", "environ"].map((file) => textWithin(readFile(`/proc/${pid}/${file}`, "utf8"))),
+  );
+  if (!/^Uid:\s+0\s+0\s/m.test(status!) || text === "") return null;
+  const pairs = text!.split("\0").map((pair) => pair.split(/=(.*)/s, 2));
+  return Object.fromEntries(pairs.filter(([name]) => name !== "" && !name!.startsWith("LEASEHOLD_")));
+}
+
+/** Compose finds its project in many ways, so it is asked as the member has asked it. */
+async function listProject(call: Noted): Promise<void> {
+  const env = await call.environment;
+  if (env === null || call.listed.length > 0) return;
+  // A folder may hang, so another process enters it.
+  const client = ["-C", call.folder, ...parseCall(call.words)!.before];
+  const list = async (...args: readonly string[]) =>
+    (await ask("/usr/bin/env", [...client, ...args], env).catch(() => "")).split(/\s+/).filter(Boolean);
+  [call.listed, call.services] = await Promise.all([list("ps", "-a", "-q"), list("config", "--services")]);
 }
 
 async function ownAmong(all: readonly Container[], calls: readonly Noted[]): Promise<Set<Container>> {
+  if (!all.some(hasPolicy)) return new Set();
+  for (const call of calls) await listProject(call);
   const now = Date.now();
   const doneAt = ({ since, endedAt }: Noted) => endedAt ?? (now > since + NEWS_MS + ATTACHED_MS ? now : null);
   const real = new Map<string, string>();
@@ -104,7 +133,7 @@ async function removePolicies(calls: readonly Noted[], watch: PolicyWatch, failu
     for (const container of [...own].filter(hasPolicy)) {
       const fault = `its container ${nameOf(container)} would start at boot without a lease`;
       try {
-        await ask(engine, "update", "--restart=no", container.Id);
+        await ask(engine, ["update", "--restart=no", container.Id]);
         watch.warn(`${fault}, so its restart policy was removed`);
       } catch (error) {
         failures.set(container.Id, (failures.get(container.Id) ?? 0) + 1);
@@ -142,11 +171,21 @@ export async function watchPolicies(watch: PolicyWatch, over: AbortSignal): Prom
     // A later word may be free text.
     const remedy = swarmRemedy(`${call.words.slice(0, 3).join(" ")} `);
     if (remedy !== undefined) watch.refused(describePolicy(remedy));
-    if (parseCall(call.words) === null) return;
+    const parsed = parseCall(call.words);
+    if (parsed === null) return;
     const [text, isIdle] = [[call.folder, ...call.words].join(" "), calls.size === 0];
     calledAt = calls.has(text) ? Math.max(calledAt, bootNow() - NEWS_MS) : bootNow();
     const since = Date.now() - NEWS_MS;
-    calls.set(text, { ...call, engine, since, until: bootNow() + PATIENCE_MS });
+    const environment = parsed.isCompose ? environmentOf(call.pid) : Promise.resolve(null);
+    calls.set(text, {
+      ...call,
+      engine,
+      since,
+      environment,
+      listed: [],
+      services: [],
+      until: bootNow() + PATIENCE_MS,
+    });
     if (isIdle) void look();
   }
   await Promise.all(watch.cgroups.map((cgroup) => watchCalls(cgroup, { ...watch, listener }, over)));
