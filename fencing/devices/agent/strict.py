@@ -147,7 +147,8 @@ def redfish(agent):
         if "error" in data:
             refuse("the BMC refuses %s; check the user and the password: %s" % (uri, json.dumps(data["error"])[:120]))
         systems = [member.get("@odata.id") for member in data.get("Members", [])]
-        count = max(len(systems), data.get("Members@odata.count", 0))
+        told = str(data.get("Members@odata.count"))
+        count = max(len(systems), int(told) if told.isdigit() else 0)
         if "--systems-uri" not in options and count != 1 and "Members" in data:
             refuse("the BMC has %d systems (%s); name the node's in options: {systems_uri: ...}"
                    % (count, ", ".join(systems[:4])))
