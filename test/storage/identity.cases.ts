@@ -99,6 +99,8 @@ test("X10: a name is unrelated only if the group's disk is free, also after a la
   writer.kill();
   await once(writer, "exit");
   assert.equal(await isUnrelated(), true);
+  await sh(`ln -sfn ${shared} order`);
+  assert.equal(await runner.probe(member), null, "the other disk does not count once the name is corrected");
 });
 
 test("X5: a line in fstab is known by the disk's identity while the member's name is absent", async (t) => {

@@ -13,6 +13,8 @@ interface Seen extends Disk {
   /** The kernel gives a free number to another disk, so a number counts only with these two. */
   readonly boot: string;
   readonly sequence: string;
+  /** It is surely not the member's disk (X10), so it counts only while the name means it. */
+  readonly isUnrelated?: boolean | undefined;
 }
 
 /** A partition has that of its disk. Empty before Linux 5.15, and for a disk that is gone. */
@@ -57,20 +59,36 @@ export async function formerDisks(
   at: string,
   operation: Operation,
 ): Promise<Disk[]> {
-  const file = noteOn(source, operation);
-  const before = textOf(file) || "[]";
+  const before = notedAs(source, operation).filter(isStillThere);
   const former: Seen[] = [];
-  for (const seen of JSON.parse(before) as Seen[])
-    if (isStillThere(seen) && (await isInUse(seen, disk, at, operation))) former.push(seen);
-  const current = disk === null ? [] : [{ ...disk, boot: bootId(), sequence: sequenceOf(disk) }];
-  const after = JSON.stringify([...current, ...former]);
-  if (after === before) return former;
+  for (const seen of before)
+    if (!seen.isUnrelated && (await isInUse(seen, disk, at, operation))) former.push(seen);
+  const isUnrelated = notedAs(source, operation)
+    .filter(isStillThere)
+    .find(({ number }) => number === disk?.number)?.isUnrelated;
+  const current = disk === null ? [] : [{ ...disk, boot: bootId(), sequence: sequenceOf(disk), isUnrelated }];
+  note(source, [...current, ...former], operation);
+  return former;
+}
+
+/** Says whether the disk that `source` means is surely not the member's. */
+export function noteUnrelated(source: string, disk: Disk, isUnrelated: boolean, operation: Operation): void {
+  const judged = (seen: Seen): Seen =>
+    seen.number === disk.number ? { ...seen, isUnrelated: isUnrelated || undefined } : seen;
+  note(source, notedAs(source, operation).map(judged), operation);
+}
+
+const notedAs = (source: string, operation: Operation): Seen[] =>
+  JSON.parse(textOf(noteOn(source, operation)) || "[]");
+
+function note(source: string, disks: readonly Seen[], operation: Operation): void {
+  const [file, text] = [noteOn(source, operation), JSON.stringify(disks)];
+  if (text === (textOf(file) || "[]")) return;
   try {
-    writeFileSync(`${file}.new`, after, { mode: 0o600 });
+    writeFileSync(`${file}.new`, text, { mode: 0o600 });
     renameSync(`${file}.new`, file);
   } catch (error) {
     // A full runtime folder must not keep a disk from being unmounted.
     operation.warn(`cannot note which disk ${source} is: ${messageOf(error)}`);
   }
-  return former;
 }
