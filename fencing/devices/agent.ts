@@ -27,7 +27,7 @@ const CRASHED = "the agent itself has crashed; it may not support this device, o
 
 const EXIT_DONE = 0;
 const EXIT_OFF = 2;
-/** Of strict.py: the device has closed the connection before the login. */
+/** Of strict.py: the device has closed the connection before the login, or has said that it is busy. */
 const EXIT_BUSY = 75;
 const BUSY_PAUSE_MS = 500;
 const SAID_MAX = 300;
@@ -39,11 +39,20 @@ export const nameOfAgent = (agent: string): string => asked.get(agent)?.name ?? 
 /** As of its last request. */
 export const digestOfAgent = (agent: string): string | undefined => asked.get(agent)?.digest;
 
+const PROGRAM_OPTION = /^(ipmitool|sbd|snmp(get|set|walk)|ssh|telnet|sudo|gnutlscli)[_-]path$/;
+
+/** The option by which the agent reads through a program of the site. The table does not answer for that (R8). */
+export const siteProgramOf = ({ options = {} }: RemoteDeviceSpec): string | undefined =>
+  Object.keys(options).find(
+    (name) => PROGRAM_OPTION.test(name) && !/^(\/usr)?\/s?bin\/[^/]+$/.test(options[name]!),
+  );
+
 /** The agent of a device, if the table does not answer for it (R8). Until its first request, its name decides. */
 export function untrustedAgentOf(spec: FenceDeviceSpec | undefined): string | null {
   if (spec === undefined || spec.type === "lab" || spec.type === "wti") return null;
   const { agent } = presetOf(spec);
-  return (asked.get(agent)?.isInTable ?? KNOWN_AGENTS.has(basename(agent))) ? null : agent;
+  const isInTable = asked.get(agent)?.isInTable ?? KNOWN_AGENTS.has(basename(agent));
+  return isInTable && siteProgramOf(spec) === undefined ? null : agent;
 }
 
 export function agentDriver(spec: RemoteDeviceSpec): Driver {
@@ -192,7 +201,8 @@ async function inputOf(spec: RemoteDeviceSpec, metadata: Metadata) {
   // Leasehold decides which node fires first.
   if (Number(metadata.parameters.get("delay")?.default) > 0) options.delay = "0";
   if (variables.IPMI_PASSWORD !== undefined) {
-    variables.LEASEHOLD_IPMITOOL = options.ipmitool_path ?? "ipmitool";
+    variables.LEASEHOLD_IPMITOOL =
+      options.ipmitool_path ?? ["/usr/bin/ipmitool"].find(existsSync) ?? "ipmitool";
     // The agent splits the path at blanks. It begins in that folder, which a script around it may leave.
     options.ipmitool_path = /[\s'"\\]/.test(IPMITOOL) ? "./ipmitool.sh" : IPMITOOL;
   }

@@ -15,6 +15,7 @@ import { type Metadata, metadataOf } from "./agent/metadata.ts";
 import { type Objection, objectionsTo, objectionsToAddress, plugOf, presetOf } from "./agent/parameters.ts";
 import { findAgent } from "./agent/run.ts";
 import { launchOf } from "./agent/strict.ts";
+import { siteProgramOf } from "./agent.ts";
 import { readSecret } from "./secret.ts";
 
 const METADATA_MS = 15_000;
@@ -138,7 +139,11 @@ async function examineAgent(
     const metadata = await metadataOf(path, deadline);
     await launchOf(path, metadata.name);
     const objections = [...objectionsTo(spec, metadata, outlets), ...unusedLogin(spec, metadata)];
-    return { objections, isKnown: metadata.isInTable === true, metadata };
+    return {
+      objections,
+      isKnown: metadata.isInTable === true && siteProgramOf(spec) === undefined,
+      metadata,
+    };
   } catch (error) {
     const objections = [{ field: [spec.type === "agent" ? "agent" : "type"], text: messageOf(error) }];
     return { objections, isKnown: false };

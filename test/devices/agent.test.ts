@@ -88,14 +88,15 @@ test("R8: an unknown agent needs another test when its file has changed", async 
   assert.deepEqual(await untried(), [true]);
 });
 
-test("R8: the table answers for a package's agent, and not for a script around it", async () => {
+test("R8: the table answers for a package's agent, and not for a script around or below it", async () => {
   const [node, real] = [nodeId("alpha"), "/usr/sbin/fence_ipmilan"];
   const wrapper = fileWith(`#!/bin/sh\nexec ${real}\n`);
-  for (const [agent, untried] of [
-    [real, []],
-    [wrapper, ["a wrapper or copy of fence_ipmilan"]],
+  for (const [agent, tool, untried] of [
+    [real, "/bin/false", []],
+    [wrapper, "/bin/false", ["a wrapper or copy of fence_ipmilan"]],
+    [real, fileWith("#!/bin/sh\nexit 1\n"), ["a wrapper or copy of fence_ipmilan"]],
   ] as const) {
-    const written = `type: agent, agent: ${agent}, address: 127.0.0.1, options: {ipmitool_path: /bin/false}`;
+    const written = `type: agent, agent: ${agent}, address: 127.0.0.1, options: {ipmitool_path: ${tool}}`;
     const spec = specWith(written);
     const nodes = [{ name: node, power: [[{ device: spec.name, outlet: "chassis" }]] }];
     const findings = new Findings({

@@ -122,6 +122,29 @@ test("redfish: a refused login is named", async (t) => {
   assert.match(await answerOf(await served(t, "redfish", refusal)), /check the user and the password/);
 });
 
+test("redfish: an error that has only an id is named by that", async (t) => {
+  const info = [{ MessageId: "Base.1.5.PasswordChangeRequired", MessageArgs: ["/Accounts/1"] }];
+  const refusal = () => ({
+    httpStatus: 403,
+    error: { message: "See the rest", "@Message.ExtendedInfo": info },
+  });
+  assert.match(await answerOf(await served(t, "redfish", refusal)), /PasswordChangeRequired \/Accounts\/1/);
+});
+
+test("redfish: a command is repeated if the BMC says that it is busy", async (t) => {
+  let commands = 0;
+  const busy = (path: string) =>
+    path === "/reset"
+      ? { httpStatus: ++commands === 1 ? 503 : 200 }
+      : {
+          PowerState: commands > 1 ? "Off" : "On",
+          Actions: { "#ComputerSystem.Reset": { target: "/reset" } },
+        };
+  const device = await served(t, "redfish", busy, ", systems_uri: /Systems/Host");
+  assert.ok(await device.command(ONLY_OUTLET, "off", LONG_MS), device.trouble() ?? "");
+  assert.equal(commands, 2);
+});
+
 test("redfish: the BMC's reason for a refused command is passed on", async (t) => {
   const locked = (path: string) =>
     path === "/reset"

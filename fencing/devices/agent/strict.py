@@ -115,11 +115,15 @@ def redfish(agent):
     """The agent takes the last of several systems, and ignores a refused command."""
     get = agent.send_get_request
     request = agent.requests.Session.request
+    commands = []
 
     def reason(response):
         try:
             error = response.json()["error"]
-            return (error.get("@Message.ExtendedInfo") or [{}])[0].get("Message") or error["message"]
+            info = (error.get("@Message.ExtendedInfo") or [{}])[0]
+            # iLO sends only the id and its arguments.
+            coded = " ".join(map(str, [info.get("MessageId", ""), *info.get("MessageArgs", [])])).strip()
+            return info.get("Message") or coded or error["message"]
         except (ValueError, LookupError, TypeError, AttributeError):
             return response.reason
 
@@ -134,6 +138,10 @@ def redfish(agent):
         if response.status_code in (401, 403):
             refuse("the BMC refuses the request (%d, %.120s); check the user and the password, and that the user "
                    "may switch the power" % (response.status_code, reason(response)))
+        if response.status_code in (429, 503) and not commands:
+            refuse("the BMC is busy (%d, %.120s)" % (response.status_code, reason(response)), EXIT_BUSY)
+        if response.request.method == "POST":
+            commands.append(response)
         if response.status_code >= 400:
             refuse("the BMC answers %d (%.120s) for %s"
                    % (response.status_code, reason(response), response.request.path_url))
