@@ -68,8 +68,13 @@ test("G14: a call owns the container that it names, and one of its image that it
 });
 
 test("G14: a restart owns only a container that was stopped", () => {
-  assert.ok(isOf(container("proxy", AFTER), "docker restart proxy"));
-  assert.ok(!isOf(container("proxy", AFTER, undefined, AFTER), "docker restart proxy"));
+  const all = [
+    container("stopped", AFTER, "compose.yaml"),
+    container("running", AFTER, "compose.yaml", AFTER),
+    container("untouched", BEFORE, "compose.yaml"),
+  ];
+  for (const call of ["docker restart stopped running untouched", "docker compose restart"])
+    assert.deepEqual(ownedBy(all, call, "/opt/shop", "", Date.parse(AFTER) + 1), ["/stopped"], call);
 });
 
 test("G14: a call of Compose owns its project, however it names that", () => {

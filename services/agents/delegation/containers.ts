@@ -100,7 +100,9 @@ export function containersOfCall(all: readonly Container[], call: EngineCall, re
   if (parsed === null) return [];
   const { verb, before, after, isCompose } = parsed;
   // A member may restart a container that the machine runs anyway, such as a proxy.
-  const candidates = all.filter(({ State }) => verb !== "restart" || !isSince(State.FinishedAt, call));
+  const candidates = all.filter(
+    (each) => verb !== "restart" || (isDuring(each, call) && !isSince(each.State.FinishedAt, call)),
+  );
   const possible = candidates.filter((each) => !isCompose || labelOf(each, "project") !== "");
   const named = possible.filter((each) =>
     isCompose

@@ -4,7 +4,7 @@
  */
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { readFile, realpath } from "node:fs/promises";
+import { realpath } from "node:fs/promises";
 import { basename } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { promisify } from "node:util";
@@ -22,6 +22,7 @@ import {
   nameOf,
   parseCall,
 } from "./containers.ts";
+import { environmentOfRoot } from "./rootcaller.ts";
 import { textWithin } from "./texts.ts";
 
 const ENGINES = ["docker", "podman", "nerdctl"];
@@ -73,20 +74,10 @@ interface Noted extends Call, Pick<EngineCall, "since"> {
   readonly until: Millis;
   /** By the same clock as `since`. */
   endedAt?: number;
-  /** The caller's, if that is root's call of Compose. */
+  /** The caller's, if that is a call of Compose by root without any confinement. */
   readonly environment: Promise<NodeJS.ProcessEnv | null>;
   listed: readonly string[];
   services: readonly string[];
-}
-
-/** Another user's environment must not steer a program of root. */
-async function environmentOf(pid: number): Promise<NodeJS.ProcessEnv | null> {
-  const [status, text] = await Promise.all(
-    ["status", "environ"].map((file) => textWithin(readFile(`/proc/${pid}/${file}`, "utf8"))),
-  );
-  if (!/^Uid:\s+0\s+0\s/m.test(status!) || text === "") return null;
-  const pairs = text!.split("\0").map((pair) => pair.split(/=(.*)/s, 2));
-  return Object.fromEntries(pairs.filter(([name]) => name !== "" && !name!.startsWith("LEASEHOLD_")));
 }
 
 /** Compose finds its project in many ways, so it is asked as the member has asked it. */
@@ -97,7 +88,10 @@ async function listProject(call: Noted): Promise<void> {
   const client = ["-C", call.folder, ...parseCall(call.words)!.before];
   const list = async (...args: readonly string[]) =>
     (await ask("/usr/bin/env", [...client, ...args], env).catch(() => "")).split(/\s+/).filter(Boolean);
-  [call.listed, call.services] = await Promise.all([list("ps", "-a", "-q"), list("config", "--services")]);
+  [call.listed, call.services] = await Promise.all([
+    list("ps", "-a", "-q"),
+    list("--profile", "*", "config", "--services"),
+  ]);
 }
 
 async function ownAmong(all: readonly Container[], calls: readonly Noted[]): Promise<Set<Container>> {
@@ -121,13 +115,18 @@ async function ownAmong(all: readonly Container[], calls: readonly Noted[]): Pro
   return new Set(own());
 }
 
-/** `failures` counts by container, because the engine also refuses one that Compose is just replacing. */
+/**
+ * Resolves with whether none is left. `failures` counts by container, because the engine also refuses one that Compose
+ * is just replacing.
+ */
 async function removePolicies(calls: readonly Noted[], watch: PolicyWatch, failures: Map<string, number>) {
+  let isClean = true;
   for (const engine of new Set(calls.map((call) => call.engine))) {
     // The member's own call reports an engine that does not answer.
-    const all = await containersOf(engine).catch(() => []);
+    const all = await containersOf(engine).catch(() => null);
+    isClean &&= all !== null;
     const own = await ownAmong(
-      all,
+      all ?? [],
       calls.filter((call) => call.engine === engine),
     );
     for (const container of [...own].filter(hasPolicy)) {
@@ -136,6 +135,7 @@ async function removePolicies(calls: readonly Noted[], watch: PolicyWatch, failu
         await ask(engine, ["update", "--restart=no", container.Id]);
         watch.warn(`${fault}, so its restart policy was removed`);
       } catch (error) {
+        isClean = false;
         failures.set(container.Id, (failures.get(container.Id) ?? 0) + 1);
         const why = messageOf(error).replace(/^.*\n/, "").replace(/\s+/g, " ").trim();
         if (failures.get(container.Id) === TRIES)
@@ -143,12 +143,13 @@ async function removePolicies(calls: readonly Noted[], watch: PolicyWatch, failu
       }
     }
   }
+  return isClean;
 }
 
 /** Call it before the member starts. It takes a last look after `over`, because a stopped container may return too. */
 export async function watchPolicies(watch: PolicyWatch, over: AbortSignal): Promise<void> {
   if (!ENGINES.some(pathOf)) return;
-  /** By their text, which a member may repeat without end. */
+  /** By their process and text. */
   const calls = new Map<string, Noted>();
   const failures = new Map<string, number>();
   let calledAt = 0;
@@ -159,9 +160,10 @@ export async function watchPolicies(watch: PolicyWatch, over: AbortSignal): Prom
         for (const call of calls.values()) if (!existsSync(`/proc/${call.pid}`)) call.endedAt ??= Date.now();
       } while (!over.aborted && bootNow() - lookedAt < Math.min((lookedAt - calledAt) / 2, LOOK_MS));
       isLast = over.aborted;
-      const now = bootNow();
-      await removePolicies([...calls.values()], watch, failures);
-      for (const [text, { until }] of calls) if (until < now) calls.delete(text);
+      const [now, time] = [bootNow(), Date.now()];
+      const isClean = await removePolicies([...calls.values()], watch, failures);
+      for (const [key, { until, endedAt = time }] of calls)
+        if (until < now || (isClean && endedAt + NEWS_MS < time)) calls.delete(key);
     }
   }
   function listener(call: Call): void {
@@ -173,11 +175,13 @@ export async function watchPolicies(watch: PolicyWatch, over: AbortSignal): Prom
     if (remedy !== undefined) watch.refused(describePolicy(remedy));
     const parsed = parseCall(call.words);
     if (parsed === null) return;
-    const [text, isIdle] = [[call.folder, ...call.words].join(" "), calls.size === 0];
-    calledAt = calls.has(text) ? Math.max(calledAt, bootNow() - NEWS_MS) : bootNow();
+    const [text, isIdle] = [call.words.join(" "), calls.size === 0];
+    // A member may repeat a call without end.
+    const isRepeated = [...calls.values()].some(({ words }) => words.join(" ") === text);
+    calledAt = isRepeated ? Math.max(calledAt, bootNow() - NEWS_MS) : bootNow();
     const since = Date.now() - NEWS_MS;
-    const environment = parsed.isCompose ? environmentOf(call.pid) : Promise.resolve(null);
-    calls.set(text, {
+    const environment = parsed.isCompose ? environmentOfRoot(call) : Promise.resolve(null);
+    calls.set(`${call.pid} ${text}`, {
       ...call,
       engine,
       since,
