@@ -10,7 +10,7 @@ const words = ["sh", "-c", "echo; read line"];
 async function environmentUnder(t: TestContext, wrapper: string, called = words) {
   const [program = "", ...args] = [...wrapper.split(" "), ...words];
   const child = spawn(program, args, {
-    env: { PATH: process.env.PATH, RELEASE: "a=b", LEASEHOLD_MEMBER: "db.db" },
+    env: { PATH: process.env.PATH, RELEASE: "a=b" },
   });
   t.after(() => child.kill());
   await once(child.stdout, "data");

@@ -29,7 +29,6 @@ export async function environmentOfRoot({
   ]);
   // The id may be another process's by now.
   if (text === "" || its !== own || (await textOf(pid, "cmdline")) !== `${words.join("\0")}\0`) return null;
-  // With the member's mark, a program would count as one that has escaped from it.
-  const pairs = text.split("\0").map((pair) => pair.split(/=(.*)/s, 2));
-  return Object.fromEntries(pairs.filter(([name = ""]) => name !== "" && name !== "LEASEHOLD_MEMBER"));
+  const pairs = text.split("\0").filter(Boolean);
+  return Object.fromEntries(pairs.map((pair) => pair.split(/=(.*)/s, 2)));
 }
