@@ -36,7 +36,7 @@ export function describeWait(pair: Pair, facts: PairFacts, now: Millis): string 
   const { peer } = facts;
   const { apartSince, shots, splits } = pair;
   const unproven = (why: string): string =>
-    `no device has shown ${peer} to be off. ${why}. ` +
+    `no device has shown ${peer} to be off (leasehold fence history has the answers). ${why}. ` +
     `If you are sure that ${peer} is off, run leasehold fence confirm ${peer}`;
   if (now < devicesFreeAt(pair, facts))
     return unproven("The device may still carry out the last command, so it gets no other for five turns");
