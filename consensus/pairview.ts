@@ -219,6 +219,7 @@ export class PairView {
         heard?.newest.arbitration?.farewell === true,
       ),
       orphanedBy,
+      inSession: [...ledger.sessions.values()].flatMap(({ id }) => (id.node === peer ? id.incarnation : [])),
       stops: ledger.stops,
       recentProofs: () => recentProofs(ledger, peer, this.deps.wallClock()),
       switchOn: switchesOn(ledger.document),

@@ -540,10 +540,14 @@ function power(pair: Pair, action: Underway["action"], outlets: readonly Outlet[
 function aloneActs(pair: Pair, facts: PairFacts, now: Millis): PairAct[] {
   const { proven, toSwitchOn, inquiry } = pair;
   if (proven !== null) {
-    const known = facts.stops.some(
-      ({ node, incarnation, kind }) =>
-        node === facts.peer && incarnation >= proven.incarnation && kind === proven.kind,
-    );
+    // An incarnation that has outlived a wrong proof needs another.
+    const open = [...(facts.inSession ?? []), (proven.kind === "fenced" && facts.orphanedBy) || []].flat();
+    const known =
+      !open.some((incarnation) => incarnation <= proven.incarnation) &&
+      facts.stops.some(
+        ({ node, incarnation, kind }) =>
+          node === facts.peer && incarnation >= proven.incarnation && kind === proven.kind,
+      );
     const superseded = inquiry?.evidence === proven.evidence && isSuperseded(inquiry, facts);
     if (!known && !superseded) return [{ type: "commit", ...proven, attempts: pair.attempts }];
     pair.proven = null;

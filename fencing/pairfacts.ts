@@ -57,6 +57,8 @@ export interface PairFacts {
   readonly peerStillHolds: number;
   /** The peer's incarnation that held an orphaned group for which `fenced` is a proof; null if none did. */
   readonly orphanedBy: Incarnation | null;
+  /** The peer's incarnations that have a session in the ledger. */
+  readonly inSession?: readonly Incarnation[];
   readonly stops: readonly StopRecord[];
   /** Those of `stops` that count as recent shots at the peer (F4). */
   readonly recentProofs: () => readonly StopRecord[];

@@ -21,6 +21,13 @@ test("a takeover shoots, reads off, goes solo, commits the proof, and switches t
   assert.ok(commit?.type === "commit" && commit.kind === "fenced" && commit.incarnation === 5);
   const { type: _, ...proven } = commit;
   scene.set({ stops: [{ ...proven, index: logIndex(12), at: 0, node: a, by: b }] });
+  // That record is of an earlier proof, which the incarnation has outlived.
+  for (const outlived of [
+    { inSession: [commit.incarnation] },
+    { inSession: [], orphanedBy: commit.incarnation },
+  ])
+    assert.deepEqual(scene.set(outlived).consider(), [commit]);
+  scene.set({ orphanedBy: null });
   const [on] = scene.consider();
   assert.ok(on?.type === "power" && on.action === "on" && on.outlets[0]?.device === "left");
 });
