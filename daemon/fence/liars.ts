@@ -26,7 +26,7 @@ export interface Trials {
 
 /** One at a time and only once, because a trial takes none of the agent's locks, and its device may be a local one. */
 async function readsAsOffInAny(
-  { outages, announce }: Trials,
+  { outages, announce }: Omit<Trials, "isOn">,
   spec: RemoteDeviceSpec,
   outlet: string,
 ): Promise<boolean> {
@@ -41,6 +41,19 @@ async function readsAsOffInAny(
   }
   passed.add(key);
   return false;
+}
+
+/**
+ * Why an "off" of an agent that no test has proven counts for nothing; or null. The trials follow the first query that
+ * reads "on", and a shot may come before that.
+ */
+export async function whyUntried(document: ClusterDocument | null, outlet: Outlet): Promise<string | null> {
+  const spec = deviceOf(document, outlet);
+  // A node that cannot ask says so in `--really`, and the warning about the agent stands until then.
+  return spec !== undefined &&
+    (await readsAsOffInAny({ outages: QUICK_OUTAGES }, spec, outlet.outlet).catch(() => false))
+    ? "its agent also says so without a network, and has passed no leasehold fence test --really"
+    : null;
 }
 
 /**

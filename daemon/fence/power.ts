@@ -18,6 +18,7 @@ import type { FenceDevice } from "../../fencing/port.ts";
 import { bootId } from "../../services/agents/storage/kernelfiles.ts";
 import { Findings, type FindingsDeps } from "./findings.ts";
 import { keyOfOrder, readingsOff } from "./journal.ts";
+import { whyUntried } from "./liars.ts";
 
 export interface PowerDeps extends FindingsDeps {
   /** The file in which every shot is written down, and synced, before it is fired. */
@@ -151,6 +152,11 @@ export function createPower(deps: PowerDeps): Power {
       if (doubt !== undefined) doubts.set(name, findings.describe(node, { device: name, outlet }, doubt));
       return doubt !== undefined;
     };
+    const untried = async (outlet: string): Promise<string | null> =>
+      !isTest &&
+      findings.untried().some((each) => each.outlet.device === name && each.outlet.outlet === outlet)
+        ? whyUntried(document(), { device: name, outlet })
+        : null;
     let overdue = false;
     const wary: FenceDevice = {
       name,
@@ -167,7 +173,10 @@ export function createPower(deps: PowerDeps): Power {
       },
       async status(outlet, timeout) {
         const read = doubted(outlet, "wrong") ? null : await status(outlet, timeout);
-        const distrust = read === "off" ? await failedControl(known, controlsOf(name, node)) : null;
+        const distrust =
+          read === "off"
+            ? ((await failedControl(known, controlsOf(name, node))) ?? (await untried(outlet)))
+            : null;
         if (distrust !== null) {
           doubts.set(name, `it has read ${node} as off, and that proves nothing, because ${distrust}`);
           return null;

@@ -541,6 +541,10 @@ test("R8: an unknown agent's off counts only while it reads another outlet as on
   });
   const query = () => fencing.power({ ...order, action: "status", outlets: [outletOf(alpha)] });
   assert.match((await query()).trouble, /reads the outlets of the nodes that run as off too/);
+  writeFileSync(answers, "beta");
+  // Only root can set a trial up.
+  if (process.getuid?.() === 0) assert.match((await query()).trouble, /also says so without a network/);
+  await fencing.findings.note(alpha, [outletOf(alpha)], "proven");
   for (const on of ["beta", "second-beta", "gamma"]) {
     writeFileSync(answers, on);
     assert.notEqual((await query()).askedAt, null, on);
