@@ -1,6 +1,7 @@
 /** The first document of a cluster, from what its founders have said. No I/O. */
 import { formatCidr } from "../../configuration/addresses.ts";
 import { readDocument } from "../../configuration/cluster.ts";
+import { checkFenceValues } from "../../configuration/fencevalues.ts";
 import { parseYaml } from "../../configuration/yaml.ts";
 import { refused } from "./conversation.ts";
 import { toYaml } from "./files.ts";
@@ -50,14 +51,17 @@ export function documentOf(plan: Plan, founders: readonly Applicant[]): string {
     fencing: devices.length === 0 ? undefined : { devices },
     groups: members.length === 0 ? [] : [{ name: plan.group, members }],
   });
-  checkDocument(text);
+  checkDocument(text, { isNew: true });
   return text;
 }
 
 /** Problems have no line numbers here, because the text is in no file yet. */
-export function checkDocument(text: string) {
-  const { file, reading } = readDocument(parseYaml("cluster.yaml", text), new Map());
-  if (file !== null) return file.document;
+export function checkDocument(text: string, { isNew = false } = {}) {
+  const written = readDocument(parseYaml("cluster.yaml", text), new Map());
+  const { file, reading } = written;
+  // A new cluster's document passes no `apply`.
+  if (file !== null && isNew) checkFenceValues(written, file.document, null);
+  if (file !== null && reading.ok) return file.document;
   const problems = reading.problems.map((each) => `${each.field}: ${each.text.replace(/ \(line \d+\)/, "")}`);
   throw refused(`the cluster's document would be invalid: ${problems.join("; ")}`);
 }

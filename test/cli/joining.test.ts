@@ -184,6 +184,8 @@ test("each machine of a pair has its own BMC, and no password is in the document
   assert.doesNotMatch(document, /sesame/);
   const copied = await withBmc("right", 2, "10.0.9.1");
   assert.throws(() => documentOf(plan, [left, copied]), /would be invalid/);
+  const hasty = await withBmc("right", 2, "10.0.9.2,bound=5s");
+  assert.throws(() => documentOf(plan, [left, hasty]), /below the device's timeout/);
   await assert.rejects(
     readPower("left", "password=sesame", {}, async () => ""),
     /password-file/,
