@@ -92,7 +92,8 @@ test("G14: the guard ends the workers that an escaped server forks at the deadli
   const unit =
     "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=setsid -f sh /run/forking\nExecStart=sleep 0.3\n";
   await machine.write("/etc/systemd/system/forking.service", unit);
-  assert.equal((await newDriver().ask("start", { unit: "forking.service", deadline: 4000 })).value, null);
+  const order = { unit: "forking.service", deadline: 5000, renewed: true };
+  assert.equal((await newDriver().ask("start", order)).value, null);
   await until("a worker", () => isRunning("sleep 3473"));
   await machine.run(["pkill", "-STOP", "-f", "unitdriver"]);
   await until("the guard", async () => !(await isRunning("sleep 3473")));
