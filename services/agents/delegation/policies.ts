@@ -190,7 +190,12 @@ export async function watchPolicies(watch: PolicyWatch, over: AbortSignal): Prom
       services: [],
       until: bootNow() + PATIENCE_MS,
     });
-    if (isIdle) void look();
+    if (!isIdle) return;
+    // An engine may answer in another form.
+    look().catch((error: unknown) => {
+      calls.clear();
+      watch.warn(`its containers may keep a restart policy, and start at boot: ${messageOf(error)}`);
+    });
   }
   await Promise.all(watch.cgroups.map((cgroup) => watchCalls(cgroup, { ...watch, listener }, over)));
 }
