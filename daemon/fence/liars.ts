@@ -4,11 +4,18 @@ import { stat } from "node:fs/promises";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import type { ClusterDocument, Outlet } from "../../consensus/ledger/types.ts";
+import { messageOf } from "../../errors.ts";
 import { describeAgent } from "../../fencing/devices/agent/known.ts";
 import { type Outage, patienceIn, QUICK_OUTAGES } from "../../fencing/devices/agent/outages.ts";
 import { presetOf } from "../../fencing/devices/agent/parameters.ts";
 import { findAgent } from "../../fencing/devices/agent/run.ts";
-import { filesForTrials, nameOfAgent, readingIn, untrustedAgentOf } from "../../fencing/devices/agent.ts";
+import {
+  filesForTrials,
+  NoTrials,
+  nameOfAgent,
+  readingIn,
+  untrustedAgentOf,
+} from "../../fencing/devices/agent.ts";
 import type { NodeParts } from "../parts.ts";
 
 const deviceOf = (document: ClusterDocument | null, { device }: Outlet) =>
@@ -49,11 +56,16 @@ async function readsAsOffInAny(
  */
 export async function whyUntried(document: ClusterDocument | null, outlet: Outlet): Promise<string | null> {
   const spec = deviceOf(document, outlet);
-  // A node that cannot ask says so in `--really`, and the warning about the agent stands until then.
-  return spec !== undefined &&
-    (await readsAsOffInAny({ outages: QUICK_OUTAGES }, spec, outlet.outlet).catch(() => false))
-    ? "its agent also says so without a network, and has passed no leasehold fence test --really"
-    : null;
+  if (spec === undefined) return null;
+  const unproven = "has passed no leasehold fence test --really";
+  try {
+    const lies = await readsAsOffInAny({ outages: QUICK_OUTAGES }, spec, outlet.outlet);
+    return lies ? `its agent also says so without a network, and ${unproven}` : null;
+  } catch (error) {
+    // Such a node could never use the agent otherwise. The warning about it stands, and `--really` names the cause.
+    if (error instanceof NoTrials) return null;
+    return `its agent could not be tried without a network (${messageOf(error)}), and ${unproven}`;
+  }
 }
 
 /**

@@ -86,6 +86,9 @@ export function agentDriver(spec: RemoteDeviceSpec): Driver {
   };
 }
 
+/** This node lacks a right or a program that every trial needs. */
+export class NoTrials extends Error {}
+
 /** A switching cannot show that an agent takes a lost device for "off" (R8). Throws if this node cannot ask so. */
 export async function readingIn(
   trial: Trial,
@@ -97,8 +100,9 @@ export async function readingIn(
   const deadline = { signal: AbortSignal.timeout(patience), left: () => patience };
   const { code, stdout, stderr, failure } = await ask(specIn(trial, spec), outlet, "status", deadline, trial);
   const [before, said] = stderr.split(SET_UP);
+  if (said === undefined && code === null) throw new Error(`the trial of ${spec.name} did not begin in time`);
   if (said === undefined)
-    throw new Error(
+    throw new NoTrials(
       `this node cannot try ${spec.name} without a network (${before?.trim()}). Nothing was switched; ` +
         "run the test on a node that has `ip`, and may run `unshare --net --mount`",
     );

@@ -518,6 +518,7 @@ test("R8: an unknown agent's off counts only while it reads another outlet as on
     'input=$(cat); [ "$input" != action=metadata ] || exec echo \'<resource-agent name="fence_site">',
     '<parameters><parameter name="plug"/></parameters>',
     '<actions><action name="off"/><action name="status"/></actions></resource-agent>\'',
+    `case $input in plug=beta*) ! grep -qs vanish ${answers} || rm "$0";; esac`,
     `for on in $(cat ${answers}); do case $input in plug=$on*) exit 0;; esac; done`,
     `case $input in plug=beta*) [ -e ${answers} ] && exit 1;; esac; echo Status: OFF; exit 2`,
   ];
@@ -544,6 +545,10 @@ test("R8: an unknown agent's off counts only while it reads another outlet as on
   writeFileSync(answers, "beta");
   // Only root can set a trial up.
   if (process.getuid?.() === 0) assert.match((await query()).trouble, /also says so without a network/);
+  // Its file is gone by the time of the trial.
+  writeFileSync(answers, "beta vanish");
+  assert.match((await query()).trouble, /could not be tried without a network \(.*is not installed/);
+  writeFileSync(agent, script.join("\n"), { mode: 0o700 });
   await fencing.findings.note(alpha, [outletOf(alpha)], "proven");
   for (const on of ["beta", "second-beta", "gamma"]) {
     writeFileSync(answers, on);
