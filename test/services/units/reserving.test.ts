@@ -119,7 +119,7 @@ test("a unit that the document calls by another name of it is reserved by all it
     await machine.run(["systemctl", "start", name]);
     assert.equal(await state(), "inactive\n", name);
   }
-  assert.equal((await driver.ask("start", { ...unit, deadline: 3000 })).value, null);
+  assert.equal((await driver.ask("start", { ...unit, deadline: 3000, renewed: true })).value, null);
   assert.equal(await state(), "active\n");
   assert.deepEqual((await driver.ask("findings", unit)).value, ["ours"]);
   await machine.run(["pkill", "-STOP", "-f", "unitdriver"]);
