@@ -28,9 +28,8 @@ export interface FindingsDeps {
 }
 
 function trialsOf(spec: FenceDeviceSpec) {
-  const agent = untrustedAgentOf(spec);
-  if (agent === null) return {};
-  const digest = digestOfAgent(agent);
+  if (untrustedAgentOf(spec) === null) return {};
+  const digest = digestOfAgent(spec);
   return { patience: spec.timeout, ...(digest && { digest }) };
 }
 
@@ -103,16 +102,16 @@ export class Findings {
     const { nodes = [], devices = [] } = document ?? {};
     const untrusted = devices.flatMap((spec) => {
       const file = untrustedAgentOf(spec);
-      return file === null ? [] : { device: spec.name, file };
+      return file === null ? [] : { device: spec.name, file, digest: digestOfAgent(spec) };
     });
-    return untrusted.flatMap(({ device, file }) =>
+    return untrusted.flatMap(({ device, file, digest }) =>
       nodes.flatMap(({ name: node, power = [] }) =>
         power.flat().flatMap((outlet) => {
           if (outlet.device !== device) return [];
           const found = this.of(node, outlet);
           const tested = testOf(this.#all(), document, recordOf(document, node, outlet, "on"))?.digest;
           // A test of the package's own file records no digest.
-          const hasChanged = found === "proven" && tested !== (digestOfAgent(file) ?? tested);
+          const hasChanged = found === "proven" && tested !== (digest ?? tested);
           const isSettled = found === "wrong" || (found === "proven" && !hasChanged);
           return isSettled ? [] : { node, outlet, agent: describeAgent(nameOfAgent(file)), hasChanged };
         }),

@@ -10,6 +10,7 @@ import { type Outage, patienceIn, QUICK_OUTAGES } from "../../fencing/devices/ag
 import { presetOf } from "../../fencing/devices/agent/parameters.ts";
 import { findAgent } from "../../fencing/devices/agent/run.ts";
 import {
+  digestOfAgent,
   filesForTrials,
   NoTrials,
   nameOfAgent,
@@ -38,7 +39,7 @@ async function readsAsOffInAny(
   outlet: string,
 ): Promise<boolean> {
   const { ctimeMs } = await stat(await findAgent(presetOf(spec).agent));
-  const key = JSON.stringify([ctimeMs, spec, outlet]);
+  const key = JSON.stringify([ctimeMs, digestOfAgent(spec), spec, outlet]);
   if (outages === QUICK_OUTAGES && passed.has(key)) return false;
   // The daemon's own trials ask no device, because a shot may need its only session.
   const files = outages === QUICK_OUTAGES ? "own" : await filesForTrials(spec, outlet);

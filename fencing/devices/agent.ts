@@ -9,6 +9,7 @@ import { KNOWN_AGENTS } from "./agent/known.ts";
 import { type Metadata, metadataOf } from "./agent/metadata.ts";
 import { launchIn, patienceIn, SET_UP, specIn, TIDY_MS, type Trial } from "./agent/outages.ts";
 import { isYes, objectionsTo, plugOf, presetOf, settingsOf } from "./agent/parameters.ts";
+import { siteProgramsOf, versionOf } from "./agent/programs.ts";
 import { findAgent, type Launch, type Ran, runAgent } from "./agent/run.ts";
 import { launchOf } from "./agent/strict.ts";
 import { type Deadline, type Driver, UnconfirmedOff } from "./driver.ts";
@@ -32,27 +33,25 @@ const EXIT_BUSY = 75;
 const BUSY_PAUSE_MS = 500;
 const SAID_MAX = 300;
 
-const asked = new Map<string, Pick<Metadata, "name" | "digest" | "isInTable">>();
+const asked = new Map<string, Pick<Metadata, "name" | "isInTable">>();
 
 /** The name in the agent's metadata, which the table goes by. Until its first request, that of its file. */
 export const nameOfAgent = (agent: string): string => asked.get(agent)?.name ?? basename(agent);
-/** As of its last request. */
-export const digestOfAgent = (agent: string): string | undefined => asked.get(agent)?.digest;
 
-const PROGRAM_OPTION = /^(ipmitool|sbd|snmp(get|set|walk)|ssh|telnet|sudo|gnutlscli)[_-]path$/;
+const versions = new Map<string, string | undefined>();
+const filesOf = (spec: RemoteDeviceSpec): string =>
+  [presetOf(spec).agent, ...siteProgramsOf(spec)].join("\n");
 
-/** The option by which the agent reads through a program of the site. The table does not answer for that (R8). */
-export const siteProgramOf = ({ options = {} }: RemoteDeviceSpec): string | undefined =>
-  Object.keys(options).find(
-    (name) => PROGRAM_OPTION.test(name) && !/^(\/usr)?\/s?bin\/[^/]+$/.test(options[name]!),
-  );
+/** Of the device's agent and the site's programs below it, as of its last request. */
+export const digestOfAgent = (spec: FenceDeviceSpec): string | undefined =>
+  spec.type === "lab" ? undefined : versions.get(filesOf(spec));
 
 /** The agent of a device, if the table does not answer for it (R8). Until its first request, its name decides. */
 export function untrustedAgentOf(spec: FenceDeviceSpec | undefined): string | null {
   if (spec === undefined || spec.type === "lab" || spec.type === "wti") return null;
   const { agent } = presetOf(spec);
   const isInTable = asked.get(agent)?.isInTable ?? KNOWN_AGENTS.has(basename(agent));
-  return isInTable && siteProgramOf(spec) === undefined ? null : agent;
+  return isInTable && siteProgramsOf(spec).length === 0 ? null : agent;
 }
 
 export function agentDriver(spec: RemoteDeviceSpec): Driver {
@@ -144,6 +143,7 @@ async function ask(
   const { agent } = presetOf(spec);
   const program = await findAgent(agent);
   const metadata = await metadataOf(program, deadline);
+  versions.set(filesOf(spec), await versionOf(spec, metadata));
   asked.set(agent, metadata);
   // An agent ignores an option that it does not know, and a cluster's first document passes no `apply`.
   const [objection] = objectionsTo(spec, metadata, [outlet]);

@@ -13,9 +13,9 @@ import { messageOf } from "../../errors.ts";
 import { describeAgent } from "./agent/known.ts";
 import { type Metadata, metadataOf } from "./agent/metadata.ts";
 import { type Objection, objectionsTo, objectionsToAddress, plugOf, presetOf } from "./agent/parameters.ts";
+import { siteProgramsOf, versionOf } from "./agent/programs.ts";
 import { findAgent } from "./agent/run.ts";
 import { launchOf } from "./agent/strict.ts";
-import { siteProgramOf } from "./agent.ts";
 import { readSecret } from "./secret.ts";
 
 const METADATA_MS = 15_000;
@@ -62,7 +62,7 @@ export async function withDeviceChecks(
       else if (outlets.some((each) => each !== ONLY_OUTLET))
         warnings.push(`fence device ${spec.name}: ${ignored}`);
     }
-    const digest = isKnown ? undefined : metadata?.digest;
+    const digest = isKnown || !metadata ? undefined : await versionOf(spec, metadata);
     const isUntested = objections.length === 0 && !isProven(records, verdict.document, spec.name, digest);
     if (isUntested && isKnown && !unchanged) untested.push(spec.name);
     if (isUntested && !isKnown)
@@ -141,7 +141,7 @@ async function examineAgent(
     const objections = [...objectionsTo(spec, metadata, outlets), ...unusedLogin(spec, metadata)];
     return {
       objections,
-      isKnown: metadata.isInTable === true && siteProgramOf(spec) === undefined,
+      isKnown: metadata.isInTable === true && siteProgramsOf(spec).length === 0,
       metadata,
     };
   } catch (error) {

@@ -88,15 +88,21 @@ test("R8: an unknown agent needs another test when its file has changed", async 
   assert.deepEqual(await untried(), [true]);
 });
 
+/** Refused before any packet is sent. */
+const NO_SESSION = "delay: 1";
+
 test("R8: the table answers for a package's agent, and not for a script around or below it", async () => {
   const [node, real] = [nodeId("alpha"), "/usr/sbin/fence_ipmilan"];
   const wrapper = fileWith(`#!/bin/sh\nexec ${real}\n`);
+  const shim = fileWith("#!/bin/sh\nexit 1\n");
   for (const [agent, tool, untried] of [
-    [real, "/bin/false", []],
-    [wrapper, "/bin/false", ["a wrapper or copy of fence_ipmilan"]],
-    [real, fileWith("#!/bin/sh\nexit 1\n"), ["a wrapper or copy of fence_ipmilan"]],
+    [real, `ipmitool_path: /usr/bin/ipmitool, ${NO_SESSION}`, []],
+    [wrapper, `ipmitool_path: /usr/bin/ipmitool, ${NO_SESSION}`, ["a wrapper or copy of fence_ipmilan"]],
+    [real, `ipmitool_path: ${shim}`, ["a wrapper or copy of fence_ipmilan"]],
+    [real, "ipmitool_path: /bin/false", ["a wrapper or copy of fence_ipmilan"]],
+    ["/usr/sbin/fence_powerman", `powerman_path: ${shim}`, ["a wrapper or copy of fence_powerman"]],
   ] as const) {
-    const written = `type: agent, agent: ${agent}, address: 127.0.0.1, options: {ipmitool_path: ${tool}}`;
+    const written = `type: agent, agent: ${agent}, address: 127.0.0.1, options: {${tool}}`;
     const spec = specWith(written);
     const nodes = [{ name: node, power: [[{ device: spec.name, outlet: "chassis" }]] }];
     const findings = new Findings({
@@ -114,7 +120,7 @@ test("R8: a test of a package's agent says nothing of a script that takes its pl
   const agent = fileWith("");
   rmSync(agent);
   symlinkSync("/usr/sbin/fence_ipmilan", agent);
-  const written = `type: agent, agent: ${agent}, address: 127.0.0.1, options: {ipmitool_path: /bin/false}`;
+  const written = `type: agent, agent: ${agent}, address: 127.0.0.1, options: {${NO_SESSION}}`;
   const [node, spec] = [nodeId("alpha"), specWith(written)];
   const outlet = { device: spec.name, outlet: "chassis" };
   const document = { nodes: [{ name: node, power: [[outlet]] }], devices: [spec] };
@@ -123,6 +129,21 @@ test("R8: a test of a package's agent says nothing of a script that takes its pl
   await findings.note(node, [outlet], "proven");
   assert.deepEqual(findings.untried(), []);
   renameSync(fileWith("#!/bin/sh\nexec /usr/sbin/fence_ipmilan\n"), agent);
+  await answerOf(deviceWith(written));
+  assert.equal(findings.untried()[0]?.hasChanged, true);
+});
+
+test("R8: a test says nothing of another version of the site's program below the agent", async () => {
+  const tool = fileWith("#!/bin/sh\necho Chassis Power is on\n");
+  const written = `type: ipmi, address: 127.0.0.1, options: {ipmitool_path: ${tool}}`;
+  const [node, spec] = [nodeId("alpha"), specWith(written)];
+  const outlet = { device: spec.name, outlet: "chassis" };
+  const document = { nodes: [{ name: node, power: [[outlet]] }], devices: [spec] };
+  const findings = new Findings({ document: () => document as unknown as ClusterDocument });
+  assert.equal(await answerOf(deviceWith(written)), "on");
+  await findings.note(node, [outlet], "proven");
+  assert.deepEqual(findings.untried(), []);
+  appendFileSync(tool, "# the next version\n");
   await answerOf(deviceWith(written));
   assert.equal(findings.untried()[0]?.hasChanged, true);
 });
