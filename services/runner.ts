@@ -30,6 +30,7 @@ export interface Runner extends ServiceRunner, Pick<ResourceRunner, "probe" | "r
     units: readonly Reservation[],
     reloadAfter?: Millis,
     resources?: readonly ResourceSpec[],
+    hardGroups?: readonly string[],
   ): Promise<void>;
   /** Units that Leasehold has started, or is about to, and that it has not seen stopped. */
   units(): ReadonlySet<string>;
@@ -80,10 +81,10 @@ export function createRunner(
     reserveDisks: (disks) => services.disks.set(disks),
     seekDisks: (ids) => unnamed.seek(ids),
     retune: (specs) => services.retune(specs),
-    reserve: async (units, reloadAfter, resources = []) => {
+    reserve: async (units, reloadAfter, resources = [], hardGroups = []) => {
       unnamed.follow(resources);
       await Promise.all([
-        processes.reserve(units, reloadAfter),
+        processes.reserve(units, reloadAfter, hardGroups),
         keepBlocksOf(resources, options.runtimeDirectory),
       ]);
     },

@@ -169,8 +169,9 @@ export async function patrol(
     // A reload of systemd would hold up the adoption of a unit without processes.
     const reloadAfter = Math.max(0, (inherited?.holding.validUntil ?? 0) - bootNow());
     const resources = resourcesIn(wanted).flatMap(({ specs }) => specs);
+    const hard = wanted.groups.flatMap(({ name, accepts }) => (accepts.includes("guard") ? [] : name));
     thread
-      .call("reserve", reservationsOf(wanted, file.node), reloadAfter, resources)
+      .call("reserve", reservationsOf(wanted, file.node), reloadAfter, resources, hard)
       .catch((error: unknown) => {
         log.warn(`units of groups may be started without a lease: ${messageOf(error)}`);
       });

@@ -23,6 +23,8 @@ export interface ServiceFiles {
   readonly direct: string;
   /** Says which of a unit and its parts are active without a process. */
   readonly runs: string;
+  /** The containers that its calls have named. */
+  readonly containers: string;
   /** The identity of the main process. */
   readonly main: string;
   /** The named pipe for stdout and stderr. */
@@ -47,6 +49,7 @@ export function filesOf(folder: string, name: string): ServiceFiles {
     starting: `${path}.starting`,
     direct: `${path}.direct`,
     runs: `${path}.runs`,
+    containers: `${path}.containers`,
     main: `${path}.main`,
     output: `${path}.output`,
   };

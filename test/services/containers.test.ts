@@ -1,7 +1,11 @@
 /** Which containers belong to a member's call, and lose their restart policy (G14). */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Container, containersOfCall } from "../../services/agents/delegation/containers.ts";
+import {
+  type Container,
+  containersOfCall,
+  identitiesOf,
+} from "../../services/agents/delegation/containers.ts";
 
 const [BEFORE, CALLED, AFTER] = [
   "2026-01-01T10:00:00Z",
@@ -39,7 +43,7 @@ function ownedBy(
     composeFile,
     since: Date.parse(CALLED),
     doneAt,
-    listed: [],
+    listed: null,
     services: [],
   };
   return containersOfCall(all, asked, real).map(({ Name }) => Name);
@@ -120,6 +124,32 @@ test("G14: a call of Compose owns the services that Compose lists, and no namesa
   const stranger = { ...container("exporter", BEFORE, "/opt/watch/shop/compose.yaml"), Id: "77" };
   const answers = { doneAt: null, listed: [db.Id, stranger.Id], services: ["db", "web"] };
   assert.deepEqual(containersOfCall([db, stranger], { ...call, ...answers }, String), [db]);
+});
+
+test("G14: once Compose has answered, neither its file nor the time gives it another project", () => {
+  const call = {
+    words: "docker compose --env-file prod.env up -d".split(" "),
+    folder: "/opt/shop",
+    composeFile: "",
+    since: Date.parse(CALLED),
+    doneAt: Date.parse(AFTER) + 1,
+    services: ["db"],
+  };
+  const others = [container("db", BEFORE, "compose.yaml"), container("db", AFTER, "/opt/blog/compose.yaml")];
+  for (const listed of [[], ["gone"]])
+    for (const other of others.slice(0, listed.length + 1))
+      assert.deepEqual(containersOfCall([other], { ...call, listed }, String), []);
+});
+
+test("G14: a container is known again by its name, its service or its compose file", () => {
+  const isSame = (a: Container, b: Container) => identitiesOf(a).some((id) => identitiesOf(b).includes(id));
+  const db = container("db", BEFORE, "compose.yaml");
+  assert.ok(isSame(container("db", BEFORE), container("db", AFTER)));
+  assert.ok(isSame(db, container("db", AFTER, "/opt/releases/3/compose.yaml")));
+  assert.ok(isSame(db, container("cache", AFTER, "/opt/shop/compose.yaml")));
+  assert.ok(!isSame(db, container("exporter", AFTER, "watch.yaml")));
+  assert.ok(isOf(container("db", AFTER), "docker run -d --name db redis"));
+  assert.ok(!isOf(container("db", AFTER), "docker run --rm --name db redis"));
 });
 
 test("G14: a call that names a pod owns the containers that began during it", () => {

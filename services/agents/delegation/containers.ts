@@ -26,8 +26,8 @@ export interface EngineCall extends Pick<Call, "words" | "folder" | "composeFile
   readonly since: number;
   /** By when it has done its work. Null while it may not have made its containers. */
   readonly doneAt: number | null;
-  /** The containers and services that Compose has listed for the call's project, if it could be asked. */
-  readonly listed: readonly string[];
+  /** The containers and services that Compose has listed for the call's project. Null if it has not answered. */
+  readonly listed: readonly string[] | null;
   readonly services: readonly string[];
 }
 
@@ -39,6 +39,18 @@ export const hasPolicy = ({ HostConfig, Config }: Container): boolean =>
   !/^(no)?$/.test(HostConfig?.RestartPolicy?.Name || (Config.Labels?.["containerd.io/restart.policy"] ?? ""));
 const labelOf = ({ Config }: Container, name: string): string =>
   Config.Labels?.[`com.docker.compose.${name}`] ?? "";
+
+/** What a container shares with those that take its place, or are added to its compose file. */
+export function identitiesOf(container: Container): string[] {
+  const [project, service] = [labelOf(container, "project"), labelOf(container, "service")];
+  const [home, files] = [
+    labelOf(container, "project.working_dir"),
+    labelOf(container, "project.config_files"),
+  ];
+  if (project === "") return [nameOf(container)];
+  return [`${project} ${service}`, ...(files === "" ? [] : [`${project} ${resolve("/", home, files)}`])];
+}
+
 const isSince = (time: string, { since }: EngineCall): boolean => Date.parse(time) >= since;
 /** The engine counts only the starts that a policy has made. */
 const isDuring = ({ Created, State, RestartCount }: Container, call: EngineCall): boolean =>
@@ -48,7 +60,7 @@ const isDuring = ({ Created, State, RestartCount }: Container, call: EngineCall)
 const optionIn = (words: readonly string[], ...options: readonly string[]): string | undefined =>
   words.find((_, i) => options.includes(words[i - 1] ?? ""));
 
-/** The call's verb, and the words on each side of it. Null if it leaves no container with a policy. */
+/** The call's verb, and the words on each side of it. Null if it leaves no container that can have a policy. */
 export function parseCall(words: readonly string[]) {
   const all = words.flatMap((word) => /^(--[\w-]+(?==)|-f(?=.))=?(.*)/s.exec(word)?.slice(1) ?? word);
   const at = all.findIndex(
@@ -57,9 +69,9 @@ export function parseCall(words: readonly string[]) {
   const [before, verb = "", after] = [all.slice(0, at), all[at], all.slice(at + 1)];
   const isCompose = before.some((word) => /(^|[-/])compose$/.test(word));
   const showsPolicy = !isCompose && /^(run|create|update)$/.test(verb);
-  return STARTS.test(verb) && (!showsPolicy || after.includes("--restart"))
-    ? { verb, before, after, isCompose }
-    : null;
+  const hasNone = showsPolicy && !after.includes("--restart");
+  const mayGetOne = after.includes("--name") && !after.includes("--rm");
+  return STARTS.test(verb) && (!hasNone || mayGetOne) ? { verb, before, after, isCompose, hasNone } : null;
 }
 
 function isOfProject(
@@ -98,20 +110,23 @@ function isNamedBy(container: Container, call: EngineCall, verb: string, words: 
 export function containersOfCall(all: readonly Container[], call: EngineCall, real: RealPath): Container[] {
   const parsed = parseCall(call.words);
   if (parsed === null) return [];
-  const { verb, before, after, isCompose } = parsed;
+  const { verb, before, after, isCompose, hasNone } = parsed;
   // A member may restart a container that the machine runs anyway, such as a proxy.
   const candidates = all.filter(
     (each) => verb !== "restart" || (isDuring(each, call) && !isSince(each.State.FinishedAt, call)),
   );
   const possible = candidates.filter((each) => !isCompose || labelOf(each, "project") !== "");
-  const named = possible.filter((each) =>
-    isCompose
-      ? call.listed.includes(each.Id) || isOfProject(each, call, before, real)
-      : isNamedBy(each, call, verb, after),
-  );
+  const isNew = ({ State, RestartCount }: Container): boolean =>
+    !RestartCount && isSince(State.StartedAt, call);
+  // Another project may come from the same file. Some versions of Compose list no service that has a profile.
+  const isListed = (each: Container): boolean =>
+    call.listed?.includes(each.Id) ||
+    (isOfProject(each, call, before, real) &&
+      (call.listed === null || (call.listed.length === 0 && isNew(each))));
+  const named = possible.filter((each) => (isCompose ? isListed(each) : isNamedBy(each, call, verb, after)));
   // A call has more ways to name them, such as a pod.
-  const found =
-    named.length > 0 || verb === "restart" ? named : possible.filter((each) => isDuring(each, call));
+  const isKnown = named.length > 0 || call.listed !== null || verb === "restart" || hasNone;
+  const found = isKnown ? named : possible.filter((each) => isDuring(each, call));
   if (!isCompose) return found;
   // A container may keep the folder of an earlier release. A stranger's folder may give its project the same name.
   const projects = found.map((each) => labelOf(each, "project"));

@@ -11,7 +11,7 @@ import { type Cause, NotAdopted, unguarded } from "../../resources.ts";
 import { reopen } from "../activators.ts";
 import { createCgroup, isPopulated, killAll } from "../cgroup.ts";
 import { type DelegationWatch, refusingPath, watchDelegation } from "../delegation/command.ts";
-import { watchPolicies } from "../delegation/policies.ts";
+import { PolicyWatch } from "../delegation/policies.ts";
 import { SessionWatch } from "../delegation/sessions.ts";
 import { EscapeWatch } from "../escapewatch.ts";
 import { isAlive, type MainProcess, recallMain } from "../exec.ts";
@@ -85,6 +85,7 @@ export class CgroupRunner implements ServiceRunner {
   readonly #returnListeners: ((name: string) => void)[] = [];
   /** Each service's latest deadline, including one that arrives while its guard is starting. */
   readonly #extended = new Map<string, Millis>();
+  #hardGroups: readonly string[] = [];
 
   constructor(options: RunnerOptions, places: ServicePlaces, outputs: ServiceOutputs) {
     this.#options = options;
@@ -145,7 +146,7 @@ export class CgroupRunner implements ServiceRunner {
       callers: state === null ? [] : callersIn(state),
       mainPids: [],
       child: null,
-      policies: new AbortController(),
+      watched: new AbortController(),
       untagged: [],
       over: false,
       isDown: false,
@@ -154,8 +155,8 @@ export class CgroupRunner implements ServiceRunner {
     this.#relyOnGuard(spec.name, service, deadline);
     this.#watchSessions(spec, service, left !== null);
     if (left !== null && spec.type !== "unit") void moveInside(cgroup);
-    const isHard = spec.type === "resource" ? spec.reliesOnGuard === false : spec.isHard;
-    if (isHard) await this.#watchPolicies(spec, service, state);
+    service.policies = this.#watchPolicies(spec, service, state, left !== null);
+    await service.policies.cover(cgroups);
     if (spec.type === "resource") return; // its agent starts it
     try {
       if (left !== null && this.#endings.hasLapsed(spec.name)) throw new NotAdopted();
@@ -320,7 +321,7 @@ export class CgroupRunner implements ServiceRunner {
       service.guard = await this.#startGuard(spec, cgroups, granted);
       service.cgroups = cgroups;
       this.#relyOnGuard(spec.name, service, granted);
-      await old.end();
+      await Promise.all([old.end(), service.policies?.cover(cgroups)]);
       if (!service.over) this.#watchUnit(spec, granted, service);
     } catch (error) {
       killAll(service.cgroups);
@@ -362,22 +363,29 @@ export class CgroupRunner implements ServiceRunner {
     return service.delegation;
   }
 
-  #watchPolicies(spec: ServiceSpec, service: RunningService, state: UnitState | null): Promise<void> {
+  #watchPolicies(
+    spec: ServiceSpec,
+    service: RunningService,
+    state: UnitState | null,
+    isAdopted: boolean,
+  ): PolicyWatch {
     const { name, startTimeout } = spec;
     // A server may later run the work of others, as cron does.
     const hasProcess = (): boolean =>
       state === null ? this.#places.hasProcesses(name) : state.endsBy === undefined;
     const isServer = spec.type === "resource" || (spec.type === "unit" && hasProcess());
-    const parts = [...(state?.parts.values() ?? [])].filter(({ isOnDemand }) => !isOnDemand);
-    const watch = {
-      cgroups: [service.cgroups[0]!, ...parts.map(({ cgroup }) => cgroup)],
+    const wasHard = spec.type === "resource" ? spec.reliesOnGuard === false : spec.isHard === true;
+    const options = {
       tag: tagOf(this.#options.runtimeDirectory, name),
       youth: spec.type === "unit" ? startTimeout : 0,
       until: isServer ? this.#options.now() + startTimeout : Number.POSITIVE_INFINITY,
+      record: this.#places.files(name).containers,
+      isAdopted,
+      isHard: () => wasHard || this.#hardGroups.includes(groupOf(name)),
       warn: (text: string) => this.#options.onTrouble(name, text),
       refused: (why: string) => this.#refuse(name, service, why),
     };
-    return watchPolicies(watch, service.policies.signal);
+    return new PolicyWatch(options, service.watched.signal);
   }
 
   #watchSessions(spec: ServiceSpec, service: RunningService, isAdopted: boolean): void {
@@ -477,7 +485,12 @@ export class CgroupRunner implements ServiceRunner {
     return this.#places.running();
   }
 
-  reserve(units: readonly Reservation[], reloadAfter: Millis = 0): Promise<void> {
+  reserve(
+    units: readonly Reservation[],
+    reloadAfter: Millis = 0,
+    hardGroups: readonly string[] = [],
+  ): Promise<void> {
+    this.#hardGroups = hardGroups;
     return this.#reservations.set(units, this.#places.units(), reloadAfter);
   }
 

@@ -75,6 +75,7 @@ export class ServicePlaces {
 
   /** Call when the service's cgroups are empty. `place` is that of a unit. */
   forget(name: string, place: UnitCgroup | undefined): void {
+    rmSync(this.files(name).containers, { force: true });
     if (place === undefined) {
       removeCgroup(this.cgroups(name)[0]);
       forgetMain(this.files(name).main);

@@ -6,6 +6,7 @@ import { unguarded } from "../../resources.ts";
 import { close } from "../activators.ts";
 import { emptyCgroup, isPopulated, killAll, signalAll, waitEmpty } from "../cgroup.ts";
 import type { DelegationWatch } from "../delegation/command.ts";
+import type { PolicyWatch } from "../delegation/policies.ts";
 import { endEscapees, isSu } from "../escapees.ts";
 import type { EscapeWatch } from "../escapewatch.ts";
 import { endOtherGuards, type ServiceGuard } from "../guard.ts";
@@ -35,8 +36,9 @@ export interface RunningService {
   /** Null when adopted. */
   child: ChildProcess | null;
   delegation?: DelegationWatch;
+  policies?: PolicyWatch;
   /** Ends the watch of its containers' restart policies. */
-  readonly policies: AbortController;
+  readonly watched: AbortController;
   /** Its login sessions without a tag. A stop ends them, and the guard does not. */
   readonly untagged: string[];
   /** A stop was requested, or a final exit was reported. A unit's exit is not final while its guard lives. */
@@ -54,7 +56,7 @@ const triggersOf = async (service: RunningService | undefined, unit: string): Pr
 export function stopWatching(service: RunningService): void {
   service.over = true;
   service.mainPids = [];
-  service.policies.abort();
+  service.watched.abort();
   for (const unwatch of service.unwatch.splice(0)) unwatch();
 }
 

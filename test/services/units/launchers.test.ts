@@ -141,45 +141,6 @@ test("G14: a restart policy that only the call shows is refused, also with stora
   assert.match(driver.exits[0]!.why, /would start again without a lease/);
 });
 
-test("G14: with hard proofs, a member of any kind has the restart policy taken off its container", async (t) => {
-  const listed = ["own", "other"].map((name) => ({
-    Id: `id-of-${name}`,
-    Name: `/${name}`,
-    State: {},
-    Config: { Labels: { "containerd.io/restart.policy": "always" } },
-  }));
-  t.after(() => machine.run(["sh", "-c", "rm /usr/bin/nerdctl /usr/local/bin/nerdctl"]));
-  await machine.write("/opt/start", "sleep 1");
-  await machine.write("/run/containers", JSON.stringify(listed));
-  await machine.write(
-    "/opt/engine",
-    '#!/bin/sh\ncase $1 in ps) echo 1 2;; inspect) cat /run/containers;; update) echo "$@" >/run/updated;; esac',
-  );
-  await machine.run([
-    "sh",
-    "-c",
-    "chmod +x /opt/engine; ln -s /opt/engine /usr/local/bin/nerdctl; cp /usr/bin/perl /usr/bin/nerdctl",
-  ]);
-  const call = "cd /opt; /usr/bin/nerdctl start own";
-  const [start, ...rest] = MARKING;
-  const members = [
-    async () => ({ spec: { ...command(`${call}; sleep 1000`).spec, hasStorage: true, isHard: true } }),
-    async () => {
-      const { spec, ...others } = await script(`${call}; ${start}`, ...rest);
-      return { ...others, spec: { ...spec, reliesOnGuard: false } };
-    },
-  ];
-  for (const member of members) {
-    const driver = newDriver();
-    await machine.run(["rm", "-f", "/run/updated"]);
-    assert.ok((await driver.ask("start", await member())).ok);
-    const updated = () => machine.run(["sh", "-c", "cat /run/updated 2>/dev/null || :"]);
-    await until("the update", async () => (await updated()) !== "");
-    assert.equal((await updated()).trim(), "update --restart=no id-of-own");
-    assert.ok((await driver.ask("kill")).ok);
-  }
-});
-
 test("G14: a process is refused that another program has an older container run", async (t) => {
   await installEngine();
   const enter = "read s < /run/exec; sh -c 'echo $$ > $0/cgroup.procs; exec sleep $1' $1 $s";

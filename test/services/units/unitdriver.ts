@@ -85,15 +85,20 @@ async function obey(order: Order): Promise<unknown> {
     case "extend":
       return runner.extend(name, deadline);
     case "reserve":
-      return runner.reserve([
-        {
-          unit: order.unit ?? "",
-          name,
-          times: { start: 20_000, stop: 10_000 },
-          hasHardProofs: order.hard === true,
-          mounts: order.mounts ?? [],
-        },
-      ]);
+      return runner.reserve(
+        [
+          {
+            unit: order.unit ?? "",
+            name,
+            times: { start: 20_000, stop: 10_000 },
+            hasHardProofs: order.hard === true,
+            mounts: order.mounts ?? [],
+          },
+        ],
+        0,
+        [],
+        order.hard === true ? ["group"] : [],
+      );
     case "findings": {
       const unit = order.unit ?? "";
       const [state, ours] = [await unitState(unit), runner.units().has(unit)];

@@ -1,0 +1,91 @@
+/** With hard proofs, a member's containers lose their restart policy (G14). */
+import assert from "node:assert/strict";
+import { beforeEach, test } from "node:test";
+import { has, machine, newDriver, until } from "./machine.ts";
+import { command, MARKING, NAME, script } from "./members.ts";
+
+/** The watcher knows a client by its program's name, so that is a copy of Perl which runs the file `start`. */
+const CALL = "cd /opt; /usr/bin/nerdctl start own";
+const ENGINE = `#!/bin/sh
+case $1 in ps) echo 1 2;; inspect) cat /run/containers;; update) echo "$@" >/run/updated;; esac`;
+const calling = (more = {}) => ({
+  spec: { ...command(`${CALL}; sleep 1000`).spec, hasStorage: true, ...more },
+});
+
+function listWith(policy: string): Promise<void> {
+  const labels = { "containerd.io/restart.policy": policy };
+  const all = ["own", "other"].map((name) => ({
+    Id: `id-of-${name}`,
+    Name: `/${name}`,
+    State: {},
+    Config: { Labels: labels },
+  }));
+  return machine.write("/run/containers", JSON.stringify(all));
+}
+
+const isNoted = () => until("the record", () => has(`/run/leasehold-test/${NAME}.containers`));
+
+async function losesPolicy(): Promise<void> {
+  const updated = () => machine.run(["sh", "-c", "cat /run/updated 2>/dev/null || :"]);
+  await until("the update", async () => (await updated()) !== "");
+  assert.equal((await updated()).trim(), "update --restart=no id-of-own");
+}
+
+async function install(policy: string): Promise<void> {
+  await machine.write("/opt/start", "sleep 1");
+  await machine.write("/usr/local/bin/nerdctl", ENGINE);
+  await listWith(policy);
+  const setUp = "chmod +x /usr/local/bin/nerdctl; cp -n /usr/bin/perl /usr/bin/nerdctl; rm -f /run/updated";
+  await machine.run(["sh", "-c", setUp]);
+}
+beforeEach(() => install("always"));
+
+test("G14: a command's container loses its restart policy", async () => {
+  assert.ok((await newDriver().ask("start", calling({ isHard: true }))).ok);
+  await losesPolicy();
+});
+
+test("G14: so does a script's", async () => {
+  const [start, ...rest] = MARKING;
+  assert.ok((await newDriver().ask("start", await script(`${CALL}; ${start}`, ...rest, "hard"))).ok);
+  await losesPolicy();
+});
+
+test("G14: so does that of a timer's job", async () => {
+  const write = (name: string, text: string) => machine.write(`/etc/systemd/system/${name}`, text);
+  await write("app.service", "[Unit]\nWants=night.timer\n[Service]\nExecStart=/bin/sleep 999\n");
+  await write("night.timer", "[Unit]\nPartOf=app.service\n[Timer]\nOnActiveSec=100ms\nAccuracySec=1ms\n");
+  await write("night.service", `[Service]\nType=oneshot\nExecStart=/bin/sh -c '${CALL}'\n`);
+  const [driver, unit] = [newDriver(), "app.service"];
+  await driver.ask("reserve", { unit, hard: true });
+  const spec = { type: "unit", name: NAME, unit, startTimeout: 20_000, isHard: true };
+  assert.equal((await driver.ask("start", { spec })).value, null);
+  await losesPolicy();
+});
+
+test("G14: a container keeps its policy until its group gets hard proofs", async () => {
+  const driver = newDriver();
+  assert.ok((await driver.ask("start", calling())).ok);
+  await isNoted();
+  assert.equal(await has("/run/updated"), false);
+  await driver.ask("reserve", { unit: "demo.service", hard: true });
+  await losesPolicy();
+});
+
+test("G14: a policy that somebody sets later is removed too, also by the next daemon", async () => {
+  await listWith("no");
+  const [first, member] = [newDriver(), calling({ isHard: true })];
+  assert.ok((await first.ask("start", member)).ok);
+  await isNoted();
+  await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+  assert.ok((await newDriver().ask("start", { ...member, adopt: true })).ok);
+  await listWith("always");
+  await losesPolicy();
+});
+
+test("G14: an engine's answer in another form is a warning", async () => {
+  await machine.write("/run/containers", "[{}]");
+  const driver = newDriver();
+  assert.ok((await driver.ask("start", calling({ isHard: true }))).ok);
+  await until("the warning", () => driver.troubles.some((text) => /may keep a restart policy/.test(text)));
+});
