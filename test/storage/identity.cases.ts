@@ -100,7 +100,36 @@ test("X10: a name is unrelated only if the group's disk is free, also after a la
   await once(writer, "exit");
   assert.equal(await isUnrelated(), true);
   await sh(`ln -sfn ${shared} order`);
-  assert.equal(await runner.probe(member), null, "the other disk does not count once the name is corrected");
+  assert.equal(await runner.probe({ ...member, sought }), null, "the other disk does not count any more");
+  const renewed = [await identityIn(memberOn("order.other", local))].flatMap((each) => each ?? []);
+  for (const known of [[], renewed])
+    assert.match(
+      (await runner.probe({ ...member, sought: known }))?.why ?? "",
+      /the disk that was/,
+      "after forget",
+    );
+});
+
+test("X10: a system disk with partitions is unrelated", { skip: isContainer }, async (t) => {
+  await sh(`truncate -s 32M system.img; ${writeTable("system.img", 16)}`);
+  const whole = await attach("system.img");
+  await sh(`partx --update ${whole}; mkfs.ext4 -q ${whole}p1; mkdir system; mount ${whole}p1 system`);
+  t.after(() => sh(`umount system; partx --delete ${whole}`));
+  const request = { sought: [{ fileSystem: "ext4 0123", medium: "" }], isKnown: true };
+  assert.equal((await runner.survey(memberOn("system.data", whole), request)).isUnrelated, true);
+});
+
+test("X6: a holder's stop waits for its own disk, and not for a stranger that its name has meant", async (t) => {
+  const [own, other] = [await newDisk("held"), await newDisk("beside")];
+  const named = memberOn("held.data", `${folder}/link`);
+  await sh(`ln -s ${own} link; mkdir beside second; mount ${other} beside`);
+  t.after(() => sh("umount beside"));
+  const member = { ...named, clearedDisk: await identityIn(named) };
+  await start(member);
+  await sh(`ln -sfn ${other} link; mount ${own} second`);
+  await assert.rejects(stop(member, 3000), /by the mount at .*second/);
+  await sh(`ln -sfn ${own} link; umount second`);
+  await stop(member);
 });
 
 test("X5: a line in fstab is known by the disk's identity while the member's name is absent", async (t) => {

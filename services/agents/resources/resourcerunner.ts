@@ -249,8 +249,8 @@ export class ResourceRunner implements ServiceRunner {
     for (const spec of specs) {
       const wanted = this.#wanted.get(spec.name);
       if (wanted?.spec.shape !== spec.shape) continue;
-      const { monitor, position } = wanted.spec;
-      wanted.spec = { ...spec, position };
+      const { monitor, position, clearedDisk } = wanted.spec;
+      wanted.spec = { ...spec, position, ...(clearedDisk && { clearedDisk }) };
       const record = this.#records.get(spec.name);
       if (record?.phase === "up" && wanted.guarded) this.#records.put({ ...record, spec: wanted.spec });
       if (wanted.timer !== undefined && monitor.every !== spec.monitor.every) this.#monitorAfter(wanted, 0);

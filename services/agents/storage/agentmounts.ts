@@ -10,7 +10,7 @@ import { ruleOutOtherMounts } from "./bootmounts.ts";
 import { findSource, mountPointOf, namesDisk } from "./disks.ts";
 import { usersOfDisks } from "./diskusers.ts";
 import { BY_LOOP, inTheWay, isWronglyReadOnly } from "./filesystem.ts";
-import { formerDisks } from "./formerdisks.ts";
+import { formerDisks, nameOf, noteAsMounted } from "./formerdisks.ts";
 import { requireClearedDisk } from "./identity.ts";
 import { listMounts, type Mount, mountsToward } from "./mounts.ts";
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
@@ -65,6 +65,7 @@ export function withMountsElsewhere(resource: Resource, agent: ResourceAgent): R
         await requireUnusedByGroup(resource, seen.place.at, operation);
       }
       await learnLayout(resource, seen.place, operation);
+      if (seen.place.disk !== null) noteAsMounted(mount.source, seen.place.disk, operation);
       await agent.start(operation);
       const made = mountAt(seen.place.at);
       if (made === undefined) return;
@@ -106,7 +107,7 @@ async function look(resource: Resource, operation: Operation): Promise<Seen> {
     disk,
     image,
     isDisk: disk !== null,
-    former: await formerDisks(source, disk, at, operation),
+    former: await formerDisks(nameOf(source, resource), disk, at, operation),
   };
   // Any other mount is known only by the note of its start.
   const isKnown = image !== null || (disk !== null && !BY_LOOP.test(resource.parameters.options ?? ""));

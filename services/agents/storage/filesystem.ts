@@ -23,7 +23,7 @@ import {
   realPathBy,
 } from "./disks.ts";
 import { usersOfDisks } from "./diskusers.ts";
-import { formerDisks, hasMeantDisk } from "./formerdisks.ts";
+import { formerDisks, hasMeantDisk, nameOf, noteAsMounted } from "./formerdisks.ts";
 import { requireClearedDisk } from "./identity.ts";
 import { isWithin, listMounts, type Mount, mountsToward, withMountsOn } from "./mounts.ts";
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
@@ -105,7 +105,7 @@ async function placeOf(resource: Resource, operation: Operation): Promise<Place>
   const isFolder = isBind(resource) && !namesDisk(subject);
   const { disk, image } = isFolder ? { disk: null, image: null } : await findSource(subject, run);
   const at = await mountPointOf(written, run);
-  const former = await formerDisks(subject, disk, at, operation);
+  const former = await formerDisks(nameOf(subject, resource), disk, at, operation);
   const isDisk = disk !== null || namesDisk(subject) || (image === null && hasMeantDisk(subject, operation));
   return { at, isDisk, disk, image, former };
 }
@@ -119,6 +119,7 @@ async function start(resource: Resource, operation: StartOperation): Promise<voi
   if (setting !== null) throw new Error(setting);
   const { state, why } = await examine(resource, place, operation);
   if (state !== "failed") await requireClearedDisk(resource, place, operation);
+  if (state !== "failed" && disk !== null) noteAsMounted(subject, disk, operation);
   if (state === "running") operation.warn(`${at} was mounted already, and now belongs to the group`);
   // The last probe may be older than that use, so the Release must keep the other nodes away (X3).
   else if (state !== "stopped")
@@ -228,9 +229,10 @@ async function examine(resource: Resource, place: Place, operation: Operation): 
 
 async function stop(resource: Resource, operation: Operation): Promise<void> {
   const began = performance.now();
-  const place = await placeOf(resource, operation);
   let said = "";
   for (let pause = 20; ; pause = Math.min(2 * pause, operation.timeout / 20)) {
+    // A wrong link may be corrected meanwhile.
+    const place = await placeOf(resource, operation);
     const users = await unmount(resource, place, operation);
     if (users.length === 0) return forgetMount(operation);
     const spent = (performance.now() - began) / operation.timeout;
@@ -288,6 +290,6 @@ async function unmount(resource: Resource, place: Place, operation: Operation): 
       return users.length > 0 ? users : [{ text: `the kernel (umount ${summary})` }];
     }
   }
-  const former = await formerDisks(resource.subject, place.disk, place.at, operation);
+  const former = await formerDisks(nameOf(resource.subject, resource), place.disk, place.at, operation);
   return usersOfDisks({ ...place, former }, operation);
 }

@@ -3,8 +3,11 @@ import { createHash } from "node:crypto";
 import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf } from "../../../errors.ts";
+import type { DiskIdentity } from "../../disknames.ts";
+import type { Resource, ResourceSpec } from "../../port.ts";
 import type { Operation } from "../resources/agent.ts";
 import { type Disk, isClaimed, isOf, knownDisk } from "./disks.ts";
+import { identityOf, isSurelyNoneOf } from "./identity.ts";
 import { bootId, namesIn, textOf } from "./kernelfiles.ts";
 import { listMounts } from "./mounts.ts";
 import { usersOf } from "./users.ts";
@@ -13,8 +16,8 @@ interface Seen extends Disk {
   /** The kernel gives a free number to another disk, so a number counts only with these two. */
   readonly boot: string;
   readonly sequence: string;
-  /** It is surely not the member's disk (X10), so it counts only while the name means it. */
-  readonly isUnrelated?: boolean | undefined;
+  /** The member has mounted it, so it is no stranger, whatever it has been given since. */
+  readonly wasMounted?: true;
 }
 
 /** A partition has that of its disk. Empty before Linux 5.15, and for a disk that is gone. */
@@ -52,34 +55,60 @@ const noteOn = (source: string, { runtimeDirectory }: Operation): string =>
 export const hasMeantDisk = (source: string, operation: Operation): boolean =>
   textOf(noteOn(source, operation)) !== "";
 
-/** Notes that `source` means `disk` now. Returns the others that it has meant and that are still in use here. */
-export async function formerDisks(
+/** A member's source, and the disks that it should mean. */
+interface Name {
+  readonly source: string;
+  readonly known: readonly DiskIdentity[];
+}
+
+/** A probe knows the group's disk from the ledger, and a member that runs from the round before its start. */
+export const nameOf = (
   source: string,
+  { sought, clearedDisk }: Resource & Pick<ResourceSpec, "sought" | "clearedDisk">,
+): Name => ({
+  source,
+  known: sought ?? (clearedDisk ? [clearedDisk] : []),
+});
+
+/** Notes that the name means `disk` now. Returns the others that it has meant, that are in use and are no strangers. */
+export async function formerDisks(
+  name: Name,
   disk: Disk | null,
   at: string,
   operation: Operation,
 ): Promise<Disk[]> {
-  const before = notedAs(source, operation).filter(isStillThere);
-  const former: Seen[] = [];
-  for (const seen of before)
-    if (!seen.isUnrelated && (await isInUse(seen, disk, at, operation))) former.push(seen);
-  const isUnrelated = notedAs(source, operation)
-    .filter(isStillThere)
-    .find(({ number }) => number === disk?.number)?.isUnrelated;
-  const current = disk === null ? [] : [{ ...disk, boot: bootId(), sequence: sequenceOf(disk), isUnrelated }];
-  note(source, [...current, ...former], operation);
+  const before = notedAs(name.source, operation);
+  const inUse: Seen[] = [];
+  for (const seen of before) if (await isInUse(seen, disk, at, operation)) inUse.push(seen);
+  const current = disk && {
+    ...before.find(({ number }) => number === disk.number),
+    ...disk,
+    boot: bootId(),
+    sequence: sequenceOf(disk),
+  };
+  // A stranger stays in the note, because `forget` may make it the group's disk.
+  note(name.source, current === null ? inUse : [current, ...inUse], operation);
+  const former: Disk[] = [];
+  for (const seen of inUse) if (!(await isStranger(name, seen, operation))) former.push(seen);
   return former;
 }
 
-/** Says whether the disk that `source` means is surely not the member's. */
-export function noteUnrelated(source: string, disk: Disk, isUnrelated: boolean, operation: Operation): void {
-  const judged = (seen: Seen): Seen =>
-    seen.number === disk.number ? { ...seen, isUnrelated: isUnrelated || undefined } : seen;
-  note(source, notedAs(source, operation).map(judged), operation);
+/** Whether a disk that is in use is surely none that the name should mean (X10). */
+async function isStranger({ source, known }: Name, { number }: Disk, operation: Operation): Promise<boolean> {
+  const isOwn = notedAs(source, operation).some((seen) => seen.number === number && seen.wasMounted);
+  const disk = isOwn || known.length === 0 ? null : knownDisk(diskNumbered(number).path);
+  const found =
+    disk?.number === number && (await identityOf({ disk, image: null }, operation.run, { isMounted: true }));
+  return found ? isSurelyNoneOf(known, found, number) : false;
+}
+
+export function noteAsMounted(source: string, { number }: Disk, operation: Operation): void {
+  const marked = (seen: Seen): Seen => (seen.number === number ? { ...seen, wasMounted: true } : seen);
+  note(source, notedAs(source, operation).map(marked), operation);
 }
 
 const notedAs = (source: string, operation: Operation): Seen[] =>
-  JSON.parse(textOf(noteOn(source, operation)) || "[]");
+  JSON.parse(textOf(noteOn(source, operation)) || "[]").filter(isStillThere);
 
 function note(source: string, disks: readonly Seen[], operation: Operation): void {
   const [file, text] = [noteOn(source, operation), JSON.stringify(disks)];

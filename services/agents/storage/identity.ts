@@ -12,7 +12,8 @@ import type { Operation, RunProgram } from "../resources/agent.ts";
 import { DiskChoices } from "../resources/diskchoices.ts";
 import { type Disk, isNameOfContent, type Source } from "./disks.ts";
 import { USUAL_TYPES } from "./keeperscript.ts";
-import { extentOf, extentOfFile, mediumOf } from "./media.ts";
+import { namesIn } from "./kernelfiles.ts";
+import { devicesWithin, extentOf, extentOfFile, extentOfMedium, mediumOf } from "./media.ts";
 import { copyOf } from "./signatures.ts";
 
 /**
@@ -47,6 +48,22 @@ export async function identityOf(
   // Each node may name another device of one Btrfs.
   const medium = type === "btrfs" ? "" : mediumOf(disk ? extentOf(disk.number) : extentOfFile(path));
   return { fileSystem: type && uuid ? `${type} ${uuid}` : "", medium };
+}
+
+const hasPartitions = (number: string): boolean =>
+  namesIn(`/sys/dev/block/${number}`).some((name) =>
+    existsSync(`/sys/dev/block/${number}/${name}/partition`),
+  );
+
+/**
+ * Whether the device `number` is none of these disks. Two gateways may give one disk two ids, so a clone counts only
+ * beside its original. So does a device without a signature or partitions, which a `mkfs` may be at work on.
+ */
+export function isSurelyNoneOf(disks: readonly DiskIdentity[], found: DiskIdentity, number: string): boolean {
+  const isSurelyAnother = (known: DiskIdentity): boolean =>
+    (found.fileSystem === "" ? hasPartitions(number) : found.fileSystem !== known.fileSystem) ||
+    (found.medium !== known.medium && devicesWithin(extentOfMedium(known.medium)).length > 0);
+  return disks.length > 0 && disks.every((each) => isAnother(each, found) && isSurelyAnother(each));
 }
 
 /** Why the name may lead to a snapshot, with the remedy; or null. `sought` is what it should mean. */

@@ -21,10 +21,10 @@ import { ResourceRecords } from "../resources/records.ts";
 import { Queues } from "../spawnqueue.ts";
 import { activeVolume } from "./activevolumes.ts";
 import { ruleOutMountsById } from "./bootmounts.ts";
-import { findSource, isOf, knownDisk, mountPointOf, type Source } from "./disks.ts";
+import { findSource, isOf, knownDisk, mountPointOf } from "./disks.ts";
 import { isContainer, usersOfBlocks, usersOfDisks } from "./diskusers.ts";
-import { formerDisks, noteUnrelated } from "./formerdisks.ts";
-import { ambiguityOf, identityOf } from "./identity.ts";
+import { formerDisks } from "./formerdisks.ts";
+import { ambiguityOf, identityOf, isSurelyNoneOf } from "./identity.ts";
 import { activeLayerOf } from "./layers.ts";
 import { devicesWithin, extentOf, extentOfMedium, mediumOf } from "./media.ts";
 import { listMounts } from "./mounts.ts";
@@ -98,12 +98,9 @@ async function survey(
   const wasStarted = isStarted();
   // An open device could make the stop of the member below it fail.
   if (wasStarted && isKnown) return {};
-  let numberRead: string | undefined;
-  const seen = await step("read", READ_MS, async (operation) => {
-    const source = await findSource(name, operation.run);
-    numberRead = source.disk?.number;
-    return read(spec, source, wasStarted, sought, operation);
-  }).catch((error): Survey => ({ hangs: messageOf(error) }));
+  const seen = await step("read", READ_MS, (operation) => read(spec, wasStarted, sought, operation)).catch(
+    (error): Survey => ({ hangs: messageOf(error) }),
+  );
   if (wasStarted) return seen.found === undefined ? {} : seen;
   // The member's own probe covers the disk that its name means. Nodes that disagree start nothing.
   const elsewhere = sought.filter(
@@ -116,50 +113,37 @@ async function survey(
       (await useOfAny(elsewhere, mountOf(spec)?.at ?? "", operation)) ??
       (lacksAgent ? await useOf(spec, operation) : null);
     if (use !== null) return { use };
-    const { found } = seen;
-    const stranger = found && isSurelyNoneOf(sought, found) ? numberRead : undefined;
-    const isOther = found && isSurelyNoneOf(elsewhere, found);
-    return isOther && !(await usesFormerDisk(spec, stranger, operation)) ? { isUnrelated: true } : {};
+    return seen.found && (await meansStranger(spec, seen.found, elsewhere, operation))
+      ? { isUnrelated: true }
+      : {};
   }).catch((error): Survey => ({ doubt: messageOf(error) }));
   return isStarted() ? seen : { ...seen, ...searched };
 }
 
-/** Two gateways may give one disk two ids, so a clone counts only beside its original. */
-const isSurelyAnother = (known: DiskIdentity, found: DiskIdentity): boolean =>
-  found.fileSystem !== "" &&
-  (found.fileSystem !== known.fileSystem || devicesWithin(extentOfMedium(known.medium)).length > 0);
-
-const isSurelyNoneOf = (disks: readonly DiskIdentity[], found: DiskIdentity): boolean =>
-  disks.length > 0 && disks.every((each) => isAnother(each, found) && isSurelyAnother(each, found));
-
-/** The search misses a lazy unmount of a disk without an id. `other` is the device that was read as a stranger. */
-async function usesFormerDisk(
+/** The search misses a lazy unmount of a disk without an id, so no former disk of the name may be in use. */
+async function meansStranger(
   spec: ResourceSpec,
-  other: string | undefined,
+  found: DiskIdentity,
+  known: readonly DiskIdentity[],
   operation: Operation,
 ): Promise<boolean> {
-  const name = mountedNameOf(spec);
-  const { disk } = await findSource(name, operation.run);
-  const former = await formerDisks(name, disk, mountOf(spec)?.at ?? "", operation);
-  if (disk !== null && disk.number === other) noteUnrelated(name, disk, true, operation);
-  return former.length > 0;
+  const source = mountedNameOf(spec);
+  const { disk } = await findSource(source, operation.run);
+  if (!isSurelyNoneOf(known, found, disk?.number ?? "")) return false;
+  return (await formerDisks({ source, known }, disk, mountOf(spec)?.at ?? "", operation)).length === 0;
 }
 
 async function read(
   spec: ResourceSpec,
-  source: Source,
   isStarted: boolean,
   sought: readonly DiskIdentity[],
-  operation: Operation,
+  { run }: Operation,
 ): Promise<Survey> {
-  const { run } = operation;
+  const source = await findSource(mountedNameOf(spec), run);
   const { disk } = source;
   const at = isStarted ? await mountPointOf(mountOf(spec)?.at ?? "", run) : null;
   const isMounted = listMounts().some((mount) => mount.at === at && (disk === null || isOf(disk, mount)));
   const found = await identityOf(source, run, { isMounted });
-  // It may have become the member's disk since.
-  if (disk !== null && found && !isSurelyNoneOf(sought, found))
-    noteUnrelated(mountedNameOf(spec), disk, false, operation);
   const activeLayer = disk === null || isStarted ? null : activeLayerOf(disk.number);
   const ambiguity =
     disk && found && !isStarted && (await ambiguityOf(mountedNameOf(spec), disk, found, sought));
