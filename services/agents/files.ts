@@ -31,6 +31,7 @@ export interface ServiceFiles {
   readonly output: string;
 }
 
+export const CONTAINERS = ".containers";
 /** The guard adds these to the permit's path. */
 export const CLEANS_UP = ".cleans-up";
 export const LAPSED = ".lapsed";
@@ -49,7 +50,7 @@ export function filesOf(folder: string, name: string): ServiceFiles {
     starting: `${path}.starting`,
     direct: `${path}.direct`,
     runs: `${path}.runs`,
-    containers: `${path}.containers`,
+    containers: path + CONTAINERS,
     main: `${path}.main`,
     output: `${path}.output`,
   };

@@ -67,8 +67,26 @@ test("G14: a call owns the container that it names, and one of its image that it
   ])
     assert.ok(!isOf(old, call), call);
   assert.ok(isOf(young, "docker run --restart=always redis"));
-  assert.ok(!isOf(young, "docker run redis"));
   assert.ok(!isOf(young, "docker run --restart=always --name cache redis"));
+});
+
+test("G14: a call without a name owns the first container with its image, command and variables", () => {
+  const made = (name: string, queue: string, ...Cmd: string[]): Container => {
+    const { Config, ...rest } = container(name, AFTER);
+    return { ...rest, Config: { ...Config, Cmd, Env: ["PATH=/bin", `QUEUE=${queue}`] } };
+  };
+  const all = [
+    made("first", "a", "work", "--fast=1"),
+    made("twin", "a", "work", "--fast=1"),
+    made("other", "b", "rest"),
+  ];
+  for (const [call, owned] of [
+    ["docker run --rm -e QUEUE=a redis work --fast=1", ["/first"]],
+    ["docker run --rm redis rest", ["/other"]],
+    ["docker run --env=QUEUE=b redis", ["/other"]],
+    ["docker run redis sleep", []],
+  ] as const)
+    assert.deepEqual(ownedBy(all, call, "/", "", Date.parse(AFTER) + 1), owned, call);
 });
 
 test("G14: a restart owns only a container that was stopped", () => {
@@ -148,8 +166,6 @@ test("G14: a container is known again by its name, its service or its compose fi
   assert.ok(isSame(db, container("db", AFTER, "/opt/releases/3/compose.yaml")));
   assert.ok(isSame(db, container("cache", AFTER, "/opt/shop/compose.yaml")));
   assert.ok(!isSame(db, container("exporter", AFTER, "watch.yaml")));
-  assert.ok(isOf(container("db", AFTER), "docker run -d --name db redis"));
-  assert.ok(!isOf(container("db", AFTER), "docker run --rm --name db redis"));
 });
 
 test("G14: a call that names a pod owns the containers that began during it", () => {

@@ -33,6 +33,7 @@ import {
   unitsBegunSince,
 } from "./begununits.ts";
 import { type Call, UNWATCHED, watchCalls } from "./calls.ts";
+import { engineOf } from "./engines.ts";
 import { guestServerAskedBy, workOfGuests } from "./guests.ts";
 import {
   allProcesses,
@@ -47,7 +48,6 @@ import {
   stillRuns,
 } from "./launchers.ts";
 import type { LeftWork, Work } from "./leftwork.ts";
-import { engineOf } from "./policies.ts";
 import { certainStepsOf, isShell, stepsOf, textsOfCommands } from "./texts.ts";
 
 const SYSTEMCTL = fileURLToPath(new URL("./systemctl.sh", import.meta.url));

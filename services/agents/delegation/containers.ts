@@ -15,9 +15,14 @@ export interface Container {
   readonly Name: string;
   readonly Created: string;
   readonly RestartCount?: number;
-  readonly State: { readonly StartedAt: string; readonly FinishedAt: string };
+  readonly State: { readonly StartedAt: string; readonly FinishedAt: string; readonly Pid?: number };
   readonly HostConfig?: { readonly RestartPolicy?: { readonly Name: string } };
-  readonly Config: { readonly Image: string; readonly Labels: Readonly<Record<string, string>> | null };
+  readonly Config: {
+    readonly Image: string;
+    readonly Labels: Readonly<Record<string, string>> | null;
+    readonly Cmd?: readonly string[] | null;
+    readonly Env?: readonly string[] | null;
+  };
 }
 
 /** Times are by the engine's clock: milliseconds since 1970. */
@@ -57,12 +62,19 @@ const isDuring = ({ Created, State, RestartCount }: Container, call: EngineCall)
   [Created, RestartCount ? "" : State.StartedAt].some(
     (time) => isSince(time, call) && Date.parse(time) <= (call.doneAt ?? 0),
   );
+export const hasBegunSince = (
+  { Created, State, RestartCount }: Container,
+  { since }: Pick<EngineCall, "since">,
+): boolean => [Created, RestartCount ? "" : State.StartedAt].some((time) => Date.parse(time) >= since);
 const optionIn = (words: readonly string[], ...options: readonly string[]): string | undefined =>
   words.find((_, i) => options.includes(words[i - 1] ?? ""));
 
-/** The call's verb, and the words on each side of it. Null if it leaves no container that can have a policy. */
+const splitOption = (word: string): string[] =>
+  /^(--[\w-]+(?==)|-f(?=.))=?(.*)/s.exec(word)?.slice(1) ?? [word];
+
+/** The call's verb, and the words on each side of it. Null if it starts no container and sets no policy. */
 export function parseCall(words: readonly string[]) {
-  const all = words.flatMap((word) => /^(--[\w-]+(?==)|-f(?=.))=?(.*)/s.exec(word)?.slice(1) ?? word);
+  const all = words.flatMap(splitOption);
   const at = all.findIndex(
     (word, i) => (STARTS.test(word) || OTHER_VERBS.test(word)) && !HAS_VALUE.test(all[i - 1] ?? ""),
   );
@@ -70,8 +82,11 @@ export function parseCall(words: readonly string[]) {
   const isCompose = before.some((word) => /(^|[-/])compose$/.test(word));
   const showsPolicy = !isCompose && /^(run|create|update)$/.test(verb);
   const hasNone = showsPolicy && !after.includes("--restart");
-  const mayGetOne = after.includes("--name") && !after.includes("--rm");
-  return STARTS.test(verb) && (!hasNone || mayGetOne) ? { verb, before, after, isCompose, hasNone } : null;
+  const makesOne = showsPolicy && verb !== "update";
+  const isNameless = makesOne && !after.includes("--name");
+  return STARTS.test(verb) && (!hasNone || makesOne)
+    ? { verb, before, after, isCompose, hasNone, isNameless }
+    : null;
 }
 
 function isOfProject(
@@ -99,31 +114,46 @@ function isNamedBy(container: Container, call: EngineCall, verb: string, words: 
     );
   const name = optionIn(words, "--name");
   if (name !== undefined) return name === nameOf(container);
+  return isSince(container.Created, call) && isMadeBy(container, words);
+}
+
+/** Other members may run the same image at the same time, so its command and variables count too. */
+function isMadeBy({ Config }: Container, words: readonly string[]): boolean {
   const untagged = (image: string): string => `/${image}`.replace(/:latest$/, "");
-  return (
-    isSince(container.Created, call) &&
-    words.some((word) => untagged(container.Config.Image).endsWith(untagged(word)))
-  );
+  const command = (Config.Cmd ?? []).flatMap(splitOption).join("\0");
+  const isImage = (word: string, i: number): boolean =>
+    untagged(Config.Image).endsWith(untagged(word)) &&
+    (Config.Cmd === undefined || i === words.length - 1 || words.slice(i + 1).join("\0") === command);
+  const at = words.findIndex(isImage);
+  const valuesOf = (...options: readonly string[]) =>
+    words.slice(0, at).filter((_, i) => options.includes(words[i - 1] ?? ""));
+  const variables = valuesOf("-e", "--env").filter((each) => each.includes("="));
+  // A variable may be given twice.
+  const hasVariable = (each: string): boolean =>
+    variables.some(
+      (other) => other.split("=")[0] === each.split("=")[0] && Config.Env?.includes(other) !== false,
+    );
+  return at >= 0 && variables.every(hasVariable);
 }
 
 /** Those that the call has made or started, or would have if they had not been running. */
 export function containersOfCall(all: readonly Container[], call: EngineCall, real: RealPath): Container[] {
   const parsed = parseCall(call.words);
   if (parsed === null) return [];
-  const { verb, before, after, isCompose, hasNone } = parsed;
+  const { verb, before, after, isCompose, hasNone, isNameless } = parsed;
   // A member may restart a container that the machine runs anyway, such as a proxy.
   const candidates = all.filter(
     (each) => verb !== "restart" || (isDuring(each, call) && !isSince(each.State.FinishedAt, call)),
   );
   const possible = candidates.filter((each) => !isCompose || labelOf(each, "project") !== "");
-  const isNew = ({ State, RestartCount }: Container): boolean =>
-    !RestartCount && isSince(State.StartedAt, call);
   // Another project may come from the same file. Some versions of Compose list no service that has a profile.
   const isListed = (each: Container): boolean =>
     call.listed?.includes(each.Id) ||
     (isOfProject(each, call, before, real) &&
-      (call.listed === null || (call.listed.length === 0 && isNew(each))));
+      (call.listed === null || (call.listed.length === 0 && hasBegunSince(each, call))));
   const named = possible.filter((each) => (isCompose ? isListed(each) : isNamedBy(each, call, verb, after)));
+  if (isNameless && named.length > 0)
+    return named.toSorted((a, b) => Date.parse(a.Created) - Date.parse(b.Created)).slice(0, 1);
   // A call has more ways to name them, such as a pod.
   const isKnown = named.length > 0 || call.listed !== null || verb === "restart" || hasNone;
   const found = isKnown ? named : possible.filter((each) => isDuring(each, call));

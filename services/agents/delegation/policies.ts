@@ -1,79 +1,51 @@
 /**
- * Takes the restart policy off a member's containers, because their engine would start them at boot, without a lease
- * (G14). Only the engine knows a policy, and only the member's call says which containers are its own.
+ * Notes a member's containers, and takes their restart policy off, because their engine would start them at boot,
+ * without a lease (G14). Only the engine knows a policy, and only the member's call says which containers are its own.
  */
-import { execFile } from "node:child_process";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { realpath } from "node:fs/promises";
-import { basename } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
-import { promisify } from "node:util";
+import { isDeepStrictEqual } from "node:util";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
-import { ownTurn } from "../spawnqueue.ts";
 import { describePolicy, swarmRemedy } from "./bootguests.ts";
-import { type Call, type CallWatch, PROGRAM_FOLDERS, watchCalls } from "./calls.ts";
+import { type Call, type CallWatch, watchCalls } from "./calls.ts";
 import {
   type Container,
   containersOfCall,
   type EngineCall,
+  hasBegunSince,
   hasPolicy,
   identitiesOf,
   nameOf,
   parseCall,
 } from "./containers.ts";
+import { ask, containersAfter, engineOf, hasEngine, pathOf } from "./engines.ts";
+import {
+  asStarted,
+  hasId,
+  type OfEngine,
+  type OwnContainers,
+  recallContainers,
+  recordContainers,
+  startedByOthers,
+} from "./owncontainers.ts";
 import { environmentOfRoot } from "./rootcaller.ts";
 import { textWithin } from "./texts.ts";
 
-const ENGINES = ["docker", "podman", "nerdctl"];
 const STEP_MS: Millis = 100;
 const IDLE_STEP_MS: Millis = 500;
 const LOOK_MS: Millis = 10_000;
 /** For how long after a call its containers may appear, as after the pull of an image. */
 const PATIENCE_MS: Millis = 600_000;
-const ASK_MS: Millis = 10_000;
 const TRIES = 5;
 /** A member may give each container a new name. */
 const IDENTITIES_MAX = 1000;
-/** The answer about more containers would hold up the guards' deadlines. */
-const PER_TURN = 20;
 /** How late the news of a call may arrive. */
 const NEWS_MS: Millis = 2000;
 /** A client that lasts so long may stay attached to its containers. */
 const ATTACHED_MS: Millis = 5000;
-
-/** The program that answers for this client, such as `docker` for `docker-compose`. */
-export const engineOf = (client: string): string | undefined =>
-  ENGINES.find((name) => basename(client).startsWith(name));
-
-const pathOf = (engine: string): string | undefined =>
-  PROGRAM_FOLDERS.map((folder) => `${folder}/${engine}`).findLast((path) => existsSync(path));
-
-async function ask(program: string, args: readonly string[], env = process.env): Promise<string> {
-  await ownTurn();
-  const running = promisify(execFile)(program, args, { env, timeout: ASK_MS, maxBuffer: 1 << 26 });
-  running.child.stdin?.end();
-  return (await running).stdout;
-}
-
-async function containersOf(engine: string): Promise<Container[]> {
-  const ids = (await ask(engine, ["ps", "-aq"])).split(/\s+/).filter(Boolean);
-  const all: Container[] = [];
-  // It fails if one has gone meanwhile, and still lists the others.
-  const inspect = () => ask(engine, ["inspect", ...ids.splice(0, PER_TURN)]).catch(({ stdout }) => stdout);
-  while (ids.length > 0) all.push(...JSON.parse(await inspect()));
-  return all;
-}
-
-const answers = new Map<string, { readonly askedAt: Millis; readonly all: Promise<Container[]> }>();
-
-/** Members without a call look at the same times, and share one answer. */
-function containersAfter(engine: string, time: Millis): Promise<Container[]> {
-  if ((answers.get(engine)?.askedAt ?? 0) <= time)
-    answers.set(engine, { askedAt: bootNow(), all: containersOf(engine) });
-  return answers.get(engine)!.all;
-}
 
 export interface PolicyOptions extends Pick<CallWatch, "tag" | "youth" | "until"> {
   /** Keeps what the calls have shown for the next daemon. */
@@ -114,37 +86,39 @@ async function listProject(call: Noted): Promise<void> {
   [call.listed, call.services] = [listed, services];
 }
 
-/** The containers that the calls name, and those that count only because they have begun during one. */
-async function ownAmong(all: readonly Container[], calls: readonly Noted[]) {
+/** `taken` lists what earlier calls have started. A call without a name has made another container. */
+async function ownAmong(
+  all: readonly Container[],
+  calls: readonly Noted[],
+  taken: () => OfEngine["started"],
+) {
   for (const call of all.length === 0 ? [] : calls) await listProject(call);
   const now = Date.now();
   const doneAt = ({ since, endedAt }: Noted) => endedAt ?? (now > since + NEWS_MS + ATTACHED_MS ? now : null);
   const real = new Map<string, string>();
-  const ofCall = (call: Noted, doneAt: number | null) =>
-    containersOfCall(all, { ...call, doneAt }, (path) => {
+  const [named, begun, timed]: [Container[], Container[], Container[]] = [[], [], []];
+  function ofCall(call: Noted, doneAt: number | null): Container[] {
+    const earlier = parseCall(call.words)!.isNameless ? [...taken(), ...begun.map(asStarted)] : [];
+    const free = all.filter(({ Id }) => !hasId(earlier, Id));
+    return containersOfCall(free, { ...call, doneAt }, (path) => {
       if (!real.has(path)) real.set(path, path);
       return real.get(path)!;
     });
+  }
   // A path may hang, so the first pass only collects them.
   for (const call of calls) ofCall(call, doneAt(call));
   await Promise.all(
     [...real.keys()].map(async (path) => real.set(path, (await textWithin(realpath(path))) || path)),
   );
-  const named = calls.flatMap((call) => {
-    const found = ofCall(call, null);
+  for (const call of calls) {
+    const { isNameless } = parseCall(call.words)!;
+    const found = isNameless && call.hasNamed ? [] : ofCall(call, null);
     call.hasNamed ||= found.length > 0;
-    return found;
-  });
-  return { named, timed: calls.flatMap((call) => (call.hasNamed ? [] : ofCall(call, doneAt(call)))) };
-}
-
-function recall(record: string): [string, string[]][] {
-  try {
-    return JSON.parse(readFileSync(record, "utf8"));
-  } catch {
-    // The member has started no container, or the daemon that could not write this has warned.
-    return [];
+    begun.push(...found.filter((each) => hasBegunSince(each, call)));
+    if (!isNameless) named.push(...found);
+    if (!call.hasNamed) timed.push(...ofCall(call, doneAt(call)));
   }
+  return { named, begun, timed };
 }
 
 /** It takes a last look after `over`, because a stopped container may return too. */
@@ -154,23 +128,28 @@ export class PolicyWatch {
   readonly #cgroups = new Set<string>();
   /** By their process and text. */
   readonly #calls = new Map<string, Noted>();
-  /** By engine, the identities of the containers that calls have named. Anybody may make those anew, with a policy. */
-  readonly #own: Map<string, readonly string[]>;
+  readonly #own: OwnContainers;
   /** By container, because the engine also refuses one that Compose is just replacing. */
   readonly #failures = new Map<string, number>();
   #calledAt = 0;
-  #isLooking = false;
+  #looking: Promise<void> | null = null;
 
   constructor(options: PolicyOptions, over: AbortSignal) {
     this.#options = options;
     this.#over = over;
-    this.#own = new Map(options.isAdopted ? recall(options.record) : []);
+    this.#own = options.isAdopted ? recallContainers(options.record) : {};
     this.#keepLooking();
+  }
+
+  /** Resolves after the last look. */
+  async ended(): Promise<OwnContainers> {
+    await this.#looking;
+    return this.#own;
   }
 
   /** Call it before anything starts in these cgroups. */
   async cover(cgroups: readonly string[]): Promise<void> {
-    if (!ENGINES.some(pathOf) || this.#over.aborted) return;
+    if (!hasEngine() || this.#over.aborted) return;
     const further = cgroups.filter((cgroup) => !this.#cgroups.has(cgroup));
     for (const cgroup of further) this.#cgroups.add(cgroup);
     const watch = { ...this.#options, listener: (call: Call) => this.#note(call) };
@@ -203,14 +182,23 @@ export class PolicyWatch {
   }
 
   #keepLooking(): void {
-    if (!this.#isLooking) void this.#lookWhileNeeded();
+    if (this.#hasWork()) this.#looking ??= this.#lookWhileNeeded();
+  }
+
+  #hasWork(): boolean {
+    return this.#calls.size > 0 || this.#engines().length > 0;
+  }
+
+  #engines(): string[] {
+    return Object.entries(this.#own).flatMap(([engine, { identities, started }]) =>
+      identities.length + started.length > 0 ? engine : [],
+    );
   }
 
   async #lookWhileNeeded(): Promise<void> {
     const calls = this.#calls;
     let warned = "";
-    this.#isLooking = true;
-    for (let isLast = false; calls.size + this.#own.size > 0 && !isLast; ) {
+    for (let isLast = false; this.#hasWork() && !isLast; ) {
       const dueAt = await this.#pause();
       isLast = this.#over.aborted;
       const [now, time] = [bootNow(), Date.now()];
@@ -224,7 +212,7 @@ export class PolicyWatch {
       for (const [key, { until, endedAt = time }] of calls)
         if (until < now || (isClean && endedAt + NEWS_MS < time)) calls.delete(key);
     }
-    this.#isLooking = false;
+    this.#looking = null;
   }
 
   /** The longer ago the last call was, the longer it waits. Resolves with the time at which the look was due. */
@@ -233,7 +221,10 @@ export class PolicyWatch {
     const dueAt = () =>
       lookedAt + Math.min(Math.max(lookedAt - this.#calledAt, 0) / 2, LOOK_MS - (lookedAt % LOOK_MS));
     do {
-      await wait(this.#calls.size > 0 ? STEP_MS : IDLE_STEP_MS, null, { ref: false });
+      await wait(this.#calls.size > 0 ? STEP_MS : IDLE_STEP_MS, null, {
+        ref: false,
+        signal: this.#over,
+      }).catch(() => {});
       for (const call of this.#calls.values())
         if (!existsSync(`/proc/${call.pid}`)) call.endedAt ??= Date.now();
     } while (!this.#over.aborted && bootNow() < dueAt());
@@ -244,37 +235,39 @@ export class PolicyWatch {
   async #look(after: Millis): Promise<boolean> {
     const [calls, isHard] = [[...this.#calls.values()], this.#options.isHard()];
     let isClean = true;
-    for (const engine of new Set([
-      ...calls.map((call) => call.engine),
-      ...(isHard ? this.#own.keys() : []),
-    ])) {
+    for (const engine of new Set([...calls.map((call) => call.engine), ...(isHard ? this.#engines() : [])])) {
       // The member's own call reports an engine that does not answer.
-      const all = await containersAfter(engine, after).catch(() => null);
+      const all = await containersAfter(engine, after);
       isClean &&= all !== null;
+      if (all === null) continue;
+      const taken = () => [...(this.#own[engine]?.started ?? []), ...startedByOthers(this.#options.record)];
       const ofEngine = calls.filter((call) => call.engine === engine);
-      const { named, timed } = await ownAmong(all ?? [], ofEngine);
-      const known = this.#remember(engine, named);
+      const { named, begun, timed } = await ownAmong(all, ofEngine, taken);
+      const { identities, started } = this.#remember(engine, all, named, begun);
       const isOwn = (each: Container): boolean =>
-        named.includes(each) || timed.includes(each) || identitiesOf(each).some((id) => known.includes(id));
-      for (const container of isHard ? (all ?? []).filter(hasPolicy).filter(isOwn) : [])
+        timed.includes(each) ||
+        hasId(started, each.Id) ||
+        identitiesOf(each).some((id) => identities.includes(id));
+      for (const container of isHard ? all.filter(hasPolicy).filter(isOwn) : [])
         isClean = (await this.#removePolicy(engine, container)) && isClean;
     }
     return isClean;
   }
 
-  #remember(engine: string, containers: readonly Container[]): readonly string[] {
-    const before = this.#own.get(engine) ?? [];
-    const added = new Set(containers.flatMap(identitiesOf).filter((id) => !before.includes(id)));
-    if (added.size === 0) return before;
-    const known = [...before, ...added].slice(-IDENTITIES_MAX);
-    this.#own.set(engine, known);
-    try {
-      if (!this.#over.aborted)
-        writeFileSync(this.#options.record, JSON.stringify([...this.#own]), { mode: 0o600 });
-    } catch (error) {
-      this.#options.warn(`the next daemon would not know its containers: ${messageOf(error)}`);
-    }
-    return known;
+  #remember(
+    engine: string,
+    all: readonly Container[],
+    named: readonly Container[],
+    begun: readonly Container[],
+  ): OfEngine {
+    const before = this.#own[engine] ?? { identities: [], started: [] };
+    const now = {
+      identities: [...new Set([...before.identities, ...named.flatMap(identitiesOf)])].slice(-IDENTITIES_MAX),
+      started: all.filter((each) => begun.includes(each) || hasId(before.started, each.Id)).map(asStarted),
+    };
+    if (!isDeepStrictEqual(before, now))
+      recordContainers(this.#options.record, Object.assign(this.#own, { [engine]: now }), this.#options.warn);
+    return now;
   }
 
   async #removePolicy(engine: string, container: Container): Promise<boolean> {

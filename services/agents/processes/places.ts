@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { homeOf, isPopulated, removeCgroup } from "../cgroup.ts";
 import { LeftWork } from "../delegation/leftwork.ts";
+import { membersWithContainers } from "../delegation/owncontainers.ts";
 import { escapees } from "../escapees.ts";
 import { forgetMain, recallMain } from "../exec.ts";
 import { checkedName, filesOf, forgetStart, groupOf, markBoot, type ServiceFiles } from "../files.ts";
@@ -120,7 +121,13 @@ export class ServicePlaces {
     const held = empty.filter((name) => this.#wereGuarded.has(name) && this.endings.isHeldProcessless(name));
     const exited = await this.#exited(empty.filter((name) => !held.includes(name)));
     for (const name of [...held, ...exited.active]) if (this.#wereGuarded.has(name)) this.#found.add(name);
-    const running = [...populated, ...held, ...exited.active, ...exited.unstopped];
+    const running = [
+      ...populated,
+      ...held,
+      ...exited.active,
+      ...exited.unstopped,
+      ...membersWithContainers(this.#runtimeDirectory),
+    ];
     for (const name of this.#unguarded) if (!running.includes(name)) this.forget(name, this.unitOf(name));
     this.#unguarded.clear();
     return [...new Set([...running, ...this.leftWork.members()])];

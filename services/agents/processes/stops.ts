@@ -6,6 +6,7 @@ import { unguarded } from "../../resources.ts";
 import { close } from "../activators.ts";
 import { emptyCgroup, isPopulated, killAll, signalAll, waitEmpty } from "../cgroup.ts";
 import type { DelegationWatch } from "../delegation/command.ts";
+import { endContainers, recallContainers } from "../delegation/owncontainers.ts";
 import type { PolicyWatch } from "../delegation/policies.ts";
 import { endEscapees, isSu } from "../escapees.ts";
 import type { EscapeWatch } from "../escapewatch.ts";
@@ -209,6 +210,9 @@ export class ServiceStops {
         "service",
         "a process that has left its cgroup does not die; its guard goes on trying",
       );
+    const record = this.#places.files(name).containers;
+    const containers = (await this.#services.get(name)?.policies?.ended()) ?? recallContainers(record);
+    await endContainers(record, containers, (text) => this.#options.onTrouble(name, text));
     this.#places.leftWork.verifyEnded(name);
     await this.#services.get(name)?.guard.end();
     this.#services.delete(name);

@@ -1,8 +1,8 @@
-/** With hard proofs, a member's containers lose their restart policy (G14). */
+/** A member's containers end with it, and with hard proofs they lose their restart policy (G14). */
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 import { has, machine, newDriver, until } from "./machine.ts";
-import { command, MARKING, NAME, script } from "./members.ts";
+import { command, isRunning, MARKING, NAME, script } from "./members.ts";
 
 /** The watcher knows a client by its program's name, so that is a copy of Perl which runs the file `start`. */
 const CALL = "cd /opt; /usr/bin/nerdctl start own";
@@ -23,7 +23,7 @@ function listWith(policy: string): Promise<void> {
   return machine.write("/run/containers", JSON.stringify(all));
 }
 
-const isNoted = () => until("the record", () => has(`/run/leasehold-test/${NAME}.containers`));
+const isNoted = (name = NAME) => until("the record", () => has(`/run/leasehold-test/${name}.containers`));
 
 async function losesPolicy(): Promise<void> {
   const updated = () => machine.run(["sh", "-c", "cat /run/updated 2>/dev/null || :"]);
@@ -81,6 +81,51 @@ test("G14: a policy that somebody sets later is removed too, also by the next da
   assert.ok((await newDriver().ask("start", { ...member, adopt: true })).ok);
   await listWith("always");
   await losesPolicy();
+});
+
+/** The engine lists the member's container as just begun, and ignores the order to stop it. */
+async function runContainer(): Promise<void> {
+  await machine.run(["sh", "-c", "systemd-run -q --collect -u id-of-own -p Type=exec env sleep 3497"]);
+  await until("its process", () => isRunning("sleep 3497"));
+  const Pid = Number(await machine.run(["pgrep", "-fx", "sleep 3497"]));
+  const State = { Pid, StartedAt: new Date(Date.now() + 60_000).toISOString() };
+  await machine.write(
+    "/run/containers",
+    JSON.stringify([{ Id: "id-of-own", Name: "/own", State, Config: {} }]),
+  );
+}
+
+test("G14: a stop ends the container that the member has started, also without its daemon and engine", async () => {
+  for (const hasCrashed of [false, true]) {
+    await runContainer();
+    let driver = newDriver();
+    assert.ok((await driver.ask("start", calling())).ok);
+    await isNoted();
+    if (hasCrashed) {
+      await machine.run([
+        "sh",
+        "-c",
+        "pkill -KILL -f '[u]nitdriver'; pkill -fx 'sleep 1000'; rm /run/containers",
+      ]);
+      driver = newDriver();
+      assert.deepEqual((await driver.ask("running")).value, [NAME]);
+    }
+    assert.equal(await isRunning("sleep 3497"), true);
+    assert.equal((await driver.ask("stop")).value, null);
+    assert.equal(await isRunning("sleep 3497"), false);
+    assert.deepEqual((await driver.ask("running")).value, []);
+  }
+});
+
+test("G14: a container that two members have started ends with the last", async () => {
+  await runContainer();
+  const [driver, name] = [newDriver(), "other.unit"];
+  for (const member of [calling(), calling({ name })]) assert.ok((await driver.ask("start", member)).ok);
+  await Promise.all([isNoted(), isNoted(name)]);
+  await driver.ask("stop", { name });
+  assert.equal(await isRunning("sleep 3497"), true);
+  await driver.ask("stop");
+  assert.equal(await isRunning("sleep 3497"), false);
 });
 
 test("G14: an engine's answer in another form is a warning", async () => {
