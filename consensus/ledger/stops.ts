@@ -39,7 +39,7 @@ export function proveStop(
   if (nodeSpecOf(ledger, node) === null) {
     return refuse(command, "unknown-node", `${node} is not a node of revision ${ledger.revision}.`);
   }
-  const covered = (session: SessionId): boolean =>
+  const covered = (session: Pick<SessionId, "node" | "incarnation">): boolean =>
     session.node === node && session.incarnation <= incarnation;
   const ending = [...ledger.sessions.values()].map(({ id }) => id).filter(covered);
   const held = [...ledger.leases.values()].filter(
@@ -58,7 +58,11 @@ export function proveStop(
   // A person has seen the machine off, and may be at work on it (F9). That counts also after another proof.
   const shot = kind === "operator" ? ledger.shots.get(node) : undefined;
   const isWish = kind === "operator" && ledger.level >= SHOTS_FROM;
-  if (known && !isWish && ending.length === 0 && !endsPromise && !held.some(enough)) {
+  // An incarnation that has outlived a wrong proof may have reported disks since.
+  const endsRecord =
+    ledger.level >= SHOTS_FROM &&
+    [...ledger.active, ...ledger.mounts.map(({ session }) => session)].some(covered);
+  if (known && !isWish && ending.length === 0 && !endsPromise && !endsRecord && !held.some(enough)) {
     return refuse(command, "duplicate", `${node} is known to have stopped already.`);
   }
   if (shot !== undefined) ledger.shots.set(node, { ...shot, staysOff: true });
@@ -84,7 +88,7 @@ export function proveStop(
       events.push({ type: "orphaned", group, session, reason });
     }
   }
-  forgetActive(ledger, (record) => record.node === node && record.incarnation <= incarnation);
+  forgetActive(ledger, covered);
   forgetMounts(ledger, covered);
   ledger.stops.push({ index: at.index, at: at.at, node, incarnation, kind, by, evidence, attempts });
   if (ledger.stops.length > STOPS_LIMIT) ledger.stops.shift();

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test } from "node:test";
+import { logIndex } from "../../consensus/core/types.ts";
 import { activeFault, freeRecordOf } from "../../consensus/ledger/activemembers.ts";
 import { nodeForFreeDisks } from "../../consensus/ledger/freedisks.ts";
 import { incarnation, type SessionId, type Unfit } from "../../consensus/ledger/types.ts";
@@ -100,6 +101,19 @@ test("X11: a node that is lost with the free disk holds the group back until it 
   const proof = { node: alpha, incarnation: incarnation(1), by: beta, evidence: "", attempts: [] };
   world.done({ type: "prove-stop", kind: "operator", ...proof });
   assert.equal(objection(), null);
+});
+
+test("X11: a proof counts also for an incarnation that has outlived an earlier one", () => {
+  const { world, ledger, daemons, want, objection } = stoppedGroup();
+  const proof = { node: alpha, incarnation: incarnation(1), by: beta, evidence: "", attempts: [] };
+  ledger.stops.push({ ...proof, kind: "operator", index: logIndex(1), at: 0 });
+  daemons.delete(a);
+  world.expire(a);
+  want(true);
+  assert.notEqual(objection(), null);
+  world.done({ type: "prove-stop", kind: "fenced", ...proof });
+  assert.equal(objection(), null);
+  world.refused({ type: "prove-stop", kind: "fenced", ...proof }, "duplicate");
 });
 
 test("X11: the node with the free disk neither leaves nor becomes a witness", () => {
