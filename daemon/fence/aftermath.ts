@@ -52,11 +52,17 @@ export async function noteOutlivedShots(parts: NodeParts): Promise<void> {
 }
 
 /** A node that has gone down during two shots in a row is probably on that outlet, and would do so for ever. */
-export async function noteFatalShots({ replica, fencing, log, wallClock }: NodeParts): Promise<void> {
-  const shots = await unfinishedShots(fencing.journal, wallClock() - RECALL_MS);
+export async function noteFatalShots({ self, replica, fencing, log, wallClock }: NodeParts): Promise<void> {
+  const since = wallClock() - RECALL_MS;
+  const shots = await unfinishedShots(fencing.journal, since);
+  // An order to a silent device outlasts a turn, so the peer's shot ends it.
+  const wasFenced = replica.ledger.stops.some(
+    ({ node, kind, at }) => node === self && kind === "fenced" && at >= since,
+  );
   for (const { name } of replica.ledger.document?.nodes ?? []) {
     const [before, last = []] = shots.get(name)?.slice(-2) ?? [];
     if (last.length === 0 || !isDeepStrictEqual(before, last)) continue;
+    if (wasFenced && last.every((outlet) => fencing.findings.of(name, outlet) === "proven")) continue;
     log.warn(
       { node: name },
       `this node has gone down during two shots at ${name}, so it may be on that outlet`,

@@ -155,6 +155,23 @@ test("F10: an outlet is wrong once the node that fires has gone down during two 
   assert.deepEqual(found, [null, null, null, null, "wrong"]);
 });
 
+test("F10: a tested outlet stays proven if the peer has fenced the node that fired", async (t) => {
+  for (const [isTested, node, found] of [
+    [true, beta, "proven"],
+    [true, gamma, "wrong"],
+    [false, beta, "wrong"],
+  ] as const) {
+    const { ledger, boot } = await rack(t);
+    ledger.stops.push({ node, kind: "fenced", at: 0 } as StopRecord);
+    const parts = boot();
+    if (isTested) await parts.fencing.findings.note(alpha, [outlet], "proven");
+    for (const during of ["first", "second"])
+      appendFileSync(parts.fencing.journal, `${JSON.stringify({ at: 0, boot: during, ...order })}\n`);
+    await noteFatalShots(parts);
+    assert.equal(parts.fencing.findings.of(alpha, outlet), found);
+  }
+});
+
 test("F9: a daemon switches on what the one before has shot, but not after an operator or a long time", async (t) => {
   const { state, boot } = await rack(t);
   const recalled = async (): Promise<boolean> => (await recallByJournal(boot())) && state.isOn;
