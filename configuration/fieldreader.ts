@@ -160,6 +160,8 @@ export class FieldReader {
       this.doubt(at, withoutUnit(at.value));
     if (ms !== null && ms >= min && ms <= DURATION_MAX_MS) return ms;
     const seconds = /^\d{1,4}$/.test(`${at.value}`) && Number(at.value) > 0 ? at.value : 10;
+    if (typeof at.value === "string" && seconds === at.value)
+      return this.wrong(at, `a time with its unit, such as ${seconds}s or ${seconds}ms`);
     return this.wrong(
       at,
       `a time from ${min} ms to 24 h: whole milliseconds, or text such as 500ms, ${seconds}s, 2m`,

@@ -159,7 +159,7 @@ const WRONG: readonly [string, string, string | RegExp][] = [
   [
     "a time without a unit",
     member('{unit: x.service, startTimeout: "30"}'),
-    /startTimeout: expected a time from 1 ms to 24 h: whole milliseconds, or text such as 500ms, 30s, 2m, not "30"/,
+    /startTimeout: expected a time with its unit, such as 30s or 30ms, not "30"/,
   ],
   [
     "a time of nothing",

@@ -73,10 +73,16 @@ interface Noted extends Call, Pick<EngineCall, "since"> {
 
 /** Compose finds its project in many ways, so it is asked as the member has asked it. */
 async function listProject(call: Noted): Promise<void> {
-  const env = await call.environment;
-  if (env === null || call.hasNamed) return;
+  const variables = await call.environment;
+  if (variables === null || call.hasNamed) return;
+  // Docker passes the call on to its plugin, which runs only with that client's socket.
+  const [program = "", ...options] = parseCall(call.words)!.before;
+  const isPlugin = program.endsWith("/cli-plugins/docker-compose") && options.includes("compose");
+  const env = Object.fromEntries(
+    Object.entries(variables).filter(([name]) => !name.startsWith("DOCKER_CLI_PLUGIN_")),
+  );
   // A folder may hang, so another process enters it.
-  const client = ["-C", call.folder, ...parseCall(call.words)!.before];
+  const client = ["-C", call.folder, isPlugin ? call.engine : program, ...options];
   const list = async (...args: readonly string[]) =>
     (await ask("/usr/bin/env", [...client, ...args], env).catch(() => null))?.split(/\s+/).filter(Boolean);
   const [listed = null, services = []] = await Promise.all([
@@ -86,12 +92,22 @@ async function listProject(call: Noted): Promise<void> {
   [call.listed, call.services] = [listed, services];
 }
 
+/** A client's child has the same words until its `exec`, and is gone before its environment is read. */
+async function withoutForks(calls: readonly Noted[]): Promise<Noted[]> {
+  const environments = await Promise.all(calls.map(({ environment }) => environment));
+  const read = calls.filter((_, i) => environments[i] !== null);
+  const isTwin = (a: Noted, b: Noted): boolean =>
+    a.folder === b.folder && isDeepStrictEqual(a.words, b.words);
+  return calls.filter((call) => read.includes(call) || !read.some((other) => isTwin(call, other)));
+}
+
 /** `taken` lists what earlier calls have started. A call without a name has made another container. */
 async function ownAmong(
   all: readonly Container[],
-  calls: readonly Noted[],
+  noted: readonly Noted[],
   taken: () => OfEngine["started"],
 ) {
+  const calls = await withoutForks(noted);
   for (const call of all.length === 0 ? [] : calls) await listProject(call);
   const now = Date.now();
   const doneAt = ({ since, endedAt }: Noted) => endedAt ?? (now > since + NEWS_MS + ATTACHED_MS ? now : null);
