@@ -5,7 +5,9 @@ import {
   type Container,
   containersOfCall,
   identitiesOf,
+  isSurelyOf,
 } from "../../services/agents/delegation/containers.ts";
+import { followed } from "../../services/agents/delegation/owncontainers.ts";
 
 const [BEFORE, CALLED, AFTER] = [
   "2026-01-01T10:00:00Z",
@@ -77,6 +79,7 @@ test("G14: a call without a name owns the first container with its image, comman
   };
   const all = [
     made("first", "a", "work", "--fast=1"),
+    made("etcd", "a", "--name", "n1"),
     made("twin", "a", "work", "--fast=1"),
     made("other", "b", "rest"),
   ];
@@ -84,6 +87,7 @@ test("G14: a call without a name owns the first container with its image, comman
     ["docker run --rm -e QUEUE=a redis work --fast=1", ["/first"]],
     ["docker run --rm redis rest", ["/other"]],
     ["docker run --env=QUEUE=b redis", ["/other"]],
+    ["docker run redis --name n1", ["/etcd"]],
     ["docker run redis sleep", []],
   ] as const)
     assert.deepEqual(ownedBy(all, call, "/", "", Date.parse(AFTER) + 1), owned, call);
@@ -166,6 +170,23 @@ test("G14: a container is known again by its name, its service or its compose fi
   assert.ok(isSame(db, container("db", AFTER, "/opt/releases/3/compose.yaml")));
   assert.ok(isSame(db, container("cache", AFTER, "/opt/shop/compose.yaml")));
   assert.ok(!isSame(db, container("exporter", AFTER, "watch.yaml")));
+});
+
+test("G14: a call of Compose is sure only of the services that it names, if it names any", () => {
+  const isSure = (call: string) =>
+    isSurelyOf(container("db", AFTER, "compose.yaml"), { words: call.split(" ") });
+  const calls = ["docker compose up -d", "docker compose up db", "docker compose up web", "docker start db"];
+  assert.deepEqual(calls.map(isSure), [true, true, false, true]);
+});
+
+test("G14: a container that takes a started one's name counts in its place, unless the engine has made that up", () => {
+  const started = { id: "former", name: "db", pid: 7, isSure: true, isNameless: false };
+  const gone = followed([started, { ...started, isNameless: true }], []);
+  assert.deepEqual(gone, [{ ...started, pid: 0 }]);
+  const next = container("db", AFTER);
+  assert.deepEqual(followed(gone, [{ ...next, State: { ...next.State, Pid: 8 } }]), [
+    { ...started, id: next.Id, pid: 8 },
+  ]);
 });
 
 test("G14: a call that names a pod owns the containers that began during it", () => {

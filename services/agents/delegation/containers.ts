@@ -112,9 +112,10 @@ function isNamedBy(container: Container, call: EngineCall, verb: string, words: 
     return words.some(
       (word) => word === nameOf(container) || (word.length > 3 && container.Id.startsWith(word)),
     );
-  const name = optionIn(words, "--name");
-  if (name !== undefined) return name === nameOf(container);
-  return isSince(container.Created, call) && isMadeBy(container, words);
+  return (
+    optionIn(words, "--name") === nameOf(container) ||
+    (isSince(container.Created, call) && isMadeBy(container, words))
+  );
 }
 
 /** Other members may run the same image at the same time, so its command and variables count too. */
@@ -133,7 +134,16 @@ function isMadeBy({ Config }: Container, words: readonly string[]): boolean {
     variables.some(
       (other) => other.split("=")[0] === each.split("=")[0] && Config.Env?.includes(other) !== false,
     );
-  return at >= 0 && variables.every(hasVariable);
+  // After the image, that option is the program's own.
+  return at >= 0 && valuesOf("--name").length === 0 && variables.every(hasVariable);
+}
+
+/** A call of Compose that names services may have found the project's others begun by another call. */
+export function isSurelyOf(container: Container, { words }: Pick<Call, "words">): boolean {
+  const { isCompose, after } = parseCall(words)!;
+  return (
+    !isCompose || after.includes(labelOf(container, "service")) || after.every((word) => word.startsWith("-"))
+  );
 }
 
 /** Those that the call has made or started, or would have if they had not been running. */

@@ -15,11 +15,15 @@ const GRACE_SECONDS = 3;
 const KILL_MS: Millis = 5000;
 const KILL_PAUSE_MS: Millis = 50;
 
-interface Started {
+export interface Started {
   readonly id: string;
   readonly name: string;
   /** As of the last answer, because a container may outlive its engine. 0 if it has ended. */
   readonly pid: number;
+  /** Otherwise it may be another member's. */
+  readonly isSure: boolean;
+  /** The engine has made its name up, so a later container with that name is a stranger. */
+  readonly isNameless: boolean;
 }
 
 export interface OfEngine {
@@ -32,11 +36,16 @@ export interface OfEngine {
 /** By the engine's program. */
 export type OwnContainers = Record<string, OfEngine>;
 
-export const asStarted = (each: Container): Started => ({
-  id: each.Id,
-  name: nameOf(each),
-  pid: each.State.Pid ?? 0,
-});
+/** The containers as they are now, or those that have taken their names. Pure. */
+export const followed = (started: readonly Started[], all: readonly Container[]): Started[] =>
+  started.flatMap((each) => {
+    const same = all.find(({ Id }) => Id === each.id);
+    if (same === undefined && each.isNameless) return [];
+    const now = same ?? all.find((other) => nameOf(other) === each.name);
+    return now === undefined
+      ? { ...each, pid: 0 }
+      : { ...each, id: now.Id, name: nameOf(now), pid: now.State.Pid ?? 0 };
+  });
 
 export const hasId = (started: readonly Started[], wanted: string): boolean =>
   started.some(({ id }) => id === wanted);
@@ -93,15 +102,14 @@ export async function endContainers(
   warn: (text: string) => void,
 ): Promise<void> {
   for (const [engine, { identities, started }] of Object.entries(own)) {
-    // Two members may share a project of Compose. The last to stop ends what both have seen begin.
+    // Two members may share a project of Compose. What either may have started ends with the last.
     const others = startedByOthers(record);
-    const alone = started.filter(({ id }) => !hasId(others, id));
+    const alone = started.filter(({ name, isSure }) => isSure || !others.some((each) => each.name === name));
     if (alone.length < started.length)
       recordContainers(record, Object.assign(own, { [engine]: { identities, started: alone } }), warn);
     if (alone.length === 0) continue;
     const all = await containersAfter(engine, bootNow());
-    const left =
-      all?.map(asStarted).filter(({ id, pid }) => pid > 0 && hasId(alone, id)) ?? alone.filter(stillRuns);
+    const left = all === null ? alone.filter(stillRuns) : followed(alone, all).filter(({ pid }) => pid > 0);
     if (left.length === 0) continue;
     warn(
       `its containers have outlasted its stop, and are stopped: ${left.map(({ name }) => name).join(", ")}`,

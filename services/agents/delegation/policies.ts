@@ -18,17 +18,19 @@ import {
   hasBegunSince,
   hasPolicy,
   identitiesOf,
+  isSurelyOf,
   nameOf,
   parseCall,
 } from "./containers.ts";
 import { ask, containersAfter, engineOf, hasEngine, pathOf } from "./engines.ts";
 import {
-  asStarted,
+  followed,
   hasId,
   type OfEngine,
   type OwnContainers,
   recallContainers,
   recordContainers,
+  type Started,
   startedByOthers,
 } from "./owncontainers.ts";
 import { environmentOfRoot } from "./rootcaller.ts";
@@ -102,19 +104,15 @@ async function withoutForks(calls: readonly Noted[]): Promise<Noted[]> {
 }
 
 /** `taken` lists what earlier calls have started. A call without a name has made another container. */
-async function ownAmong(
-  all: readonly Container[],
-  noted: readonly Noted[],
-  taken: () => OfEngine["started"],
-) {
+async function ownAmong(all: readonly Container[], noted: readonly Noted[], taken: () => Started[]) {
   const calls = await withoutForks(noted);
   for (const call of all.length === 0 ? [] : calls) await listProject(call);
   const now = Date.now();
   const doneAt = ({ since, endedAt }: Noted) => endedAt ?? (now > since + NEWS_MS + ATTACHED_MS ? now : null);
   const real = new Map<string, string>();
-  const [named, begun, timed]: [Container[], Container[], Container[]] = [[], [], []];
+  const [named, begun, timed]: [Container[], Started[], Container[]] = [[], [], []];
   function ofCall(call: Noted, doneAt: number | null): Container[] {
-    const earlier = parseCall(call.words)!.isNameless ? [...taken(), ...begun.map(asStarted)] : [];
+    const earlier = parseCall(call.words)!.isNameless ? [...taken(), ...begun] : [];
     const free = all.filter(({ Id }) => !hasId(earlier, Id));
     return containersOfCall(free, { ...call, doneAt }, (path) => {
       if (!real.has(path)) real.set(path, path);
@@ -127,10 +125,12 @@ async function ownAmong(
     [...real.keys()].map(async (path) => real.set(path, (await textWithin(realpath(path))) || path)),
   );
   for (const call of calls) {
-    const { isNameless } = parseCall(call.words)!;
-    const found = isNameless && call.hasNamed ? [] : ofCall(call, null);
+    const { isNameless, verb } = parseCall(call.words)!;
+    // A restart never counts a container by its time alone.
+    const found = isNameless && call.hasNamed ? [] : ofCall(call, verb === "restart" ? doneAt(call) : null);
     call.hasNamed ||= found.length > 0;
-    begun.push(...found.filter((each) => hasBegunSince(each, call)));
+    for (const each of found.filter((each) => hasBegunSince(each, call)))
+      begun.push({ id: each.Id, name: nameOf(each), pid: 0, isSure: isSurelyOf(each, call), isNameless });
     if (!isNameless) named.push(...found);
     if (!call.hasNamed) timed.push(...ofCall(call, doneAt(call)));
   }
@@ -274,12 +274,18 @@ export class PolicyWatch {
     engine: string,
     all: readonly Container[],
     named: readonly Container[],
-    begun: readonly Container[],
+    begun: readonly Started[],
   ): OfEngine {
     const before = this.#own[engine] ?? { identities: [], started: [] };
+    const started = followed([...before.started, ...begun], all);
     const now = {
       identities: [...new Set([...before.identities, ...named.flatMap(identitiesOf)])].slice(-IDENTITIES_MAX),
-      started: all.filter((each) => begun.includes(each) || hasId(before.started, each.Id)).map(asStarted),
+      // One entry for each name, and the sure one last.
+      started: [
+        ...new Map(
+          started.toSorted((a, b) => +a.isSure - +b.isSure).map((each) => [each.name, each]),
+        ).values(),
+      ].slice(-IDENTITIES_MAX),
     };
     if (!isDeepStrictEqual(before, now))
       recordContainers(this.#options.record, Object.assign(this.#own, { [engine]: now }), this.#options.warn);

@@ -91,7 +91,9 @@ async function runContainer(): Promise<void> {
   const State = { Pid, StartedAt: new Date(Date.now() + 60_000).toISOString() };
   await machine.write(
     "/run/containers",
-    JSON.stringify([{ Id: "id-of-own", Name: "/own", State, Config: {} }]),
+    JSON.stringify([
+      { Id: "id-of-own", Name: "/own", State, Config: { Labels: { "com.docker.compose.project": "shop" } } },
+    ]),
   );
 }
 
@@ -117,10 +119,13 @@ test("G14: a stop ends the container that the member has started, also without i
   }
 });
 
-test("G14: a container that two members have started ends with the last", async () => {
+test("G14: a container that either of two members may have started ends with the last", async () => {
   await runContainer();
   const [driver, name] = [newDriver(), "other.unit"];
-  for (const member of [calling(), calling({ name })]) assert.ok((await driver.ask("start", member)).ok);
+  const ofService = { command: ["sh", "-c", "cd /opt; /usr/bin/nerdctl compose -p shop up web; sleep 1000"] };
+  await machine.write("/opt/compose", "sleep 1");
+  for (const member of [calling(ofService), calling({ ...ofService, name })])
+    assert.ok((await driver.ask("start", member)).ok);
   await Promise.all([isNoted(), isNoted(name)]);
   await driver.ask("stop", { name });
   assert.equal(await isRunning("sleep 3497"), true);
