@@ -6,8 +6,9 @@ import {
   containersOfCall,
   identitiesOf,
   isSurelyOf,
+  likenessOf,
 } from "../../services/agents/delegation/containers.ts";
-import { followed } from "../../services/agents/delegation/owncontainers.ts";
+import { claimedAmong, followed } from "../../services/agents/delegation/owncontainers.ts";
 
 const [BEFORE, CALLED, AFTER] = [
   "2026-01-01T10:00:00Z",
@@ -72,25 +73,50 @@ test("G14: a call owns the container that it names, and one of its image that it
   assert.ok(!isOf(young, "docker run --restart=always --name cache redis"));
 });
 
-test("G14: a call without a name owns the first container with its image, command and variables", () => {
-  const made = (name: string, queue: string, ...Cmd: string[]): Container => {
+test("G14: a call without a name owns the containers with its image and command, or the image's own", () => {
+  const made = (name: string, ...Cmd: string[]): Container => {
     const { Config, ...rest } = container(name, AFTER);
-    return { ...rest, Config: { ...Config, Cmd, Env: ["PATH=/bin", `QUEUE=${queue}`] } };
+    return { ...rest, Config: { ...Config, Cmd } };
   };
-  const all = [
-    made("first", "a", "work", "--fast=1"),
-    made("etcd", "a", "--name", "n1"),
-    made("twin", "a", "work", "--fast=1"),
-    made("other", "b", "rest"),
-  ];
-  for (const [call, owned] of [
-    ["docker run --rm -e QUEUE=a redis work --fast=1", ["/first"]],
-    ["docker run --rm redis rest", ["/other"]],
-    ["docker run --env=QUEUE=b redis", ["/other"]],
-    ["docker run redis --name n1", ["/etcd"]],
-    ["docker run redis sleep", []],
-  ] as const)
-    assert.deepEqual(ownedBy(all, call, "/", "", Date.parse(AFTER) + 1), owned, call);
+  const all = [made("worker", "work", "--fast=1"), made("etcd", "--name", "n1"), made("web", "serve")];
+  const call = {
+    folder: "/",
+    composeFile: "",
+    since: 0,
+    doneAt: Date.parse(AFTER) + 1,
+    listed: null,
+    services: [],
+  };
+  for (const [text, usualCommand, owned] of [
+    ["docker run --rm redis work --fast=1", undefined, ["/worker"]],
+    ["docker run redis --name n1", undefined, ["/etcd"]],
+    ["docker run redis", ["serve"], ["/web"]],
+    ["docker run redis", undefined, ["/worker", "/etcd", "/web"]],
+    ["docker run redis sleep", undefined, []],
+  ] as const) {
+    const found = containersOfCall(all, { ...call, words: text.split(" "), usualCommand }, String);
+    assert.deepEqual(
+      found.map(({ Name }) => Name),
+      owned,
+      text,
+    );
+  }
+});
+
+test("G14: of two such containers, a call is more like the one with its volumes, ports and variables", () => {
+  const made = (bind: string, HostPort: string, variable: string) => {
+    const { Config, ...rest } = container("db", AFTER);
+    const HostConfig = { Binds: [bind], PortBindings: { "80/tcp": [{ HostPort }] } };
+    return { ...rest, HostConfig, Config: { ...Config, Env: [variable] } } as Container;
+  };
+  const words = "docker run -v /srv/a:/data -p 81:80 --env=Q=a redis".split(" ");
+  const own = likenessOf(made("/srv/a:/data", "81", "Q=a"), { words });
+  for (const other of [
+    made("/srv/b:/data", "81", "Q=a"),
+    made("/srv/a:/data", "82", "Q=a"),
+    made("/srv/a:/data", "81", "Q=b"),
+  ])
+    assert.ok(likenessOf(other, { words }) < own);
 });
 
 test("G14: a restart owns only a container that was stopped", () => {
@@ -179,14 +205,21 @@ test("G14: a call of Compose is sure only of the services that it names, if it n
   assert.deepEqual(calls.map(isSure), [true, true, false, true]);
 });
 
-test("G14: a container that takes a started one's name counts in its place, unless the engine has made that up", () => {
-  const started = { id: "former", name: "db", pid: 7, isSure: true, isNameless: false };
-  const gone = followed([started, { ...started, isNameless: true }], []);
-  assert.deepEqual(gone, [{ ...started, pid: 0 }]);
-  const next = container("db", AFTER);
-  assert.deepEqual(followed(gone, [{ ...next, State: { ...next.State, Pid: 8 } }]), [
-    { ...started, id: next.Id, pid: 8 },
-  ]);
+test("G14: a claim covers a container that is renamed, and the one that takes its name", () => {
+  const running = (name: string, Id: string): Container => {
+    const { State, ...rest } = container(name, AFTER);
+    return { ...rest, Id, State: { ...State, Pid: 8 } };
+  };
+  const first = followed([{ key: "web", isId: false, isSure: true }], [running("web", "1")]);
+  const later = [running("web-old", "1"), running("web", "2"), running("stranger", "3")];
+  assert.deepEqual(
+    claimedAmong(followed(first, later), later).map(({ name }) => name),
+    ["web-old", "web"],
+  );
+  assert.deepEqual(
+    followed(first, []).map(({ key }) => key),
+    ["web"],
+  );
 });
 
 test("G14: a call that names a pod owns the containers that began during it", () => {

@@ -21,7 +21,6 @@ export interface Container {
     readonly Image: string;
     readonly Labels: Readonly<Record<string, string>> | null;
     readonly Cmd?: readonly string[] | null;
-    readonly Env?: readonly string[] | null;
   };
 }
 
@@ -34,6 +33,8 @@ export interface EngineCall extends Pick<Call, "words" | "folder" | "composeFile
   /** The containers and services that Compose has listed for the call's project. Null if it has not answered. */
   readonly listed: readonly string[] | null;
   readonly services: readonly string[];
+  /** That of the image, if the call ends with one and the engine has said it. */
+  readonly usualCommand?: readonly string[] | undefined;
 }
 
 /** Follows the links of a path. Compose records a folder as the shell has named it, and the kernel does not. */
@@ -114,28 +115,33 @@ function isNamedBy(container: Container, call: EngineCall, verb: string, words: 
     );
   return (
     optionIn(words, "--name") === nameOf(container) ||
-    (isSince(container.Created, call) && isMadeBy(container, words))
+    (isSince(container.Created, call) && isMadeBy(container, words, call))
   );
 }
 
-/** Other members may run the same image at the same time, so its command and variables count too. */
-function isMadeBy({ Config }: Container, words: readonly string[]): boolean {
+function isMadeBy({ Config }: Container, words: readonly string[], { usualCommand }: EngineCall): boolean {
   const untagged = (image: string): string => `/${image}`.replace(/:latest$/, "");
-  const command = (Config.Cmd ?? []).flatMap(splitOption).join("\0");
+  const textOf = (command: readonly string[] | null = []): string =>
+    (command ?? []).flatMap(splitOption).join("\0");
+  const command = textOf(Config.Cmd);
+  // With --entrypoint, the image's command is left out.
+  const isUsual = usualCommand === undefined || [textOf(usualCommand), ""].includes(command);
   const isImage = (word: string, i: number): boolean =>
     untagged(Config.Image).endsWith(untagged(word)) &&
-    (Config.Cmd === undefined || i === words.length - 1 || words.slice(i + 1).join("\0") === command);
+    (Config.Cmd === undefined ||
+      (i === words.length - 1 ? isUsual : words.slice(i + 1).join("\0") === command));
   const at = words.findIndex(isImage);
-  const valuesOf = (...options: readonly string[]) =>
-    words.slice(0, at).filter((_, i) => options.includes(words[i - 1] ?? ""));
-  const variables = valuesOf("-e", "--env").filter((each) => each.includes("="));
-  // A variable may be given twice.
-  const hasVariable = (each: string): boolean =>
-    variables.some(
-      (other) => other.split("=")[0] === each.split("=")[0] && Config.Env?.includes(other) !== false,
-    );
   // After the image, that option is the program's own.
-  return at >= 0 && valuesOf("--name").length === 0 && variables.every(hasVariable);
+  return at >= 0 && !words.slice(0, at).includes("--name");
+}
+
+const textsIn = (value: unknown): string[] =>
+  typeof value === "string" ? value.split(":") : Object.values(value ?? {}).flatMap(textsIn);
+
+/** How many of a call's values are among a container's settings. Other members may run the same image and command. */
+export function likenessOf({ Config, HostConfig }: Container, { words }: Pick<Call, "words">): number {
+  const settings = new Set(textsIn([Config, HostConfig]));
+  return textsIn(parseCall(words)!.after).filter((each) => settings.has(each)).length;
 }
 
 /** A call of Compose that names services may have found the project's others begun by another call. */
@@ -150,7 +156,7 @@ export function isSurelyOf(container: Container, { words }: Pick<Call, "words">)
 export function containersOfCall(all: readonly Container[], call: EngineCall, real: RealPath): Container[] {
   const parsed = parseCall(call.words);
   if (parsed === null) return [];
-  const { verb, before, after, isCompose, hasNone, isNameless } = parsed;
+  const { verb, before, after, isCompose, hasNone } = parsed;
   // A member may restart a container that the machine runs anyway, such as a proxy.
   const candidates = all.filter(
     (each) => verb !== "restart" || (isDuring(each, call) && !isSince(each.State.FinishedAt, call)),
@@ -162,10 +168,9 @@ export function containersOfCall(all: readonly Container[], call: EngineCall, re
     (isOfProject(each, call, before, real) &&
       (call.listed === null || (call.listed.length === 0 && hasBegunSince(each, call))));
   const named = possible.filter((each) => (isCompose ? isListed(each) : isNamedBy(each, call, verb, after)));
-  if (isNameless && named.length > 0)
-    return named.toSorted((a, b) => Date.parse(a.Created) - Date.parse(b.Created)).slice(0, 1);
-  // A call has more ways to name them, such as a pod.
-  const isKnown = named.length > 0 || call.listed !== null || verb === "restart" || hasNone;
+  // Podman has more ways to name them, such as a pod.
+  const isPlain = !isCompose && verb === "start" && basename(before[0] ?? "") === "docker";
+  const isKnown = named.length > 0 || isPlain || call.listed !== null || verb === "restart" || hasNone;
   const found = isKnown ? named : possible.filter((each) => isDuring(each, call));
   if (!isCompose) return found;
   // A container may keep the folder of an earlier release. A stranger's folder may give its project the same name.

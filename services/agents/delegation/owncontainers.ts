@@ -7,7 +7,7 @@ import { LeaseholdError, messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { CONTAINERS } from "../files.ts";
 import { textOf } from "../storage/kernelfiles.ts";
-import { type Container, nameOf } from "./containers.ts";
+import { type Container, identitiesOf, nameOf } from "./containers.ts";
 import { ask, containersAfter } from "./engines.ts";
 
 /** The member has had its own `stopTimeout` by then. */
@@ -15,40 +15,52 @@ const GRACE_SECONDS = 3;
 const KILL_MS: Millis = 5000;
 const KILL_PAUSE_MS: Millis = 50;
 
-export interface Started {
+/** A member has started the containers with this id, or this name or service. */
+export interface Claim {
+  readonly key: string;
+  readonly isId: boolean;
+  /** Otherwise they may be another member's. */
+  readonly isSure: boolean;
+}
+
+interface Running {
   readonly id: string;
   readonly name: string;
-  /** As of the last answer, because a container may outlive its engine. 0 if it has ended. */
   readonly pid: number;
-  /** Otherwise it may be another member's. */
-  readonly isSure: boolean;
-  /** The engine has made its name up, so a later container with that name is a stranger. */
-  readonly isNameless: boolean;
+  readonly keys: readonly string[];
 }
 
 export interface OfEngine {
   /** Of the containers that the member's calls have named. Anybody may make those anew. */
   readonly identities: readonly string[];
-  /** Those that have begun with such a call. One that ran before is the machine's. */
-  readonly started: readonly Started[];
+  readonly claims: readonly Claim[];
+  /** As of the last answer, because a container may outlive its engine. */
+  readonly running: readonly Running[];
 }
 
 /** By the engine's program. */
 export type OwnContainers = Record<string, OfEngine>;
 
-/** The containers as they are now, or those that have taken their names. Pure. */
-export const followed = (started: readonly Started[], all: readonly Container[]): Started[] =>
-  started.flatMap((each) => {
-    const same = all.find(({ Id }) => Id === each.id);
-    if (same === undefined && each.isNameless) return [];
-    const now = same ?? all.find((other) => nameOf(other) === each.name);
-    return now === undefined
-      ? { ...each, pid: 0 }
-      : { ...each, id: now.Id, name: nameOf(now), pid: now.State.Pid ?? 0 };
-  });
+const keysOf = (container: Container): string[] => [container.Id, identitiesOf(container)[0]!];
+const claimsOn = (keys: readonly string[], claims: readonly Claim[]): Claim[] =>
+  claims.filter(({ key }) => keys.includes(key));
 
-export const hasId = (started: readonly Started[], wanted: string): boolean =>
-  started.some(({ id }) => id === wanted);
+/** One claim for each key, and one for the id of each container that has a claimed name, which may change. Pure. */
+export function followed(claims: readonly Claim[], all: readonly Container[]): Claim[] {
+  const ofIds = all.flatMap((each) =>
+    claimsOn(keysOf(each), claims).map(({ isSure }) => ({ key: each.Id, isId: true, isSure })),
+  );
+  const byKey = new Map<string, Claim>();
+  for (const claim of [...claims.filter(({ isId }) => !isId), ...ofIds])
+    if (!byKey.get(claim.key)?.isSure) byKey.set(claim.key, claim);
+  return [...byKey.values()];
+}
+
+/** Those that run. Pure. */
+export const claimedAmong = (claims: readonly Claim[], all: readonly Container[]): Running[] =>
+  all
+    .map((each) => ({ id: each.Id, name: nameOf(each), pid: each.State.Pid ?? 0, keys: keysOf(each) }))
+    .filter(({ pid, keys }) => pid > 0 && claimsOn(keys, claims).length > 0);
 
 export function recallContainers(record: string): OwnContainers {
   try {
@@ -73,18 +85,18 @@ export const membersWithContainers = (runtimeDirectory: string): string[] =>
     file.endsWith(CONTAINERS) ? basename(file, CONTAINERS) : [],
   );
 
-/** By the members other than that of this record. */
-export const startedByOthers = (record: string): Started[] =>
+/** Of the members other than that of this record. */
+const claimsOfOthers = (record: string): Claim[] =>
   membersWithContainers(dirname(record))
     .map((member) => join(dirname(record), member + CONTAINERS))
     .flatMap((other) => (other === record ? [] : Object.values(recallContainers(other))))
-    .flatMap(({ started }) => started);
+    .flatMap(({ claims }) => claims);
 
 /** Each engine names a container's cgroup after its id. */
-const stillRuns = ({ id, pid }: Started): boolean => textOf(`/proc/${pid}/cgroup`).includes(id);
+const stillRuns = ({ id, pid }: Running): boolean => textOf(`/proc/${pid}/cgroup`).includes(id);
 
 /** The end of its first process ends all others. */
-async function kill(container: Started): Promise<void> {
+async function kill(container: Running): Promise<void> {
   for (const end = bootNow() + KILL_MS; stillRuns(container); await wait(KILL_PAUSE_MS)) {
     if (bootNow() > end) throw new LeaseholdError("service", `its container ${container.name} does not die`);
     try {
@@ -101,15 +113,20 @@ export async function endContainers(
   own: OwnContainers,
   warn: (text: string) => void,
 ): Promise<void> {
-  for (const [engine, { identities, started }] of Object.entries(own)) {
-    // Two members may share a project of Compose. What either may have started ends with the last.
-    const others = startedByOthers(record);
-    const alone = started.filter(({ name, isSure }) => isSure || !others.some((each) => each.name === name));
-    if (alone.length < started.length)
-      recordContainers(record, Object.assign(own, { [engine]: { identities, started: alone } }), warn);
-    if (alone.length === 0) continue;
+  for (const [engine, known] of Object.entries(own)) {
+    if (known.claims.length === 0) continue;
     const all = await containersAfter(engine, bootNow());
-    const left = all === null ? alone.filter(stillRuns) : followed(alone, all).filter(({ pid }) => pid > 0);
+    const running = all === null ? known.running.filter(stillRuns) : claimedAmong(known.claims, all);
+    // Two members may share a project of Compose. What either may have started ends with the last.
+    const others = claimsOfOthers(record);
+    const shared = running.filter(
+      ({ keys }) =>
+        claimsOn(keys, others).length > 0 && !claimsOn(keys, known.claims).some(({ isSure }) => isSure),
+    );
+    const left = running.filter((each) => !shared.includes(each));
+    const claims = known.claims.filter(({ key }) => !shared.some(({ keys }) => keys.includes(key)));
+    if (shared.length > 0)
+      recordContainers(record, Object.assign(own, { [engine]: { ...known, claims, running: left } }), warn);
     if (left.length === 0) continue;
     warn(
       `its containers have outlasted its stop, and are stopped: ${left.map(({ name }) => name).join(", ")}`,

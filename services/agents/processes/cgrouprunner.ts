@@ -11,7 +11,7 @@ import { type Cause, NotAdopted, unguarded } from "../../resources.ts";
 import { reopen } from "../activators.ts";
 import { createCgroup, isPopulated, killAll } from "../cgroup.ts";
 import { type DelegationWatch, refusingPath, watchDelegation } from "../delegation/command.ts";
-import { PolicyWatch } from "../delegation/policies.ts";
+import { ContainerWatch } from "../delegation/containerwatch.ts";
 import { SessionWatch } from "../delegation/sessions.ts";
 import { EscapeWatch } from "../escapewatch.ts";
 import { isAlive, type MainProcess, recallMain } from "../exec.ts";
@@ -155,8 +155,8 @@ export class CgroupRunner implements ServiceRunner {
     this.#relyOnGuard(spec.name, service, deadline);
     this.#watchSessions(spec, service, left !== null);
     if (left !== null && spec.type !== "unit") void moveInside(cgroup);
-    service.policies = this.#watchPolicies(spec, service, state, left !== null);
-    await service.policies.cover(cgroups);
+    service.containers = this.#watchContainers(spec, service, state, left !== null);
+    await service.containers.cover(cgroups);
     if (spec.type === "resource") return; // its agent starts it
     try {
       if (left !== null && this.#endings.hasLapsed(spec.name)) throw new NotAdopted();
@@ -321,7 +321,7 @@ export class CgroupRunner implements ServiceRunner {
       service.guard = await this.#startGuard(spec, cgroups, granted);
       service.cgroups = cgroups;
       this.#relyOnGuard(spec.name, service, granted);
-      await Promise.all([old.end(), service.policies?.cover(cgroups)]);
+      await Promise.all([old.end(), service.containers?.cover(cgroups)]);
       if (!service.over) this.#watchUnit(spec, granted, service);
     } catch (error) {
       killAll(service.cgroups);
@@ -363,12 +363,12 @@ export class CgroupRunner implements ServiceRunner {
     return service.delegation;
   }
 
-  #watchPolicies(
+  #watchContainers(
     spec: ServiceSpec,
     service: RunningService,
     state: UnitState | null,
     isAdopted: boolean,
-  ): PolicyWatch {
+  ): ContainerWatch {
     const { name, startTimeout } = spec;
     // A server may later run the work of others, as cron does.
     const hasProcess = (): boolean =>
@@ -385,7 +385,7 @@ export class CgroupRunner implements ServiceRunner {
       warn: (text: string) => this.#options.onTrouble(name, text),
       refused: (why: string) => this.#refuse(name, service, why),
     };
-    return new PolicyWatch(options, service.watched.signal);
+    return new ContainerWatch(options, service.watched.signal);
   }
 
   #watchSessions(spec: ServiceSpec, service: RunningService, isAdopted: boolean): void {

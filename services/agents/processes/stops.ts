@@ -6,8 +6,8 @@ import { unguarded } from "../../resources.ts";
 import { close } from "../activators.ts";
 import { emptyCgroup, isPopulated, killAll, signalAll, waitEmpty } from "../cgroup.ts";
 import type { DelegationWatch } from "../delegation/command.ts";
+import type { ContainerWatch } from "../delegation/containerwatch.ts";
 import { endContainers, recallContainers } from "../delegation/owncontainers.ts";
-import type { PolicyWatch } from "../delegation/policies.ts";
 import { endEscapees, isSu } from "../escapees.ts";
 import type { EscapeWatch } from "../escapewatch.ts";
 import { endOtherGuards, type ServiceGuard } from "../guard.ts";
@@ -37,8 +37,8 @@ export interface RunningService {
   /** Null when adopted. */
   child: ChildProcess | null;
   delegation?: DelegationWatch;
-  policies?: PolicyWatch;
-  /** Ends the watch of its containers' restart policies. */
+  containers?: ContainerWatch;
+  /** Ends the watch of its containers. */
   readonly watched: AbortController;
   /** Its login sessions without a tag. A stop ends them, and the guard does not. */
   readonly untagged: string[];
@@ -211,7 +211,7 @@ export class ServiceStops {
         "a process that has left its cgroup does not die; its guard goes on trying",
       );
     const record = this.#places.files(name).containers;
-    const containers = (await this.#services.get(name)?.policies?.ended()) ?? recallContainers(record);
+    const containers = (await this.#services.get(name)?.containers?.ended()) ?? recallContainers(record);
     await endContainers(record, containers, (text) => this.#options.onTrouble(name, text));
     this.#places.leftWork.verifyEnded(name);
     await this.#services.get(name)?.guard.end();

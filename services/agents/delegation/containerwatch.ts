@@ -3,7 +3,6 @@
  * without a lease (G14). Only the engine knows a policy, and only the member's call says which containers are its own.
  */
 import { existsSync } from "node:fs";
-import { realpath } from "node:fs/promises";
 import { setTimeout as wait } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { Millis } from "../../../consensus/core/types.ts";
@@ -11,30 +10,19 @@ import { messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { describePolicy, swarmRemedy } from "./bootguests.ts";
 import { type Call, type CallWatch, watchCalls } from "./calls.ts";
-import {
-  type Container,
-  containersOfCall,
-  type EngineCall,
-  hasBegunSince,
-  hasPolicy,
-  identitiesOf,
-  isSurelyOf,
-  nameOf,
-  parseCall,
-} from "./containers.ts";
+import { type Container, hasPolicy, identitiesOf, nameOf, parseCall } from "./containers.ts";
 import { ask, containersAfter, engineOf, hasEngine, pathOf } from "./engines.ts";
+import { NEWS_MS, type Noted, ownAmong } from "./notedcalls.ts";
 import {
+  type Claim,
+  claimedAmong,
   followed,
-  hasId,
   type OfEngine,
   type OwnContainers,
   recallContainers,
   recordContainers,
-  type Started,
-  startedByOthers,
 } from "./owncontainers.ts";
 import { environmentOfRoot } from "./rootcaller.ts";
-import { textWithin } from "./texts.ts";
 
 const STEP_MS: Millis = 100;
 const IDLE_STEP_MS: Millis = 500;
@@ -44,12 +32,8 @@ const PATIENCE_MS: Millis = 600_000;
 const TRIES = 5;
 /** A member may give each container a new name. */
 const IDENTITIES_MAX = 1000;
-/** How late the news of a call may arrive. */
-const NEWS_MS: Millis = 2000;
-/** A client that lasts so long may stay attached to its containers. */
-const ATTACHED_MS: Millis = 5000;
 
-export interface PolicyOptions extends Pick<CallWatch, "tag" | "youth" | "until"> {
+export interface ContainerOptions extends Pick<CallWatch, "tag" | "youth" | "until"> {
   /** Keeps what the calls have shown for the next daemon. */
   readonly record: string;
   readonly isAdopted: boolean;
@@ -60,86 +44,9 @@ export interface PolicyOptions extends Pick<CallWatch, "tag" | "youth" | "until"
   refused(why: string): void;
 }
 
-interface Noted extends Call, Pick<EngineCall, "since"> {
-  readonly engine: string;
-  readonly until: Millis;
-  /** By the same clock as `since`. */
-  endedAt?: number;
-  /** The caller's, if that is a call of Compose by root without any confinement. */
-  readonly environment: Promise<NodeJS.ProcessEnv | null>;
-  listed: readonly string[] | null;
-  services: readonly string[];
-  /** It has named a container, so no other counts by its time alone. */
-  hasNamed?: boolean;
-}
-
-/** Compose finds its project in many ways, so it is asked as the member has asked it. */
-async function listProject(call: Noted): Promise<void> {
-  const variables = await call.environment;
-  if (variables === null || call.hasNamed) return;
-  // Docker passes the call on to its plugin, which runs only with that client's socket.
-  const [program = "", ...options] = parseCall(call.words)!.before;
-  const isPlugin = program.endsWith("/cli-plugins/docker-compose") && options.includes("compose");
-  const env = Object.fromEntries(
-    Object.entries(variables).filter(([name]) => !name.startsWith("DOCKER_CLI_PLUGIN_")),
-  );
-  // A folder may hang, so another process enters it.
-  const client = ["-C", call.folder, isPlugin ? call.engine : program, ...options];
-  const list = async (...args: readonly string[]) =>
-    (await ask("/usr/bin/env", [...client, ...args], env).catch(() => null))?.split(/\s+/).filter(Boolean);
-  const [listed = null, services = []] = await Promise.all([
-    list("ps", "-a", "-q"),
-    list("--profile", "*", "config", "--services"),
-  ]);
-  [call.listed, call.services] = [listed, services];
-}
-
-/** A client's child has the same words until its `exec`, and is gone before its environment is read. */
-async function withoutForks(calls: readonly Noted[]): Promise<Noted[]> {
-  const environments = await Promise.all(calls.map(({ environment }) => environment));
-  const read = calls.filter((_, i) => environments[i] !== null);
-  const isTwin = (a: Noted, b: Noted): boolean =>
-    a.folder === b.folder && isDeepStrictEqual(a.words, b.words);
-  return calls.filter((call) => read.includes(call) || !read.some((other) => isTwin(call, other)));
-}
-
-/** `taken` lists what earlier calls have started. A call without a name has made another container. */
-async function ownAmong(all: readonly Container[], noted: readonly Noted[], taken: () => Started[]) {
-  const calls = await withoutForks(noted);
-  for (const call of all.length === 0 ? [] : calls) await listProject(call);
-  const now = Date.now();
-  const doneAt = ({ since, endedAt }: Noted) => endedAt ?? (now > since + NEWS_MS + ATTACHED_MS ? now : null);
-  const real = new Map<string, string>();
-  const [named, begun, timed]: [Container[], Started[], Container[]] = [[], [], []];
-  function ofCall(call: Noted, doneAt: number | null): Container[] {
-    const earlier = parseCall(call.words)!.isNameless ? [...taken(), ...begun] : [];
-    const free = all.filter(({ Id }) => !hasId(earlier, Id));
-    return containersOfCall(free, { ...call, doneAt }, (path) => {
-      if (!real.has(path)) real.set(path, path);
-      return real.get(path)!;
-    });
-  }
-  // A path may hang, so the first pass only collects them.
-  for (const call of calls) ofCall(call, doneAt(call));
-  await Promise.all(
-    [...real.keys()].map(async (path) => real.set(path, (await textWithin(realpath(path))) || path)),
-  );
-  for (const call of calls) {
-    const { isNameless, verb } = parseCall(call.words)!;
-    // A restart never counts a container by its time alone.
-    const found = isNameless && call.hasNamed ? [] : ofCall(call, verb === "restart" ? doneAt(call) : null);
-    call.hasNamed ||= found.length > 0;
-    for (const each of found.filter((each) => hasBegunSince(each, call)))
-      begun.push({ id: each.Id, name: nameOf(each), pid: 0, isSure: isSurelyOf(each, call), isNameless });
-    if (!isNameless) named.push(...found);
-    if (!call.hasNamed) timed.push(...ofCall(call, doneAt(call)));
-  }
-  return { named, begun, timed };
-}
-
 /** It takes a last look after `over`, because a stopped container may return too. */
-export class PolicyWatch {
-  readonly #options: PolicyOptions;
+export class ContainerWatch {
+  readonly #options: ContainerOptions;
   readonly #over: AbortSignal;
   readonly #cgroups = new Set<string>();
   /** By their process and text. */
@@ -150,7 +57,7 @@ export class PolicyWatch {
   #calledAt = 0;
   #looking: Promise<void> | null = null;
 
-  constructor(options: PolicyOptions, over: AbortSignal) {
+  constructor(options: ContainerOptions, over: AbortSignal) {
     this.#options = options;
     this.#over = over;
     this.#own = options.isAdopted ? recallContainers(options.record) : {};
@@ -192,6 +99,7 @@ export class PolicyWatch {
       environment: parsed.isCompose ? environmentOfRoot(call) : Promise.resolve(null),
       listed: null,
       services: [],
+      guessed: [],
       until: bootNow() + PATIENCE_MS,
     });
     this.#keepLooking();
@@ -206,8 +114,8 @@ export class PolicyWatch {
   }
 
   #engines(): string[] {
-    return Object.entries(this.#own).flatMap(([engine, { identities, started }]) =>
-      identities.length + started.length > 0 ? engine : [],
+    return Object.entries(this.#own).flatMap(([engine, { identities, claims }]) =>
+      identities.length + claims.length > 0 ? engine : [],
     );
   }
 
@@ -256,36 +164,32 @@ export class PolicyWatch {
       const all = await containersAfter(engine, after);
       isClean &&= all !== null;
       if (all === null) continue;
-      const taken = () => [...(this.#own[engine]?.started ?? []), ...startedByOthers(this.#options.record)];
-      const ofEngine = calls.filter((call) => call.engine === engine);
-      const { named, begun, timed } = await ownAmong(all, ofEngine, taken);
-      const { identities, started } = this.#remember(engine, all, named, begun);
+      const { identities, claims } = await this.#remember(
+        engine,
+        all,
+        calls.filter((call) => call.engine === engine),
+      );
       const isOwn = (each: Container): boolean =>
-        timed.includes(each) ||
-        hasId(started, each.Id) ||
-        identitiesOf(each).some((id) => identities.includes(id));
+        claims.some(({ key }) => key === each.Id) || identitiesOf(each).some((id) => identities.includes(id));
       for (const container of isHard ? all.filter(hasPolicy).filter(isOwn) : [])
         isClean = (await this.#removePolicy(engine, container)) && isClean;
     }
     return isClean;
   }
 
-  #remember(
-    engine: string,
-    all: readonly Container[],
-    named: readonly Container[],
-    begun: readonly Started[],
-  ): OfEngine {
-    const before = this.#own[engine] ?? { identities: [], started: [] };
-    const started = followed([...before.started, ...begun], all);
+  async #remember(engine: string, all: readonly Container[], calls: readonly Noted[]): Promise<OfEngine> {
+    const before = this.#own[engine] ?? { identities: [], claims: [], running: [] };
+    const guesses = (): Claim[] => calls.flatMap(({ guessed }) => guessed);
+    const outdated = guesses();
+    const found = await ownAmong(all, calls);
+    const kept = before.claims.filter(({ key }) => !outdated.some((each) => each.key === key));
+    const claims = followed([...kept, ...found.claims, ...guesses()], all).slice(-IDENTITIES_MAX);
     const now = {
-      identities: [...new Set([...before.identities, ...named.flatMap(identitiesOf)])].slice(-IDENTITIES_MAX),
-      // One entry for each name, and the sure one last.
-      started: [
-        ...new Map(
-          started.toSorted((a, b) => +a.isSure - +b.isSure).map((each) => [each.name, each]),
-        ).values(),
-      ].slice(-IDENTITIES_MAX),
+      identities: [...new Set([...before.identities, ...found.named.flatMap(identitiesOf)])].slice(
+        -IDENTITIES_MAX,
+      ),
+      claims,
+      running: claimedAmong(claims, all),
     };
     if (!isDeepStrictEqual(before, now))
       recordContainers(this.#options.record, Object.assign(this.#own, { [engine]: now }), this.#options.warn);
