@@ -125,11 +125,14 @@ test("X6: a holder's stop waits for its own disk, and not for a stranger that it
   await sh(`ln -s ${own} link; mkdir beside second; mount ${other} beside`);
   t.after(() => sh("umount beside"));
   const member = { ...named, clearedDisk: await identityIn(named) };
-  await start(member);
-  await sh(`ln -sfn ${other} link; mount ${own} second`);
-  await assert.rejects(stop(member, 3000), /by the mount at .*second/);
-  await sh(`ln -sfn ${own} link; umount second`);
-  await stop(member);
+  for (const last of [own, other]) {
+    await sh(`ln -sfn ${own} link`);
+    await start(member);
+    await sh(`ln -sfn ${other} link; mount ${own} second`);
+    await assert.rejects(stop(member, 3000), /by the mount at .*second/);
+    await sh(`ln -sfn ${last} link; umount second`);
+    await stop(member);
+  }
 });
 
 test("X5: a line in fstab is known by the disk's identity while the member's name is absent", async (t) => {

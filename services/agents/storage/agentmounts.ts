@@ -10,7 +10,7 @@ import { ruleOutOtherMounts } from "./bootmounts.ts";
 import { findSource, mountPointOf, namesDisk } from "./disks.ts";
 import { usersOfDisks } from "./diskusers.ts";
 import { BY_LOOP, inTheWay, isWronglyReadOnly } from "./filesystem.ts";
-import { formerDisks, nameOf, noteAsMounted } from "./formerdisks.ts";
+import { formerDisks, nameOf, noteAsMounted, usersOfOwnDisks } from "./formerdisks.ts";
 import { requireClearedDisk } from "./identity.ts";
 import { listMounts, type Mount, mountsToward } from "./mounts.ts";
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
@@ -152,7 +152,9 @@ async function judge(resource: Resource, health: Health, operation: Operation): 
     return test === null || test.status === 0 ? health : failed(`the test of ${place.at} ${test.summary}`);
   }
   // An agent that fails may not have looked at all.
-  const users = isSharedInGroup(source, operation) ? [] : await usersOfDisks(place, operation);
+  const users = isSharedInGroup(source, operation)
+    ? []
+    : await usersOfOwnDisks(nameOf(source, resource), place, operation);
   if (users.length > 0)
     return { ...failed(`${source} is in use by ${nameUsers(users)}; free it`), isInUse: true };
   return misled ? { state: "stopped", why: misled } : health;

@@ -22,8 +22,7 @@ import {
   namesDisk,
   realPathBy,
 } from "./disks.ts";
-import { usersOfDisks } from "./diskusers.ts";
-import { formerDisks, hasMeantDisk, nameOf, noteAsMounted } from "./formerdisks.ts";
+import { formerDisks, hasMeantDisk, nameOf, noteAsMounted, usersOfOwnDisks } from "./formerdisks.ts";
 import { requireClearedDisk } from "./identity.ts";
 import { isWithin, listMounts, type Mount, mountsToward, withMountsOn } from "./mounts.ts";
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
@@ -178,7 +177,7 @@ async function examine(resource: Resource, place: Place, operation: Operation): 
         why: `this machine has no block device ${subject}; restore it`,
         isBlind: true,
       };
-    const users = await usersOfDisks(place, operation);
+    const users = await usersOfOwnDisks(nameOf(subject, resource), place, operation);
     if (users.length === 0) return { state: "stopped", why: `${subject} is not mounted at ${at}` };
     const what = place.former.length === 0 ? subject : `the disk that was ${subject}`;
     return failed(`${what} is in use by ${nameUsers(users)}; free it`);
@@ -290,6 +289,7 @@ async function unmount(resource: Resource, place: Place, operation: Operation): 
       return users.length > 0 ? users : [{ text: `the kernel (umount ${summary})` }];
     }
   }
-  const former = await formerDisks(nameOf(resource.subject, resource), place.disk, place.at, operation);
-  return usersOfDisks({ ...place, former }, operation);
+  const name = nameOf(resource.subject, resource);
+  const former = await formerDisks(name, place.disk, place.at, operation);
+  return usersOfOwnDisks(name, { ...place, former }, operation);
 }

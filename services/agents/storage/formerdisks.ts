@@ -7,10 +7,12 @@ import type { DiskIdentity } from "../../disknames.ts";
 import type { Resource, ResourceSpec } from "../../port.ts";
 import type { Operation } from "../resources/agent.ts";
 import { type Disk, isClaimed, isOf, knownDisk } from "./disks.ts";
+import { usersOfDisks } from "./diskusers.ts";
 import { identityOf, isSurelyNoneOf } from "./identity.ts";
 import { bootId, namesIn, textOf } from "./kernelfiles.ts";
 import { listMounts } from "./mounts.ts";
-import { usersOf } from "./users.ts";
+import type { Place } from "./ownmount.ts";
+import { type User, usersOf } from "./users.ts";
 
 interface Seen extends Disk {
   /** The kernel gives a free number to another disk, so a number counts only with these two. */
@@ -32,9 +34,13 @@ function diskNumbered(number: string): Disk {
   return { path: `/dev/${name}`, number };
 }
 
+/** A container may have a device only under another name than the kernel's. */
+const nodeOf = ({ path, number }: Disk) =>
+  [path, diskNumbered(number).path].map(knownDisk).find((each) => each?.number === number);
+
 /** Leaves out a use by way of `current`, which the caller tests itself. */
 async function isInUse(disk: Disk, current: Disk | null, at: string, operation: Operation): Promise<boolean> {
-  const { path, number } = disk;
+  const { number } = disk;
   if (number === current?.number) return false;
   if (listMounts().some((mount) => isOf(disk, mount))) return true;
   // At boot, a name means one path until multipath has claimed that for good.
@@ -43,7 +49,7 @@ async function isInUse(disk: Disk, current: Disk | null, at: string, operation: 
   );
   for (const each of above) if (await isInUse(diskNumbered(each), current, at, operation)) return true;
   if (above.length > 0) return false;
-  const node = [path, diskNumbered(number).path].map(knownDisk).find((each) => each?.number === number);
+  const node = nodeOf(disk);
   if (node) return isClaimed(node, operation);
   return (await usersOf(at, number, operation)).some(({ isNamespace }) => isNamespace);
 }
@@ -59,6 +65,8 @@ export const hasMeantDisk = (source: string, operation: Operation): boolean =>
 interface Name {
   readonly source: string;
   readonly known: readonly DiskIdentity[];
+  /** It has this node's start behind it. A probe leaves the present disk to the survey, which also searches (X10). */
+  readonly isOfStart?: boolean;
 }
 
 /** A probe knows the group's disk from the ledger, and a member that runs from the round before its start. */
@@ -68,6 +76,7 @@ export const nameOf = (
 ): Name => ({
   source,
   known: sought ?? (clearedDisk ? [clearedDisk] : []),
+  isOfStart: sought === undefined,
 });
 
 /** Notes that the name means `disk` now. Returns the others that it has meant, that are in use and are no strangers. */
@@ -94,12 +103,24 @@ export async function formerDisks(
 }
 
 /** Whether a disk that is in use is surely none that the name should mean (X10). */
-async function isStranger({ source, known }: Name, { number }: Disk, operation: Operation): Promise<boolean> {
-  const isOwn = notedAs(source, operation).some((seen) => seen.number === number && seen.wasMounted);
-  const disk = isOwn || known.length === 0 ? null : knownDisk(diskNumbered(number).path);
-  const found =
-    disk?.number === number && (await identityOf({ disk, image: null }, operation.run, { isMounted: true }));
-  return found ? isSurelyNoneOf(known, found, number) : false;
+async function isStranger({ source, known }: Name, used: Disk, operation: Operation): Promise<boolean> {
+  const isOwn = notedAs(source, operation).some(
+    ({ number, wasMounted }) => number === used.number && wasMounted,
+  );
+  const disk = isOwn || known.length === 0 ? undefined : nodeOf(used);
+  const found = disk && (await identityOf({ disk, image: null }, operation.run, { isMounted: true }));
+  return found ? isSurelyNoneOf(known, found, used.number) : false;
+}
+
+/** A member that has mounted its disk does not wait for a stranger that its name has come to mean. */
+export async function usersOfOwnDisks(name: Name, place: Place, operation: Operation): Promise<User[]> {
+  const users = await usersOfDisks(place, operation);
+  const isMisled =
+    users.length > 0 &&
+    name.isOfStart &&
+    place.disk !== null &&
+    (await isStranger(name, place.disk, operation));
+  return isMisled ? usersOfDisks({ ...place, disk: null }, operation) : users;
 }
 
 export function noteAsMounted(source: string, { number }: Disk, operation: Operation): void {
