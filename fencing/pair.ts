@@ -224,6 +224,7 @@ export function onConfirmation(
     return refuse(`this node was paused and cannot tell yet whether ${peer} is silent; confirm again`);
   const judged = operatorEvidence(peer, typed, by, peerIncarnation, now);
   if (!judged.ok) return judged;
+  if (awaitsDevice(pair)) return refuse(`${DEVICE_AT_WORK} about ${peer}, which may take twice its timeout`);
   const before = pair.evidence;
   pair.evidence = judged.value;
   const solo = judgeNow(pair, facts);
@@ -231,6 +232,9 @@ export function onConfirmation(
   if (!solo.ok) pair.evidence = before;
   return solo;
 }
+
+/** The prefix of a temporary refusal. Callers recognise it and repeat the confirmation. */
+export const DEVICE_AT_WORK = "a fence device has yet to answer";
 
 // ---------------------------------------------------------------- decisions
 
@@ -333,11 +337,13 @@ export function certifyAct(pair: Pair, facts: PairFacts, now: Millis): PairAct[]
 
 // ---------------------------------------------------------------- apart
 
+/** Another proof does not wait for the queries that follow a failed shot. */
+const awaitsDevice = ({ underway }: Pair): boolean => underway !== null && underway.overdue === undefined;
+
 function apartActs(pair: Pair, facts: PairFacts, now: Millis): PairAct[] {
   // Measure the silence anew each time: a stall may void it before the ping quorum is reached (T5).
   if (pair.evidence?.kind === "guard") pair.evidence = null;
-  // Another proof does not wait for the queries that follow a failed shot.
-  if (pair.underway !== null && pair.underway.overdue === undefined) return [];
+  if (awaitsDevice(pair)) return [];
   if (pair.evidence === null) {
     const left = farewellEvidence(farewellOf(facts), now);
     if (left.ok) pair.evidence = left.value;

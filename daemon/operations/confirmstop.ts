@@ -2,6 +2,7 @@
 import type { ConfirmStopRequest, Progress } from "../../api/messages.ts";
 import { STILL_COVERED } from "../../consensus/confirmation.ts";
 import { type NodeId, nodeId } from "../../consensus/core/types.ts";
+import { DEVICE_AT_WORK } from "../../fencing/pair.ts";
 import { describeReason, refusalIn, type Verdict } from "./proposal.ts";
 
 /** Submits a confirmation to the replica. Calls back once. */
@@ -15,13 +16,17 @@ const RETRY_MS = 200;
 const QUIET_MS = 1_000;
 /** Going solo takes a sync or two. With more voters it takes an election. */
 const TIMEOUT_MS = 10_000;
-/** A silent node may serve until its lease expires, and the document may set a long TTL. */
+/** A silent node may serve until its lease expires, and the document may set a long TTL or device timeout. */
 const LEASE_TIMEOUT_MS = 120_000;
 
 /** Transient refusals, after which the confirmation is retried. */
 const TRANSIENT = /^(?:there is no leader|no leader answered|not-leader|term-changed|transferring)/;
 const timeoutFor = (reason: string): number =>
-  reason.startsWith(STILL_COVERED) ? LEASE_TIMEOUT_MS : TRANSIENT.test(reason) ? TIMEOUT_MS : 0;
+  reason.startsWith(STILL_COVERED) || reason.startsWith(DEVICE_AT_WORK)
+    ? LEASE_TIMEOUT_MS
+    : TRANSIENT.test(reason)
+      ? TIMEOUT_MS
+      : 0;
 
 const adviceFor = (reason: string): string =>
   reason.startsWith(STILL_COVERED)

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, nodeId } from "../../consensus/core/types.ts";
 import { incarnation } from "../../consensus/ledger/types.ts";
-import { onConfirmation, onContact, onPowerReport, onStall } from "../../fencing/pair.ts";
+import { DEVICE_AT_WORK, onConfirmation, onContact, onPowerReport, onStall } from "../../fencing/pair.ts";
 import { SURRENDERED } from "../../fencing/surrender.ts";
 import { a, b, Scene, TARGETS, types } from "./scene.ts";
 
@@ -169,6 +169,17 @@ test("a holder does not lose its turn when the first ping of a split is lost", (
   scene.consider();
   scene.pinged(TARGETS.slice(0, 2));
   assert.equal(scene.shoots()?.type, "power");
+});
+
+test("a confirmation is refused during an order, and does not take effect after it", () => {
+  const scene = new Scene().lost();
+  const shot = scene.shoots();
+  assert.ok(shot?.type === "power");
+  const confirm = () => onConfirmation(scene.pair, "a", "root", scene.facts, scene.now);
+  assert.match(JSON.stringify(confirm()), new RegExp(DEVICE_AT_WORK));
+  onPowerReport(scene.pair, { id: shot.id, attempts: [], askedAt: null }, scene.facts, scene.now);
+  assert.equal(scene.pair.evidence, null);
+  assert.ok(confirm().ok);
 });
 
 test("a confirmation needs a silent peer, its exact name, and a node that may go solo", () => {
