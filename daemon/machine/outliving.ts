@@ -221,6 +221,14 @@ function containerFault(group: GroupSpec, steps: readonly string[], doubt?: Boot
   return describeGuest(program);
 }
 
+/** Of the steps that a group with storage may have, one whose work no stop of Leasehold ends (G14). */
+const unendedAmong = (steps: readonly string[]): string | undefined =>
+  steps.find((step) => {
+    const program = containerOf(step);
+    const enters = new RegExp(`${program}\\s(.*\\s)?exec\\s`).test(step.replace(/\s(run|create)\s.*/s, ""));
+    return program !== null && (enters || !/^(docker|podman|nerdctl)(-compose)?$/.test(program));
+  });
+
 /** What the unit or its parts have another program run. The stop command of a unit without a process ends that. */
 export function delegationFault(
   group: GroupSpec,
@@ -383,6 +391,16 @@ export async function withOutlivingChecks(
         refuse(
           `${member.name}: it runs "${doubt.step}", and Leasehold cannot keep the engine from starting that at ` +
             "boot, without a lease. Make sure that it has no restart policy or autostart on any node, and add --force",
+        );
+      const ofUnit =
+        isChecked || state?.endsBy !== undefined
+          ? []
+          : [state?.command ?? [], state?.delegations ?? []].flat();
+      const unended = fault === null ? unendedAmong(containerStepsAmong([...steps, ...ofUnit])) : undefined;
+      if (unended !== undefined && !force)
+        refuse(
+          `${member.name}: it runs "${unended.trim()}", and no stop of Leasehold ends that. Make sure that it keeps ` +
+            "a disk of the group busy, or ends by itself or with a member's stop, and add --force",
         );
       if (fault === null) continue;
       const text = `${member.name}: ${fault}${group.proofs !== "hard" ? `, or ${OR_ANY}` : ""}`;

@@ -109,6 +109,30 @@ test("G8: a new container outside the guard is refused, and one in force gets a 
   assert.match(inForce.ok ? inForce.warnings.join() : "", /docker runs its container where no guard/);
 });
 
+test("G14: with storage, a new member needs --force for work in a guest that no stop ends", async () => {
+  const check = async (call: string, force = false) => {
+    const yaml = yamlWith(
+      `{filesystem: /dev/sdb, at: /srv/app}, {command: [sh, -c, "${call}"], name: job}`,
+      "",
+    );
+    return JSON.stringify(
+      await withOutlivingChecks(
+        verdictOf(yaml),
+        parseYaml("c.yaml", yaml),
+        null,
+        async () => new Map(),
+        new Map(),
+        force,
+      ),
+    );
+  };
+  for (const call of ["docker exec tools work", "exec docker compose exec tools work"]) {
+    assert.match(await check(call), /no stop of Leasehold ends that/, call);
+    assert.doesNotMatch(await check(call, true), /no stop of Leasehold/, call);
+  }
+  assert.doesNotMatch(await check("exec docker run tools exec work"), /no stop of Leasehold/);
+});
+
 test("G14: a new unit with hard proofs needs --force for a guest that its engine may start at boot", async () => {
   const yaml = yamlOf("hard");
   async function check(restarts: boolean, force: boolean): Promise<string> {

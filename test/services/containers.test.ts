@@ -1,6 +1,7 @@
 /** Which containers belong to a member's call, and lose their restart policy (G14). */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { Call } from "../../services/agents/delegation/calls.ts";
 import {
   type Container,
   containersOfCall,
@@ -8,6 +9,7 @@ import {
   isSurelyOf,
   likenessOf,
 } from "../../services/agents/delegation/containers.ts";
+import { reachesEngine } from "../../services/agents/delegation/engines.ts";
 import { claimedAmong, followed } from "../../services/agents/delegation/owncontainers.ts";
 
 const [BEFORE, CALLED, AFTER] = [
@@ -67,6 +69,8 @@ test("G14: a call owns the container that it names, and one of its image that it
     "docker exec db start db",
     "docker run --restart=always redis",
     "docker update --memory 1g db",
+    "docker run etcd --name db",
+    "docker volume create --name db",
   ])
     assert.ok(!isOf(old, call), call);
   assert.ok(isOf(young, "docker run --restart=always redis"));
@@ -201,8 +205,14 @@ test("G14: a container is known again by its name, its service or its compose fi
 test("G14: a call of Compose is sure only of the services that it names, if it names any", () => {
   const isSure = (call: string) =>
     isSurelyOf(container("db", AFTER, "compose.yaml"), { words: call.split(" ") });
-  const calls = ["docker compose up -d", "docker compose up db", "docker compose up web", "docker start db"];
-  assert.deepEqual(calls.map(isSure), [true, true, false, true]);
+  const calls = [
+    "docker compose up -d",
+    "docker compose up db",
+    "docker start db",
+    "docker compose up --pull=never -t 3",
+  ];
+  assert.deepEqual(calls.filter(isSure), calls);
+  assert.deepEqual(["docker compose up web", "docker compose run db"].filter(isSure), []);
 });
 
 test("G14: a claim covers a container that is renamed, and the one that takes its name", () => {
@@ -220,6 +230,15 @@ test("G14: a claim covers a container that is renamed, and the one that takes it
     followed(first, []).map(({ key }) => key),
     ["web"],
   );
+});
+
+test("G14: a call is taken at its word only if it has reached root's engine", () => {
+  const reaches = (options: string, host = "", user = 0) => {
+    const words = `docker ${options}`.trim().split(" ");
+    return reachesEngine({ words, host, ids: [user, 65_534] } as unknown as Call, words);
+  };
+  assert.ok(reaches("") && reaches("-H unix:///var/run/docker.sock") && reaches("", "default"));
+  assert.ok(!reaches("", "", 65_534) && !reaches("-H ssh://other") && !reaches("", "tcp://other:2375"));
 });
 
 test("G14: a call that names a pod owns the containers that began during it", () => {

@@ -5,10 +5,12 @@
  */
 import { spawn } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
+import { open } from "node:fs/promises";
 import type { Socket } from "node:net";
 import { createInterface } from "node:readline";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
+import { bootNow } from "../../../network/kernel/clock.ts";
 import { keepDescriptorsFromChildren } from "../../../network/kernel/syscalls.ts";
 import { PERL_CGROUPS, PERL_CLOCK, SYSTEM_CALLS } from "../perl.ts";
 import { userSlice } from "../tags.ts";
@@ -30,8 +32,8 @@ const AGAIN_MS: Millis = 5000;
 
 /**
  * It reads `+TAG YOUTH UNTIL/CGROUP` and `-/CGROUP`, and writes `ready`, then `WORDS PHASE CGROUP`. The words, in hex,
- * are the caller's id, folder, COMPOSE_FILE and arguments. A call lasts a few milliseconds, so the daemon's own
- * threads would come too late. The youngest members and processes are the likeliest callers, and come first.
+ * are the fields of a `Call`. A call lasts a few milliseconds, so the daemon's own threads would come too late. The
+ * youngest members and processes are the likeliest callers, and come first.
  */
 const WATCHER = String.raw`
 my ($clock_gettime, $init, $add_watch) = (${SYSTEM_CALLS.clock}, ${SYSTEM_CALLS.inotify}, ${SYSTEM_CALLS.addWatch});
@@ -75,8 +77,12 @@ sub search {
       next if $words !~ m{^[^\0]*(${CLIENTS.join("|")})\0};
       my $cgroup = $place eq $users ? cgroup_by_tag($pid) : $place or next;
       next if $seen{$pid} eq $words;
-      my ($file) = get("/proc/$pid/environ") =~ /(?:^|\0)COMPOSE_FILE=([^\0]*)/;
-      my $all = join("\0", $pid, readlink("/proc/$pid/cwd") // '/', $file // '', $words);
+      my ($variables, $status) = map { get("/proc/$pid/$_") } 'environ', 'status';
+      my ($file, $host) = map { $variables =~ /(?:^|\0)(?:$_)=([^\0]+)/ ? $1 : '' }
+        'COMPOSE_FILE', 'DOCKER_HOST|DOCKER_CONTEXT|CONTAINER_HOST';
+      my ($begun) = get("/proc/$pid/stat") =~ /.*\)(?: \S+){19} (\d+)/s;
+      my $ids = join(' ', $status =~ /^[UG]id:\s+\d+\s+(\d+)/mg, $status =~ /^Groups:\t(.*)/m);
+      my $all = join("\0", $pid, readlink("/proc/$pid/cwd") // '/', $file, $host, $begun, $ids, $words);
       syswrite(STDOUT, join(' ', unpack('H*', $all), phase_of($pid, $cgroup), "$cgroup\n"));
       $seen{$pid} = $words;
     }
@@ -136,6 +142,12 @@ export interface Call {
   readonly folder: string;
   /** The caller's COMPOSE_FILE, or empty. */
   readonly composeFile: string;
+  /** The engine that a variable of the caller chooses, or empty. */
+  readonly host: string;
+  /** When the caller's process began, by the boot-time clock. */
+  readonly begunAt: Millis;
+  /** The caller's user, and then its groups. Empty if it had ended. */
+  readonly ids: readonly number[];
 }
 
 export interface CallWatch {
@@ -178,12 +190,20 @@ function startWatcher(): NonNullable<typeof watcher> {
     createInterface(child.stdout).on("line", (line) => {
       if (line === "ready") return resolve(true);
       const [hex = "", phase, cgroup = ""] = line.split(/ (\w+) (.*)/);
-      const [pid, folder = "/", composeFile = "", ...words] = Buffer.from(hex, "hex")
+      const [pid, folder = "/", composeFile = "", host = "", begun, ids = "", ...words] = Buffer.from(
+        hex,
+        "hex",
+      )
         .toString()
         .split("\0")
         .slice(0, -1);
+      const caller = {
+        pid: Number(pid),
+        begunAt: 10 * Number(begun) || bootNow(),
+        ids: (ids.match(/\d+/g) ?? []).map(Number),
+      };
       for (const watch of listeners.get(cgroup) ?? [])
-        watch.listener({ words, phase: phase as Phase, pid: Number(pid), folder, composeFile });
+        watch.listener({ words, phase: phase as Phase, folder, composeFile, host, ...caller });
     });
     for (const each of [child, child.stdin as Socket, child.stdout as Socket]) each.unref();
   });
@@ -195,6 +215,12 @@ function startWatcher(): NonNullable<typeof watcher> {
 function ensureWatcher(): NonNullable<typeof watcher> {
   watcher ??= startWatcher();
   return watcher;
+}
+
+/** Has the watcher report the clients that run already, which it does when one of its files is opened. */
+export async function searchNow(): Promise<void> {
+  const file = filesOfClients().find((each) => existsSync(each));
+  if (file !== undefined) await (await open(file)).close();
 }
 
 export const UNWATCHED =

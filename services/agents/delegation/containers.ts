@@ -7,6 +7,7 @@ const OTHER_VERBS = /^(exec|logs|inspect|ps|stop|kill|rm|down|build|pull|cp|wait
 /** The options before a verb whose value may look like one. */
 const HAS_VALUE =
   /^(-[cfnp]|--(context|config|file|env-file|namespace|profile|project-name|project-directory))$/;
+const UP_HAS_VALUE = /^(-t|--(timeout|wait-timeout|pull|scale|exit-code-from|attach|no-attach))$/;
 const USUAL_FILE = /^((docker|podman|container)-)?compose\.ya?ml$/;
 
 /** The part of an engine's `inspect` that matters here. */
@@ -15,7 +16,12 @@ export interface Container {
   readonly Name: string;
   readonly Created: string;
   readonly RestartCount?: number;
-  readonly State: { readonly StartedAt: string; readonly FinishedAt: string; readonly Pid?: number };
+  readonly State: {
+    readonly StartedAt: string;
+    readonly FinishedAt: string;
+    readonly Pid?: number;
+    readonly Restarting?: boolean;
+  };
   readonly HostConfig?: { readonly RestartPolicy?: { readonly Name: string } };
   readonly Config: {
     readonly Image: string;
@@ -53,7 +59,7 @@ export function identitiesOf(container: Container): string[] {
     labelOf(container, "project.working_dir"),
     labelOf(container, "project.config_files"),
   ];
-  if (project === "") return [nameOf(container)];
+  if (project === "" || isOneOff(container)) return [nameOf(container)];
   return [`${project} ${service}`, ...(files === "" ? [] : [`${project} ${resolve("/", home, files)}`])];
 }
 
@@ -113,21 +119,26 @@ function isNamedBy(container: Container, call: EngineCall, verb: string, words: 
     return words.some(
       (word) => word === nameOf(container) || (word.length > 3 && container.Id.startsWith(word)),
     );
-  return (
-    optionIn(words, "--name") === nameOf(container) ||
-    (isSince(container.Created, call) && isMadeBy(container, words, call))
-  );
+  const isNew = isSince(container.Created, call);
+  // The option may be that of a volume, or of the container's program. An older container makes the call fail.
+  const precedesImage = words.slice(words.indexOf("--name") + 2).some((word) => isImageOf(container, word));
+  const hasName = optionIn(words, "--name") === nameOf(container) && (isNew || precedesImage);
+  return hasName || (isNew && isMadeBy(container, words, call));
 }
 
-function isMadeBy({ Config }: Container, words: readonly string[], { usualCommand }: EngineCall): boolean {
-  const untagged = (image: string): string => `/${image}`.replace(/:latest$/, "");
+const untagged = (image: string): string => `/${image}`.replace(/:latest$/, "");
+const isImageOf = ({ Config }: Container, word: string): boolean =>
+  untagged(Config.Image).endsWith(untagged(word));
+
+function isMadeBy(container: Container, words: readonly string[], { usualCommand }: EngineCall): boolean {
+  const { Config } = container;
   const textOf = (command: readonly string[] | null = []): string =>
     (command ?? []).flatMap(splitOption).join("\0");
   const command = textOf(Config.Cmd);
   // With --entrypoint, the image's command is left out.
   const isUsual = usualCommand === undefined || [textOf(usualCommand), ""].includes(command);
   const isImage = (word: string, i: number): boolean =>
-    untagged(Config.Image).endsWith(untagged(word)) &&
+    isImageOf(container, word) &&
     (Config.Cmd === undefined ||
       (i === words.length - 1 ? isUsual : words.slice(i + 1).join("\0") === command));
   const at = words.findIndex(isImage);
@@ -146,11 +157,16 @@ export function likenessOf({ Config, HostConfig }: Container, { words }: Pick<Ca
 
 /** A call of Compose that names services may have found the project's others begun by another call. */
 export function isSurelyOf(container: Container, { words }: Pick<Call, "words">): boolean {
-  const { isCompose, after } = parseCall(words)!;
+  const { isCompose, verb, after } = parseCall(words)!;
+  const services = after.filter((word, i) => !word.startsWith("-") && !UP_HAS_VALUE.test(after[i - 1] ?? ""));
   return (
-    !isCompose || after.includes(labelOf(container, "service")) || after.every((word) => word.startsWith("-"))
+    !isCompose ||
+    (verb !== "run" && (services.length === 0 || services.includes(labelOf(container, "service"))))
   );
 }
+
+/** `compose run` makes it beside those of its service. */
+export const isOneOff = (container: Container): boolean => labelOf(container, "oneoff") === "True";
 
 /** Those that the call has made or started, or would have if they had not been running. */
 export function containersOfCall(all: readonly Container[], call: EngineCall, real: RealPath): Container[] {

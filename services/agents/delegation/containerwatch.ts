@@ -9,10 +9,10 @@ import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { describePolicy, swarmRemedy } from "./bootguests.ts";
-import { type Call, type CallWatch, watchCalls } from "./calls.ts";
+import { type Call, type CallWatch, searchNow, watchCalls } from "./calls.ts";
 import { type Container, hasPolicy, identitiesOf, nameOf, parseCall } from "./containers.ts";
-import { ask, containersAfter, engineOf, hasEngine, pathOf } from "./engines.ts";
-import { NEWS_MS, type Noted, ownAmong } from "./notedcalls.ts";
+import { ask, containersAfter, engineOf, hasEngine, pathOf, reachesEngine } from "./engines.ts";
+import { type Noted, ownAmong } from "./notedcalls.ts";
 import {
   type Claim,
   claimedAmong,
@@ -27,11 +27,16 @@ import { environmentOfRoot } from "./rootcaller.ts";
 const STEP_MS: Millis = 100;
 const IDLE_STEP_MS: Millis = 500;
 const LOOK_MS: Millis = 10_000;
-/** For how long after a call its containers may appear, as after the pull of an image. */
+/** For how long a call is followed once it has ended, or has its containers. */
 const PATIENCE_MS: Millis = 600_000;
 const TRIES = 5;
 /** A member may give each container a new name. */
 const IDENTITIES_MAX = 1000;
+
+/** How long after its client an engine may go on. */
+const AFTER_MS: Millis = 2000;
+/** The kernel counts a process's start in hundredths of a second. */
+const SLACK_MS: Millis = 100;
 
 export interface ContainerOptions extends Pick<CallWatch, "tag" | "youth" | "until"> {
   /** Keeps what the calls have shown for the next daemon. */
@@ -44,10 +49,10 @@ export interface ContainerOptions extends Pick<CallWatch, "tag" | "youth" | "unt
   refused(why: string): void;
 }
 
-/** It takes a last look after `over`, because a stopped container may return too. */
 export class ContainerWatch {
   readonly #options: ContainerOptions;
-  readonly #over: AbortSignal;
+  readonly #end = new AbortController();
+  readonly #over = this.#end.signal;
   readonly #cgroups = new Set<string>();
   /** By their process and text. */
   readonly #calls = new Map<string, Noted>();
@@ -57,15 +62,15 @@ export class ContainerWatch {
   #calledAt = 0;
   #looking: Promise<void> | null = null;
 
-  constructor(options: ContainerOptions, over: AbortSignal) {
+  constructor(options: ContainerOptions) {
     this.#options = options;
-    this.#over = over;
     this.#own = options.isAdopted ? recallContainers(options.record) : {};
     this.#keepLooking();
   }
 
-  /** Resolves after the last look. */
-  async ended(): Promise<OwnContainers> {
+  /** Call it when the member can make no further call. Resolves after a last look. */
+  async end(): Promise<OwnContainers> {
+    this.#end.abort();
     await this.#looking;
     return this.#own;
   }
@@ -77,6 +82,7 @@ export class ContainerWatch {
     for (const cgroup of further) this.#cgroups.add(cgroup);
     const watch = { ...this.#options, listener: (call: Call) => this.#note(call) };
     await Promise.all(further.map((cgroup) => watchCalls(cgroup, watch, this.#over)));
+    if (this.#options.isAdopted) await searchNow();
   }
 
   #note(call: Call): void {
@@ -91,11 +97,12 @@ export class ContainerWatch {
     const text = call.words.join(" ");
     // A member may repeat a call without end.
     const isRepeated = [...this.#calls.values()].some(({ words }) => words.join(" ") === text);
-    this.#calledAt = isRepeated ? Math.max(this.#calledAt, bootNow() - NEWS_MS) : bootNow();
+    this.#calledAt = isRepeated ? Math.max(this.#calledAt, bootNow() - AFTER_MS) : bootNow();
     this.#calls.set(`${call.pid} ${text}`, {
       ...call,
       engine,
-      since: Date.now() - NEWS_MS,
+      since: Date.now() - (bootNow() - call.begunAt) - SLACK_MS,
+      isDirect: reachesEngine(call, parsed.before),
       environment: parsed.isCompose ? environmentOfRoot(call) : Promise.resolve(null),
       listed: null,
       services: [],
@@ -133,8 +140,10 @@ export class ContainerWatch {
         warned = text;
         return false;
       });
-      for (const [key, { until, endedAt = time }] of calls)
-        if (until < now || (isClean && endedAt + NEWS_MS < time)) calls.delete(key);
+      for (const [key, { until, endedAt, hasNamed }] of calls) {
+        const isAtWork = endedAt === undefined && !hasNamed;
+        if ((until < now && !isAtWork) || (isClean && (endedAt ?? time) + AFTER_MS < time)) calls.delete(key);
+      }
     }
     this.#looking = null;
   }

@@ -1,12 +1,12 @@
 /** Asks Docker, Podman or nerdctl about its containers. */
 import { execFile } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { basename } from "node:path";
 import { promisify } from "node:util";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { ownTurn } from "../spawnqueue.ts";
-import { PROGRAM_FOLDERS } from "./calls.ts";
+import { type Call, PROGRAM_FOLDERS } from "./calls.ts";
 import type { Container } from "./containers.ts";
 
 const ENGINES = ["docker", "podman", "nerdctl"];
@@ -23,6 +23,23 @@ export const pathOf = (engine: string): string | undefined =>
 
 export const hasEngine = (): boolean => ENGINES.some(pathOf);
 
+const DOCKER_SOCKET = "/run/docker.sock";
+const CHOOSES_ENGINE = /^(-H|--(host|context|remote|url|connection|address|namespace|root))/;
+
+/** Whether the call has surely gone to the engine that root asks, and was allowed there. `options` precede its verb. */
+export function reachesEngine(
+  { words, host, ids: [user, ...groups] }: Call,
+  options: readonly string[],
+): boolean {
+  const isDocker = engineOf(words[0]!) === "docker";
+  const isUsual = (place = ""): boolean => /^(default|unix:\/\/(\/var)?\/run\/docker\.sock)?$/.test(place);
+  const isElsewhere =
+    !isUsual(host) ||
+    options.some((word, i) => CHOOSES_ENGINE.test(word) && !isUsual(options[i + 1] ?? word));
+  const socket = isDocker && user ? statSync(DOCKER_SOCKET, { throwIfNoEntry: false }) : undefined;
+  return !isElsewhere && (!user || (socket !== undefined && groups.includes(socket.gid)));
+}
+
 export async function ask(program: string, args: readonly string[], env = process.env): Promise<string> {
   await ownTurn();
   const running = promisify(execFile)(program, args, { env, timeout: ASK_MS, maxBuffer: 1 << 26 });
@@ -33,8 +50,12 @@ export async function ask(program: string, args: readonly string[], env = proces
 async function containersOf(engine: string): Promise<Container[]> {
   const ids = (await ask(engine, ["ps", "-aq"])).split(/\s+/).filter(Boolean);
   const all: Container[] = [];
-  // It fails if one has gone meanwhile, and still lists the others.
-  const inspect = () => ask(engine, ["inspect", ...ids.splice(0, PER_TURN)]).catch(({ stdout }) => stdout);
+  // It fails if one has gone meanwhile, and still lists the others. Without its engine it lists none.
+  const inspect = () =>
+    ask(engine, ["inspect", ...ids.splice(0, PER_TURN)]).catch((error) => {
+      if (/no such (object|container)/i.test(error.stderr)) return error.stdout;
+      throw error;
+    });
   while (ids.length > 0) all.push(...JSON.parse(await inspect()));
   return all;
 }

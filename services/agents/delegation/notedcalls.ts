@@ -9,6 +9,7 @@ import {
   type EngineCall,
   hasBegunSince,
   identitiesOf,
+  isOneOff,
   isSurelyOf,
   likenessOf,
   parseCall,
@@ -17,8 +18,6 @@ import { ask } from "./engines.ts";
 import type { Claim } from "./owncontainers.ts";
 import { textWithin } from "./texts.ts";
 
-/** How late the news of a call may arrive. */
-export const NEWS_MS: Millis = 2000;
 /** A client that lasts so long may stay attached to its containers. */
 const ATTACHED_MS: Millis = 5000;
 
@@ -33,6 +32,10 @@ export interface Noted extends Call, Pick<EngineCall, "since"> {
   services: readonly string[];
   /** It has named a container, so no other counts by its time alone. */
   hasNamed?: boolean;
+  /** What it has asked for runs, so a container that begins later is no service that those need. */
+  isUp?: boolean;
+  /** Otherwise only a container counts that has begun since. */
+  readonly isDirect: boolean;
   usualCommand?: readonly string[] | undefined;
   /** The greatest that a container has had, for a call without a name. */
   likeness?: number;
@@ -88,13 +91,13 @@ function mostAlike(call: Noted, found: readonly Container[]): Container[] {
 export async function ownAmong(all: readonly Container[], noted: readonly Noted[]) {
   const calls = await withoutForks(noted);
   const now = Date.now();
-  const doneAt = ({ since, endedAt }: Noted) => endedAt ?? (now > since + NEWS_MS + ATTACHED_MS ? now : null);
+  const doneAt = ({ since, endedAt }: Noted) => endedAt ?? (now > since + ATTACHED_MS ? now : null);
   const real = new Map<string, string>();
   const ofCall = (call: Noted, doneAt: number | null): Container[] =>
     containersOfCall(all, { ...call, doneAt }, (path) => {
       if (!real.has(path)) real.set(path, path);
       return real.get(path)!;
-    });
+    }).filter((each) => call.isDirect || hasBegunSince(each, call));
   for (const call of all.length === 0 ? [] : calls) {
     await listProject(call);
     // A path may hang, so this pass only collects them.
@@ -110,15 +113,18 @@ export async function ownAmong(all: readonly Container[], noted: readonly Noted[
     // A restart never counts a container by its time alone.
     const found = ofCall(call, verb === "restart" ? doneAt(call) : null);
     call.hasNamed ||= found.length > 0;
-    const guessed = !call.hasNamed ? ofCall(call, doneAt(call)) : isNameless ? mostAlike(call, found) : [];
+    const guessed =
+      !call.hasNamed && call.isDirect ? ofCall(call, doneAt(call)) : isNameless ? mostAlike(call, found) : [];
     call.guessed = guessed.map(({ Id }) => ({ key: Id, isId: true, isSure: call.hasNamed === true }));
     if (isNameless) continue;
     named.push(...found);
     for (const each of verb === "update" ? [] : found) {
-      const isSure = isSurelyOf(each, call);
-      if (isSure || hasBegunSince(each, call))
-        claims.push({ key: identitiesOf(each)[0]!, isId: false, isSure });
+      const [isSure, isId] = [isSurelyOf(each, call), isOneOff(each)];
+      if (isSure || (!call.isUp && hasBegunSince(each, call)))
+        claims.push({ key: isId ? each.Id : identitiesOf(each)[0]!, isId, isSure });
     }
+    const wanted = found.filter((each) => isSurelyOf(each, call) || (verb === "run" && isOneOff(each)));
+    call.isUp ||= wanted.length > 0 && wanted.every((each) => each.State.Pid && hasBegunSince(each, call));
   }
   return { named, claims };
 }

@@ -56,11 +56,12 @@ export function followed(claims: readonly Claim[], all: readonly Container[]): C
   return [...byKey.values()];
 }
 
-/** Those that run. Pure. */
+/** Those that run, or wait for their restart. Pure. */
 export const claimedAmong = (claims: readonly Claim[], all: readonly Container[]): Running[] =>
   all
+    .filter(({ State }) => State.Pid || State.Restarting)
     .map((each) => ({ id: each.Id, name: nameOf(each), pid: each.State.Pid ?? 0, keys: keysOf(each) }))
-    .filter(({ pid, keys }) => pid > 0 && claimsOn(keys, claims).length > 0);
+    .filter(({ keys }) => claimsOn(keys, claims).length > 0);
 
 export function recallContainers(record: string): OwnContainers {
   try {

@@ -138,6 +138,7 @@ export class CgroupRunner implements ServiceRunner {
     });
     // The old guard ends only now, so an adopted service is guarded at every moment.
     await endOtherGuards(cgroup, this.#places.guards, guard.pid, this.#stops.guardsOfOthers(spec.name));
+    await this.#services.get(spec.name)?.containers?.end();
     const service: RunningService = {
       guard,
       cgroups,
@@ -146,7 +147,6 @@ export class CgroupRunner implements ServiceRunner {
       callers: state === null ? [] : callersIn(state),
       mainPids: [],
       child: null,
-      watched: new AbortController(),
       untagged: [],
       over: false,
       isDown: false,
@@ -385,7 +385,7 @@ export class CgroupRunner implements ServiceRunner {
       warn: (text: string) => this.#options.onTrouble(name, text),
       refused: (why: string) => this.#refuse(name, service, why),
     };
-    return new ContainerWatch(options, service.watched.signal);
+    return new ContainerWatch(options);
   }
 
   #watchSessions(spec: ServiceSpec, service: RunningService, isAdopted: boolean): void {
@@ -507,6 +507,7 @@ export class CgroupRunner implements ServiceRunner {
     for (const [name, service] of this.#services) {
       this.#escapes.remove(name);
       stopWatching(service);
+      void service.containers?.end();
       service.child?.unref();
     }
     this.#reservations.close();

@@ -38,8 +38,6 @@ export interface RunningService {
   child: ChildProcess | null;
   delegation?: DelegationWatch;
   containers?: ContainerWatch;
-  /** Ends the watch of its containers. */
-  readonly watched: AbortController;
   /** Its login sessions without a tag. A stop ends them, and the guard does not. */
   readonly untagged: string[];
   /** A stop was requested, or a final exit was reported. A unit's exit is not final while its guard lives. */
@@ -57,7 +55,6 @@ const triggersOf = async (service: RunningService | undefined, unit: string): Pr
 export function stopWatching(service: RunningService): void {
   service.over = true;
   service.mainPids = [];
-  service.watched.abort();
   for (const unwatch of service.unwatch.splice(0)) unwatch();
 }
 
@@ -211,7 +208,7 @@ export class ServiceStops {
         "a process that has left its cgroup does not die; its guard goes on trying",
       );
     const record = this.#places.files(name).containers;
-    const containers = (await this.#services.get(name)?.containers?.ended()) ?? recallContainers(record);
+    const containers = (await this.#services.get(name)?.containers?.end()) ?? recallContainers(record);
     await endContainers(record, containers, (text) => this.#options.onTrouble(name, text));
     this.#places.leftWork.verifyEnded(name);
     await this.#services.get(name)?.guard.end();

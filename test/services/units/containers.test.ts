@@ -119,6 +119,16 @@ test("G14: a stop ends the container that the member has started, also without i
   }
 });
 
+test("G14: so it does with one that the member starts during that stop", async () => {
+  await runContainer();
+  const driver = newDriver();
+  const script = `trap '${CALL}; exit' TERM; : >/run/trapped; sleep 1000 & wait`;
+  assert.ok((await driver.ask("start", calling({ command: ["sh", "-c", script] }))).ok);
+  await until("the trap", () => has("/run/trapped"));
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.equal(await isRunning("sleep 3497"), false);
+});
+
 test("G14: a container that either of two members may have started ends with the last", async () => {
   await runContainer();
   const [driver, name] = [newDriver(), "other.unit"];
