@@ -109,21 +109,23 @@ export async function ownAmong(all: readonly Container[], noted: readonly Noted[
   );
   const [named, claims]: [Container[], Claim[]] = [[], []];
   for (const call of calls) {
-    const { isNameless, verb } = parseCall(call.words)!;
+    const { isNameless, isCompose, verb } = parseCall(call.words)!;
     // A restart never counts a container by its time alone.
     const found = ofCall(call, verb === "restart" ? doneAt(call) : null);
     call.hasNamed ||= found.length > 0;
-    const guessed =
-      !call.hasNamed && call.isDirect ? ofCall(call, doneAt(call)) : isNameless ? mostAlike(call, found) : [];
+    const isOfRun = (each: Container) =>
+      isCompose && verb === "run" && isOneOff(each) && hasBegunSince(each, call);
+    const made = mostAlike(call, isNameless ? found : found.filter(isOfRun));
+    const guessed = !call.hasNamed && call.isDirect ? ofCall(call, doneAt(call)) : made;
     call.guessed = guessed.map(({ Id }) => ({ key: Id, isId: true, isSure: call.hasNamed === true }));
-    if (isNameless) continue;
-    named.push(...found);
-    for (const each of verb === "update" ? [] : found) {
-      const [isSure, isId] = [isSurelyOf(each, call), isOneOff(each)];
+    const lasting = isNameless ? [] : found.filter((each) => !isCompose || !isOneOff(each));
+    named.push(...lasting);
+    for (const each of verb === "update" ? [] : lasting) {
+      const isSure = isSurelyOf(each, call);
       if (isSure || (!call.isUp && hasBegunSince(each, call)))
-        claims.push({ key: isId ? each.Id : identitiesOf(each)[0]!, isId, isSure });
+        claims.push({ key: identitiesOf(each)[0]!, isId: false, isSure });
     }
-    const wanted = found.filter((each) => isSurelyOf(each, call) || (verb === "run" && isOneOff(each)));
+    const wanted = [...made, ...lasting.filter((each) => isSurelyOf(each, call))];
     call.isUp ||= wanted.length > 0 && wanted.every((each) => each.State.Pid && hasBegunSince(each, call));
   }
   return { named, claims };
