@@ -111,12 +111,12 @@ test("X10: a name is unrelated only if the group's disk is free, also after a la
 });
 
 test("X10: a system disk with partitions is unrelated", { skip: isContainer }, async (t) => {
-  await sh(`truncate -s 32M system.img; ${writeTable("system.img", 16)}`);
-  const whole = await attach("system.img");
-  await sh(`partx --update ${whole}; mkfs.ext4 -q ${whole}p1; mkdir system; mount ${whole}p1 system`);
-  t.after(() => sh(`umount system; partx --delete ${whole}`));
+  await sh(`truncate -s 32M booted.img; ${writeTable("booted.img", 16)}`);
+  const whole = await attach("booted.img");
+  await sh(`partx --update ${whole}; mkfs.ext4 -q ${whole}p1; mkdir booted; mount ${whole}p1 booted`);
+  t.after(() => sh(`umount booted; partx --delete ${whole}`));
   const request = { sought: [{ fileSystem: "ext4 0123", medium: "" }], isKnown: true };
-  assert.equal((await runner.survey(memberOn("system.data", whole), request)).isUnrelated, true);
+  assert.equal((await runner.survey(memberOn("booted.data", whole), request)).isUnrelated, true);
 });
 
 test("X6: a holder's stop waits for its own disk, and not for a stranger that its name has meant", async (t) => {
