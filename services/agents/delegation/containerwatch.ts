@@ -59,6 +59,8 @@ export class ContainerWatch {
   readonly #own: OwnContainers;
   /** By container, because the engine also refuses one that Compose is just replacing. */
   readonly #failures = new Map<string, number>();
+  /** The last guesses of calls that are over. No other call takes them back. */
+  #settled: readonly string[] = [];
   #calledAt = 0;
   #looking: Promise<void> | null = null;
 
@@ -140,9 +142,12 @@ export class ContainerWatch {
         warned = text;
         return false;
       });
-      for (const [key, { until, endedAt, hasNamed }] of calls) {
+      for (const [key, { until, endedAt, hasNamed, guessed }] of calls) {
         const isAtWork = endedAt === undefined && !hasNamed;
-        if ((until < now && !isAtWork) || (isClean && (endedAt ?? time) + AFTER_MS < time)) calls.delete(key);
+        const isOver = (until < now && !isAtWork) || (isClean && (endedAt ?? time) + AFTER_MS < time);
+        if (!isOver) continue;
+        calls.delete(key);
+        this.#settled = [...this.#settled, ...guessed.map((each) => each.key)].slice(-IDENTITIES_MAX);
       }
     }
     this.#looking = null;
@@ -189,7 +194,7 @@ export class ContainerWatch {
   async #remember(engine: string, all: readonly Container[], calls: readonly Noted[]): Promise<OfEngine> {
     const before = this.#own[engine] ?? { identities: [], claims: [], running: [] };
     const guesses = (): Claim[] => calls.flatMap(({ guessed }) => guessed);
-    const outdated = guesses();
+    const outdated = guesses().filter(({ key }) => !this.#settled.includes(key));
     const found = await ownAmong(all, calls);
     const kept = before.claims.filter(({ key }) => !outdated.some((each) => each.key === key));
     const claims = followed([...kept, ...found.claims, ...guesses()], all).slice(-IDENTITIES_MAX);

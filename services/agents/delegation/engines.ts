@@ -40,9 +40,14 @@ export function reachesEngine(
   return !isElsewhere && (!user || (socket !== undefined && groups.includes(socket.gid)));
 }
 
-export async function ask(program: string, args: readonly string[], env = process.env): Promise<string> {
+export async function ask(
+  program: string,
+  args: readonly string[],
+  env = process.env,
+  timeout = ASK_MS,
+): Promise<string> {
   await ownTurn();
-  const running = promisify(execFile)(program, args, { env, timeout: ASK_MS, maxBuffer: 1 << 26 });
+  const running = promisify(execFile)(program, args, { env, timeout, maxBuffer: 1 << 26 });
   running.child.stdin?.end();
   return (await running).stdout;
 }

@@ -10,8 +10,8 @@ import { textOf } from "../storage/kernelfiles.ts";
 import { type Container, identitiesOf, nameOf } from "./containers.ts";
 import { ask, containersAfter } from "./engines.ts";
 
-/** The member has had its own `stopTimeout` by then. */
-const GRACE_SECONDS = 3;
+/** At least, if the member's processes have used up its `stopTimeout`. */
+const GRACE_MS: Millis = 3000;
 const KILL_MS: Millis = 5000;
 const KILL_PAUSE_MS: Millis = 50;
 
@@ -112,6 +112,7 @@ async function kill(container: Running): Promise<void> {
 export async function endContainers(
   record: string,
   own: OwnContainers,
+  graceUntil: Millis,
   warn: (text: string) => void,
 ): Promise<void> {
   for (const [engine, known] of Object.entries(own)) {
@@ -132,8 +133,9 @@ export async function endContainers(
     warn(
       `its containers have outlasted its stop, and are stopped: ${left.map(({ name }) => name).join(", ")}`,
     );
-    const order = ["stop", "-t", String(GRACE_SECONDS), ...left.map(({ id }) => id)];
-    if (all !== null) await ask(engine, order).catch(() => {}); // the kill follows
+    const grace = Math.max(graceUntil - bootNow(), GRACE_MS);
+    const order = ["stop", "-t", String(Math.ceil(grace / 1000)), ...left.map(({ id }) => id)];
+    if (all !== null) await ask(engine, order, process.env, Math.ceil(grace) + KILL_MS).catch(() => {}); // the kill follows
     await Promise.all(left.map(kill));
   }
 }

@@ -90,6 +90,7 @@ export class ServiceStops {
 
   async stop(name: string, timeout: Millis): Promise<void> {
     const [cgroup] = this.#places.cgroups(name);
+    const graceUntil = this.#options.now() + timeout;
     const tagged = this.#escapes.look();
     this.retire(name);
     await tagged;
@@ -105,7 +106,7 @@ export class ServiceStops {
         this.#options.onTrouble(name, error.message),
       );
     } else await this.#terminate(name, [cgroup, ...scopes()], timeout);
-    await this.#end(name);
+    await this.#end(name, graceUntil);
   }
 
   /** Kills at once, also while a start or an orderly stop is under way. Returns the rest, which must wait for those. */
@@ -171,14 +172,14 @@ export class ServiceStops {
     });
   }
 
-  async #end(name: string): Promise<void> {
+  async #end(name: string, graceUntil: Millis = 0): Promise<void> {
     const place = this.#places.unitOf(name);
-    await this.#clear(name, true);
+    await this.#clear(name, true, graceUntil);
     if (place !== undefined) this.#reservations.release(unitsIn(place));
   }
 
   /** Kills what is in the service's cgroup, verifies that it is empty, and only then ends its guards. */
-  async #clear(name: string, isFinal = false): Promise<void> {
+  async #clear(name: string, isFinal = false, graceUntil: Millis = 0): Promise<void> {
     const cgroups = this.#places.cgroups(name);
     const place = this.#places.unitOf(name);
     this.retire(name);
@@ -209,7 +210,7 @@ export class ServiceStops {
       );
     const record = this.#places.files(name).containers;
     const containers = (await this.#services.get(name)?.containers?.end()) ?? recallContainers(record);
-    await endContainers(record, containers, (text) => this.#options.onTrouble(name, text));
+    await endContainers(record, containers, graceUntil, (text) => this.#options.onTrouble(name, text));
     this.#places.leftWork.verifyEnded(name);
     await this.#services.get(name)?.guard.end();
     this.#services.delete(name);
