@@ -27,6 +27,8 @@ const CLIENTS = [
   ...GUEST_PROGRAMS,
 ];
 export const PROGRAM_FOLDERS = ["/bin", "/usr/bin", "/usr/local/bin"];
+/** In place of a cgroup: the newest processes of the machine. A search of all would delay that of the members. */
+export const ANYWHERE = "/";
 const READY_MS: Millis = 1000;
 const AGAIN_MS: Millis = 5000;
 
@@ -66,9 +68,10 @@ sub cgroup_by_tag {
   return if $session && get("/run/systemd/sessions/$session") =~ /^REMOTE=1/m;
   return $tagged{0 + get("/proc/$pid/timerslack_ns")};
 }
+sub newest { return get('/proc/loadavg') =~ /(\d+)$/ ? ($1 - 32 .. $1) : () }
 sub search {
   for my $place (@searched, @searched ? $users : ()) {
-    for my $pid (reverse(processes($place))) {
+    for my $pid (reverse($place eq '${ANYWHERE}' ? newest() : processes($place))) {
       return if clock() > $until;
       next if get("/proc/$pid/comm") !~ /^(${CLIENTS.join("|")})(: client)?$/;
       my $words = get("/proc/$pid/cmdline") or next;
@@ -76,15 +79,16 @@ sub search {
       # A new process has its name before its arguments, and a script may have such a name.
       next if $words !~ m{^[^\0]*(${CLIENTS.join("|")})\0};
       my $cgroup = $place eq $users ? cgroup_by_tag($pid) : $place or next;
-      next if $seen{$pid} eq $words;
+      next if $seen{$pid}{$cgroup} eq $words;
       my ($variables, $status) = map { get("/proc/$pid/$_") } 'environ', 'status';
       my ($file, $host) = map { $variables =~ /(?:^|\0)(?:$_)=([^\0]+)/ ? $1 : '' }
         'COMPOSE_FILE', 'DOCKER_HOST|DOCKER_CONTEXT|CONTAINER_HOST';
       my ($begun) = get("/proc/$pid/stat") =~ /.*\)(?: \S+){19} (\d+)/s;
       my $ids = join(' ', $status =~ /^[UG]id:\s+\d+\s+(\d+)/mg, $status =~ /^Groups:\t(.*)/m);
-      my $all = join("\0", $pid, readlink("/proc/$pid/cwd") // '/', $file, $host, $begun, $ids, $words);
+      my ($own) = get("/proc/$pid/cgroup") =~ /^0::(.*)/m;
+      my $all = join("\0", $pid, readlink("/proc/$pid/cwd") // '/', $file, $host, $begun, $ids, $own, $words);
       syswrite(STDOUT, join(' ', unpack('H*', $all), phase_of($pid, $cgroup), "$cgroup\n"));
-      $seen{$pid} = $words;
+      $seen{$pid}{$cgroup} = $words;
     }
   }
 }
@@ -139,6 +143,8 @@ export interface Call {
   readonly words: readonly string[];
   readonly phase: Phase;
   readonly pid: number;
+  /** The caller's own. Empty if it had ended. */
+  readonly cgroup: string;
   readonly folder: string;
   /** The caller's COMPOSE_FILE, or empty. */
   readonly composeFile: string;
@@ -190,15 +196,11 @@ function startWatcher(): NonNullable<typeof watcher> {
     createInterface(child.stdout).on("line", (line) => {
       if (line === "ready") return resolve(true);
       const [hex = "", phase, cgroup = ""] = line.split(/ (\w+) (.*)/);
-      const [pid, folder = "/", composeFile = "", host = "", begun, ids = "", ...words] = Buffer.from(
-        hex,
-        "hex",
-      )
-        .toString()
-        .split("\0")
-        .slice(0, -1);
+      const [pid, folder = "/", composeFile = "", host = "", begun, ids = "", own = "", ...words] =
+        Buffer.from(hex, "hex").toString().split("\0").slice(0, -1);
       const caller = {
         pid: Number(pid),
+        cgroup: own,
         begunAt: 10 * Number(begun) || bootNow(),
         ids: (ids.match(/\d+/g) ?? []).map(Number),
       };

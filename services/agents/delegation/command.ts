@@ -48,6 +48,7 @@ import {
   stillRuns,
 } from "./launchers.ts";
 import type { LeftWork, Work } from "./leftwork.ts";
+import { watchOtherCallers } from "./othercallers.ts";
 import { certainStepsOf, isShell, stepsOf, textsOfCommands } from "./texts.ts";
 
 const SYSTEMCTL = fileURLToPath(new URL("./systemctl.sh", import.meta.url));
@@ -156,6 +157,7 @@ function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns
     !isMachinesOwn(unit, state);
   let asked: readonly string[] | undefined;
   let needs: Needs | undefined;
+  let askedByOthers: (() => Promise<string[]>) | undefined;
   let queued: readonly string[] = [];
   let tasksEndedAt = Number.POSITIVE_INFINITY;
   return async (isLast) => {
@@ -163,6 +165,8 @@ function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns
     needs ??= await needsOf(call, armedFrom);
     const steps = needs.steps.filter((step) => STARTS.test(step));
     const isComputed = needs.steps.some(computesUnit);
+    if (isComputed)
+      askedByOthers ??= watchOtherCallers([...asked, ...needs.services], before, watched.spec.startTimeout);
     const [own, needed, named, armed] = await Promise.all([
       unitsAtWork(asked, before),
       unitsAtWork(needs.services, before),
@@ -179,9 +183,12 @@ function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns
       queued = isComputed ? await startingServices() : [];
       tasksEndedAt = monotonicNow();
     }
-    const meanwhile = (isComputed ? await unitsBegunSince(before) : []).filter(
+    const candidates = isComputed ? await unitsBegunSince(before) : [];
+    const ofOthers = (await askedByOthers?.()) ?? [];
+    const meanwhile = candidates.filter(
       ({ unit, state }) =>
         unit.endsWith(".service") &&
+        !ofOthers.includes(unit) &&
         state !== undefined &&
         (state.startedAt < tasksEndedAt || queued.includes(unit)),
     );

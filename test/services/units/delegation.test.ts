@@ -224,6 +224,24 @@ for (const start of [
     assert.deepEqual([await property("ActiveState"), await isRunning(".*sleep 3481")], ["inactive", false]);
   });
 
+test("a service that another program asks for runs on beside a task whose call has a variable", async (t) => {
+  const write = (unit: string, text: string) => machine.write(`/etc/systemd/system/${unit}`, text);
+  const after = (file: string) => `until [ -e /run/${file} ]; do sleep 0.1; done`;
+  await machine.write("/run/long", `sleep 3; : >/run/begun; ${after("asked")}; U=demo; systemctl start $U`);
+  await write("long.service", "[Service]\nType=oneshot\nExecStart=sh /run/long\n");
+  // Its call lasts as long as its start, so no load hides that.
+  await write("strange.service", "[Service]\nExecStartPre=sleep 2\nExecStart=sleep 3485\n");
+  const ofPuppet = `${after("begun")}; systemctl start strange; : >/run/asked`;
+  await machine.run(["systemd-run", "-u", "puppet", "sh", "-c", ofPuppet]);
+  t.after(() => machine.run(["systemctl", "stop", "strange", "long"]));
+  const driver = newDriver();
+  const { spec } = command("systemctl start long; sleep 1000");
+  await driver.ask("start", { spec: { ...spec, startTimeout: 60_000 } });
+  await until("its failure", () => driver.exits.length > 0);
+  assert.match(driver.exits[0]!.why, /it has systemd run demo\.service, where/);
+  assert.equal(await isRunning("sleep 3485"), true);
+});
+
 test("a command's task may want a socket of the machine, and report its failure", async (t) => {
   const write = (unit: string, text: string) => machine.write(`/etc/systemd/system/${unit}`, text);
   await write("own.socket", "[Socket]\nListenStream=/run/own.sock\n[Install]\nWantedBy=sockets.target\n");
