@@ -224,7 +224,10 @@ export function onConfirmation(
     return refuse(`this node was paused and cannot tell yet whether ${peer} is silent; confirm again`);
   const judged = operatorEvidence(peer, typed, by, peerIncarnation, now);
   if (!judged.ok) return judged;
-  if (awaitsDevice(pair)) return refuse(`${DEVICE_AT_WORK} about ${peer}, which may take twice its timeout`);
+  if (awaitsDevice(pair)) {
+    pair.staysOff = true;
+    return refuse(`${DEVICE_AT_WORK} about ${peer}, which may take twice its timeout`);
+  }
   const before = pair.evidence;
   pair.evidence = judged.value;
   const solo = judgeNow(pair, facts);
@@ -283,6 +286,7 @@ const mayHaveWaited = ({ stoodStillUntil, stoodStillFor }: Pair, { heard, timing
 function settleApart(pair: Pair, phase: PairPhase): void {
   pair.apartSince = null;
   pair.readsAsOff = false;
+  pair.staysOff = false;
   if (phase !== "together") pair.splits = NO_SPLITS;
   if (phase !== "together") pair.overdue.clear();
   if (phase === "alone") return;
@@ -368,7 +372,7 @@ function apartActs(pair: Pair, facts: PairFacts, now: Millis): PairAct[] {
       kind === "guard" || kind === "released" ? null : { kind, incarnation, evidence: description };
     pair.proven = stop;
     pair.underway = null;
-    if (kind === "fenced" && facts.arbitration.switchOn && facts.switchOn) {
+    if (kind === "fenced" && facts.arbitration.switchOn && facts.switchOn && !pair.staysOff) {
       pair.toSwitchOn = {
         outlets: withBmcs(
           facts.levels,

@@ -77,6 +77,8 @@ export interface Pair {
   bystanders: readonly Bystander[];
   /** This node's own outlets have read as off in this split (R8). */
   readsAsOff: boolean;
+  /** An operator has said in this split that the peer is off, and may be at work on it (F9). */
+  staysOff: boolean;
   /** A shot by another level would give the peer the boot that these are to show. */
   underTest: readonly Outlet[] | null;
   attempts: FenceAttempt[];
@@ -121,6 +123,7 @@ export const createPair = (now: Millis): Pair => ({
   overdue: new Map(),
   bystanders: [],
   readsAsOff: false,
+  staysOff: false,
   underTest: null,
   attempts: [],
   proven: null,

@@ -101,6 +101,7 @@ export function hasReturned({ replica, self, isFirstOfBoot }: NodeParts, openedA
 export function watchAftermath(parts: NodeParts, propose: (command: Command) => void = () => {}): () => void {
   const { replica, now } = parts;
   let recallAt = now() + COMMIT_PATIENCE_MS;
+  let shotAt = Number.NEGATIVE_INFINITY;
   let isBusy = false;
   let isFirst = true;
   let openedAt: LogIndex | undefined;
@@ -119,6 +120,11 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
     if (now() < replica.validUntil && replica.leader !== null) void parts.fencing.findings.record();
     // A late shot of the last boot can still end the majority.
     if (now() < replica.validUntil) recallAt = now() + COMMIT_PATIENCE_MS;
+    // A pair fires without a majority, and an "on" would spoil that shot's reading.
+    if (parts.fencing.shotAt() > shotAt) {
+      shotAt = parts.fencing.shotAt();
+      recallAt = now() + COMMIT_PATIENCE_MS;
+    }
     if (now() < recallAt) return;
     recallAt = now() + COMMIT_PATIENCE_MS;
     if (await recallByJournal(parts)) recallAt = Number.POSITIVE_INFINITY;

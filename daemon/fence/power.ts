@@ -55,6 +55,8 @@ export interface Power {
   readonly requested: Map<NodeId, string>;
   /** The orders that this process is carrying out, each as its `keyOfOrder`. */
   readonly underWay: readonly string[];
+  /** When the last off order of this process has ended. The present time while one is under way. */
+  shotAt(): Millis;
   /** Never rejects. An operator's order has a `cause`. `trouble` is empty unless a device failed. */
   power(
     order: PowerOrder & { readonly isTest?: boolean },
@@ -89,6 +91,7 @@ export function createPower(deps: PowerDeps): Power {
     (error) => log.warn(`the journal of shots cannot be read: ${messageOf(error)}`),
   );
   const underWay: string[] = [];
+  const shots = { underWay: 0, endedAt: Number.NEGATIVE_INFINITY };
   const keptOff = new Map<NodeId, () => boolean>();
   const isKeptOff = (node: NodeId): boolean => keptOff.get(node)?.() === true;
   const device = (name: string) => {
@@ -200,6 +203,7 @@ export function createPower(deps: PowerDeps): Power {
     noteIfRanOn,
     requested: new Map(),
     underWay,
+    shotAt: () => (shots.underWay > 0 ? now() : shots.endedAt),
     isKeptOff,
     keepOff: (node, holds) => void keptOff.set(node, holds),
     async power(order, cause) {
@@ -246,6 +250,7 @@ export function createPower(deps: PowerDeps): Power {
       const doubted = outlets.filter((outlet) => isDoubt(findings.of(node, outlet)));
       const key = keyOfOrder(node, action, cause?.by);
       underWay.push(key);
+      if (action === "off") shots.underWay += 1;
       const { attempts, askedAt } = await carryOut(
         {
           device: against(node, order.isTest === true, doubts),
@@ -266,6 +271,7 @@ export function createPower(deps: PowerDeps): Power {
         { ...order, outlets },
       );
       underWay.splice(underWay.indexOf(key), 1);
+      if (action === "off") [shots.underWay, shots.endedAt] = [shots.underWay - 1, now()];
       if (action === "off" && askedAt !== null && incarnation !== undefined)
         readAsOff.set(node, { node, incarnation, attempts });
       const before = readingsOf(node);

@@ -130,6 +130,7 @@ function open(
     fencing: {
       requested: new Map(),
       underWay: [],
+      shotAt: () => 0,
       perform: () => {},
       journal: "",
       unanswered: new Map(),

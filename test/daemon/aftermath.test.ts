@@ -257,6 +257,25 @@ test("F9: a daemon that has had a majority since its boot still switches its tar
   await until("the switch-on", 30_000, 20, () => state.isOn || null);
 });
 
+test("F9: the wait before a switch-on counts from the end of a shot, however late that comes", async (t) => {
+  const { state, boot } = await rack(t);
+  const parts = boot();
+  let now = 0;
+  const looks = t.mock.method(parts.fencing, "noteIfRanOn").mock;
+  const isOnAt = async (time: number): Promise<boolean> => {
+    now = time;
+    const enough = looks.callCount() + 2 * document().nodes.length;
+    await until("a whole look", 30_000, 20, () => looks.callCount() >= enough || null);
+    return state.isOn;
+  };
+  t.after(watchAftermath({ ...parts, now: () => now }));
+  await isOnAt(40_000);
+  await parts.fencing.power(order);
+  assert.deepEqual([await isOnAt(40_000), await isOnAt(69_000)], [false, false]);
+  now = 71_000;
+  await until("the switch-on", 30_000, 20, () => state.isOn || null);
+});
+
 test("the history says why a command has failed, also if the queries after it were answered", async (t) => {
   const { pdu, boot } = await rack(t);
   await pdu.behave({ type: "late", delay: 600_000 });

@@ -182,6 +182,15 @@ test("a confirmation is refused during an order, and does not take effect after 
   assert.ok(confirm().ok);
 });
 
+test("F9: a shot for which a confirmation waits is not followed by an on", () => {
+  const scene = new Scene().lost();
+  const shot = scene.shoots();
+  onConfirmation(scene.pair, "a", "root", scene.facts, scene.now);
+  scene.answer(shot, "off");
+  assert.equal(types(scene.consider()), "solo");
+  assert.equal(scene.pair.toSwitchOn, null);
+});
+
 test("a confirmation needs a silent peer, its exact name, and a node that may go solo", () => {
   const scene = new Scene().lost();
   assert.equal(onConfirmation(scene.pair, "A", "root", scene.facts, scene.now).ok, false);
