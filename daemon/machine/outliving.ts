@@ -7,6 +7,11 @@ import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/led
 import { messageOf } from "../../errors.ts";
 import { unitsStartedBy } from "../../services/agents/delegation/askedunits.ts";
 import { type BootDoubt, bootDoubtOf, describePolicy } from "../../services/agents/delegation/bootguests.ts";
+import {
+  containerNamedBy,
+  describeUnended,
+  unendedAmong,
+} from "../../services/agents/delegation/namedcontainers.ts";
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
 import { hasOwnGuard } from "../../services/agents/reserved.ts";
 import { lsbProgram } from "../../services/agents/resources/lsb.ts";
@@ -221,14 +226,6 @@ function containerFault(group: GroupSpec, steps: readonly string[], doubt?: Boot
   return describeGuest(program);
 }
 
-/** Of the steps that a group with storage may have, one whose work no stop of Leasehold ends (G14). */
-const unendedAmong = (steps: readonly string[]): string | undefined =>
-  steps.find((step) => {
-    const program = containerOf(step);
-    const enters = new RegExp(`${program}\\s(.*\\s)?exec\\s`).test(step.replace(/\s(run|create)\s.*/s, ""));
-    return program !== null && (enters || !/^(docker|podman|nerdctl)(-compose)?$/.test(program));
-  });
-
 /** What the unit or its parts have another program run. The stop command of a unit without a process ends that. */
 export function delegationFault(
   group: GroupSpec,
@@ -301,7 +298,10 @@ export const hasFaultElsewhere = ({ groups }: ClusterDocument, peers: PeerUnits)
     group.members.some((member) =>
       [faultOf, neededMountOf].some((fault) => faultElsewhere(fault, group, member, peers) !== null),
     ),
-  ) || [...peers.values()].some((states) => [...states.values()].some(({ mountStep }) => mountStep));
+  ) ||
+  [...peers.values()].some((states) =>
+    [...states.values()].some((each) => each.mountStep ?? each.bootDoubt ?? each.unended),
+  );
 
 function workOf(member: MemberSpec): string | null {
   if (member.type === "resource") return member.subject;
@@ -376,10 +376,11 @@ export async function withOutlivingChecks(
       const isChecked = isInForce && !(reliesOnGuard(was!) && asksForHardProofs(group));
       const steps = member.type === "command" && !isChecked ? await shellStepsIn([member.command]) : [];
       const ofResource = isChecked ? {} : await policyOfResource(member);
+      const ofUnit = (isChecked || member.type !== "unit" ? [] : [states, ...peers.values()]).flatMap(
+        (each) => each.get(workOf(member)!) ?? [],
+      );
       const doubt =
-        (isChecked || member.type !== "unit" ? [] : [states, ...peers.values()])
-          .map((each) => each.get(workOf(member)!)?.bootDoubt)
-          .find(Boolean) ??
+        ofUnit.find((each) => each.bootDoubt)?.bootDoubt ??
         ofResource.doubt ??
         (await bootDoubtOf(steps, "/"));
       const fault =
@@ -392,16 +393,11 @@ export async function withOutlivingChecks(
           `${member.name}: it runs "${doubt.step}", and Leasehold cannot keep the engine from starting that at ` +
             "boot, without a lease. Make sure that it has no restart policy or autostart on any node, and add --force",
         );
-      const ofUnit =
-        isChecked || state?.endsBy !== undefined
-          ? []
-          : [state?.command ?? [], state?.delegations ?? []].flat();
-      const unended = fault === null ? unendedAmong(containerStepsAmong([...steps, ...ofUnit])) : undefined;
-      if (unended !== undefined && !force)
-        refuse(
-          `${member.name}: it runs "${unended.trim()}", and no stop of Leasehold ends that. Make sure that it keeps ` +
-            "a disk of the group busy, or ends by itself or with a member's stop, and add --force",
-        );
+      const isNamed =
+        member.type === "command" && containerNamedBy(member.command, member.environment) !== null;
+      const unended = ofUnit.find((each) => each.unended)?.unended ?? unendedAmong(isNamed ? [] : steps);
+      if (fault === null && unended !== undefined && !force)
+        refuse(`${member.name}: ${describeUnended(unended)}`);
       if (fault === null) continue;
       const text = `${member.name}: ${fault}${group.proofs !== "hard" ? `, or ${OR_ANY}` : ""}`;
       if (isInForce && wasSame(isChecked ? faultOf : stopFaultOf))

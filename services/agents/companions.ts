@@ -1,6 +1,7 @@
 /** Finds what a unit brings up beside its parts. No guard ends that, and a move leaves it behind (G14). */
 import { unitsStartedBy } from "./delegation/askedunits.ts";
 import { type BootDoubt, bootDoubtOf } from "./delegation/bootguests.ts";
+import { containerNamedBy, unendedAmong } from "./delegation/namedcontainers.ts";
 import { shellStepsIn, stopStepsIn } from "./delegation/texts.ts";
 import { type Reached, walkFrom } from "./reach.ts";
 import { hasOwnGuard } from "./reserved.ts";
@@ -23,10 +24,11 @@ const hidesUnit = (step: string): boolean => /(^|[\s/])systemctl\s(.*\s)?start\s
 const stopStepsOf = ({ starts = [], stops = [] }: UnitState): Promise<string[]> => stopStepsIn(starts, stops);
 
 /** A member's own call of systemd is seen at its start. Without a process, its stop command ends its container. */
-async function delegationsOf(state: UnitState): Promise<string[]> {
+async function delegationsOf(state: UnitState): Promise<Pick<UnitState, "delegations" | "unended">> {
   const templates = state.connections?.map(({ template }) => template.replace("@", `@${CONNECTION}`)) ?? [];
   const connections = templates.length === 0 ? [] : [...(await plainStates(templates)).values()];
   const found: string[] = [];
+  let unended: string | undefined;
   for (const each of [state, ...state.parts.values(), ...connections]) {
     const [steps, stopSteps] = [await shellStepsIn(each.starts ?? []), await stopStepsOf(each)];
     const isJob = each.isOnDemand || connections.includes(each);
@@ -36,8 +38,12 @@ async function delegationsOf(state: UnitState): Promise<string[]> {
     found.push(
       ...[...(isJob ? steps : []), ...stopSteps].filter((step) => isTransient(step) || hidesUnit(step)),
     );
+    const unnamed = (each.starts ?? []).filter(
+      (call) => connections.includes(each) || !containerNamedBy(call),
+    );
+    if (!each.endsBy) unended ??= unendedAmong([...(await shellStepsIn(unnamed)), ...stopSteps]);
   }
-  return found;
+  return { delegations: found, unended };
 }
 
 async function bootDoubtAbout(state: UnitState): Promise<BootDoubt | undefined> {
@@ -70,7 +76,7 @@ async function reachOf(members: ReadonlyMap<string, UnitState>) {
   }
 }
 
-/** Completes `furtherJobs`, `bootStarters`, `leftUnits`, `delegations` and `bootDoubt`. */
+/** Completes `furtherJobs`, `bootStarters`, `leftUnits`, `delegations`, `unended` and `bootDoubt`. */
 export async function withCompanions(
   states: ReadonlyMap<string, UnitState>,
 ): Promise<Map<string, Accompanied>> {
@@ -85,7 +91,7 @@ export async function withCompanions(
       state: {
         ...state,
         ...reach,
-        delegations: await delegationsOf(state),
+        ...(await delegationsOf(state)),
         bootDoubt: await bootDoubtAbout(state),
       },
       pulled: pulled.filter((each) => !startsAtBoot(each)),

@@ -11,6 +11,8 @@ export interface UnitState {
   readonly delegations?: readonly string[];
   /** Likewise a guest of it or of a part, which its engine may start at boot. */
   readonly bootDoubt?: BootDoubt | undefined;
+  /** Likewise a step whose guest may outlast it or a part. */
+  readonly unended?: string | undefined;
   readonly workingDirectory?: string;
   /** active, inactive, failed, activating, deactivating, ... */
   readonly active: string;

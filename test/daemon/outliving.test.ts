@@ -109,12 +109,9 @@ test("G8: a new container outside the guard is refused, and one in force gets a 
   assert.match(inForce.ok ? inForce.warnings.join() : "", /docker runs its container where no guard/);
 });
 
-test("G14: with storage, a new member needs --force for work in a guest that no stop ends", async () => {
-  const check = async (call: string, force = false) => {
-    const yaml = yamlWith(
-      `{filesystem: /dev/sdb, at: /srv/app}, {command: [sh, -c, "${call}"], name: job}`,
-      "",
-    );
+test("G14: with storage, a new member needs --force for work in a guest whose end is not proven", async () => {
+  const check = async (call: string, force = false, command = `sh, -c, "${call}"`) => {
+    const yaml = yamlWith(`{filesystem: /dev/sdb, at: /srv/app}, {command: [${command}], name: job}`, "");
     return JSON.stringify(
       await withOutlivingChecks(
         verdictOf(yaml),
@@ -126,11 +123,17 @@ test("G14: with storage, a new member needs --force for work in a guest that no 
       ),
     );
   };
-  for (const call of ["docker exec tools work", "exec docker compose exec tools work"]) {
-    assert.match(await check(call), /no stop of Leasehold ends that/, call);
-    assert.doesNotMatch(await check(call, true), /no stop of Leasehold/, call);
+  for (const call of [
+    "docker exec tools work",
+    "exec docker compose exec tools work",
+    "docker run --name a db",
+  ]) {
+    assert.match(await check(call), /cannot prove that this ends/, call);
+    assert.doesNotMatch(await check(call, true), /cannot prove/, call);
   }
-  assert.doesNotMatch(await check("exec docker run tools exec work"), /no stop of Leasehold/);
+  assert.doesNotMatch(await check("exec podman run tools exec work"), /cannot prove/);
+  assert.match(await check("", false, "docker, run, --rm, db"), /cannot prove.*--name NAME/);
+  assert.match(await check("", false, "docker, run, --rm, --name, a, db"), /"ok":true/);
 });
 
 test("G14: a new unit with hard proofs needs --force for a guest that its engine may start at boot", async () => {

@@ -10,6 +10,7 @@ import {
   likenessOf,
 } from "../../services/agents/delegation/containers.ts";
 import { reachesEngine } from "../../services/agents/delegation/engines.ts";
+import { containerNamedBy } from "../../services/agents/delegation/namedcontainers.ts";
 import { claimedAmong, followed } from "../../services/agents/delegation/owncontainers.ts";
 
 const [BEFORE, CALLED, AFTER] = [
@@ -60,6 +61,7 @@ test("G14: a call owns the container that it names, and one of its image that it
   const [old, young] = [container("db", BEFORE), container("db", AFTER)];
   for (const call of [
     "docker start -a db",
+    "docker unpause db",
     "podman container start 4f2a",
     "docker run --restart always --name=db redis",
   ])
@@ -121,6 +123,26 @@ test("G14: of two such containers, a call is more like the one with its volumes,
     made("/srv/a:/data", "81", "Q=b"),
   ])
     assert.ok(likenessOf(other, { words }) < own);
+});
+
+test("G14: a command line names its container only by a spelt-out --name before the image of a run", () => {
+  const nameIn = (call: string, environment = {}) => containerNamedBy(call.split(" "), environment)?.name;
+  for (const call of [
+    "/usr/bin/docker run --rm -it -v /a:/b --network=host -p80:80 --name db etcd --name n1",
+    "nerdctl container run --name=old -dp 80:80 --name=db redis",
+  ])
+    assert.equal(nameIn(call), "db", call);
+  for (const call of [
+    "docker run --rm etcd --name db",
+    "docker run -e --name db",
+    "docker run --name $NAME redis",
+    "docker run $OPTIONS --name db redis",
+    "docker -H ssh://other run --name db redis",
+    "docker compose run --name db redis",
+    "sh -c docker run --name db redis",
+  ])
+    assert.equal(nameIn(call), undefined, call);
+  assert.equal(nameIn("docker run --name db redis", { DOCKER_HOST: "ssh://other" }), undefined);
 });
 
 test("G14: a restart owns only a container that was stopped", () => {

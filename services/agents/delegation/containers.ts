@@ -2,7 +2,7 @@
 import { basename, dirname, resolve } from "node:path";
 import type { Call } from "./calls.ts";
 
-const STARTS = /^(run|create|start|restart|up|update|watch|scale|play)$/;
+const STARTS = /^(run|create|start|restart|up|update|watch|scale|play|unpause|restore|runlabel)$/;
 const OTHER_VERBS = /^(exec|logs|inspect|ps|stop|kill|rm|down|build|pull|cp|wait)$/;
 /** The options before a verb whose value may look like one. */
 const HAS_VALUE =
@@ -17,6 +17,7 @@ export interface Container {
   readonly Created: string;
   readonly RestartCount?: number;
   readonly State: {
+    readonly Status?: string;
     readonly StartedAt: string;
     readonly FinishedAt: string;
     readonly Pid?: number;
@@ -185,7 +186,7 @@ export function containersOfCall(all: readonly Container[], call: EngineCall, re
       (call.listed === null || (call.listed.length === 0 && hasBegunSince(each, call))));
   const named = possible.filter((each) => (isCompose ? isListed(each) : isNamedBy(each, call, verb, after)));
   // Podman has more ways to name them, such as a pod.
-  const isPlain = !isCompose && verb === "start" && basename(before[0] ?? "") === "docker";
+  const isPlain = !isCompose && /^(start|unpause)$/.test(verb) && basename(before[0] ?? "") === "docker";
   const isKnown = named.length > 0 || isPlain || call.listed !== null || verb === "restart" || hasNone;
   const found = isKnown ? named : possible.filter((each) => isDuring(each, call));
   if (!isCompose) return found;

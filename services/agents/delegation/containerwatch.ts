@@ -3,6 +3,7 @@
  * without a lease (G14). Only the engine knows a policy, and only the member's call says which containers are its own.
  */
 import { existsSync } from "node:fs";
+import { basename } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { Millis } from "../../../consensus/core/types.ts";
@@ -12,6 +13,7 @@ import { describePolicy, swarmRemedy } from "./bootguests.ts";
 import { type Call, type CallWatch, searchNow, watchCalls } from "./calls.ts";
 import { type Container, hasPolicy, identitiesOf, nameOf, parseCall } from "./containers.ts";
 import { ask, containersAfter, engineOf, hasEngine, pathOf, reachesEngine } from "./engines.ts";
+import { containerNamedBy, type NamedContainer } from "./namedcontainers.ts";
 import { type Noted, ownAmong } from "./notedcalls.ts";
 import {
   type Claim,
@@ -41,6 +43,7 @@ const SLACK_MS: Millis = 100;
 export interface ContainerOptions extends Pick<CallWatch, "tag" | "youth" | "until"> {
   /** Keeps what the calls have shown for the next daemon. */
   readonly record: string;
+  readonly named: readonly NamedContainer[];
   readonly isAdopted: boolean;
   /** A revision may give a running group hard proofs, so the containers of the others are noted too. */
   isHard(): boolean;
@@ -61,18 +64,49 @@ export class ContainerWatch {
   readonly #failures = new Map<string, number>();
   /** The last guesses of calls that are over. No other call takes them back. */
   #settled: readonly string[] = [];
-  #calledAt = 0;
+  readonly #begunAt = bootNow();
+  #calledAt = this.#begunAt;
   #looking: Promise<void> | null = null;
 
   constructor(options: ContainerOptions) {
     this.#options = options;
     this.#own = options.isAdopted ? recallContainers(options.record) : {};
+    this.claim(options.named);
+  }
+
+  /** These count at once, because their engine may never answer. */
+  claim(named: readonly NamedContainer[]): void {
+    for (const { engine: program, name } of named) {
+      const engine = pathOf(program);
+      if (engine === undefined || this.#hasClaimed(engine, name)) continue;
+      const { identities, claims } = this.#of(engine);
+      this.#record(engine, {
+        identities: [...identities, name].slice(-IDENTITIES_MAX),
+        claims: [...claims, { key: name, isId: false, isSure: true, isRun: true }].slice(-IDENTITIES_MAX),
+      });
+    }
     this.#keepLooking();
+  }
+
+  #hasClaimed(engine: string, name = ""): boolean {
+    return this.#of(engine).claims.some(({ key, isSure }) => isSure && key === name);
+  }
+
+  #of(engine: string): OfEngine {
+    return this.#own[engine] ?? { identities: [], claims: [], running: [], seenAt: this.#begunAt };
+  }
+
+  #record(engine: string, changes: Partial<OfEngine>): void {
+    const now = { ...this.#of(engine), ...changes, isHard: this.#options.isHard() };
+    if (!isDeepStrictEqual(this.#own[engine], now))
+      recordContainers(this.#options.record, Object.assign(this.#own, { [engine]: now }), this.#options.warn);
   }
 
   /** Call it when the member can make no further call. Resolves after a last look. */
   async end(): Promise<OwnContainers> {
     this.#end.abort();
+    // A stop that has failed for lack of an answer is repeated.
+    this.#keepLooking();
     await this.#looking;
     return this.#own;
   }
@@ -94,24 +128,30 @@ export class ContainerWatch {
     // A later word may be free text.
     const remedy = swarmRemedy(`${call.words.slice(0, 3).join(" ")} `);
     if (remedy !== undefined && this.#options.isHard()) this.#options.refused(describePolicy(remedy));
+    const [verb, from, to = ""] = call.words.slice(-3);
+    if (verb === "rename" && this.#hasClaimed(engine, from) && reachesEngine(call, call.words))
+      this.claim([{ engine: basename(engine), name: to }]);
     const parsed = parseCall(call.words);
     if (parsed === null) return;
     const text = call.words.join(" ");
     // A member may repeat a call without end.
     const isRepeated = [...this.#calls.values()].some(({ words }) => words.join(" ") === text);
     this.#calledAt = isRepeated ? Math.max(this.#calledAt, bootNow() - AFTER_MS) : bootNow();
+    const isDirect = reachesEngine(call, parsed.before);
     this.#calls.set(`${call.pid} ${text}`, {
       ...call,
       engine,
       since: Date.now() - (bootNow() - call.begunAt) - SLACK_MS,
-      isDirect: reachesEngine(call, parsed.before),
+      isDirect,
       environment: parsed.isCompose ? environmentOfRoot(call) : Promise.resolve(null),
       listed: null,
       services: [],
       guessed: [],
       until: bootNow() + PATIENCE_MS,
     });
-    this.#keepLooking();
+    const named = isDirect ? containerNamedBy(call.words) : null;
+    if (isDirect && named === null) this.#record(engine, { hasOpenCall: true });
+    this.claim(named === null ? [] : [named]);
   }
 
   #keepLooking(): void {
@@ -144,7 +184,8 @@ export class ContainerWatch {
       });
       for (const [key, { until, endedAt, hasNamed, guessed }] of calls) {
         const isAtWork = endedAt === undefined && !hasNamed;
-        const isOver = (until < now && !isAtWork) || (isClean && (endedAt ?? time) + AFTER_MS < time);
+        const isOver =
+          (until < now && !isAtWork && !isLast) || (isClean && (endedAt ?? time) + AFTER_MS < time);
         if (!isOver) continue;
         calls.delete(key);
         this.#settled = [...this.#settled, ...guessed.map((each) => each.key)].slice(-IDENTITIES_MAX);
@@ -182,6 +223,7 @@ export class ContainerWatch {
         engine,
         all,
         calls.filter((call) => call.engine === engine),
+        after,
       );
       const isOwn = (each: Container): boolean =>
         claims.some(({ key }) => key === each.Id) || identitiesOf(each).some((id) => identities.includes(id));
@@ -191,23 +233,35 @@ export class ContainerWatch {
     return isClean;
   }
 
-  async #remember(engine: string, all: readonly Container[], calls: readonly Noted[]): Promise<OfEngine> {
-    const before = this.#own[engine] ?? { identities: [], claims: [], running: [] };
+  async #remember(
+    engine: string,
+    all: readonly Container[],
+    calls: readonly Noted[],
+    seenAt: Millis,
+  ): Promise<OfEngine> {
     const guesses = (): Claim[] => calls.flatMap(({ guessed }) => guessed);
     const outdated = guesses().filter(({ key }) => !this.#settled.includes(key));
     const found = await ownAmong(all, calls);
+    const before = this.#of(engine);
     const kept = before.claims.filter(({ key }) => !outdated.some((each) => each.key === key));
     const claims = followed([...kept, ...found.claims, ...guesses()], all).slice(-IDENTITIES_MAX);
-    const now = {
+    this.#record(engine, {
       identities: [...new Set([...before.identities, ...found.named.flatMap(identitiesOf)])].slice(
         -IDENTITIES_MAX,
       ),
       claims,
       running: claimedAmong(claims, all),
-    };
-    if (!isDeepStrictEqual(before, now))
-      recordContainers(this.#options.record, Object.assign(this.#own, { [engine]: now }), this.#options.warn);
-    return now;
+      seenAt,
+      hasOpenCall: [...this.#calls.values()].some(
+        (call) =>
+          call.engine === engine &&
+          call.isDirect &&
+          !call.isUp &&
+          !containerNamedBy(call.words) &&
+          !(calls.includes(call) && call.endedAt),
+      ),
+    });
+    return this.#of(engine);
   }
 
   async #removePolicy(engine: string, container: Container): Promise<boolean> {

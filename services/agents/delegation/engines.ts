@@ -47,23 +47,34 @@ export async function ask(
   timeout = ASK_MS,
 ): Promise<string> {
   await ownTurn();
-  const running = promisify(execFile)(program, args, { env, timeout, maxBuffer: 1 << 26 });
+  const running = promisify(execFile)(program, args, {
+    env,
+    timeout,
+    killSignal: "SIGKILL",
+    maxBuffer: 1 << 26,
+  });
   running.child.stdin?.end();
   return (await running).stdout;
 }
 
-async function containersOf(engine: string): Promise<Container[]> {
-  const ids = (await ask(engine, ["ps", "-aq"])).split(/\s+/).filter(Boolean);
+/** Leaves out a name or id that no container has. Throws if the engine does not answer. */
+export async function inspect(engine: string, keys: readonly string[]): Promise<Container[]> {
   const all: Container[] = [];
-  // It fails if one has gone meanwhile, and still lists the others. Without its engine it lists none.
-  const inspect = () =>
-    ask(engine, ["inspect", ...ids.splice(0, PER_TURN)]).catch((error) => {
-      if (/no such (object|container)/i.test(error.stderr)) return error.stdout;
-      throw error;
-    });
-  while (ids.length > 0) all.push(...JSON.parse(await inspect()));
+  for (const left = [...keys]; left.length > 0; ) {
+    // It fails if one is missing, and still lists the others. Without its engine it lists none.
+    const text = await ask(engine, ["inspect", "--type=container", ...left.splice(0, PER_TURN)]).catch(
+      (error) => {
+        if (!error.killed && /no such (object|container)/i.test(error.stderr)) return error.stdout || "[]";
+        throw error;
+      },
+    );
+    all.push(...JSON.parse(text));
+  }
   return all;
 }
+
+export const containersOf = async (engine: string): Promise<Container[]> =>
+  inspect(engine, (await ask(engine, ["ps", "-aq"])).split(/\s+/).filter(Boolean));
 
 const answers = new Map<string, { readonly askedAt: Millis; readonly all: Promise<Container[] | null> }>();
 

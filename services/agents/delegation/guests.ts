@@ -34,7 +34,7 @@ export function guestServerAskedBy([path = "", ...words]: readonly string[]): st
  * The processes of the guests that have begun since then. Older guests start processes all the time, but only those
  * of an `exec` have their parent outside.
  */
-function guestsSince(all: readonly Placed[], since: Millis, isExec: boolean): Placed[] {
+export function guestsSince(all: readonly Placed[], since: Millis, isExec: boolean): Placed[] {
   const guestOf = ({ cgroup }: Pick<Placed, "cgroup">): string | undefined => GUEST.exec(cgroup)?.[0];
   const hasEntered = (each: Placed): boolean => guestOf({ cgroup: cgroupOf(each.parent) }) !== guestOf(each);
   const begun = new Set(begunSince(all, since));

@@ -8,7 +8,9 @@ import { bootNow } from "../../../network/kernel/clock.ts";
 import { CONTAINERS } from "../files.ts";
 import { textOf } from "../storage/kernelfiles.ts";
 import { type Container, identitiesOf, nameOf } from "./containers.ts";
-import { ask, containersAfter } from "./engines.ts";
+import { ask, containersOf, inspect } from "./engines.ts";
+import { guestsSince } from "./guests.ts";
+import { allProcesses } from "./launchers.ts";
 
 /** At least, if the member's processes have used up its `stopTimeout`. */
 const GRACE_MS: Millis = 3000;
@@ -21,6 +23,8 @@ export interface Claim {
   readonly isId: boolean;
   /** Otherwise they may be another member's. */
   readonly isSure: boolean;
+  /** Each call makes it anew. */
+  readonly isRun?: boolean;
 }
 
 interface Running {
@@ -36,6 +40,12 @@ export interface OfEngine {
   readonly claims: readonly Claim[];
   /** As of the last answer, because a container may outlive its engine. */
   readonly running: readonly Running[];
+  /** The time of that answer, or else of the member's start, by the boot-time clock. */
+  readonly seenAt?: Millis;
+  /** The containers of a call are not known yet. */
+  readonly hasOpenCall?: boolean;
+  /** Its group has hard proofs. */
+  readonly isHard?: boolean;
 }
 
 /** By the engine's program. */
@@ -108,7 +118,46 @@ async function kill(container: Running): Promise<void> {
   }
 }
 
-/** Call it when the member's processes have ended. Throws while one of its containers runs. */
+/** An engine that `hangs` may yet carry out a start. */
+type Answer = readonly Container[] | "hangs" | "fails";
+
+/** By their names if it can, because an engine is silent about all containers while a stranger's hangs. */
+function askAbout(engine: string, { claims, hasOpenCall }: OfEngine): Promise<Answer> {
+  const keys = claims.map(({ key }) => key);
+  const isOfCompose = keys.some((key) => key.includes(" "));
+  return (hasOpenCall || isOfCompose ? containersOf(engine) : inspect(engine, keys)).then(
+    (all) => [...new Map(all.map((each) => [each.Id, each])).values()],
+    (error) => (error.killed ? "hangs" : "fails"),
+  );
+}
+
+/** Without an answer, the kernel must show that no container has begun since the last one. */
+async function mayRunUnseen(record: string, known: OfEngine, hangs: boolean): Promise<boolean> {
+  const isAwaited = ({ key, isRun }: Claim) => isRun && !known.running.some(({ keys }) => keys.includes(key));
+  if (hangs && (known.hasOpenCall || known.claims.some(isAwaited))) return true;
+  return guestsSince(await allProcesses(dirname(record)), known.seenAt ?? 0, false).length > 0;
+}
+
+/** The engine may still have the order to start these, although their client is dead. */
+async function removeUnstarted(
+  engine: string,
+  { claims }: OfEngine,
+  all: readonly Container[],
+): Promise<void> {
+  const ids = all.flatMap((each) =>
+    each.State.Status === "created" && claimsOn(keysOf(each), claims).some(({ isRun }) => isRun)
+      ? each.Id
+      : [],
+  );
+  if (ids.length > 0) await ask(engine, ["rm", "--force", ...ids]).catch(() => {}); // the next question tells
+  if (ids.length > 0 && (await inspect(engine, ids)).length > 0)
+    throw new LeaseholdError(
+      "service",
+      `${basename(engine)} may yet start its container ${ids[0]}; remove that`,
+    );
+}
+
+/** Call it when the member's processes have ended. Throws while one of its containers runs, or may run. */
 export async function endContainers(
   record: string,
   own: OwnContainers,
@@ -116,9 +165,10 @@ export async function endContainers(
   warn: (text: string) => void,
 ): Promise<void> {
   for (const [engine, known] of Object.entries(own)) {
-    if (known.claims.length === 0) continue;
-    const all = await containersAfter(engine, bootNow());
-    const running = all === null ? known.running.filter(stillRuns) : claimedAmong(known.claims, all);
+    if (known.claims.length === 0 && !known.hasOpenCall) continue;
+    const answer = await askAbout(engine, known);
+    const isSilent = typeof answer === "string";
+    const running = isSilent ? known.running.filter(stillRuns) : claimedAmong(known.claims, answer);
     // Two members may share a project of Compose. What either may have started ends with the last.
     const others = claimsOfOthers(record);
     const shared = running.filter(
@@ -129,13 +179,20 @@ export async function endContainers(
     const claims = known.claims.filter(({ key }) => !shared.some(({ keys }) => keys.includes(key)));
     if (shared.length > 0)
       recordContainers(record, Object.assign(own, { [engine]: { ...known, claims, running: left } }), warn);
-    if (left.length === 0) continue;
-    warn(
-      `its containers have outlasted its stop, and are stopped: ${left.map(({ name }) => name).join(", ")}`,
-    );
-    const grace = Math.max(graceUntil - bootNow(), GRACE_MS);
-    const order = ["stop", "-t", String(Math.ceil(grace / 1000)), ...left.map(({ id }) => id)];
-    if (all !== null) await ask(engine, order, process.env, Math.ceil(grace) + KILL_MS).catch(() => {}); // the kill follows
-    await Promise.all(left.map(kill));
+    if (left.length > 0) {
+      warn(
+        `its containers have outlasted its stop, and are stopped: ${left.map(({ name }) => name).join(", ")}`,
+      );
+      const grace = Math.max(graceUntil - bootNow(), GRACE_MS);
+      const order = ["stop", "-t", String(Math.ceil(grace / 1000)), ...left.map(({ id }) => id)];
+      if (!isSilent) await ask(engine, order, process.env, Math.ceil(grace) + KILL_MS).catch(() => {}); // the kill follows
+      await Promise.all(left.map(kill));
+    }
+    if (!isSilent) await removeUnstarted(engine, known, answer);
+    else if (known.isHard && (await mayRunUnseen(record, known, answer === "hangs")))
+      throw new LeaseholdError(
+        "service",
+        `${basename(engine)} does not answer, so its containers may still run; restart that engine or this machine`,
+      );
   }
 }

@@ -12,6 +12,7 @@ import { reopen } from "../activators.ts";
 import { createCgroup, isPopulated, killAll } from "../cgroup.ts";
 import { type DelegationWatch, refusingPath, watchDelegation } from "../delegation/command.ts";
 import { ContainerWatch } from "../delegation/containerwatch.ts";
+import { containersNamedBy } from "../delegation/namedcontainers.ts";
 import { SessionWatch } from "../delegation/sessions.ts";
 import { EscapeWatch } from "../escapewatch.ts";
 import { isAlive, type MainProcess, recallMain } from "../exec.ts";
@@ -286,6 +287,8 @@ export class CgroupRunner implements ServiceRunner {
     const changed = (why: string | null): void => this.#unitChanged(name, service, why);
     const running = (state: UnitState): void => {
       service.mainPids = mainPidsOf(state);
+      // An operator may have edited and restarted it.
+      service.containers?.claim(containersNamedBy(spec, state));
       if (!covers(service, state))
         void this.#queues.inTurn(name, () => this.#follow(spec, granted, service, state));
       else
@@ -379,6 +382,7 @@ export class CgroupRunner implements ServiceRunner {
       tag: tagOf(this.#options.runtimeDirectory, name),
       youth: spec.type === "unit" ? startTimeout : 0,
       until: isServer ? this.#options.now() + startTimeout : Number.POSITIVE_INFINITY,
+      named: containersNamedBy(spec, state),
       record: this.#places.files(name).containers,
       isAdopted,
       isHard: () => wasHard || this.#hardGroups.includes(groupOf(name)),

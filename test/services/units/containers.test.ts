@@ -23,7 +23,10 @@ function listWith(policy: string): Promise<void> {
   return machine.write("/run/containers", JSON.stringify(all));
 }
 
-const isNoted = (name = NAME) => until("the record", () => has(`/run/leasehold-test/${name}.containers`));
+const isNoted = (name = NAME) =>
+  until("the claim", async () =>
+    (await machine.tryRun(["cat", `/run/leasehold-test/${name}.containers`])).stdout.includes("id-of-own"),
+  );
 
 async function losesPolicy(): Promise<void> {
   const updated = () => machine.run(["sh", "-c", "cat /run/updated 2>/dev/null || :"]);
@@ -84,16 +87,14 @@ test("G14: a policy that somebody sets later is removed too, also by the next da
 });
 
 /** The engine lists the member's container as just begun, and ignores the order to stop it. */
-async function runContainer(): Promise<void> {
+async function runContainer(Labels: object = { "com.docker.compose.project": "shop" }): Promise<void> {
   await machine.run(["sh", "-c", "systemd-run -q --collect -u id-of-own -p Type=exec env sleep 3497"]);
   await until("its process", () => isRunning("sleep 3497"));
   const Pid = Number(await machine.run(["pgrep", "-fx", "sleep 3497"]));
   const State = { Pid, StartedAt: new Date(Date.now() + 60_000).toISOString() };
   await machine.write(
     "/run/containers",
-    JSON.stringify([
-      { Id: "id-of-own", Name: "/own", State, Config: { Labels: { "com.docker.compose.project": "shop" } } },
-    ]),
+    JSON.stringify([{ Id: "id-of-own", Name: "/own", State, Config: { Labels } }]),
   );
 }
 
@@ -141,6 +142,54 @@ test("G14: a container that either of two members may have started ends with the
   assert.equal(await isRunning("sleep 3497"), true);
   await driver.ask("stop");
   assert.equal(await isRunning("sleep 3497"), false);
+});
+
+/** The watcher sees no call of this client. */
+async function startNamed(engine: string, type: "command" | "unit" = "command") {
+  const call = ["/opt/nerdctl", "run", "--name", "own", "image"];
+  await machine.write("/opt/nerdctl", "#!/bin/sh\nexec sleep 1000");
+  await machine.run(["chmod", "+x", "/opt/nerdctl"]);
+  await machine.write("/usr/local/bin/nerdctl", ENGINE.replace("\n", `\n${engine}\n`));
+  await machine.write("/etc/systemd/system/box.service", `[Service]\nExecStart=${call.join(" ")}\n`);
+  const driver = newDriver();
+  const member = calling({ type, command: call, unit: "box.service", isHard: true });
+  assert.equal((await driver.ask("start", member)).value, null);
+  return driver;
+}
+
+test("G14: the container of a command line ends without a seen call or a list of all containers", async () => {
+  for (const type of ["command", "unit"] as const) {
+    const driver = await startNamed("[ $1 != ps ] || exit 1", type);
+    await runContainer({});
+    assert.equal((await driver.ask("stop")).value, null);
+    assert.equal(await isRunning("sleep 3497"), false, type);
+  }
+});
+
+test("G14: a stop fails while the engine hangs and may yet start the container", async () => {
+  const driver = await startNamed("[ $1 != ps ] || exit 1; [ -e /run/well ] || exec sleep 60");
+  assert.match(String((await driver.ask("stop")).value), /nerdctl does not answer/);
+  await runContainer({});
+  await machine.write("/run/well", "");
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.equal(await isRunning("sleep 3497"), false);
+});
+
+test("G14: without its engine, a stop fails while a container runs that has begun since", async () => {
+  const driver = await startNamed("exit 1");
+  machine.spawn(["systemd-run", "-q", "--scope", "-u", "nerdctl-1", "env", "sleep", "3498"]);
+  await until("its process", () => isRunning("sleep 3498"));
+  assert.match(String((await driver.ask("stop")).value), /nerdctl does not answer/);
+  await machine.run(["systemctl", "stop", "nerdctl-1.scope"]);
+  assert.equal((await driver.ask("stop")).value, null);
+});
+
+test("G14: a stop removes a container whose start may be on its way", async () => {
+  const made = { Id: "id-of-own", Name: "/own", State: { Status: "created" }, Config: {} };
+  await machine.write("/run/containers", JSON.stringify([made]));
+  const driver = await startNamed("[ $1 != rm ] || echo [] >/run/containers");
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.equal(await machine.run(["cat", "/run/containers"]), "[]\n");
 });
 
 test("G14: an engine's answer in another form is a warning", async () => {
