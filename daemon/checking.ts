@@ -10,11 +10,12 @@ import { type ApplyVerdict, checkApply } from "../configuration/apply.ts";
 import { diff } from "../configuration/diff.ts";
 import { render } from "../configuration/render.ts";
 import { parseYaml } from "../configuration/yaml.ts";
-import { FIRST_LEVEL, levelNeeded } from "../consensus/ledger/levels.ts";
+import { FIRST_LEVEL, GUARDED_FROM, levelNeeded } from "../consensus/ledger/levels.ts";
 import { messageOf } from "../errors.ts";
 import { withDeviceChecks } from "../fencing/devices/check.ts";
 import { unitStatesWithMounts } from "../services/agents/storage/unitmounts.ts";
 import { unitStates } from "../services/agents/unit.ts";
+import { withGuardedMembers } from "./machine/guardedmembers.ts";
 import { withOutlivingChecks } from "./machine/outliving.ts";
 import { missingChecks, missingPrograms, missingUnits, withLacks } from "./machine/programs.ts";
 import type { Answer, Answers, Job } from "./operations/documentworker.ts";
@@ -24,7 +25,7 @@ async function check(job: Extract<Job, { type: "check" }>): Promise<ApplyVerdict
   const source = parseYaml(job.file, job.yaml);
   const verdict = checkApply(source, job);
   // The job may come from an older daemon. The first release sends neither field.
-  const { self = null, speaks = FIRST_LEVEL } = job;
+  const { self = null, speaks = FIRST_LEVEL, level = FIRST_LEVEL } = job;
   if (!verdict.ok) return verdict;
   const { document } = verdict;
   // An older daemon would write the document to the log without the fields that it does not know.
@@ -52,12 +53,13 @@ async function check(job: Extract<Job, { type: "check" }>): Promise<ApplyVerdict
     job.peerUnits,
     job.force,
   );
-  return withDeviceChecks(
+  const checked = await withDeviceChecks(
     await withAgentChecks(complete, source, job.current),
     source,
     job.current,
     job.outlets,
   );
+  return level < GUARDED_FROM ? checked : withGuardedMembers(checked, source, job.current);
 }
 
 function pack(verdict: ApplyVerdict): Answers["check"] {

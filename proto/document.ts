@@ -140,6 +140,7 @@ function groupToWire(group: GroupSpec): leasehold.v1.LedgerGroupSpec.$Properties
     needs: (group.needs ?? []).map(cidrToWire),
     includes: [...(group.includes ?? [])],
     ...(group.proofs === "hard" ? { hardProofs: true } : {}),
+    ...(group.guarded && { guarded: [...group.guarded] }),
   };
 }
 
@@ -157,6 +158,9 @@ function groupFromWire(wire: leasehold.v1.LedgerGroupSpec): GroupSpec {
       ? {}
       : { includes: wire.includes.map((each) => groupName(name(each, "a group's name"))) }),
     ...(wire.hardProofs ? { proofs: "hard" } : {}),
+    ...(wire.guarded.length === 0
+      ? {}
+      : { guarded: wire.guarded.map((each) => name(each, "a member's name")) }),
   };
 }
 

@@ -395,7 +395,8 @@ function serviceSpecOf(local: LocalGroup, { spec }: LocalService): ServiceSpec {
   }
   const storage = local.spec?.members.some(impliesHardProofs) && { hasStorage: true as const };
   const proofs = local.spec?.accepts.includes("guard") === false && { isHard: true as const };
-  const common = { name, startTimeout, ...storage, ...proofs };
+  const guarded = local.spec?.guarded?.includes(spec.name) && { isGuarded: true as const };
+  const common = { name, startTimeout, ...storage, ...proofs, ...guarded };
   return spec.type === "unit"
     ? { type: "unit", unit: spec.unit, ...common }
     : { type: "command", command: spec.command, environment: spec.environment, ...common };

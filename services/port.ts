@@ -19,6 +19,8 @@ export type ServiceSpec =
       readonly hasStorage?: true;
       /** Its group needs hard proofs, so no engine may start its containers at boot (G14). */
       readonly isHard?: true;
+      /** `apply` would have refused it with a guest, so its start does (G8). */
+      readonly isGuarded?: true;
     }
   /** The unit's cgroup is what its guard process kills at the deadline. */
   | {
@@ -28,6 +30,7 @@ export type ServiceSpec =
       readonly startTimeout: Millis;
       readonly hasStorage?: true;
       readonly isHard?: true;
+      readonly isGuarded?: true;
     }
   | ResourceSpec;
 

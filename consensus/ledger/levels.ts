@@ -37,6 +37,9 @@ export const LEAVING_FROM = 4;
 /** From this level on, a Ready carries rounds of probes, and the disks that they find. */
 export const ROUNDS_FROM = 4;
 
+/** From this level on, a group lists the members that must stay within their guard. */
+export const GUARDED_FROM = 4;
+
 /** The lowest level that allows this command. */
 export function levelNeeded(command: Command): number {
   if (command.askedWith !== undefined) return REVOCATION_FROM_LEVEL;
@@ -53,6 +56,7 @@ export function levelNeeded(command: Command): number {
     case "watchdog":
       return FENCE_POLICY_FROM;
     case "configure":
+      if (command.document.groups.some(({ guarded }) => guarded !== undefined)) return GUARDED_FROM;
       if (command.document.groups.some(({ members }) => members.some(({ type }) => type === "resource")))
         return 3;
       if (command.document.groups.some(({ replicaOf }) => replicaOf !== undefined)) return 3;

@@ -166,6 +166,8 @@ export interface GroupSpec {
   readonly accepts: readonly ProofKind[];
   /** The group asks for hard proofs, itself or by a member. `accepts` follows from it. */
   readonly proofs?: "hard";
+  /** The members that `apply` has taken because their guard ends all their work. They must stay so (G8). */
+  readonly guarded?: readonly string[];
   /** Subnets that its node must have working, besides those of its addresses. */
   readonly needs?: readonly Cidr[];
   /** The groups of the file that became part of this one, because they share an address with it. */

@@ -18,7 +18,7 @@ import { failingJobs } from "../../services/agents/blockedunits.ts";
 import type { Reservation } from "../../services/agents/reserved.ts";
 import { isWithin } from "../../services/agents/storage/mounts.ts";
 import { hasSystemd } from "../../services/agents/systemctl.ts";
-import { delegationOf } from "../../services/agents/unguarded.ts";
+import { delegationOf, OR_ANY } from "../../services/agents/unguarded.ts";
 import { foreignUnit, type UnitState } from "../../services/agents/unit.ts";
 import { isBind, mountedNameOf, mountOf } from "../../services/disknames.ts";
 import type { Finding } from "../../services/types.ts";
@@ -31,8 +31,9 @@ import {
   mountFault,
   sharedUnitFault,
   stopCommandFault,
+  workOf,
 } from "./outliving.ts";
-import { restartingCommands } from "./unguarded.ts";
+import { commandsWithGuests, restartingCommands } from "./unguarded.ts";
 
 export interface ForeignSources {
   /** State of each unit, by its name. */
@@ -63,6 +64,7 @@ export async function findForeign(document: ClusterDocument, sources: ForeignSou
   return [
     ...foreignAddresses(document, sources),
     ...(await foreignUnits(document, sources)),
+    ...(await commandsWithGuests(document)),
     ...(await restartingCommands(document)),
     ...(sources.lacking?.(document) ?? []),
   ];
@@ -139,6 +141,16 @@ async function foreignUnits(document: ClusterDocument, sources: ForeignSources):
             text: `${unit}: ${describeMountStep(state.mountStep)}`,
             advice: true,
           });
+        const isGuarded = spec.members.some(
+          (each) => workOf(each) === unit && spec.guarded?.includes(each.name),
+        );
+        const outliving = isGuarded
+          ? (stopCommandFault(spec, unit, state) ?? delegationFault(spec, state))
+          : null;
+        if (outliving !== null) {
+          found.push({ group, address: null, text: `${unit}: ${outliving}, or ${OR_ANY}` });
+          continue;
+        }
         const fault =
           stopCommandFault(spec, unit, state) ??
           // `starters` names what the unit's own command line shows.

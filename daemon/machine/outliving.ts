@@ -23,6 +23,7 @@ import {
   containerOf,
   containerStepsAmong,
   describeGuest,
+  OR_ANY,
   RESTART_POLICY,
 } from "../../services/agents/unguarded.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
@@ -33,8 +34,7 @@ export type UnitStates = ReadonlyMap<string, UnitState>;
 /** By the name of the node. */
 export type PeerUnits = ReadonlyMap<string, UnitStates>;
 
-const OR_ANY = "proofs: any if it may be active on two nodes";
-const reliesOnGuard = ({ accepts }: GroupSpec): boolean => accepts.includes("guard");
+export const reliesOnGuard = ({ accepts }: GroupSpec): boolean => accepts.includes("guard");
 
 const asksForHardProofs = ({ proofs, members }: GroupSpec): boolean =>
   proofs === "hard" || members.some(impliesHardProofs);
@@ -303,7 +303,7 @@ export const hasFaultElsewhere = ({ groups }: ClusterDocument, peers: PeerUnits)
     [...states.values()].some((each) => each.mountStep ?? each.bootDoubt ?? each.unended),
   );
 
-function workOf(member: MemberSpec): string | null {
+export function workOf(member: MemberSpec): string | null {
   if (member.type === "resource") return member.subject;
   return member.type === "unit" ? member.unit : member.type === "command" ? member.command.join(" ") : null;
 }
@@ -409,7 +409,7 @@ export async function withOutlivingChecks(
 }
 
 /** The document does not keep whether `proofs: any` was written. */
-function writtenGroups({ value }: Source): Map<unknown, { at: number; saysAny: boolean }> {
+export function writtenGroups({ value }: Source): Map<unknown, { at: number; saysAny: boolean }> {
   const groups = value instanceof Map ? value.get("groups") : null;
   return new Map(
     (Array.isArray(groups) ? groups : []).flatMap((group, at) =>

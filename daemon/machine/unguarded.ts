@@ -8,6 +8,7 @@ import {
   comesBack,
   containerStepsAmong,
   delegationOf,
+  guestFault,
   RESTART_POLICY,
 } from "../../services/agents/unguarded.ts";
 import type { Runner } from "../../services/runner.ts";
@@ -32,6 +33,18 @@ export const delegatingCommands = ({ groups }: ClusterDocument): Foreign[] =>
       return text === null ? [] : [{ group: group.name, address: null, text, advice: true } as const];
     }),
   );
+
+/** This node's script may differ from the one that `apply` has read (G8). */
+export async function commandsWithGuests({ groups }: ClusterDocument): Promise<Foreign[]> {
+  const found: Foreign[] = [];
+  for (const { name: group, members, guarded } of groups)
+    for (const member of members) {
+      if (member.type !== "command" || !guarded?.includes(member.name)) continue;
+      const fault = guestFault(await shellStepsIn([member.command]));
+      if (fault !== null) found.push({ group, address: null, text: `${member.name}: ${fault}` });
+    }
+  return found;
+}
 
 /** A script or compose file can get a policy after `apply`. Without storage, containers need `proofs: any`. */
 export async function restartingCommands({ groups }: ClusterDocument): Promise<Foreign[]> {

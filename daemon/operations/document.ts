@@ -266,6 +266,7 @@ export class DocumentOperations {
       ports,
       self,
       speaks: NEWEST_LEVEL,
+      level: this.#ledger.level,
       running,
       force,
       packed: true,

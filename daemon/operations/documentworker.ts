@@ -30,6 +30,8 @@ export type Job =
       readonly self?: NodeId | null;
       /** The newest level that the daemon speaks. The first release names none. */
       readonly speaks?: number;
+      /** The level in force. Earlier releases name none. */
+      readonly level?: number;
       /** Groups that run on it now. */
       readonly running?: readonly GroupName[];
       readonly peerUnits?: PeerUnits;

@@ -6893,6 +6893,9 @@ export namespace leasehold {
             /** LedgerGroupSpec includes. */
             includes: string[];
 
+            /** LedgerGroupSpec guarded. */
+            guarded: string[];
+
             /**
              * Creates a new LedgerGroupSpec instance using the specified properties.
              * @param [properties] Properties to set
@@ -6973,6 +6976,9 @@ export namespace leasehold {
                 /** LedgerGroupSpec includes */
                 includes?: string[];
 
+                /** LedgerGroupSpec guarded */
+                guarded?: string[];
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -6988,6 +6994,7 @@ export namespace leasehold {
               needs?: leasehold.v1.LedgerCidr.$Shape[];
               replicaOf?: string;
               includes?: string[];
+              guarded?: string[];
               $unknowns?: Uint8Array[];
             };
         }

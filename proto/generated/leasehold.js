@@ -20297,6 +20297,7 @@ export const leasehold = $root.leasehold = (() => {
              * @property {Array.<leasehold.v1.LedgerCidr.$Properties>} [needs] LedgerGroupSpec needs
              * @property {string} [replicaOf] LedgerGroupSpec replicaOf
              * @property {Array.<string>} [includes] LedgerGroupSpec includes
+             * @property {Array.<string>} [guarded] LedgerGroupSpec guarded
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -20320,6 +20321,7 @@ export const leasehold = $root.leasehold = (() => {
              *   needs?: Array.<leasehold.v1.LedgerCidr.$Shape>;
              *   replicaOf?: string;
              *   includes?: Array.<string>;
+             *   guarded?: Array.<string>;
              *   $unknowns?: Array.<Uint8Array>;
              * }} leasehold.v1.LedgerGroupSpec.$Shape
              */
@@ -20338,6 +20340,7 @@ export const leasehold = $root.leasehold = (() => {
                 this.accepts = [];
                 this.needs = [];
                 this.includes = [];
+                this.guarded = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -20416,6 +20419,14 @@ export const leasehold = $root.leasehold = (() => {
              */
             LedgerGroupSpec.prototype.includes = $util.emptyArray;
 
+            /**
+             * LedgerGroupSpec guarded.
+             * @member {Array.<string>} guarded
+             * @memberof leasehold.v1.LedgerGroupSpec
+             * @instance
+             */
+            LedgerGroupSpec.prototype.guarded = $util.emptyArray;
+
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
 
@@ -20477,6 +20488,9 @@ export const leasehold = $root.leasehold = (() => {
                 if (message.needs != null && message.needs.length)
                     for (let i = 0; i < message.needs.length; ++i)
                         $root.leasehold.v1.LedgerCidr.encode(message.needs[i], writer.uint32(/* id 42, wireType 2 =*/338).fork(), _depth + 1).ldelim();
+                if (message.guarded != null && message.guarded.length)
+                    for (let i = 0; i < message.guarded.length; ++i)
+                        writer.uint32(/* id 43, wireType 2 =*/346).string(message.guarded[i]);
                 if (message.replicaOf != null && $Object.hasOwnProperty.call(message, "replicaOf") && message.replicaOf !== "")
                     writer.uint32(/* id 60, wireType 2 =*/482).string(message.replicaOf);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
@@ -20601,6 +20615,14 @@ export const leasehold = $root.leasehold = (() => {
                             if (!(message.includes && message.includes.length))
                                 message.includes = [];
                             message.includes.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 43: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.guarded && message.guarded.length))
+                                message.guarded = [];
+                            message.guarded.push(reader.stringVerify());
                             continue;
                         }
                     }
@@ -20729,6 +20751,13 @@ export const leasehold = $root.leasehold = (() => {
                     for (let i = 0; i < object.includes.length; ++i)
                         message.includes[i] = $String(object.includes[i]);
                 }
+                if (object.guarded) {
+                    if (!$Array.isArray(object.guarded))
+                        throw $TypeError(".leasehold.v1.LedgerGroupSpec.guarded: array expected");
+                    message.guarded = $Array(object.guarded.length);
+                    for (let i = 0; i < object.guarded.length; ++i)
+                        message.guarded[i] = $String(object.guarded[i]);
+                }
                 return message;
             };
 
@@ -20755,6 +20784,7 @@ export const leasehold = $root.leasehold = (() => {
                     object.accepts = [];
                     object.includes = [];
                     object.needs = [];
+                    object.guarded = [];
                 }
                 if (options.defaults) {
                     object.name = "";
@@ -20791,6 +20821,11 @@ export const leasehold = $root.leasehold = (() => {
                     object.needs = $Array(message.needs.length);
                     for (let j = 0; j < message.needs.length; ++j)
                         object.needs[j] = $root.leasehold.v1.LedgerCidr.toObject(message.needs[j], options, _depth + 1);
+                }
+                if (message.guarded && message.guarded.length) {
+                    object.guarded = $Array(message.guarded.length);
+                    for (let j = 0; j < message.guarded.length; ++j)
+                        object.guarded[j] = message.guarded[j];
                 }
                 if (message.replicaOf != null && $Object.hasOwnProperty.call(message, "replicaOf"))
                     object.replicaOf = message.replicaOf;

@@ -32,6 +32,8 @@ export interface ServiceFiles {
 }
 
 export const CONTAINERS = ".containers";
+/** After that file's name: the list for the guard, with `ENGINE NAME-OR-ID PID` in each line. */
+export const FOR_GUARD = "-guarded";
 /** The guard adds these to the permit's path. */
 export const CLEANS_UP = ".cleans-up";
 export const LAPSED = ".lapsed";

@@ -34,7 +34,7 @@ const LET_STOP = "let-stop";
 const SCRIPT = `
 use strict;
 my (undef, $cgroup, $home, $deadline, $unit, $permit, $clock_gettime, $positions, @parts) = @ARGV;
-my ($users, $tag, $main) = @ENV{qw(USER_SLICE TAG MAIN)};
+my ($users, $tag, $main, $containers) = @ENV{qw(USER_SLICE TAG MAIN CONTAINERS)};
 $0 = "leasehold-guard $cgroup";
 $SIG{$_} = 'IGNORE' for qw(TERM HUP INT QUIT PIPE ALRM USR1 USR2);
 ${PERL_CLOCK}
@@ -133,6 +133,19 @@ sub without_stop_commands {
   }
   return grep { !(has_result($_) && kill('CONT', $_)) } @doubtful;
 }
+# The engine may hang, but only it knows a container that has just begun, and heeds a restart policy.
+my %of_engine;
+for (split(/\\n/, get($containers))) {
+  my ($engine, $key, $pid) = split;
+  kill('KILL', $pid) if $pid && index(get("/proc/$pid/cgroup"), $key) >= 0;
+  push(@{$of_engine{$engine}}, $key);
+}
+for my $engine (keys %of_engine) {
+  next if fork() // 1;
+  open(STDOUT, '>', '/dev/null');
+  exec(qw(timeout -s KILL 5), $engine, qw(stop -t 0), @{$of_engine{$engine}});
+  exit 1;
+}
 my ($stop, $tries) = ($unit eq '' ? 0 : stop(), 0);
 while (1) {
   my @left = populated();
@@ -205,6 +218,8 @@ export interface Guarded {
   readonly tag?: number | undefined;
   /** The file that names a command's process. */
   readonly main?: string;
+  /** The file that lists its containers. */
+  readonly containers?: string;
 }
 
 /**
@@ -212,7 +227,7 @@ export interface Guarded {
  * also if the guard's clock differs from the daemon's.
  */
 export async function startGuard(
-  { cgroup, parts, spared = [], home, deadline, unit, permit, tag, main = "" }: Guarded,
+  { cgroup, parts, spared = [], home, deadline, unit, permit, tag, main = "", containers = "" }: Guarded,
   now: () => Millis,
 ): Promise<ServiceGuard> {
   let sent = guardDeadline(deadline);
@@ -241,6 +256,7 @@ export async function startGuard(
       PATH: process.env.PATH ?? "/usr/bin:/bin",
       LC_ALL: "C",
       MAIN: main,
+      CONTAINERS: containers,
       ...(tag !== undefined && { USER_SLICE: userSlice(), TAG: String(tag) }),
     },
     cwd: "/",

@@ -126,6 +126,8 @@ const runsGuest = ([program]: readonly [string, number]): boolean => Object.hasO
 export const containerOf = (text: string): string | null =>
   delegationsIn(wordsOf(text)).find(runsGuest)?.[0] ?? null;
 
+export const OR_ANY = "proofs: any if it may be active on two nodes";
+
 export const describeGuest = (program: string): string =>
   OF_CONTAINERS.test(program)
     ? `${program} runs its container where no guard ends it with the lease; write podman run --cgroups=split --replace`
@@ -174,6 +176,13 @@ export function containerStepsAmong(written: readonly string[]): string[] {
       (containerOf(step) !== null && found.some(([, at]) => at >= begin && at < end))
     );
   });
+}
+
+/** Why a member with these steps is not within its guard, or null. */
+export function guestFault(steps: readonly string[]): string | null {
+  const guests = containerStepsAmong(steps);
+  if (guests.length === 0) return null;
+  return `${guests.some(comesBack) ? RESTART_POLICY : describeGuest(containerOf(guests[0]!)!)}, or ${OR_ANY}`;
 }
 
 export interface UnguardedProcess {

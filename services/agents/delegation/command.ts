@@ -17,7 +17,7 @@ import { startingServices } from "../leftjobs.ts";
 import { standIns, suFolder } from "../resources/path.ts";
 import { hasSystemd, systemctl } from "../systemctl.ts";
 import { memberOf, tagOf } from "../tags.ts";
-import { comesBack, containerStepsAmong, GUEST_PROGRAMS, RESTART_POLICY } from "../unguarded.ts";
+import { comesBack, containerStepsAmong, GUEST_PROGRAMS, guestFault, RESTART_POLICY } from "../unguarded.ts";
 import { monotonicNow, type UnitState, unitStates } from "../unit.ts";
 import { startsAtBoot } from "../unitstate.ts";
 import { type Needs, namesToStart, needsOf, servicesAskedBy, unitsStartedBy } from "./askedunits.ts";
@@ -300,7 +300,9 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   const starting = isAdopted ? [] : written;
   for (const each of starting) {
     const certain = each.run.filter(isShell).flatMap(certainStepsOf);
-    const objection = await objectionTo(shellStepsOf(each), certain, () => userOf(watched, each));
+    const objection =
+      (spec.isGuarded ? guestFault(shellStepsOf(each)) : null) ??
+      (await objectionTo(shellStepsOf(each), certain, () => userOf(watched, each)));
     if (objection !== null) throw wrongHere(objection);
   }
   const texts = starting.flatMap(({ run, named }) => [...run, ...named]);

@@ -12,7 +12,15 @@ import { bootNow } from "../../../network/kernel/clock.ts";
 import { describePolicy, swarmRemedy } from "./bootguests.ts";
 import { type Call, type CallWatch, searchNow, watchCalls } from "./calls.ts";
 import { type Container, hasPolicy, identitiesOf, nameOf, parseCall } from "./containers.ts";
-import { ask, containersAfter, engineOf, hasEngine, pathOf, reachesEngine } from "./engines.ts";
+import {
+  ask,
+  containersAfter,
+  engineOf,
+  hasEngine,
+  keepUntilDaemonStops,
+  pathOf,
+  reachesEngine,
+} from "./engines.ts";
 import { containerNamedBy, type NamedContainer } from "./namedcontainers.ts";
 import { type Noted, ownAmong } from "./notedcalls.ts";
 import {
@@ -214,7 +222,7 @@ export class ContainerWatch {
   async #look(after: Millis): Promise<boolean> {
     const [calls, isHard] = [[...this.#calls.values()], this.#options.isHard()];
     let isClean = true;
-    for (const engine of new Set([...calls.map((call) => call.engine), ...(isHard ? this.#engines() : [])])) {
+    for (const engine of new Set([...calls.map((call) => call.engine), ...this.#engines()])) {
       // The member's own call reports an engine that does not answer.
       const all = await containersAfter(engine, after);
       isClean &&= all !== null;
@@ -225,6 +233,7 @@ export class ContainerWatch {
         calls.filter((call) => call.engine === engine),
         after,
       );
+      if (claims.length > 0 && !this.#over.aborted) void keepUntilDaemonStops(engine, this.#options.warn);
       const isOwn = (each: Container): boolean =>
         claims.some(({ key }) => key === each.Id) || identitiesOf(each).some((id) => identities.includes(id));
       for (const container of isHard ? all.filter(hasPolicy).filter(isOwn) : [])

@@ -4,10 +4,13 @@ import { existsSync, statSync } from "node:fs";
 import { basename } from "node:path";
 import { promisify } from "node:util";
 import type { Millis } from "../../../consensus/core/types.ts";
+import { messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { ownTurn } from "../spawnqueue.ts";
+import { unitRuns } from "./begununits.ts";
 import { type Call, PROGRAM_FOLDERS } from "./calls.ts";
 import type { Container } from "./containers.ts";
+import { stopAfterDaemon } from "./sessionorder.ts";
 
 const ENGINES = ["docker", "podman", "nerdctl"];
 const ASK_MS: Millis = 10_000;
@@ -75,6 +78,20 @@ export async function inspect(engine: string, keys: readonly string[]): Promise<
 
 export const containersOf = async (engine: string): Promise<Container[]> =>
   inspect(engine, (await ask(engine, ["ps", "-aq"])).split(/\s+/).filter(Boolean));
+
+const SERVERS: Readonly<Record<string, string>> = { docker: "docker.service", nerdctl: "containerd.service" };
+/** The servers that are being ordered, or cannot be. */
+const ordering = new Set<string>();
+
+/** At a shutdown, the server would end a member's containers out of turn, and by its own timeout. Never rejects. */
+export async function keepUntilDaemonStops(engine: string, warn: (text: string) => void): Promise<void> {
+  const unit = SERVERS[basename(engine)];
+  if (unit === undefined || ordering.has(unit) || !unitRuns().has(unit)) return;
+  ordering.add(unit);
+  const why = await stopAfterDaemon(unit).catch(messageOf);
+  if (why === null) ordering.delete(unit);
+  else warn(`a shutdown may end its containers too early, so move the group before one: ${why}`);
+}
 
 const answers = new Map<string, { readonly askedAt: Millis; readonly all: Promise<Container[] | null> }>();
 

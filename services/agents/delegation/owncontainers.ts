@@ -5,7 +5,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { LeaseholdError, messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
-import { CONTAINERS } from "../files.ts";
+import { CONTAINERS, FOR_GUARD } from "../files.ts";
 import { textOf } from "../storage/kernelfiles.ts";
 import { type Container, identitiesOf, nameOf } from "./containers.ts";
 import { ask, containersOf, inspect } from "./engines.ts";
@@ -82,10 +82,29 @@ export function recallContainers(record: string): OwnContainers {
   }
 }
 
+/** The names that no answer has shown running yet. */
+const awaitedIn = ({ claims, running }: OfEngine): string[] =>
+  claims.flatMap(({ key, isRun }) => (isRun && !running.some(({ keys }) => keys.includes(key)) ? key : []));
+
+/** With hard proofs no takeover relies on the guard, so the containers get their orderly stop. */
+const listForGuard = (own: OwnContainers): string =>
+  Object.entries(own)
+    .filter(([, { isHard }]) => !isHard)
+    .flatMap(([engine, known]) => [
+      ...known.running.map(({ id, pid }) => `${engine} ${id} ${pid}\n`),
+      ...awaitedIn(known).map((name) => `${engine} ${name} 0\n`),
+    ])
+    .join("");
+
 export function recordContainers(record: string, own: OwnContainers, warn: (text: string) => void): void {
   try {
-    writeFileSync(`${record}.new`, JSON.stringify(own), { mode: 0o600 });
-    renameSync(`${record}.new`, record);
+    for (const [file, text] of [
+      [record, JSON.stringify(own)],
+      [record + FOR_GUARD, listForGuard(own)],
+    ] as const) {
+      writeFileSync(`${record}.new`, text, { mode: 0o600 });
+      renameSync(`${record}.new`, file);
+    }
   } catch (error) {
     warn(`the next daemon would not know its containers: ${messageOf(error)}`);
   }
@@ -133,8 +152,7 @@ function askAbout(engine: string, { claims, hasOpenCall }: OfEngine): Promise<An
 
 /** Without an answer, the kernel must show that no container has begun since the last one. */
 async function mayRunUnseen(record: string, known: OfEngine, hangs: boolean): Promise<boolean> {
-  const isAwaited = ({ key, isRun }: Claim) => isRun && !known.running.some(({ keys }) => keys.includes(key));
-  if (hangs && (known.hasOpenCall || known.claims.some(isAwaited))) return true;
+  if (hangs && (known.hasOpenCall || awaitedIn(known).length > 0)) return true;
   return guestsSince(await allProcesses(dirname(record)), known.seenAt ?? 0, false).length > 0;
 }
 

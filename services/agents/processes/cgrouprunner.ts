@@ -16,7 +16,7 @@ import { containersNamedBy } from "../delegation/namedcontainers.ts";
 import { SessionWatch } from "../delegation/sessions.ts";
 import { EscapeWatch } from "../escapewatch.ts";
 import { isAlive, type MainProcess, recallMain } from "../exec.ts";
-import { groupOf, marksOf } from "../files.ts";
+import { FOR_GUARD, groupOf, marksOf } from "../files.ts";
 import { endOtherGuards, type ServiceGuard, startGuard } from "../guard.ts";
 import type { Output, ServiceOutputs } from "../output.ts";
 import { type Runs, runsOf } from "../processless.ts";
@@ -193,13 +193,13 @@ export class CgroupRunner implements ServiceRunner {
   ): Promise<ServiceGuard> {
     await ownTurn();
     const [deadline, unit] = [this.#latest(spec.name, granted), spec.type === "unit" ? spec.unit : ""];
-    const { permit, main } = this.#places.files(spec.name);
+    const { permit, main, containers } = this.#places.files(spec.name);
     const [home, spared] = [this.#places.guards, this.#endings.spared(spec.name)];
     // The old guard's stop may have filled a cgroup that the new one would have to spare.
     if (!this.#services.has(spec.name) && this.#endings.hasLapsed(spec.name)) throw new NotAdopted();
     const tag = tagOf(this.#options.runtimeDirectory, spec.name);
     return await startGuard(
-      { cgroup, parts, spared, home, deadline, unit, permit, tag, main },
+      { cgroup, parts, spared, home, deadline, unit, permit, tag, main, containers: containers + FOR_GUARD },
       this.#options.now,
     );
   }

@@ -6,7 +6,15 @@ import { LeftWork } from "../delegation/leftwork.ts";
 import { membersWithContainers } from "../delegation/owncontainers.ts";
 import { escapees } from "../escapees.ts";
 import { forgetMain, recallMain } from "../exec.ts";
-import { checkedName, filesOf, forgetStart, groupOf, markBoot, type ServiceFiles } from "../files.ts";
+import {
+  checkedName,
+  FOR_GUARD,
+  filesOf,
+  forgetStart,
+  groupOf,
+  markBoot,
+  type ServiceFiles,
+} from "../files.ts";
 import { guardedCgroups } from "../guard.ts";
 import { hasFailedStop, processlessIn } from "../processless.ts";
 import { ownTurn } from "../spawnqueue.ts";
@@ -76,7 +84,7 @@ export class ServicePlaces {
 
   /** Call when the service's cgroups are empty. `place` is that of a unit. */
   forget(name: string, place: UnitCgroup | undefined): void {
-    rmSync(this.files(name).containers, { force: true });
+    for (const end of [FOR_GUARD, ""]) rmSync(this.files(name).containers + end, { force: true });
     if (place === undefined) {
       removeCgroup(this.cgroups(name)[0]);
       forgetMain(this.files(name).main);

@@ -145,15 +145,18 @@ test("G14: a container that either of two members may have started ends with the
 });
 
 /** The watcher sees no call of this client. */
-async function startNamed(engine: string, type: "command" | "unit" = "command") {
+async function startNamed(engine: string, type: "command" | "unit" = "command", isHard = true) {
   const call = ["/opt/nerdctl", "run", "--name", "own", "image"];
   await machine.write("/opt/nerdctl", "#!/bin/sh\nexec sleep 1000");
   await machine.run(["chmod", "+x", "/opt/nerdctl"]);
   await machine.write("/usr/local/bin/nerdctl", ENGINE.replace("\n", `\n${engine}\n`));
   await machine.write("/etc/systemd/system/box.service", `[Service]\nExecStart=${call.join(" ")}\n`);
   const driver = newDriver();
-  const member = calling({ type, command: call, unit: "box.service", isHard: true });
-  assert.equal((await driver.ask("start", member)).value, null);
+  const member = calling({ type, command: call, unit: "box.service", isHard });
+  assert.equal(
+    (await driver.ask("start", { ...member, deadline: isHard ? 60_000 : 4000, renewed: true })).value,
+    null,
+  );
   return driver;
 }
 
@@ -190,6 +193,29 @@ test("G14: a stop removes a container whose start may be on its way", async () =
   const driver = await startNamed("[ $1 != rm ] || echo [] >/run/containers");
   assert.equal((await driver.ask("stop")).value, null);
   assert.equal(await machine.run(["cat", "/run/containers"]), "[]\n");
+});
+
+test("G8: without hard proofs, the guard ends a container while the daemon hangs", async () => {
+  await runContainer({});
+  await startNamed('[ $1 != stop ] || echo "$@" >/run/stopped', "command", false);
+  await isNoted();
+  await machine.run(["pkill", "-STOP", "-f", "unitdriver"]);
+  await until("its end", async () => !(await isRunning("sleep 3497")) && (await has("/run/stopped")));
+  assert.equal(await machine.run(["cat", "/run/stopped"]), "stop -t 0 id-of-own\n");
+});
+
+test("G8: a member that was taken without a container does not start with one", async () => {
+  const { value } = await newDriver().ask("start", { spec: { ...command(CALL).spec, isGuarded: true } });
+  assert.match(String(value), /nerdctl runs its container where no guard.*proofs: any/);
+});
+
+test("a shutdown stops the daemon before the engine of a member's container", async () => {
+  await machine.write("/etc/systemd/system/containerd.service", "[Service]\nExecStart=sleep 1000\n");
+  await machine.run(["sh", "-c", "systemctl daemon-reload; systemctl restart containerd"]);
+  await startNamed("");
+  const order = () => machine.run(["systemctl", "show", "-pBefore,After", "leasehold-after-*"]);
+  await until("the order", async () => /^After=.*containerd\.service/m.test(await order()));
+  assert.match(await order(), /^Before=.*leaseholdd\.service/m);
 });
 
 test("G14: an engine's answer in another form is a warning", async () => {

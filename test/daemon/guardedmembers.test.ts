@@ -1,0 +1,47 @@
+/** A member that `apply` has taken as guarded must stay so (G8). */
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { parseYaml } from "../../configuration/yaml.ts";
+import { levelNeeded } from "../../consensus/ledger/levels.ts";
+import type { ClusterDocument } from "../../consensus/ledger/types.ts";
+import { withGuardedMembers } from "../../daemon/machine/guardedmembers.ts";
+import { commandsWithGuests } from "../../daemon/machine/unguarded.ts";
+import { documentOf, verdictOf, yamlWith } from "../services/resources/documents.ts";
+
+function applied(members: string, proofs: string, current: ClusterDocument | null) {
+  const yaml = yamlWith(members, proofs);
+  const verdict = withGuardedMembers(verdictOf(yaml), parseYaml("c.yaml", yaml), current);
+  assert.ok(verdict.ok);
+  return { ...verdict, guarded: verdict.document.groups[0]!.guarded };
+}
+
+test("G8: a new member stays guarded until its group writes its proofs, and an older one is spared", () => {
+  const both = "{unit: old.service}, {unit: new.service}";
+  const { document, guarded } = applied(both, "", documentOf(yamlWith("{unit: old.service}")));
+  assert.deepEqual(guarded, ["new"]);
+  assert.equal(levelNeeded({ type: "configure", baseRevision: 0, document, by: "", note: "" }), 4);
+  assert.deepEqual(applied("{unit: new.service, name: renamed}", "", document).guarded, ["renamed"]);
+  assert.equal(applied(both, "proofs: hard", document).guarded, undefined);
+  const allowed = applied(both, "proofs: any", document);
+  assert.match(allowed.changes.join(), /web may have work outside its guard/);
+  assert.equal(applied(both, "", allowed.document).guarded, undefined);
+});
+
+test("G8: a node is unfit once the script of such a member runs a container", async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "leasehold-guarded-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const foundWith = (step: string, proofs = "") => {
+    writeFileSync(`${folder}/app`, `#!/bin/sh\n${step}\n`, { mode: 0o700 });
+    return commandsWithGuests(applied(`{command: [${folder}/app]}`, proofs, null).document);
+  };
+  assert.deepEqual(
+    [await foundWith("exec server"), await foundWith("docker run db", "proofs: any")],
+    [[], []],
+  );
+  const [found] = await foundWith("docker run db");
+  assert.match(found!.text, /docker runs its container.*proofs: any/);
+  assert.equal(found!.advice, undefined);
+});
