@@ -2,11 +2,13 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { existsSync, writeFileSync } from "node:fs";
+import { basename } from "node:path";
 import { test } from "node:test";
+import { cgroupMount } from "../../services/agents/cgroup.ts";
 import { listMounts } from "../../services/agents/storage/mounts.ts";
 import { diskOf, NamedMounts } from "../../services/agents/storage/namedmounts.ts";
 import { canReach, pathOf } from "../../services/agents/storage/signatures.ts";
-import { folder, isMounted, outsider, resource, runner, sh, start, stop } from "./bench.ts";
+import { folder, isMounted, node, outsider, resource, runner, sh, start, stop } from "./bench.ts";
 import { attach, identityIn, isContainer, memberOn, newDisk, noAgents, noBtrfs } from "./loops.ts";
 
 test("X10: a start mounts only the disk that its round has looked for", async () => {
@@ -81,6 +83,37 @@ test("X10: a mount is found if only the record or only this node has an id of th
     const { use } = await runner.survey(memberOn("plain.data", "/dev/missing"), request);
     assert.match(use ?? "", /by the mount at .*plain/);
   }
+});
+
+test("X10: a disk without an id is found after a lazy unmount, and while a program writes to it", async (t) => {
+  const device = await newDisk("virtio");
+  const inSysfs = `/sys/block/${basename(device)}/loop`;
+  await sh(`mount -t tmpfs none ${inSysfs}; mkdir virtio`);
+  t.after(() => sh(`umount ${inSysfs}`));
+  const request = { sought: [await identityIn(memberOn("virtio.data", device))], isKnown: true };
+  const use = async () => (await runner.survey(memberOn("virtio.data", "/dev/missing"), request)).use;
+  for (const script of [`mount ${device} virtio; exec 3>virtio/log; umount -l virtio`, `exec 3>${device}`]) {
+    const writer = await outsider(t, `cd ${folder}; ${script}`);
+    assert.match((await use()) ?? "", /lazy unmount|writes to it/, script);
+    writer.kill();
+    await once(writer, "exit");
+    assert.equal(await use(), undefined);
+  }
+});
+
+test("X6: a disk is not mounted over the folder that a container writes to", async (t) => {
+  const member = memberOn("early.data", await newDisk("early"));
+  const [at, cgroup] = [member.parameters.at, `${cgroupMount()}/leasehold/${node}/@${"c0".repeat(32)}`];
+  await sh(`mkdir -p ${at}/db volume ${cgroup} bin; : >bin/docker; mount --bind bin /usr/local/bin`);
+  t.after(() => sh("umount /usr/local/bin"));
+  const script = `echo 0 >${cgroup}/cgroup.procs; mount --bind ${at}/db ${folder}/volume`;
+  const container = await outsider(t, script, ["unshare", "--mount"]);
+  assert.match((await runner.probe(member))?.why ?? "", /the container c0c0c0c0c0c0 uses/);
+  await assert.rejects(start(member), /the container c0c0/);
+  await stop(member);
+  container.kill();
+  await once(container, "exit");
+  assert.equal(await runner.probe(member), null);
 });
 
 test("X10: a name is unrelated only if the group's disk is free, also after a lazy unmount", async (t) => {

@@ -7,6 +7,7 @@ import { isReserved } from "../reserved.ts";
 import type { Operation, RunProgram } from "../resources/agent.ts";
 import { type BootJob, bootJobs } from "./bootjobs.ts";
 import { asTag, knownDisk, linkOf, mountPointOf, namesDisk, type Source } from "./disks.ts";
+import { earlyContainerAt } from "./earlycontainers.ts";
 import { enabledUnits, namesIn, textOf } from "./kernelfiles.ts";
 import { devicesWithin, extentOf, extentOfFile, extentOfMedium, fileOf, overlap } from "./media.ts";
 import { isWithin, listMounts, unescaped } from "./mounts.ts";
@@ -28,7 +29,7 @@ interface BootMount {
 type Sought = Pick<ResourceSpec, "sought">;
 type Place = Source & Sought & { readonly at: string };
 
-/** Keeps systemd from these mounts. Returns the setting that mounts at boot, with its remedy, or null. */
+/** Keeps systemd from these mounts. Returns what makes this machine unfit for the mount, with its remedy, or null. */
 export async function ruleOutOtherMounts(
   resource: Resource & Sought,
   place: Place,
@@ -39,7 +40,11 @@ export async function ruleOutOtherMounts(
   const units = await blockMounts(mounts, resource, operation);
   const isAbsent = mountedNameOf(resource) !== "" && place.disk === null && place.image === null;
   unblockAllBut(blocksToKeep(units, isAbsent), resource, operation);
-  return mounts.find(({ remedy }) => remedy !== null)?.remedy ?? whySandboxed();
+  return (
+    mounts.find(({ remedy }) => remedy !== null)?.remedy ??
+    whySandboxed() ??
+    earlyContainerAt(place.at, operation)
+  );
 }
 
 /** On a witness, only the disk's id counts. Clones of one machine share the UUIDs of their volumes. */

@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
-import { devicesOf, knownDisk } from "./disks.ts";
+import { type Disk, devicesOf, knownDisk } from "./disks.ts";
 import { USUAL_TYPES } from "./keeperscript.ts";
 import { namesIn, realPathOf } from "./kernelfiles.ts";
 import { attribute, extentOf, overlap } from "./media.ts";
@@ -106,6 +106,24 @@ const signaturesOf = (devices: readonly string[]) =>
 /** By path: the last answer, for a device that is slow now. */
 const lastRead = new Map<string, Signature>();
 
+async function readWithin(number: string, timeout: Millis) {
+  const path = pathOf(number) ?? "";
+  const answer = signatureOf(path).then((found) => lastRead.set(path, found).get(path));
+  const late = sleep(timeout, undefined, { ref: false });
+  const found = (await Promise.race([answer, late])) ?? lastRead.get(path) ?? { hasFailed: true };
+  return { ...found, number, path };
+}
+
+const isHeld = (number: string): boolean =>
+  ["holders", "../holders"].some((folder) => namesIn(`/sys/dev/block/${number}/${folder}`).length > 0);
+
+/** The topmost devices that have this file system. It reads only those that `mayBeIt`. */
+export async function devicesWith(fileSystem: string, mayBeIt: (number: string) => boolean): Promise<Disk[]> {
+  const devices = allDevices().filter((each) => !isHeld(each) && mayBeIt(each));
+  const found = await Promise.all(devices.map((each) => readWithin(each, ALIKE_MS)));
+  return found.filter(({ TYPE, UUID }) => `${TYPE} ${UUID}` === fileSystem);
+}
+
 export interface Copy {
   readonly paths: readonly [string, string];
   /** The second cannot be read, and has the size of the first. */
@@ -114,18 +132,10 @@ export interface Copy {
 
 /** Two devices that have this device's file system, and are neither one disk nor two parts of one Btrfs (X10). */
 export async function copyOf(number: string, fileSystem: string): Promise<Copy | null> {
-  const isHeld = (each: string): boolean =>
-    ["holders", "../holders"].some((folder) => namesIn(`/sys/dev/block/${each}/${folder}`).length > 0);
   const areApart = (a: string, b: string): boolean => !overlap(extentOf(a), extentOf(b));
   const others = allDevices().filter((each) => !isHeld(each) && areApart(each, number));
   const isAlike = (each: string): boolean => of(each, "size") === of(number, "size");
-  const read = async (each: string) => {
-    const path = pathOf(each) ?? "";
-    const answer = signatureOf(path).then((found) => lastRead.set(path, found).get(path));
-    const late = sleep(isAlike(each) ? ALIKE_MS : OTHER_MS, undefined, { ref: false });
-    const found = (await Promise.race([answer, late])) ?? lastRead.get(path) ?? { hasFailed: true };
-    return { ...found, number: each, path };
-  };
+  const read = (each: string) => readWithin(each, isAlike(each) ? ALIKE_MS : OTHER_MS);
   const found = await Promise.all((others.length === 0 ? [] : [number, ...others]).map(read));
   const same = found.filter((each) => each.number === number || `${each.TYPE} ${each.UUID}` === fileSystem);
   for (const a of same) {

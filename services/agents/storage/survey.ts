@@ -26,8 +26,9 @@ import { isContainer, usersOfBlocks, usersOfDisks } from "./diskusers.ts";
 import { formerDisks } from "./formerdisks.ts";
 import { ambiguityOf, identityOf, isSurelyNoneOf } from "./identity.ts";
 import { activeLayerOf } from "./layers.ts";
-import { devicesWithin, extentOf, extentOfMedium, mediumOf } from "./media.ts";
+import { devicesWithin, extentOf, extentOfMedium, isInFile, mediumOf } from "./media.ts";
 import { listMounts } from "./mounts.ts";
+import { devicesWith } from "./signatures.ts";
 import { deviceMounts, mountsOver, nameUsers, type User } from "./users.ts";
 
 export interface SurveyRequest {
@@ -120,7 +121,7 @@ async function survey(
   return isStarted() ? seen : { ...seen, ...searched };
 }
 
-/** The search misses a lazy unmount of a disk without an id, so no former disk of the name may be in use. */
+/** The search misses a disk without an id that it cannot read, so no former disk of the name may be in use. */
 async function meansStranger(
   spec: ResourceSpec,
   found: DiskIdentity,
@@ -162,6 +163,7 @@ async function useOfAny(
   for (const disk of disks) {
     const byMedium = disk.medium ? await usersOfBlocks(extentOfMedium(disk.medium), { at }, operation) : [];
     const users = byMedium.length > 0 ? byMedium : await mountsOf(disk, operation);
+    if (users.length === 0) users.push(...(await usersByFileSystem(disk, at, operation)));
     if (users.length > 0) return `its disk is in use under another name, by ${nameUsers(users)}`;
   }
   return null;
@@ -174,6 +176,18 @@ async function mountsOf(sought: DiskIdentity, operation: Operation): Promise<Use
     if (disk === null || [sought.medium, mediumOf(extentOf(disk.number))].every(isWorldwide)) continue;
     const found = await identityOf({ disk, image: null }, operation.run, { isMounted: true });
     if (found !== null && !isAnother(found, sought)) return [user];
+  }
+  return [];
+}
+
+/** No table shows a lazy unmount or a writer. Containers on one kernel see each other's loop devices. */
+async function usersByFileSystem(sought: DiskIdentity, at: string, operation: Operation): Promise<User[]> {
+  const mayBeIt = (number: string): boolean =>
+    [sought.medium, mediumOf(extentOf(number))].includes("") &&
+    !(isInFile(extentOf(number)) && isContainer());
+  for (const own of sought.fileSystem === "" ? [] : await devicesWith(sought.fileSystem, mayBeIt)) {
+    const users = await usersOfBlocks(extentOf(own.number), { at, own }, operation);
+    if (users.length > 0) return users;
   }
   return [];
 }
