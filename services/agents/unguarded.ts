@@ -40,12 +40,13 @@ const OF_GUESTS: Readonly<Record<string, readonly string[]>> = {
 };
 const OF_CONTAINERS = /^(docker|podman|nerdctl)/;
 export const GUEST_PROGRAMS = Object.keys(OF_GUESTS);
+/** Their guests have cgroups of their own, and outlive them. */
+const SERVERS = ["containerd", "crio", "dockerd", "incusd", "k3s", "kubelet", "libvirtd", "lxd", "virtqemud"];
 /** All programs that delegate their work. An empty list means always. */
 const DELEGATING: typeof OF_GUESTS = {
   ...OF_GUESTS,
-  dockerd: [],
-  containerd: [],
-  libvirtd: [],
+  ...Object.fromEntries(SERVERS.map((server) => [server, []])),
+  k3s: ["server", "agent"],
   "systemd-run": [],
   systemctl: ["start", "restart"],
 };
@@ -111,6 +112,8 @@ function delegationsIn(words: readonly string[]): (readonly [string, number])[] 
     const [verbs, call] = [DELEGATING[word]!, words.slice(i, next < 0 ? undefined : next)];
     const step = words.slice(i, words.indexOf(END, i));
     const before = words.slice(words.lastIndexOf(END, i) + 1, i).filter(Boolean);
+    // Such a name is also that of a folder or a unit.
+    if (SERVERS.includes(word) && !before.every((each) => WRAPS.test(each) || /^[-\d]/.test(each))) return [];
     const runs = verbs.length === 0 || hidesVerb(step, before) || step.some((each) => verbs.includes(each));
     return runs && !(word === "podman" && staysInside(call, words)) ? [[word, i] as const] : [];
   });
@@ -120,7 +123,8 @@ function delegationsIn(words: readonly string[]): (readonly [string, number])[] 
 export const delegationOf = (text: string): string | null => delegationsIn(wordsOf(text))[0]?.[0] ?? null;
 
 const namesGuests = (text: string): boolean => wordsOf(text).some((word) => Object.hasOwn(OF_GUESTS, word));
-const runsGuest = ([program]: readonly [string, number]): boolean => Object.hasOwn(OF_GUESTS, program);
+const runsGuest = ([program]: readonly [string, number]): boolean =>
+  Object.hasOwn(OF_GUESTS, program) || SERVERS.includes(program);
 
 /** The first that runs a container or a virtual machine. */
 export const containerOf = (text: string): string | null =>

@@ -99,6 +99,9 @@ test("G8: a new container outside the guard is refused, and one in force gets a 
     return withOutlivingChecks(verdictOf(yaml), parseYaml("c.yaml", yaml), current, async () => new Map());
   };
   assert.equal((await check("docker, run, db")).ok, false);
+  for (const engine of ["/usr/sbin/dockerd, --debug", 'sh, -c, "exec libvirtd"'])
+    assert.equal((await check(engine)).ok, false, engine);
+  assert.equal((await check("du, /var/lib/containerd")).ok, true);
   assert.equal((await check('sh, -c, "systemctl restart a; docker run db"')).ok, false);
   assert.equal((await check("docker, run, db", "proofs: any")).ok, true);
   assert.equal((await check("podman, run, --cgroups=split, db")).ok, true);

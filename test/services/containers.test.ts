@@ -11,6 +11,7 @@ import {
 } from "../../services/agents/delegation/containers.ts";
 import { reachesEngine } from "../../services/agents/delegation/engines.ts";
 import { containerNamedBy } from "../../services/agents/delegation/namedcontainers.ts";
+import { type Noted, ownAmong } from "../../services/agents/delegation/notedcalls.ts";
 import { claimedAmong, followed } from "../../services/agents/delegation/owncontainers.ts";
 
 const [BEFORE, CALLED, AFTER] = [
@@ -123,6 +124,10 @@ test("G14: of two such containers, a call is more like the one with its volumes,
     made("/srv/a:/data", "81", "Q=b"),
   ])
     assert.ok(likenessOf(other, { words }) < own);
+  const byMount = { words: "docker run --mount type=bind,src=/srv/a,dst=/data redis".split(" ") };
+  assert.ok(
+    likenessOf(made("/srv/b:/data", "", ""), byMount) < likenessOf(made("/srv/a:/data", "", ""), byMount),
+  );
 });
 
 test("G14: a command line names its container only by a spelt-out --name before the image of a run", () => {
@@ -252,6 +257,19 @@ test("G14: a claim covers a container that is renamed, and the one that takes it
     followed(first, []).map(({ key }) => key),
     ["web"],
   );
+});
+
+test("G14: a call of Compose without services also claims one that is added to its file later", async () => {
+  const added = container("cron", AFTER, "compose.yaml");
+  for (const [text, count] of [
+    ["docker compose up -d", 1],
+    ["docker compose up db", 0],
+  ] as const) {
+    const call = { words: text.split(" "), folder: "/opt/shop", composeFile: "", since: 0, isDirect: true };
+    const noted = { ...call, listed: null, services: [], environment: null } as unknown as Noted;
+    const { claims } = await ownAmong([container("db", AFTER, "compose.yaml")], [noted]);
+    assert.equal(claimedAmong(claims, [{ ...added, State: { ...added.State, Pid: 8 } }]).length, count, text);
+  }
 });
 
 test("G14: a call is taken at its word only if it has reached root's engine", () => {

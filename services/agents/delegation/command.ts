@@ -13,6 +13,7 @@ import { bootNow } from "../../../network/kernel/clock.ts";
 import type { ServiceSpec } from "../../port.ts";
 import { wrongHere } from "../../resources.ts";
 import { isPopulated, processesIn } from "../cgroup.ts";
+import { filesOf } from "../files.ts";
 import { startingServices } from "../leftjobs.ts";
 import { standIns, suFolder } from "../resources/path.ts";
 import { hasSystemd, systemctl } from "../systemctl.ts";
@@ -49,6 +50,7 @@ import {
 } from "./launchers.ts";
 import type { LeftWork, Work } from "./leftwork.ts";
 import { watchOtherCallers } from "./othercallers.ts";
+import { containersOfOthers } from "./owncontainers.ts";
 import { certainStepsOf, isShell, stepsOf, textsOfCommands } from "./texts.ts";
 
 const SYSTEMCTL = fileURLToPath(new URL("./systemctl.sh", import.meta.url));
@@ -243,7 +245,10 @@ async function refuseLaunched(asked: Asked, watched: Watched): Promise<string | 
   const found = await Promise.all(
     [...asked].map(async ([server, since]): Promise<Work[]> => {
       asked.delete(server);
-      if (typeof server === "string") return workOfGuests(server, spec.name, runtimeDirectory, since);
+      if (typeof server === "string")
+        return workOfGuests(server, spec.name, runtimeDirectory, since, () =>
+          containersOfOthers(filesOf(runtimeDirectory, spec.name).containers),
+        );
       const processes = await workOf(server, watched, since);
       return processes.length === 0 ? [] : [{ refusal: refusalOf(server, "a program"), processes }];
     }),
@@ -338,7 +343,8 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       hasRestartPolicy = true;
       news.abort();
     }
-    const mayRunGuests = !hasRestartPolicy && (spec.hasStorage || shown.length > 0);
+    // With hard proofs, the node takes that policy off.
+    const mayRunGuests = (!hasRestartPolicy || spec.isHard) && (spec.hasStorage || shown.length > 0);
     if (isOfGuests && spec.hasStorage && shown.length === 0 && guestServerAskedBy(call) && !engineOf(program))
       watched.warn(`it calls ${program}; an autostart there would run that guest at boot, without a lease`);
     const ofGuests = isOfGuests && !mayRunGuests ? guestServerAskedBy(call) : null;

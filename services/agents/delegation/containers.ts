@@ -147,8 +147,11 @@ function isMadeBy(container: Container, words: readonly string[], { usualCommand
   return at >= 0 && !words.slice(0, at).includes("--name");
 }
 
+const OF_MOUNT = /^(src|source|dst|destination|target)=/;
 const textsIn = (value: unknown): string[] =>
-  typeof value === "string" ? value.split(":") : Object.values(value ?? {}).flatMap(textsIn);
+  typeof value === "string"
+    ? value.split(/[:,]/).map((each) => each.replace(OF_MOUNT, ""))
+    : Object.values(value ?? {}).flatMap(textsIn);
 
 /** How many of a call's values are among a container's settings. Other members may run the same image and command. */
 export function likenessOf({ Config, HostConfig }: Container, { words }: Pick<Call, "words">): number {
@@ -156,10 +159,16 @@ export function likenessOf({ Config, HostConfig }: Container, { words }: Pick<Ca
   return textsIn(parseCall(words)!.after).filter((each) => settings.has(each)).length;
 }
 
+/** Those that a call of Compose names. */
+export const servicesIn = ({ words }: Pick<Call, "words">): string[] =>
+  parseCall(words)!.after.filter(
+    (word, i, all) => !word.startsWith("-") && !UP_HAS_VALUE.test(all[i - 1] ?? ""),
+  );
+
 /** A call of Compose that names services may have found the project's others begun by another call. */
 export function isSurelyOf(container: Container, { words }: Pick<Call, "words">): boolean {
-  const { isCompose, verb, after } = parseCall(words)!;
-  const services = after.filter((word, i) => !word.startsWith("-") && !UP_HAS_VALUE.test(after[i - 1] ?? ""));
+  const { isCompose, verb } = parseCall(words)!;
+  const services = servicesIn({ words });
   return (
     !isCompose ||
     (verb !== "run" && (services.length === 0 || services.includes(labelOf(container, "service"))))

@@ -9,6 +9,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
+import { processOf } from "../resources/strays.ts";
 import { describePolicy, swarmRemedy } from "./bootguests.ts";
 import { type Call, type CallWatch, searchNow, watchCalls } from "./calls.ts";
 import { type Container, hasPolicy, identitiesOf, nameOf, parseCall } from "./containers.ts";
@@ -26,6 +27,7 @@ import { type Noted, ownAmong } from "./notedcalls.ts";
 import {
   type Claim,
   claimedAmong,
+  containersOfOthers,
   followed,
   type OfEngine,
   type OwnContainers,
@@ -39,6 +41,9 @@ const IDLE_STEP_MS: Millis = 500;
 const LOOK_MS: Millis = 10_000;
 /** For how long a call is followed once it has ended, or has its containers. */
 const PATIENCE_MS: Millis = 600_000;
+/** A younger container may be that of the member before, which has yet to note it. */
+const OLDER_MS: Millis = 5000;
+const RESTART_MS: Millis = 120_000;
 const TRIES = 5;
 /** A member may give each container a new name. */
 const IDENTITIES_MAX = 1000;
@@ -53,6 +58,7 @@ export interface ContainerOptions extends Pick<CallWatch, "tag" | "youth" | "unt
   readonly record: string;
   readonly named: readonly NamedContainer[];
   readonly isAdopted: boolean;
+  readonly hasStorage: boolean;
   /** A revision may give a running group hard proofs, so the containers of the others are noted too. */
   isHard(): boolean;
   warn(text: string): void;
@@ -72,6 +78,7 @@ export class ContainerWatch {
   readonly #failures = new Map<string, number>();
   /** The last guesses of calls that are over. No other call takes them back. */
   #settled: readonly string[] = [];
+  readonly #restarted = new Set<string>();
   readonly #begunAt = bootNow();
   #calledAt = this.#begunAt;
   #looking: Promise<void> | null = null;
@@ -234,6 +241,7 @@ export class ContainerWatch {
         after,
       );
       if (claims.length > 0 && !this.#over.aborted) void keepUntilDaemonStops(engine, this.#options.warn);
+      await this.#restartOlder(engine, all);
       const isOwn = (each: Container): boolean =>
         claims.some(({ key }) => key === each.Id) || identitiesOf(each).some((id) => identities.includes(id));
       for (const container of isHard ? all.filter(hasPolicy).filter(isOwn) : [])
@@ -271,6 +279,26 @@ export class ContainerWatch {
       ),
     });
     return this.#of(engine);
+  }
+
+  /** A container does not get a disk that is mounted after its start (X6). A `run` fails beside an older one. */
+  async #restartOlder(engine: string, all: readonly Container[]): Promise<void> {
+    const { hasStorage, isAdopted, record, warn } = this.#options;
+    if (!hasStorage || isAdopted) return;
+    for (const each of all) {
+      const own = this.#of(engine).claims.filter(({ key }) => key === identitiesOf(each)[0]);
+      const pid = own.some(({ isSure, isRun }) => isSure && !isRun) && each.State.Pid;
+      const isOlder = pid && 10 * (processOf(pid)?.startedAt ?? Infinity) < this.#begunAt - OLDER_MS;
+      if (!isOlder || this.#over.aborted || this.#restarted.has(each.Id)) continue;
+      this.#restarted.add(each.Id);
+      if (containersOfOthers(record).includes(each.Id)) continue;
+      warn(
+        `its container ${nameOf(each)} is older than its start, and is restarted to see the group's disks`,
+      );
+      await ask(engine, ["restart", each.Id], process.env, RESTART_MS).catch((error: unknown) =>
+        this.#options.refused(`its container ${nameOf(each)} lacks the group's disks: ${messageOf(error)}`),
+      );
+    }
   }
 
   async #removePolicy(engine: string, container: Container): Promise<boolean> {

@@ -50,13 +50,17 @@ export async function workOfGuests(
   name: string,
   runtimeDirectory: string,
   since: Millis,
+  idsOfOthers: () => readonly string[],
 ): Promise<Work[]> {
   const [program = "", verb] = request.split(" ");
   const refusal = `${describeGuest(program)}, or call it in the member's own shell script and write proofs: any`;
   for (let looks = 1; ; looks++) {
     await wait(LOOK_MS);
     const all = await allProcesses(runtimeDirectory);
-    const processes = guestsSince(all, since, verb === "exec").filter(({ member }) => member !== name);
+    const others = idsOfOthers();
+    const processes = guestsSince(all, since, verb === "exec").filter(
+      ({ member, cgroup }) => member !== name && !others.some((id) => cgroup.includes(id)),
+    );
     const isCalling = all.some((each) => each.member === name && each.program === program);
     if (processes.length === 0 && !isCalling) return [];
     if (looks === LOOKS || (looks > 1 && processes.length > 0)) return [{ refusal, processes }];

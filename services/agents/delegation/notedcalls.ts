@@ -13,6 +13,7 @@ import {
   isSurelyOf,
   likenessOf,
   parseCall,
+  servicesIn,
 } from "./containers.ts";
 import { ask } from "./engines.ts";
 import type { Claim } from "./owncontainers.ts";
@@ -124,6 +125,9 @@ export async function ownAmong(all: readonly Container[], noted: readonly Noted[
       const isSure = isSurelyOf(each, call);
       if (isSure || (!call.isUp && hasBegunSince(each, call)))
         claims.push({ key: identitiesOf(each)[0]!, isId: false, isSure });
+      // A service may be added to its file later.
+      const ofFile = verb === "up" && servicesIn(call).length === 0 ? identitiesOf(each).slice(1) : [];
+      claims.push(...ofFile.map((key) => ({ key, isId: false, isSure: false })));
     }
     const wanted = [...made, ...lasting.filter((each) => isSurelyOf(each, call))];
     call.isUp ||= wanted.length > 0 && wanted.every((each) => each.State.Pid && hasBegunSince(each, call));

@@ -17,7 +17,7 @@ const GRACE_MS: Millis = 3000;
 const KILL_MS: Millis = 5000;
 const KILL_PAUSE_MS: Millis = 50;
 
-/** A member has started the containers with this id, or this name or service. */
+/** A member has started the containers with this id, or this name, service or compose file. */
 export interface Claim {
   readonly key: string;
   readonly isId: boolean;
@@ -51,7 +51,7 @@ export interface OfEngine {
 /** By the engine's program. */
 export type OwnContainers = Record<string, OfEngine>;
 
-const keysOf = (container: Container): string[] => [container.Id, identitiesOf(container)[0]!];
+const keysOf = (container: Container): string[] => [container.Id, ...identitiesOf(container)];
 const claimsOn = (keys: readonly string[], claims: readonly Claim[]): Claim[] =>
   claims.filter(({ key }) => keys.includes(key));
 
@@ -121,6 +121,10 @@ const claimsOfOthers = (record: string): Claim[] =>
     .map((member) => join(dirname(record), member + CONTAINERS))
     .flatMap((other) => (other === record ? [] : Object.values(recallContainers(other))))
     .flatMap(({ claims }) => claims);
+
+/** The ids of those that surely belong to other members. */
+export const containersOfOthers = (record: string): string[] =>
+  claimsOfOthers(record).flatMap(({ key, isId, isSure }) => (isId && isSure ? key : []));
 
 /** Each engine names a container's cgroup after its id. */
 const stillRuns = ({ id, pid }: Running): boolean => textOf(`/proc/${pid}/cgroup`).includes(id);
@@ -203,7 +207,8 @@ export async function endContainers(
       );
       const grace = Math.max(graceUntil - bootNow(), GRACE_MS);
       const order = ["stop", "-t", String(Math.ceil(grace / 1000)), ...left.map(({ id }) => id)];
-      if (!isSilent) await ask(engine, order, process.env, Math.ceil(grace) + KILL_MS).catch(() => {}); // the kill follows
+      // The kill follows either way.
+      if (!isSilent) await ask(engine, order, process.env, Math.ceil(grace) + KILL_MS).catch(() => {});
       await Promise.all(left.map(kill));
     }
     if (!isSilent) await removeUnstarted(engine, known, answer);

@@ -385,6 +385,7 @@ export class CgroupRunner implements ServiceRunner {
       named: containersNamedBy(spec, state),
       record: this.#places.files(name).containers,
       isAdopted,
+      hasStorage: spec.type !== "resource" && spec.hasStorage === true,
       isHard: () => wasHard || this.#hardGroups.includes(groupOf(name)),
       warn: (text: string) => this.#options.onTrouble(name, text),
       refused: (why: string) => this.#refuse(name, service, why),

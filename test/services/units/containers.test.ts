@@ -218,6 +218,16 @@ test("a shutdown stops the daemon before the engine of a member's container", as
   assert.match(await order(), /^Before=.*leaseholdd\.service/m);
 });
 
+test("X6: a container that is older than its member's start is restarted", async () => {
+  // The machine's first process is old enough, and no stop takes it for this container's.
+  const old = { Id: "id-of-own", Name: "/own", State: { Pid: 1 }, Config: {} };
+  await machine.write("/run/containers", JSON.stringify([old]));
+  await machine.write("/usr/local/bin/nerdctl", ENGINE.replace("update)", "restart)"));
+  assert.ok((await newDriver().ask("start", calling())).ok);
+  await until("the restart", () => has("/run/updated"));
+  assert.equal(await machine.run(["cat", "/run/updated"]), "restart id-of-own\n");
+});
+
 test("G14: an engine's answer in another form is a warning", async () => {
   await machine.write("/run/containers", "[{}]");
   const driver = newDriver();
