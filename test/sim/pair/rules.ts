@@ -273,7 +273,7 @@ export function createPairRules(
     },
     turned: (process, event) => {
       if (event.type === "tick") hesitates(process);
-      if (event.type === "confirm-stop" || event.type === "powered") heeds(process, event.type);
+      if (event.type === "confirm-stop") heeds(process);
       eligibility.turned(process);
       stacks.turned(process, event);
       eligible(process);
@@ -316,11 +316,11 @@ export function createPairRules(
   }
 
   /**
-   * After a confirmation, a node must go solo whatever ping targets its peer reached (R10). It first waits
-   * for a pending device query. It does not remember a confirmation that it refused while isolated or
-   * uncertified. It need not accept one before a TTL of silence, because a peer that just died looks alive.
+   * After a confirmation, a node must go solo whatever ping targets its peer reached (R10). It refuses one
+   * while a device is being asked, or while it is isolated or uncertified, and does not remember that one.
+   * It need not accept one before a TTL of silence, because a peer that just died looks alive.
    */
-  function heeds(process: Process, what: "confirm-stop" | "powered"): void {
+  function heeds(process: Process): void {
     const view = viewOf(process);
     const { arbitration, timing } = process.replica;
     const { phase, pingQuorum, eligible } = arbitration;
@@ -337,7 +337,6 @@ export function createPairRules(
         "hesitates",
         `${process.name} was told that ${other(process.name)} is down, may go on, and does not`,
       );
-    view.told = what === "confirm-stop" && view.told && view.asking && may;
   }
 
   /** A leader certifies only a peer that has all committed entries on its disk (R3). */

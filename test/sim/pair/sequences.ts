@@ -1,5 +1,7 @@
 /** Fault sequences that leave a single rule for two nodes as the only protection. */
+
 import type { Command } from "../../../consensus/ledger/types.ts";
+import { DEVICE_AT_WORK } from "../../../fencing/pair.ts";
 import { block, type Fault, type FaultContext, freeze, heldGroup, others, victim } from "../faultcontext.ts";
 import { readmit } from "../membership.ts";
 import { later } from "../rulefaults.ts";
@@ -43,13 +45,20 @@ function nap(context: FaultContext, { machine, daemon }: SimulatedNode, lasts: n
   });
 }
 /** An operator sees that a machine is off and confirms it to the peer. */
-function told(context: FaultContext, node: SimulatedNode, down: SimulatedNode): void {
+export function told(context: FaultContext, node: SimulatedNode, down: SimulatedNode): void {
   const { daemon } = node;
   if (daemon === null || daemon.loop.frozen || down.machine.powered) return;
   context.say(`a person says to ${node.name} that ${down.name} is down`);
-  daemon.loop.arrive(() => {
-    if (!down.machine.powered) daemon.confirm(down.name, () => {});
-  });
+  // As the daemon does, it repeats a confirmation that has met an order.
+  const confirm = (): void =>
+    daemon.loop.arrive(() => {
+      if (down.machine.powered) return;
+      daemon.confirm(down.name, (result) => {
+        if (!result.ok && result.reason.startsWith(DEVICE_AT_WORK))
+          context.world.timeline.after(200, confirm);
+      });
+    });
+  confirm();
 }
 
 /** As soon as it is so, within so long. */

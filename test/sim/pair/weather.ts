@@ -16,7 +16,7 @@ import { REQUESTS } from "../requests.ts";
 import { later } from "../rulefaults.ts";
 import type { SimulatedNode, World } from "../world.ts";
 import type { PairKind, PairScene } from "./scene.ts";
-import { bothWays, equipmentOf, PAIR_SEQUENCES, sceneOf, theOther } from "./sequences.ts";
+import { bothWays, equipmentOf, PAIR_SEQUENCES, sceneOf, theOther, told } from "./sequences.ts";
 import type { Character } from "./switches.ts";
 import { THIRD_PLOTS } from "./third.ts";
 
@@ -145,16 +145,8 @@ const PAIR_FAULTS = {
   },
   /** An operator inspects the machines and confirms truthfully. */
   person: (context) => {
-    for (const node of context.world.nodes) {
-      const peer = theOther(context, node);
-      const { daemon } = node;
-      if (daemon === null || daemon.loop.frozen || peer.machine.powered) continue;
-      if (daemon.replica.arbitration.phase !== "apart") continue;
-      context.say(`a person says to ${node.name} that ${peer.name} is down`);
-      daemon.loop.arrive(() => {
-        if (!peer.machine.powered) daemon.confirm(peer.name, () => {});
-      });
-    }
+    for (const node of context.world.nodes)
+      if (node.daemon?.replica.arbitration.phase === "apart") told(context, node, theOther(context, node));
   },
   /**
    * An operator confirms a node that its peer hears. That is refused, or void from the next heartbeat (R1).
