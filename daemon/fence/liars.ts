@@ -22,8 +22,10 @@ import type { NodeParts } from "../parts.ts";
 const deviceOf = (document: ClusterDocument | null, { device }: Outlet) =>
   document?.devices?.flatMap((spec) => (spec.name === device && spec.type !== "lab" ? spec : []))[0];
 
-/** The trials that an agent has passed, by its file's version and its settings. */
-const passed = new Set<string>();
+/** The trials that an agent has passed, by its file's version and its settings, each with its time. */
+const passed = new Map<string, Millis>();
+/** No version covers the files that an agent loads. */
+const REPEAT_MS: Millis = 3_600_000;
 
 export interface Trials {
   readonly outages: readonly Outage[];
@@ -32,7 +34,7 @@ export interface Trials {
   announce?(outage: Outage, patience: Millis): void;
 }
 
-/** One at a time and only once, because a trial takes none of the agent's locks, and its device may be a local one. */
+/** One at a time and seldom, because a trial takes none of the agent's locks, and its device may be a local one. */
 async function readsAsOffInAny(
   { outages, announce }: Omit<Trials, "isOn">,
   spec: RemoteDeviceSpec,
@@ -40,14 +42,15 @@ async function readsAsOffInAny(
 ): Promise<boolean> {
   const { ctimeMs } = await stat(await findAgent(presetOf(spec).agent));
   const key = JSON.stringify([ctimeMs, digestOfAgent(spec), spec, outlet]);
-  if (outages === QUICK_OUTAGES && passed.has(key)) return false;
+  if (outages === QUICK_OUTAGES && performance.now() < (passed.get(key) ?? -Infinity) + REPEAT_MS)
+    return false;
   // The daemon's own trials ask no device, because a shot may need its only session.
   const files = outages === QUICK_OUTAGES ? "own" : await filesForTrials(spec, outlet);
   for (const outage of outages) {
     announce?.(outage, patienceIn({ outage, files }, spec));
     if ((await readingIn({ outage, files }, spec, outlet)) === "off") return true;
   }
-  passed.add(key);
+  passed.set(key, performance.now());
   return false;
 }
 
@@ -67,6 +70,17 @@ export async function whyUntried(document: ClusterDocument | null, outlet: Outle
     if (error instanceof NoTrials) return null;
     return `its agent could not be tried without a network (${messageOf(error)}), and ${unproven}`;
   }
+}
+
+/**
+ * Whether the agent reads a `running` node as off without a network. It may have changed since its test, by a file that
+ * it loads. Only this trial is repeated after a shot, because an agent fails at once in it.
+ */
+export async function hasBegunToLie(document: ClusterDocument | null, running: Outlet): Promise<boolean> {
+  const spec = deviceOf(document, running);
+  const trial = { outage: "unplugged", files: "own" } as const;
+  // The outlet's test stands unless this disproves it.
+  return spec !== undefined && (await readingIn(trial, spec, running.outlet).catch(() => null)) === "off";
 }
 
 /**

@@ -18,7 +18,7 @@ import type { FenceDevice } from "../../fencing/port.ts";
 import { bootId } from "../../services/agents/storage/kernelfiles.ts";
 import { Findings, type FindingsDeps } from "./findings.ts";
 import { keyOfOrder, readingsOff } from "./journal.ts";
-import { whyUntried } from "./liars.ts";
+import { hasBegunToLie, whyUntried } from "./liars.ts";
 
 export interface PowerDeps extends FindingsDeps {
   /** The file in which every shot is written down, and synced, before it is fired. */
@@ -130,18 +130,36 @@ export function createPower(deps: PowerDeps): Power {
     void findings.note(node, outlets, "wrong");
     return outlets;
   };
-  /** The outlets of running nodes on a device whose agent is in no table. This node's own come first. */
-  const controlsOf = (device: string, target: NodeId): string[] => {
-    const spec = document()?.devices?.find(({ name }) => name === device);
-    if (untrustedAgentOf(spec) === null) return [];
+  const agentOf = (device: string) =>
+    untrustedAgentOf(document()?.devices?.find(({ name }) => name === device));
+  /** The outlets of running nodes with this device's agent, if that is in no table. This node's own come first. */
+  const controlsOf = (device: string, target: NodeId): Outlet[] => {
+    if (agentOf(device) === null) return [];
     const nodes = document()?.nodes.filter(({ name }) => name !== target) ?? [];
     const isHeard = (node: NodeId): boolean => (deps.heardAt?.(node) ?? -Infinity) > now() - LATE_MS;
     const running = [
       ...nodes.filter(({ name }) => name === deps.self),
       ...nodes.filter(({ name }) => isHeard(name)),
     ];
-    const all = running.flatMap(({ power = [] }) => power.flat());
-    return [...new Set(all.flatMap((each) => (each.device === device ? each.outlet : [])))];
+    return running.flatMap(({ name, power = [] }) =>
+      power
+        .flat()
+        .filter(
+          (each) =>
+            each.device === device ||
+            (agentOf(each.device) === agentOf(device) && !isDoubt(findings.of(name, each))),
+        ),
+    );
+  };
+  const whyUncontrolled = async (
+    name: string,
+    known: Parameters<typeof failedControl>[0],
+    target: NodeId,
+  ): Promise<string | null> => {
+    const all = controlsOf(name, target);
+    const same = [...new Set(all.flatMap((each) => (each.device === name ? each.outlet : [])))];
+    if (same.length > 0 || all[0] === undefined) return failedControl(known, same);
+    return (await hasBegunToLie(document(), all[0])) ? "its agent also says so without a network" : null;
   };
   /** The devices as they may be used for one node. `doubts` gets why each has failed, or is not believed (F10). */
   const against = (node: NodeId, isTest: boolean, doubts: Map<string, string>) => (name: string) => {
@@ -177,9 +195,7 @@ export function createPower(deps: PowerDeps): Power {
       async status(outlet, timeout) {
         const read = doubted(outlet, "wrong") ? null : await status(outlet, timeout);
         const distrust =
-          read === "off"
-            ? ((await failedControl(known, controlsOf(name, node))) ?? (await untried(outlet)))
-            : null;
+          read === "off" ? ((await whyUncontrolled(name, known, node)) ?? (await untried(outlet))) : null;
         if (distrust !== null) {
           doubts.set(name, `it has read ${node} as off, and that proves nothing, because ${distrust}`);
           return null;

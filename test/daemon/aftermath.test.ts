@@ -590,4 +590,14 @@ test("R8: an unknown agent's off counts only while it reads another outlet as on
     writeFileSync(answers, on);
     assert.notEqual((await query()).askedAt, null, on);
   }
+  // With a device for each node, the tested agent begins to lie by a file that it reads.
+  Object.assign(revised, {
+    devices: [...revised.devices!, { ...revised.devices![0]!, name: "other" }],
+    nodes: revised.nodes.map((node) =>
+      node.name === alpha ? node : { ...node, power: [[{ device: "other", outlet: node.name }]] },
+    ),
+  });
+  assert.notEqual((await query()).askedAt, null);
+  rmSync(answers);
+  if (process.getuid?.() === 0) assert.match((await query()).trouble, /also says so without a network$/);
 });
