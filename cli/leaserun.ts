@@ -3,6 +3,7 @@ import { constants } from "node:os";
 import { isatty } from "node:tty";
 import { connectLeases, type Lease } from "../client/leases.ts";
 import type { Credentials } from "../client/wire.ts";
+import { containerOfJob, describeGuestOfJob } from "./job/container.ts";
 import { ignoresHangup } from "./job/inherited.ts";
 import { startJob } from "./job/job.ts";
 import { ABSENCE_MS, lookAtLease } from "./leasewatch.ts";
@@ -33,6 +34,8 @@ const GRACE_MS = 5000;
 const SIGNAL_EXIT_BASE = 128;
 /** The job is killed this long before the lease ends, so that it is gone in time. */
 const KILL_BEFORE_MS = 50;
+/** An engine gets up to this much more to end a container. */
+const ENGINE_MS = 2000;
 
 /**
  * Resolves with the command's exit code, or 1 if the lease was lost. Rejects if the lease cannot be acquired,
@@ -116,7 +119,11 @@ export async function supervise(
   { command, name, linger }: Pick<LeaseRun, "command" | "name" | "linger">,
   say: (event: string, text: string) => void,
 ): Promise<number> {
-  const timeLeft = (): number => Math.max(0, lease.timeToStop() - KILL_BEFORE_MS);
+  const container = containerOfJob(command);
+  const unguarded = container === null ? describeGuestOfJob(command) : null;
+  if (unguarded !== null) say("warning", unguarded);
+  const margin = KILL_BEFORE_MS + (container === null ? 0 : Math.min(ENGINE_MS, lease.timeToStop() / 5));
+  const timeLeft = (): number => Math.max(0, lease.timeToStop() - margin);
   let leftovers: readonly string[] | null = null;
   let stoppedBy: NodeJS.Signals | null = null;
   let grace: NodeJS.Timeout | undefined;
@@ -140,7 +147,8 @@ export async function supervise(
   };
   for (const signal of FORWARDED) process.on(signal, forward);
   const job = startJob({
-    command,
+    command: container?.command ?? command,
+    ofGuard: container?.environment,
     variables: { LEASEHOLD_LEASE: name, LEASEHOLD_TOKEN: lease.token.toString() },
     timeLeft,
     onWeakGuard: (why) => say("warning", `${why}, so only the command's process group ends with the lease`),
@@ -157,7 +165,10 @@ export async function supervise(
     onSurvivors: (pids) => {
       // A signal ends this wait, and the lease then lapses.
       stopForwarding();
-      say("waiting", `the job's processes ${pids} cannot be killed; ${name} is not released until they end`);
+      say(
+        "waiting",
+        `the job's processes ${pids || "in its container"} cannot be killed; ${name} is not released until they end`,
+      );
     },
   });
   let last: NodeJS.Timeout | undefined;

@@ -76,7 +76,12 @@ const ROOMS: readonly {
     may: ["services"],
   },
   // The guard of a job under a lease uses them too.
-  { name: "guarding", files: /^services\/agents\/(cgroup|perl)\.ts$/, pure: false, may: [] },
+  {
+    name: "guarding",
+    files: /^services\/agents\/(cgroup|perl|unguarded|delegation\/namedcontainers)\.ts$/,
+    pure: false,
+    may: [],
+  },
   {
     name: "runner",
     files: /^services\/(runner\.ts|agents\/)/,

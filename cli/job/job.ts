@@ -9,7 +9,7 @@
  *                     started PID
  *                     confined PID      the guard cannot leave its cgroup
  *                     exited NAME...    the command has exited, and these processes run on
- *                     survivors PID...  processes that SIGKILL has not ended
+ *                     survivors PID...  processes that SIGKILL has not ended; none for a container
  *                     ended CODE LATE   nothing is left; LATE is 1 after a kill at the deadline
  *
  * A deadline is the guard's own reading plus the time that is left afterwards. A pause of either process thus only
@@ -32,6 +32,8 @@ export interface JobRequest {
   readonly command: readonly string[];
   /** Added to the environment of this process. */
   readonly variables: Readonly<Record<string, string>>;
+  /** The variables by which the guard finds a container. */
+  readonly ofGuard?: NodeJS.ProcessEnv | undefined;
   /** Milliseconds for which the job may still run. */
   timeLeft(): number;
   /** This Linux machine cannot run the guard that follows every process. */
@@ -83,7 +85,7 @@ export function startJob(request: JobRequest): Job {
     if (process.platform === "linux") {
       const [cgroup, home] = cgroupsOfJob();
       // The job's own variables, such as PERL5OPT or a missing locale, must not disturb the guard.
-      const env = { PATH: `/usr/bin:/bin:${process.env.PATH ?? ""}` };
+      const env = { ...request.ofGuard, PATH: `/usr/bin:/bin:${process.env.PATH ?? ""}` };
       const signals = [ignoresHangup ? "IGNORE" : "DEFAULT", process.env.SYSTEMD_EXEC_PID ?? "0"];
       const args = ["-e", LINUX_GUARD, ...CHANNELS, cgroup, home, ...signals];
       const outcome = await under(spawn("perl", args, { stdio: STDIO, env }));

@@ -8,6 +8,7 @@
  * group of `leasehold`, passes signals on, and kills the job if the guard is killed.
  */
 import { PERL_CGROUPS, PERL_CLOCK, SYSTEM_CALLS } from "../../services/agents/perl.ts";
+import { PERL_CONTAINER } from "./container.ts";
 
 /**
  * Its arguments are its two descriptors, the job's cgroup, the cgroup for guards, the job's action for SIGHUP, and
@@ -21,6 +22,7 @@ my ($PR_SET_PDEATHSIG, $PR_SET_CHILD_SUBREAPER, $WNOHANG, $ENOENT) = (1, 36, 1, 
 $0 = 'job-guard';
 ${PERL_CLOCK}
 ${PERL_CGROUPS}
+${PERL_CONTAINER}
 sub now { return clock() * 10 }
 sub adopt_orphans { return syscall($prctl, $PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) == 0 }
 sub is_readable { vec(my $set = '', fileno($_[0]), 1) = 1; return select($set, undef, undef, $_[1]) > 0 }
@@ -30,6 +32,10 @@ sub status_of { return get("/proc/$_[0]/stat") =~ /.*\) (\S) (\d+) (\d+) (\d+) (
 exit 1 if readlink('/proc/self') ne $$ || clock() >= 9e15 || !adopt_orphans();
 my (undef, undef, $our_group, $our_session, $terminal) = status_of($$);
 open(my $orders, '+<&=', $orders_fd) && open(my $signals, '<&=', $signals_fd) or exit 1;
+sub leave_streams {
+  open(STDIN, '<', '/dev/null') or close(STDIN);
+  open($_, '>', '/dev/null') or close($_) for *STDOUT, *STDERR;
+}
 sub report { syswrite($orders, "@_\n") }
 
 my $guard;
@@ -118,6 +124,10 @@ sub end_job {
     report('survivors', @left) if $is_left && @left && now() > $began + 2000 && !$has_reported++;
   }
   remove_cgroup($cgroup) if $cgroup;
+  for (my $tries = 1; $ENV{LABEL} && $tries < 60 && !end_container($code < 128 && defined $code); $tries++) {
+    report('survivors') if $tries == 3;
+    sleep(1) if $tries > 1;
+  }
 }
 
 my @CAUGHT = qw(INT TERM HUP QUIT USR1 USR2 ALRM PIPE);
@@ -126,10 +136,11 @@ $SIG{$_} = sub { $got{$_[0]} = 1 } for @CAUGHT;
 $SIG{CHLD} = sub {};
 $guard = fork() // exit 1;
 if ($guard) {
-  close($_) for STDIN, STDOUT, STDERR;
+  leave_streams();
   my $is_open = 1;
   until (waitpid($guard, $WNOHANG)) {
     if (!$is_open) { waitpid($guard, 0); last }
+    kill('CONT', $guard);
     next if !is_readable($signals, 0.1);
     my $length = sysread($signals, my $lines, 4096) // next;
     if (!$length) { $is_open = 0; kill('CONT', $guard) }
@@ -151,6 +162,8 @@ if ($guard) {
       kill($signal, $_->{pid}) for grep { $_->{group} == $our_group } descendants();
     }
   }
+  # A guard that has ended in order has seen to the container.
+  delete $ENV{LABEL} if $? == 0;
   end_job();
   exit 0;
 }
@@ -199,7 +212,7 @@ if (!$job) {
 }
 $SIG{$_} = 'IGNORE' for @CAUGHT;
 syscall($setsid);
-close($_) for STDIN, STDOUT, STDERR;
+leave_streams();
 chdir('/');
 # Outside the cgroup of a unit, the guard is neither frozen nor killed with it.
 mkdir($home), put("$home/cgroup.procs", "0\n") || report('confined', $$) if $home;

@@ -62,8 +62,15 @@ export const escapees = (runtimeDirectory: string): { readonly name: string; rea
     return name === null ? [] : { name, pid };
   });
 
-/** These kill their program 2 s after a SIGTERM, and otherwise end with it. */
-export const isSu = (pid: number): boolean => /^(su|runuser)$/.test(processOf(pid)?.program ?? "");
+/**
+ * Those of a member's processes that get no SIGTERM, and end with their program. `su` would kill that 2 s later. Podman
+ * would pass the signal on, and many servers take a second one as the order to exit at once.
+ */
+export function relaysAmong(pids: readonly number[]): number[] {
+  const programs = pids.map((pid) => processOf(pid)?.program ?? "");
+  const relays = ["su", "runuser", ...(programs.includes("conmon") ? ["conmon", "podman"] : [])];
+  return pids.filter((_, i) => relays.includes(programs[i]!));
+}
 
 /** Podman's monitor frees the name and the ports of a container that has ended. */
 const tidiesUp = (pid: number): boolean =>
@@ -84,8 +91,11 @@ export async function endEscapees(
     if (main !== null) left.add(main.pid);
     if (left.size === 0) return true;
     // What a process starts for its orderly end gets no SIGTERM.
+    const relays = isFirst ? relaysAmong([...left]) : [];
     const isDue = (pid: number): boolean =>
-      signal === "SIGTERM" ? isFirst && !isSu(pid) : performance.now() >= end - timeout / 2 || !tidiesUp(pid);
+      signal === "SIGTERM"
+        ? isFirst && !relays.includes(pid)
+        : performance.now() >= end - timeout / 2 || !tidiesUp(pid);
     for (const pid of left) if (isDue(pid)) attempt(() => process.kill(pid, signal), false);
     if (performance.now() >= end) return false;
     await sleep(POLL_MS);

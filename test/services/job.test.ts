@@ -165,6 +165,34 @@ test("G13: the whole job dies while leasehold's process group is stopped", async
   await until("it says why", () => /the lease was lost/.test(said()));
 });
 
+test("G13: so it does if leasehold and its guard are stopped", async () => {
+  const { pid, guard } = await spread("short-guard");
+  for (const each of [pid, guard]) process.kill(each, "SIGSTOP");
+  await gone("short-guard");
+});
+
+test("G13: the container of docker run ends when leasehold or its guard is killed", async () => {
+  const made = `${top}/container`;
+  const engine = `#!/bin/sh
+    case $1 in
+    run) echo $PPID >${made}-guard; echo "--filter=\${2#--}" >${made}; exec sleep 60;;
+    ps) ! grep -qsxe "$3" ${made} || echo 0123456789ab;;
+    kill) [ $2 = 0123456789ab ] && rm ${made};;
+    esac`;
+  writeFileSync(`${top}/docker`, engine, { mode: 0o755 });
+  for (const isGuard of [false, true]) {
+    const child = spawn(`${top}/leasehold`, ["lease", "box", "--", `${top}/docker`, "run", "db"], {
+      stdio: "ignore",
+    });
+    started.push(child);
+    await until("its container", () => existsSync(made) && readFileSync(made).length > 0);
+    process.kill(isGuard ? Number(readFileSync(`${made}-guard`)) : child.pid!, "SIGKILL");
+    await until("its end", () => !existsSync(made));
+  }
+  const { said } = lease("hidden", "exit; docker compose run db");
+  await until("the warning", () => /what docker runs here does not end with the lease/.test(said()));
+});
+
 test("signals reach the command's process group, and the exit codes are a shell's", async () => {
   const signals = { SIGTERM: 143, SIGINT: 130, SIGHUP: 129, SIGQUIT: 131 };
   const signalled = Object.entries(signals).map(async ([signal, code]) => {

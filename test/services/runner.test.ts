@@ -202,6 +202,18 @@ test("a service that ignores SIGTERM is killed when its time to stop is over, an
   assert.deepEqual(troubles, ["web: it did not end within 50 ms of SIGTERM and is killed"]);
 });
 
+test("a container gets one SIGTERM, because Podman and its monitor get none", async () => {
+  const as = (name: string, rest: string) =>
+    `(printf ${name} >/proc/self/comm; trap 'echo ${name}; exit' TERM; ${rest} & wait)`;
+  await start(sh(`${as("podman", as("conmon", as("server", "sh -c 'echo up; exec sleep 1000'")))}; :`));
+  await until("its traps", () => output.includes("web: up"));
+  await runner.stop("web", FAR);
+  assert.deepEqual(
+    output.filter((line) => /podman|conmon/.test(line)),
+    [],
+  );
+});
+
 test("children that daemonise and fork on are caught with the rest", async () => {
   await start(
     sh(

@@ -9,7 +9,9 @@ import { isDeepStrictEqual } from "node:util";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
+import type { ServiceSpec } from "../../port.ts";
 import { processOf } from "../resources/strays.ts";
+import type { UnitState } from "../unitstate.ts";
 import { describePolicy, swarmRemedy } from "./bootguests.ts";
 import { type Call, type CallWatch, searchNow, watchCalls } from "./calls.ts";
 import { type Container, hasPolicy, identitiesOf, nameOf, parseCall } from "./containers.ts";
@@ -64,6 +66,13 @@ export interface ContainerOptions extends Pick<CallWatch, "tag" | "youth" | "unt
   warn(text: string): void;
   /** The policy of one of its containers has stayed. */
   refused(why: string): void;
+}
+
+/** `state` is that of a unit. */
+export function containersNamedBy(spec: ServiceSpec, state: UnitState | null): NamedContainer[] {
+  if (spec.type === "command") return [containerNamedBy(spec.command, spec.environment) ?? []].flat();
+  const units = state === null ? [] : [state, ...state.parts.values()];
+  return units.flatMap(({ starts = [] }) => starts).flatMap((call) => containerNamedBy(call) ?? []);
 }
 
 export class ContainerWatch {
@@ -234,13 +243,18 @@ export class ContainerWatch {
       const all = await containersAfter(engine, after);
       isClean &&= all !== null;
       if (all === null) continue;
-      const { identities, claims } = await this.#remember(
+      const { identities, claims, running } = await this.#remember(
         engine,
         all,
         calls.filter((call) => call.engine === engine),
         after,
       );
-      if (claims.length > 0 && !this.#over.aborted) void keepUntilDaemonStops(engine, this.#options.warn);
+      if (claims.length > 0 && !this.#over.aborted)
+        void keepUntilDaemonStops(
+          engine,
+          running.map(({ id }) => id),
+          this.#options.warn,
+        );
       await this.#restartOlder(engine, all);
       const isOwn = (each: Container): boolean =>
         claims.some(({ key }) => key === each.Id) || identitiesOf(each).some((id) => identities.includes(id));

@@ -80,17 +80,27 @@ export const containersOf = async (engine: string): Promise<Container[]> =>
   inspect(engine, (await ask(engine, ["ps", "-aq"])).split(/\s+/).filter(Boolean));
 
 const SERVERS: Readonly<Record<string, string>> = { docker: "docker.service", nerdctl: "containerd.service" };
-/** The servers that are being ordered, or cannot be. */
+/** The units that are being ordered, or cannot be. */
 const ordering = new Set<string>();
 
-/** At a shutdown, the server would end a member's containers out of turn, and by its own timeout. Never rejects. */
-export async function keepUntilDaemonStops(engine: string, warn: (text: string) => void): Promise<void> {
-  const unit = SERVERS[basename(engine)];
-  if (unit === undefined || ordering.has(unit) || !unitRuns().has(unit)) return;
-  ordering.add(unit);
-  const why = await stopAfterDaemon(unit).catch(messageOf);
-  if (why === null) ordering.delete(unit);
-  else warn(`a shutdown may end its containers too early, so move the group before one: ${why}`);
+/**
+ * At a shutdown, the engine's server or the scopes of Podman would end a member's containers out of turn, and by their
+ * own timeout. Never rejects.
+ */
+export async function keepUntilDaemonStops(
+  engine: string,
+  ids: readonly string[],
+  warn: (text: string) => void,
+): Promise<void> {
+  const scopes = ids.flatMap((id) => [`libpod-${id}.scope`, `libpod-conmon-${id}.scope`]);
+  const runs = unitRuns();
+  for (const unit of [SERVERS[basename(engine)] ?? scopes].flat()) {
+    if (ordering.has(unit) || !runs.has(unit)) continue;
+    ordering.add(unit);
+    const why = await stopAfterDaemon(unit).catch(messageOf);
+    if (why === null || !unitRuns().has(unit)) ordering.delete(unit);
+    else warn(`a shutdown may end its containers too early, so move the group before one: ${why}`);
+  }
 }
 
 const answers = new Map<string, { readonly askedAt: Millis; readonly all: Promise<Container[] | null> }>();

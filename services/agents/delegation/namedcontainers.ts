@@ -3,9 +3,7 @@
  * proven. It learns of any other only by watching calls, which can fail. Pure.
  */
 import { basename } from "node:path";
-import type { ServiceSpec } from "../../port.ts";
 import { containerOf, containerStepsAmong } from "../unguarded.ts";
-import type { UnitState } from "../unitstate.ts";
 
 type Command = readonly string[];
 
@@ -22,26 +20,24 @@ const IS_WHOLE = new RegExp(
 const SPELT_OUT = /^\w[\w.-]*$/;
 const CHOOSE_ENGINE = ["DOCKER_HOST", "DOCKER_CONTEXT", "CONTAINERD_ADDRESS", "CONTAINERD_NAMESPACE"];
 
-/** Of a call such as `docker run --rm --name db postgres`. Null for any other, or one to another engine. */
-export function containerNamedBy([program = "", ...words]: Command, environment = {}): NamedContainer | null {
-  const engine = basename(program);
-  const [verb, ...rest] = words.slice(words[0] === "container" ? 1 : 0);
+/** Of a call such as `docker run --rm db`: its options as `OPTION=VALUE`, and the position of the first. */
+export function plainRunOf([program = "", ...words]: Command) {
+  const [engine, at] = [basename(program), words[0] === "container" ? 3 : 2];
+  const [verb, ...rest] = words.slice(at - 2);
   if (!/^(docker|nerdctl)$/.test(engine) || verb !== "run") return null;
-  if (CHOOSE_ENGINE.some((variable) => variable in environment)) return null;
-  let name = "";
-  // The options end at the image. Its program may have a `--name` too.
-  for (let word = rest.shift(); word?.startsWith("-") && word !== "--"; word = rest.shift()) {
-    const option = IS_WHOLE.test(word) ? word : `${word}=${rest.shift() ?? ""}`;
-    name = /^--name=(.*)/s.exec(option)?.[1] ?? name;
-  }
-  return SPELT_OUT.test(name) ? { engine, name } : null;
+  const options: string[] = [];
+  // They end at the image. Its program may have a `--name` too.
+  for (let word = rest.shift(); word?.startsWith("-") && word !== "--"; word = rest.shift())
+    options.push(IS_WHOLE.test(word) ? word : `${word}=${rest.shift() ?? ""}`);
+  return { engine, at, options };
 }
 
-/** `state` is that of a unit. */
-export function containersNamedBy(spec: ServiceSpec, state: UnitState | null): NamedContainer[] {
-  if (spec.type === "command") return [containerNamedBy(spec.command, spec.environment) ?? []].flat();
-  const units = state === null ? [] : [state, ...state.parts.values()];
-  return units.flatMap(({ starts = [] }) => starts).flatMap((call) => containerNamedBy(call) ?? []);
+/** Null for a call without a name, or to another engine. */
+export function containerNamedBy(call: Command, environment = {}): NamedContainer | null {
+  const run = plainRunOf(call);
+  if (run === null || CHOOSE_ENGINE.some((variable) => variable in environment)) return null;
+  const name = run.options.findLast((each) => each.startsWith("--name="))?.slice("--name=".length) ?? "";
+  return SPELT_OUT.test(name) ? { engine: run.engine, name } : null;
 }
 
 /** The first of these steps whose guest may outlast the member. Podman passes the member's tag on. */

@@ -4,11 +4,11 @@ import type { Millis } from "../../../consensus/core/types.ts";
 import { LeaseholdError, messageOf } from "../../../errors.ts";
 import { unguarded } from "../../resources.ts";
 import { close } from "../activators.ts";
-import { emptyCgroup, isPopulated, killAll, signalAll, waitEmpty } from "../cgroup.ts";
+import { emptyCgroup, isPopulated, killAll, processesIn, signalAll, waitEmpty } from "../cgroup.ts";
 import type { DelegationWatch } from "../delegation/command.ts";
 import type { ContainerWatch } from "../delegation/containerwatch.ts";
 import { endContainers, recallContainers } from "../delegation/owncontainers.ts";
-import { endEscapees, isSu } from "../escapees.ts";
+import { endEscapees, relaysAmong } from "../escapees.ts";
 import type { EscapeWatch } from "../escapewatch.ts";
 import { endOtherGuards, type ServiceGuard } from "../guard.ts";
 import { leaveInactive, verifyStops } from "../processless.ts";
@@ -130,7 +130,8 @@ export class ServiceStops {
   }
 
   async #terminate(name: string, cgroups: readonly string[], timeout: Millis): Promise<void> {
-    for (const cgroup of cgroups) signalAll(cgroup, "SIGTERM", isSu);
+    const relays = relaysAmong(cgroups.flatMap((cgroup) => processesIn(cgroup)));
+    for (const cgroup of cgroups) signalAll(cgroup, "SIGTERM", (pid) => relays.includes(pid));
     const escaped = endEscapees(this.#options.runtimeDirectory, name, "SIGTERM", timeout);
     if ((await Promise.all([waitEmpty(cgroups, timeout), escaped])).includes(false))
       this.#options.onTrouble(name, `it did not end within ${timeout} ms of SIGTERM and is killed`);

@@ -1,0 +1,57 @@
+/** A job whose command is `docker run`. Its container is no descendant, so the guard has the engine end it (G13). */
+import { randomUUID } from "node:crypto";
+import { plainRunOf, unendedAmong } from "../../services/agents/delegation/namedcontainers.ts";
+import { containerOf } from "../../services/agents/unguarded.ts";
+
+/** Such a container is meant to outlast its client. */
+const DETACHES = /^(--detach(=true)?$|-[itPq]*d)/;
+const OF_ENGINE = /^(DOCKER_\w+|CONTAINERD_\w+|PATH|HOME|XDG_RUNTIME_DIR|SSH_AUTH_SOCK)$/;
+
+export interface JobContainer {
+  /** With a label, because a name may be that of a stranger's container. */
+  readonly command: readonly string[];
+  /** The variables of the guard. */
+  readonly environment: NodeJS.ProcessEnv;
+}
+
+export function containerOfJob(command: readonly string[]): JobContainer | null {
+  const run = plainRunOf(command);
+  if (run === null || run.options.some((option) => DETACHES.test(option))) return null;
+  const label = `job-guard=${randomUUID()}`;
+  const { PATH = "", ...kept } = Object.fromEntries(
+    Object.entries(process.env).filter(([name]) => OF_ENGINE.test(name)),
+  );
+  return {
+    command: command.toSpliced(run.at, 0, `--label=${label}`),
+    environment: { ...kept, ENGINE: command[0], ENGINE_PATH: PATH, LABEL: label },
+  };
+}
+
+/** A warning about any other guest that the command line shows, or null. */
+export function describeGuestOfJob(command: readonly string[]): string | null {
+  const step = unendedAmong([command.join(" ")]);
+  return step === undefined
+    ? null
+    : `what ${containerOf(step)} runs here does not end with the lease; a plain "docker run" as the command does`;
+}
+
+/** `end_container` for the guard. It returns whether the engine has listed none that runs or may begin. */
+export const PERL_CONTAINER = String.raw`
+sub ask_engine {
+  local $ENV{PATH} = "$ENV{ENGINE_PATH}:$ENV{PATH}";
+  open(my $answer, '-|', 'sh', '-c', 'exec timeout -s KILL 10 "$ENGINE" "$@" 2>&1 </dev/null', 'sh', @_) or return;
+  my @ids = map { /^([\da-f]{12,})$/ } <$answer>;
+  close($answer);
+  return @ids;
+}
+sub end_container {
+  my ($has_failed) = @_;
+  my @filters = map { "--filter=$_" } "label=$ENV{LABEL}", map { "status=$_" } qw(created running restarting paused);
+  my @ids = ask_engine('ps', '-aq', @filters);
+  # An engine that is absent or forbidden has made the command fail too.
+  return !$? || $? >> 8 && $has_failed if !@ids;
+  ask_engine('kill', @ids);
+  my @unstarted = $? ? ask_engine('ps', '-aq', @filters[0, 1]) : ();
+  ask_engine('rm', '--force', @unstarted) if @unstarted;
+  return 0;
+}`;
