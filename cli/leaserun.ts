@@ -36,6 +36,8 @@ const SIGNAL_EXIT_BASE = 128;
 const KILL_BEFORE_MS = 50;
 /** An engine gets up to this much more to end a container. */
 const ENGINE_MS = 2000;
+/** systemd's default is 90 s. */
+const BEFORE_UNIT_KILL_MS = 60_000;
 
 /**
  * Resolves with the command's exit code, or 1 if the lease was lost. Rejects if the lease cannot be acquired,
@@ -139,6 +141,9 @@ export async function supervise(
   const forward = (signal: NodeJS.Signals): void => {
     // A command may take SIGHUP as the order to reload.
     if (signal !== "SIGHUP" || leftovers !== null) stoppedBy = signal;
+    // The kill of a user's unit would take the guard along, and leave the container.
+    if (signal === "SIGTERM" && container !== null && process.getuid?.() !== 0)
+      setTimeout(() => job.kill(), BEFORE_UNIT_KILL_MS).unref();
     if (leftovers === null) job.signal(signal, lease.signal.aborted);
     else killLeftovers();
   };

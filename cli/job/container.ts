@@ -1,10 +1,9 @@
 /** A job whose command is `docker run`. Its container is no descendant, so the guard has the engine end it (G13). */
 import { randomUUID } from "node:crypto";
-import { plainRunOf, unendedAmong } from "../../services/agents/delegation/namedcontainers.ts";
+import { LeaseholdError } from "../../errors.ts";
+import { detaches, plainRunOf, unendedAmong } from "../../services/agents/delegation/namedcontainers.ts";
 import { containerOf } from "../../services/agents/unguarded.ts";
 
-/** Such a container is meant to outlast its client. */
-const DETACHES = /^(--detach(=true)?$|-[itPq]*d)/;
 const OF_ENGINE = /^(DOCKER_\w+|CONTAINERD_\w+|PATH|HOME|XDG_RUNTIME_DIR|SSH_AUTH_SOCK)$/;
 
 export interface JobContainer {
@@ -16,7 +15,12 @@ export interface JobContainer {
 
 export function containerOfJob(command: readonly string[]): JobContainer | null {
   const run = plainRunOf(command);
-  if (run === null || run.options.some((option) => DETACHES.test(option))) return null;
+  if (run === null || detaches(run.options)) return null;
+  if (run.options.some((option) => /^--restart=(?!no$)/.test(option)))
+    throw new LeaseholdError(
+      "invalid-argument",
+      "the container would start again without the lease; remove --restart",
+    );
   const label = `job-guard=${randomUUID()}`;
   const { PATH = "", ...kept } = Object.fromEntries(
     Object.entries(process.env).filter(([name]) => OF_ENGINE.test(name)),
@@ -44,12 +48,17 @@ sub ask_engine {
   close($answer);
   return @ids;
 }
+sub is_guest { return cgroup_of($_[0]) =~ /[\da-f]{64}/ }
+sub has_young_container {
+  opendir(my $folder, '/proc') or return 1;
+  return grep { /^\d+$/ && birth_of($_) >= birth_of($$) && is_guest($_) && !is_guest((status_of($_))[1]) }
+    readdir($folder);
+}
 sub end_container {
-  my ($has_failed) = @_;
   my @filters = map { "--filter=$_" } "label=$ENV{LABEL}", map { "status=$_" } qw(created running restarting paused);
   my @ids = ask_engine('ps', '-aq', @filters);
-  # An engine that is absent or forbidden has made the command fail too.
-  return !$? || $? >> 8 && $has_failed if !@ids;
+  # A container can outlive its engine, and an engine that hangs may yet start one.
+  return !$? || $? >> 8 && !has_young_container() if !@ids;
   ask_engine('kill', @ids);
   my @unstarted = $? ? ask_engine('ps', '-aq', @filters[0, 1]) : ();
   ask_engine('rm', '--force', @unstarted) if @unstarted;

@@ -124,7 +124,7 @@ sub end_job {
     report('survivors', @left) if $is_left && @left && now() > $began + 2000 && !$has_reported++;
   }
   remove_cgroup($cgroup) if $cgroup;
-  for (my $tries = 1; $ENV{LABEL} && $tries < 60 && !end_container($code < 128 && defined $code); $tries++) {
+  for (my $tries = 1; $ENV{LABEL} && !end_container(); $tries++) {
     report('survivors') if $tries == 3;
     sleep(1) if $tries > 1;
   }
@@ -233,4 +233,6 @@ while (($is_running = reap() || find_orphans()) && !$is_ordered && now() < $dead
 my $is_late = now() >= $deadline && ($is_running || $code == 137);
 end_job();
 report('ended', $code, $is_late ? 1 : 0);
+# A late answer must find this end open, or its writer would drop that line unread.
+listen_until(9e15) until $is_ordered;
 `;

@@ -189,6 +189,8 @@ test("G13: the container of docker run ends when leasehold or its guard is kille
     process.kill(isGuard ? Number(readFileSync(`${made}-guard`)) : child.pid!, "SIGKILL");
     await until("its end", () => !existsSync(made));
   }
+  const restarting = ["lease", "box", "--", `${top}/docker`, "run", "--restart", "always", "db"];
+  await assert.rejects(promisify(execFile)(`${top}/leasehold`, restarting), /remove --restart/);
   const { said } = lease("hidden", "exit; docker compose run db");
   await until("the warning", () => /what docker runs here does not end with the lease/.test(said()));
 });

@@ -40,6 +40,22 @@ export function containerNamedBy(call: Command, environment = {}): NamedContaine
   return SPELT_OUT.test(name) ? { engine: run.engine, name } : null;
 }
 
+/** Such a container outlasts its client. */
+export const detaches = (options: readonly string[]): boolean =>
+  options.some((option) => /^(--detach(=true)?$|-[itPq]*d)/.test(option));
+
+/** Why such a call cannot be a member's command, or null. */
+export function runFault(call: Command): string | null {
+  const { options = [] } = plainRunOf(call) ?? {};
+  if (detaches(options)) return "a command must stay in the foreground; remove -d or --detach";
+  if (options.some((option) => /^-(it|ti)$/.test(option))) return "a command has no terminal; remove -it";
+  const staysBehind =
+    containerNamedBy(call) !== null && !options.some((option) => /^--rm(=true)?$/.test(option));
+  return staysBehind
+    ? "its container would keep the name after a stop, and the next start would fail; add --rm"
+    : null;
+}
+
 /** The first of these steps whose guest may outlast the member. Podman passes the member's tag on. */
 export const unendedAmong = (steps: readonly string[]): string | undefined =>
   containerStepsAmong(steps).find((step) => {
