@@ -15,8 +15,8 @@ import { messageOf } from "../errors.ts";
 import { withDeviceChecks } from "../fencing/devices/check.ts";
 import { unitStatesWithMounts } from "../services/agents/storage/unitmounts.ts";
 import { unitStates } from "../services/agents/unit.ts";
-import { withGuardedMembers } from "./machine/guardedmembers.ts";
-import { withOutlivingChecks } from "./machine/outliving.ts";
+import { forcedIn, withGuardedMembers } from "./machine/guardedmembers.ts";
+import { unitsOf, withOutlivingChecks } from "./machine/outliving.ts";
 import { missingChecks, missingPrograms, missingUnits, withLacks } from "./machine/programs.ts";
 import type { Answer, Answers, Job } from "./operations/documentworker.ts";
 import { withAgentChecks } from "./resources/metadata.ts";
@@ -48,7 +48,7 @@ async function check(job: Extract<Job, { type: "check" }>): Promise<ApplyVerdict
   const complete = await withOutlivingChecks(
     found,
     source,
-    job.current,
+    job.restored ?? job.current,
     unitStatesWithMounts,
     job.peerUnits,
     job.force,
@@ -59,7 +59,14 @@ async function check(job: Extract<Job, { type: "check" }>): Promise<ApplyVerdict
     job.current,
     job.outlets,
   );
-  return level < GUARDED_FROM ? checked : withGuardedMembers(checked, source, job.current);
+  if (!checked.ok || level < GUARDED_FROM) return checked;
+  const asked = job.force ? unitsOf(document) : [];
+  // Without an answer no unit is excused, and this node's patrol names the remedy.
+  const states = asked.length === 0 ? [] : [await unitStatesWithMounts(asked).catch(() => new Map())];
+  const forced = job.force
+    ? await forcedIn(checked.document, [...states, ...(job.peerUnits?.values() ?? [])])
+    : [];
+  return withGuardedMembers(checked, source, job.restored ?? job.current, forced);
 }
 
 function pack(verdict: ApplyVerdict): Answers["check"] {

@@ -166,7 +166,7 @@ export interface GroupSpec {
   readonly accepts: readonly ProofKind[];
   /** The group asks for hard proofs, itself or by a member. `accepts` follows from it. */
   readonly proofs?: "hard";
-  /** The members that `apply` has taken because their guard ends all their work. They must stay so (G8). */
+  /** The members that `apply` has taken because all their work provably ends. They must stay so (G8). */
   readonly guarded?: readonly string[];
   /** Subnets that its node must have working, besides those of its addresses. */
   readonly needs?: readonly Cidr[];

@@ -18,10 +18,11 @@ import { failingJobs } from "../../services/agents/blockedunits.ts";
 import type { Reservation } from "../../services/agents/reserved.ts";
 import { isWithin } from "../../services/agents/storage/mounts.ts";
 import { hasSystemd } from "../../services/agents/systemctl.ts";
-import { delegationOf, OR_ANY } from "../../services/agents/unguarded.ts";
+import { delegationOf } from "../../services/agents/unguarded.ts";
 import { foreignUnit, type UnitState } from "../../services/agents/unit.ts";
 import { isBind, mountedNameOf, mountOf } from "../../services/disknames.ts";
 import type { Finding } from "../../services/types.ts";
+import { faultOfGuarded } from "./guardedmembers.ts";
 import {
   delegationFault,
   describeCleanup,
@@ -31,7 +32,6 @@ import {
   mountFault,
   sharedUnitFault,
   stopCommandFault,
-  workOf,
 } from "./outliving.ts";
 import { commandsWithGuests, restartingCommands } from "./unguarded.ts";
 
@@ -141,14 +141,9 @@ async function foreignUnits(document: ClusterDocument, sources: ForeignSources):
             text: `${unit}: ${describeMountStep(state.mountStep)}`,
             advice: true,
           });
-        const isGuarded = spec.members.some(
-          (each) => workOf(each) === unit && spec.guarded?.includes(each.name),
-        );
-        const outliving = isGuarded
-          ? (stopCommandFault(spec, unit, state) ?? delegationFault(spec, state))
-          : null;
+        const outliving = faultOfGuarded(spec, unit, state);
         if (outliving !== null) {
-          found.push({ group, address: null, text: `${unit}: ${outliving}, or ${OR_ANY}` });
+          found.push({ group, address: null, text: `${unit}: ${outliving}` });
           continue;
         }
         const fault =

@@ -1,35 +1,69 @@
 /**
- * Notes in a revision which members `apply` has taken because their guard ends all their work (G8). A unit or script
- * can change later, and a node cannot otherwise tell that from work that an operator has allowed. Pure.
+ * Notes in a revision which members `apply` has taken because all their work provably ends (G8). A unit or script can
+ * change later, and a node cannot otherwise tell that from work that an operator has allowed.
  */
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import type { Source } from "../../configuration/yaml.ts";
-import type { ClusterDocument, GroupSpec } from "../../consensus/ledger/types.ts";
-import { reliesOnGuard, workOf, writtenGroups } from "./outliving.ts";
+import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
+import { describeLaterGuest, laterGuestIn } from "../../services/agents/delegation/laterguests.ts";
+import { OR_ANY } from "../../services/agents/unguarded.ts";
+import type { UnitState } from "../../services/agents/unit.ts";
+import {
+  delegationFault,
+  reliesOnGuard,
+  stopCommandFault,
+  type UnitStates,
+  workOf,
+  writtenGroups,
+} from "./outliving.ts";
 
-/** A member that is in force stays as it is, because `config` does not print an earlier `proofs: any`. */
-function guardedIn({ members }: GroupSpec, was: GroupSpec | undefined): string[] {
-  const spared =
-    was && reliesOnGuard(was) ? was.members.filter(({ name }) => !was.guarded?.includes(name)) : [];
-  return members
+/** A member that is in force stays as it is, because `config` prints neither `proofs: any` nor `--force`. */
+function guardedIn(group: GroupSpec, was: GroupSpec | undefined): MemberSpec[] {
+  const isInForce = was !== undefined && (reliesOnGuard(was) || !reliesOnGuard(group));
+  const spared = isInForce ? was.members.filter(({ name }) => !was.guarded?.includes(name)) : [];
+  return group.members
     .filter(({ type }) => type === "command" || type === "unit")
-    .flatMap((member) => (spared.some((old) => workOf(old) === workOf(member)) ? [] : member.name));
+    .filter((member) => !spared.some((old) => workOf(old) === workOf(member)));
+}
+
+/** The members whose guests `--force` allows. `states` are those of each node. */
+export async function forcedIn(
+  { groups }: ClusterDocument,
+  states: readonly UnitStates[],
+): Promise<MemberSpec[]> {
+  const forced: MemberSpec[] = [];
+  for (const member of groups.flatMap((group) => (reliesOnGuard(group) ? [] : group.members))) {
+    if (member.type === "unit" && states.some((each) => each.get(member.unit)?.unended)) forced.push(member);
+    if (member.type === "command" && (await laterGuestIn([member.command], true))) forced.push(member);
+  }
+  return forced;
 }
 
 export function withGuardedMembers(
   verdict: ApplyVerdict,
   source: Source,
   current: ClusterDocument | null,
+  forced: readonly MemberSpec[] = [],
 ): ApplyVerdict {
   if (!verdict.ok) return verdict;
   const written = writtenGroups(source);
   const before = new Map(current?.groups.map((group) => [group.name, group]));
   const changes = [...verdict.changes];
   const groups = verdict.document.groups.map((group) => {
-    const [was, saysAny] = [before.get(group.name), written.get(group.name)?.saysAny];
-    if (saysAny && was?.guarded) changes.push(`~ group ${group.name} may have work outside its guard`);
-    const guarded = saysAny || !reliesOnGuard(group) ? [] : guardedIn(group, was);
+    const was = before.get(group.name);
+    const isAllowed = (member: MemberSpec) => written.get(group.name)?.saysAny || forced.includes(member);
+    if (group.members.some((member) => isAllowed(member) && was?.guarded?.includes(member.name)))
+      changes.push(`~ group ${group.name} may have work outside its guard`);
+    const guarded = guardedIn(group, was).flatMap((member) => (isAllowed(member) ? [] : member.name));
     return guarded.length === 0 ? group : { ...group, guarded };
   });
   return { ...verdict, changes, document: { ...verdict.document, groups } };
+}
+
+/** Why `apply` would refuse such a unit now, or null. */
+export function faultOfGuarded(group: GroupSpec, unit: string, state: UnitState): string | null {
+  if (!group.members.some((each) => workOf(each) === unit && group.guarded?.includes(each.name))) return null;
+  if (!reliesOnGuard(group)) return state.unended === undefined ? null : describeLaterGuest(state.unended);
+  const fault = stopCommandFault(group, unit, state) ?? delegationFault(group, state);
+  return fault && `${fault}, or ${OR_ANY}`;
 }

@@ -10,6 +10,7 @@ import { type BootDoubt, bootDoubtOf, describePolicy } from "../../services/agen
 import {
   containerNamedBy,
   describeUnended,
+  runFault,
   unendedAmong,
 } from "../../services/agents/delegation/namedcontainers.ts";
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
@@ -186,6 +187,19 @@ export function sharedUnitFault(
   return null;
 }
 
+/** An init script and the unit of its name are one service (R15). */
+function groupWithTwinOf(groups: readonly GroupSpec[], member: MemberSpec): string | undefined {
+  const isScriptOf = (script: MemberSpec, unit: MemberSpec): boolean =>
+    script.type === "resource" &&
+    script.kind === "lsb" &&
+    unit.type === "unit" &&
+    `${lsbProgram(script.subject)}.service` === `/etc/init.d/${unit.unit}`;
+  if (member.type !== "unit" && member.type !== "resource") return undefined;
+  return groups.find(({ members }) =>
+    members.some((each) => isScriptOf(each, member) || isScriptOf(member, each)),
+  )?.name;
+}
+
 /** systemd mounts a disk for a unit that needs it, and leaves it mounted when the unit stops (X5). */
 export function mountFault(
   group: GroupSpec,
@@ -352,8 +366,18 @@ export async function withOutlivingChecks(
         else refuse(`${text}, or add --force if that is no disk, or one that the boot mounts`);
       }
       const shared = member.type === "unit" ? sharedUnitFault(groups, group, member.unit, states) : null;
-      if (shared !== null && isInForce) warnings.push(`group ${group.name}: ${shared}`);
+      // The other group may be the new one.
+      const wasShared =
+        shared !== null && isInForce && sharedUnitFault(current!.groups, was!, workOf(member)!, states);
+      if (wasShared) warnings.push(`group ${group.name}: ${shared}`);
       else if (shared !== null) refuse(`${member.name}: ${shared}`);
+      const twin = isInForce ? undefined : groupWithTwinOf(groups, member);
+      if (twin !== undefined)
+        refuse(
+          `${member.name}: the group ${twin} has the same service, as a unit or an init script; remove one`,
+        );
+      const misuse = member.type === "command" && !isInForce && !force ? runFault(member.command) : null;
+      if (misuse !== null) refuse(`${member.name}: ${misuse}`);
       if (saysAny) continue;
       const state = member.type === "unit" ? states.get(member.unit) : undefined;
       const falsePart = state && describeFalseParts(workOf(member)!, state);

@@ -3,12 +3,12 @@
 import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
 import { type ClusterDocument, type GroupName, groupName, servicesOf } from "../../consensus/ledger/types.ts";
 import { bootDoubtOf, describePolicy } from "../../services/agents/delegation/bootguests.ts";
+import { laterGuestIn } from "../../services/agents/delegation/laterguests.ts";
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
 import {
   comesBack,
   containerStepsAmong,
   delegationOf,
-  guestFault,
   RESTART_POLICY,
 } from "../../services/agents/unguarded.ts";
 import type { Runner } from "../../services/runner.ts";
@@ -37,10 +37,10 @@ export const delegatingCommands = ({ groups }: ClusterDocument): Foreign[] =>
 /** This node's script may differ from the one that `apply` has read (G8). */
 export async function commandsWithGuests({ groups }: ClusterDocument): Promise<Foreign[]> {
   const found: Foreign[] = [];
-  for (const { name: group, members, guarded } of groups)
+  for (const { name: group, members, guarded, accepts } of groups)
     for (const member of members) {
       if (member.type !== "command" || !guarded?.includes(member.name)) continue;
-      const fault = guestFault(await shellStepsIn([member.command]));
+      const fault = await laterGuestIn([member.command], !accepts.includes("guard"));
       if (fault !== null) found.push({ group, address: null, text: `${member.name}: ${fault}` });
     }
   return found;

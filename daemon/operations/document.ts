@@ -53,6 +53,7 @@ interface ChangeOptions {
   readonly dryRun: boolean;
   readonly baseRevision: number;
   readonly force?: boolean | undefined;
+  readonly restored?: ClusterDocument | undefined;
 }
 
 const REMEMBERED_MS = 10_000;
@@ -112,7 +113,8 @@ export class DocumentOperations {
     const kept = this.#revision(revision);
     const yaml = await this.#worker.run<"render">({ type: "render", document: kept.document });
     const note = `rollback to revision ${revision}`;
-    return this.#change(yaml, `revision ${revision}`, { ...request, note, baseRevision: base });
+    const restored = request.force ? kept.document : undefined;
+    return this.#change(yaml, `revision ${revision}`, { ...request, restored, note, baseRevision: base });
   }
 
   async document(revision: number, hideValues?: boolean): Promise<GetDocumentReply> {
@@ -177,13 +179,7 @@ export class DocumentOperations {
     if (options.baseRevision !== 0 && options.baseRevision !== revision) {
       return this.#refused([wholeDocument(this.#overtaken(options.baseRevision))]);
     }
-    const verdict = await this.#check(
-      yaml,
-      file === "" ? "document" : file,
-      current,
-      cards,
-      options.force === true,
-    );
+    const verdict = await this.#check(yaml, file === "" ? "document" : file, current, cards, options);
     if (!verdict.ok)
       return this.#refused(verdict.problems.map(({ line, ...rest }) => ({ line: line ?? 0, ...rest })));
     const { document, changes } = verdict;
@@ -238,7 +234,7 @@ export class DocumentOperations {
     file: string,
     current: ClusterDocument | null,
     facts: Ledger["cards"],
-    force: boolean,
+    { force = false, restored }: ChangeOptions,
   ): Promise<ApplyVerdict> {
     const interfaces = new Map(facts);
     const running = this.#running();
@@ -246,6 +242,7 @@ export class DocumentOperations {
     const known = this.#checked;
     const same =
       known !== null &&
+      !force &&
       known.current === current &&
       known.outlets === outlets &&
       known.file === file &&
@@ -269,6 +266,7 @@ export class DocumentOperations {
       level: this.#ledger.level,
       running,
       force,
+      restored,
       packed: true,
     } as const;
     let verdict = await inSlices(unpack(await this.#worker.run<"check">(job)));

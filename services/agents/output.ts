@@ -22,10 +22,14 @@ export interface Output {
 }
 
 const EXIT_REASON = "ocf-exit-reason:";
+const POINTS_TO_HELP = /^(See|Run|Try) .* --help/;
 
-/** Keeps the last line that is not empty, unless a resource agent has marked an earlier one as its reason. */
+/** Keeps the last line that says something, unless a resource agent has marked an earlier one as its reason. */
 export function lastWords(before: string, line: string): string {
-  const isLess = line.trim() === "" || (before.startsWith(EXIT_REASON) && !line.startsWith(EXIT_REASON));
+  const isLess =
+    line.trim() === "" ||
+    (before !== "" && POINTS_TO_HELP.test(line)) ||
+    (before.startsWith(EXIT_REASON) && !line.startsWith(EXIT_REASON));
   return isLess ? before : line;
 }
 

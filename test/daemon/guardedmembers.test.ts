@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { parseYaml } from "../../configuration/yaml.ts";
 import { levelNeeded } from "../../consensus/ledger/levels.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
-import { withGuardedMembers } from "../../daemon/machine/guardedmembers.ts";
+import { forcedIn, withGuardedMembers } from "../../daemon/machine/guardedmembers.ts";
 import { commandsWithGuests } from "../../daemon/machine/unguarded.ts";
 import { documentOf, verdictOf, yamlWith } from "../services/resources/documents.ts";
 
@@ -18,13 +18,13 @@ function applied(members: string, proofs: string, current: ClusterDocument | nul
   return { ...verdict, guarded: verdict.document.groups[0]!.guarded };
 }
 
-test("G8: a new member stays guarded until its group writes its proofs, and an older one is spared", () => {
+test("G8: a new member stays guarded until its group writes proofs: any, and an older one is spared", () => {
   const both = "{unit: old.service}, {unit: new.service}";
   const { document, guarded } = applied(both, "", documentOf(yamlWith("{unit: old.service}")));
   assert.deepEqual(guarded, ["new"]);
   assert.equal(levelNeeded({ type: "configure", baseRevision: 0, document, by: "", note: "" }), 4);
   assert.deepEqual(applied("{unit: new.service, name: renamed}", "", document).guarded, ["renamed"]);
-  assert.equal(applied(both, "proofs: hard", document).guarded, undefined);
+  assert.deepEqual(applied(both, "proofs: hard", document).guarded, ["new"]);
   const allowed = applied(both, "proofs: any", document);
   assert.match(allowed.changes.join(), /web may have work outside its guard/);
   assert.equal(applied(both, "", allowed.document).guarded, undefined);
@@ -44,4 +44,10 @@ test("G8: a node is unfit once the script of such a member runs a container", as
   const [found] = await foundWith("docker run db");
   assert.match(found!.text, /docker runs its container.*proofs: any/);
   assert.equal(found!.advice, undefined);
+  assert.match((await foundWith("docker exec db work", "proofs: hard"))[0]!.text, /cannot prove.*--force/);
+  const yaml = yamlWith(`{command: [${folder}/app]}, {unit: plain.service}`, "proofs: hard");
+  const [verdict, source] = [verdictOf(yaml), parseYaml("c.yaml", yaml)];
+  assert.ok(verdict.ok);
+  const forced = withGuardedMembers(verdict, source, null, await forcedIn(verdict.document, []));
+  assert.deepEqual(forced.ok && forced.document.groups[0]!.guarded, ["plain"]);
 });

@@ -53,6 +53,40 @@ test("G14: a job that a unit's timer starts by a target must be a part or a memb
   assert.equal(faultOf("{unit: a.service}, {unit: bill.service}"), null);
 });
 
+test("R15: a new group cannot name a part of a unit that is in force", async () => {
+  const old = yamlWith("{unit: db.service}");
+  const yaml =
+    old +
+    old
+      .slice(old.lastIndexOf("groups:") + 7)
+      .replace("web", "crm")
+      .replace("db.", "crm.");
+  const named = (unit: string) => stateOf(unit, `Names=${unit}`, "/", "", new Map());
+  const parts = new Map([["crm.service", named("crm.service")]]);
+  const states = new Map([...parts, ["db.service", { ...named("db.service"), parts }] as const]);
+  const isTaken = async (current: string) =>
+    (
+      await withOutlivingChecks(
+        verdictOf(yaml),
+        parseYaml("c.yaml", yaml),
+        documentOf(current),
+        async () => states,
+      )
+    ).ok;
+  assert.deepEqual([await isTaken(old), await isTaken(yaml)], [false, true]);
+});
+
+test("R15: an init script and the unit of its name are not both members", async () => {
+  const yaml = `${yamlWith("{unit: nginx.service}")}  - {name: twin, members: [{lsb: nginx}]}\n`;
+  const checked = await withOutlivingChecks(
+    verdictOf(yaml),
+    parseYaml("c.yaml", yaml),
+    null,
+    async () => new Map(),
+  );
+  assert.match(JSON.stringify(checked), /group twin has the same service.*group web has the same service/);
+});
+
 test("G14: the template of a socket's connections belongs to one group, and has a slice of its own", () => {
   const [web] = documentOf(yamlWith("{unit: a.service}")).groups;
   const [shop] = documentOf(yamlWith("{unit: b.service}").replace("name: web", "name: shop")).groups;
@@ -137,6 +171,8 @@ test("G14: with storage, a new member needs --force for work in a guest whose en
   assert.doesNotMatch(await check("exec podman run tools exec work"), /cannot prove/);
   assert.match(await check("", false, "docker, run, --rm, db"), /cannot prove.*--name NAME/);
   assert.match(await check("", false, "docker, run, --rm, --name, a, db"), /"ok":true/);
+  assert.match(await check("", false, "docker, run, --name, a, db"), /add --rm/);
+  assert.match(await check("", false, "docker, run, -d, --rm, --name, a, db"), /remove -d/);
 });
 
 test("G14: a new unit with hard proofs needs --force for a guest that its engine may start at boot", async () => {

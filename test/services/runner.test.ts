@@ -214,6 +214,14 @@ test("a container gets one SIGTERM, because Podman and its monitor get none", as
   );
 });
 
+test("an exit is explained by the error, and not by the pointer to --help after it", async () => {
+  await start(sh("echo the name is taken; echo See docker run --help.; exec sleep 1000"));
+  await until("its lines", () => output.length === 2);
+  process.kill(processesIn(web)[0]!, "SIGKILL");
+  await until("its exit", () => exits.length > 0);
+  assert.match(exits[0]!, /the name is taken$/);
+});
+
 test("children that daemonise and fork on are caught with the rest", async () => {
   await start(
     sh(

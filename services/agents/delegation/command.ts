@@ -18,7 +18,7 @@ import { startingServices } from "../leftjobs.ts";
 import { standIns, suFolder } from "../resources/path.ts";
 import { hasSystemd, systemctl } from "../systemctl.ts";
 import { memberOf, tagOf } from "../tags.ts";
-import { comesBack, containerStepsAmong, GUEST_PROGRAMS, guestFault, RESTART_POLICY } from "../unguarded.ts";
+import { comesBack, containerStepsAmong, GUEST_PROGRAMS, RESTART_POLICY } from "../unguarded.ts";
 import { monotonicNow, type UnitState, unitStates } from "../unit.ts";
 import { startsAtBoot } from "../unitstate.ts";
 import { type Needs, namesToStart, needsOf, servicesAskedBy, unitsStartedBy } from "./askedunits.ts";
@@ -36,6 +36,7 @@ import {
 import { type Call, UNWATCHED, watchCalls } from "./calls.ts";
 import { engineOf } from "./engines.ts";
 import { guestServerAskedBy, workOfGuests } from "./guests.ts";
+import { laterGuestIn } from "./laterguests.ts";
 import {
   allProcesses,
   begunSince,
@@ -305,9 +306,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   const starting = isAdopted ? [] : written;
   for (const each of starting) {
     const certain = each.run.filter(isShell).flatMap(certainStepsOf);
-    const objection =
-      (spec.isGuarded ? guestFault(shellStepsOf(each)) : null) ??
-      (await objectionTo(shellStepsOf(each), certain, () => userOf(watched, each)));
+    const objection = await objectionTo(shellStepsOf(each), certain, () => userOf(watched, each));
     if (objection !== null) throw wrongHere(objection);
   }
   const texts = starting.flatMap(({ run, named }) => [...run, ...named]);
@@ -317,6 +316,12 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   const startEnds = isAdopted ? 0 : watchedFrom + startTimeout;
   // `apply` has judged the guests that the text shows.
   const shown = containerStepsAmong(written.flatMap(shellStepsOf));
+  if (spec.isGuarded && !isAdopted && shown.length > 0) {
+    const commands =
+      spec.type === "unit" ? watched.units.flatMap(({ starts = [] }) => starts) : [spec.command];
+    const fault = await laterGuestIn(commands, spec.isHard === true);
+    if (fault !== null) throw wrongHere(fault);
+  }
   const spelt = unitsStartedBy(written.flatMap(shellStepsOf)).filter((unit) => !unit.includes("$"));
   let hasRestartPolicy = false;
   const [before, beganAt] = [unitRuns(), monotonicNow()];

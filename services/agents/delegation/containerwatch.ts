@@ -23,6 +23,7 @@ import {
   keepUntilDaemonStops,
   pathOf,
   reachesEngine,
+  stopByEngine,
 } from "./engines.ts";
 import { containerNamedBy, type NamedContainer } from "./namedcontainers.ts";
 import { type Noted, ownAmong } from "./notedcalls.ts";
@@ -61,6 +62,9 @@ export interface ContainerOptions extends Pick<CallWatch, "tag" | "youth" | "unt
   readonly named: readonly NamedContainer[];
   readonly isAdopted: boolean;
   readonly hasStorage: boolean;
+  readonly isGuarded: boolean;
+  /** The member is a command whose program is an engine's client. */
+  readonly isClient: boolean;
   /** A revision may give a running group hard proofs, so the containers of the others are noted too. */
   isHard(): boolean;
   warn(text: string): void;
@@ -124,6 +128,19 @@ export class ContainerWatch {
     const now = { ...this.#of(engine), ...changes, isHard: this.#options.isHard() };
     if (!isDeepStrictEqual(this.#own[engine], now))
       recordContainers(this.#options.record, Object.assign(this.#own, { [engine]: now }), this.#options.warn);
+  }
+
+  /** A client would pass SIGTERM on, and an image may name another signal. Resolves with whether it has asked. */
+  async stopInOrder(timeout: Millis): Promise<boolean> {
+    const stops = Object.entries(this.#options.isClient ? this.#own : {}).flatMap(
+      ([engine, { claims, running }]) => {
+        const ids = running.flatMap(({ id }) =>
+          claims.some(({ key, isSure }) => isSure && key === id) ? id : [],
+        );
+        return ids.length === 0 ? [] : stopByEngine(engine, ids, timeout);
+      },
+    );
+    return (await Promise.all(stops)).length > 0;
   }
 
   /** Call it when the member can make no further call. Resolves after a last look. */
@@ -236,29 +253,27 @@ export class ContainerWatch {
 
   /** Resolves with whether no policy is left that should go. */
   async #look(after: Millis): Promise<boolean> {
-    const [calls, isHard] = [[...this.#calls.values()], this.#options.isHard()];
+    const [calls, forbidsPolicy] = [
+      [...this.#calls.values()],
+      this.#options.isHard() || this.#options.isGuarded,
+    ];
     let isClean = true;
     for (const engine of new Set([...calls.map((call) => call.engine), ...this.#engines()])) {
       // The member's own call reports an engine that does not answer.
       const all = await containersAfter(engine, after);
       isClean &&= all !== null;
       if (all === null) continue;
-      const { identities, claims, running } = await this.#remember(
+      const { identities, claims } = await this.#remember(
         engine,
         all,
         calls.filter((call) => call.engine === engine),
         after,
       );
-      if (claims.length > 0 && !this.#over.aborted)
-        void keepUntilDaemonStops(
-          engine,
-          running.map(({ id }) => id),
-          this.#options.warn,
-        );
+      if (claims.length > 0 && !this.#over.aborted) void keepUntilDaemonStops(engine, this.#options.warn);
       await this.#restartOlder(engine, all);
       const isOwn = (each: Container): boolean =>
         claims.some(({ key }) => key === each.Id) || identitiesOf(each).some((id) => identities.includes(id));
-      for (const container of isHard ? all.filter(hasPolicy).filter(isOwn) : [])
+      for (const container of forbidsPolicy ? all.filter(hasPolicy).filter(isOwn) : [])
         isClean = (await this.#removePolicy(engine, container)) && isClean;
     }
     return isClean;

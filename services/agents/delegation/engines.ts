@@ -84,23 +84,22 @@ const SERVERS: Readonly<Record<string, string>> = { docker: "docker.service", ne
 const ordering = new Set<string>();
 
 /**
- * At a shutdown, the engine's server or the scopes of Podman would end a member's containers out of turn, and by their
- * own timeout. Never rejects.
+ * At a shutdown, the server would end a member's containers out of turn, and by its own timeout. A scope of Podman must
+ * not be ordered so, because `podman stop` waits for that scope's stop. Never rejects.
  */
-export async function keepUntilDaemonStops(
-  engine: string,
-  ids: readonly string[],
-  warn: (text: string) => void,
-): Promise<void> {
-  const scopes = ids.flatMap((id) => [`libpod-${id}.scope`, `libpod-conmon-${id}.scope`]);
-  const runs = unitRuns();
-  for (const unit of [SERVERS[basename(engine)] ?? scopes].flat()) {
-    if (ordering.has(unit) || !runs.has(unit)) continue;
-    ordering.add(unit);
-    const why = await stopAfterDaemon(unit).catch(messageOf);
-    if (why === null || !unitRuns().has(unit)) ordering.delete(unit);
-    else warn(`a shutdown may end its containers too early, so move the group before one: ${why}`);
-  }
+export async function keepUntilDaemonStops(engine: string, warn: (text: string) => void): Promise<void> {
+  const unit = SERVERS[basename(engine)];
+  if (unit === undefined || ordering.has(unit) || !unitRuns().has(unit)) return;
+  ordering.add(unit);
+  const why = await stopAfterDaemon(unit).catch(messageOf);
+  if (why === null) ordering.delete(unit);
+  else warn(`a shutdown may end its containers too early, so move the group before one: ${why}`);
+}
+
+/** By their own stop signal. Never rejects, because the caller verifies their end. */
+export async function stopByEngine(engine: string, ids: readonly string[], grace: Millis): Promise<void> {
+  const order = ["stop", "-t", String(Math.ceil(grace / 1000)), ...ids];
+  await ask(engine, order, process.env, Math.ceil(grace) + ASK_MS / 2).catch(() => {});
 }
 
 const answers = new Map<string, { readonly askedAt: Millis; readonly all: Promise<Container[] | null> }>();

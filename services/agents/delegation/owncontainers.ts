@@ -8,7 +8,7 @@ import { bootNow } from "../../../network/kernel/clock.ts";
 import { CONTAINERS, FOR_GUARD } from "../files.ts";
 import { textOf } from "../storage/kernelfiles.ts";
 import { type Container, identitiesOf, nameOf } from "./containers.ts";
-import { ask, containersOf, inspect } from "./engines.ts";
+import { ask, containersOf, inspect, stopByEngine } from "./engines.ts";
 import { guestsSince } from "./guests.ts";
 import { allProcesses } from "./launchers.ts";
 
@@ -206,9 +206,12 @@ export async function endContainers(
         `its containers have outlasted its stop, and are stopped: ${left.map(({ name }) => name).join(", ")}`,
       );
       const grace = Math.max(graceUntil - bootNow(), GRACE_MS);
-      const order = ["stop", "-t", String(Math.ceil(grace / 1000)), ...left.map(({ id }) => id)];
-      // The kill follows either way.
-      if (!isSilent) await ask(engine, order, process.env, Math.ceil(grace) + KILL_MS).catch(() => {});
+      if (!isSilent)
+        await stopByEngine(
+          engine,
+          left.map(({ id }) => id),
+          grace,
+        );
       await Promise.all(left.map(kill));
     }
     if (!isSilent) await removeUnstarted(engine, known, answer);

@@ -12,6 +12,7 @@ import { reopen } from "../activators.ts";
 import { createCgroup, isPopulated, killAll } from "../cgroup.ts";
 import { type DelegationWatch, refusingPath, watchDelegation } from "../delegation/command.ts";
 import { ContainerWatch, containersNamedBy } from "../delegation/containerwatch.ts";
+import { laterGuestIn } from "../delegation/laterguests.ts";
 import { SessionWatch } from "../delegation/sessions.ts";
 import { EscapeWatch } from "../escapewatch.ts";
 import { isAlive, type MainProcess, recallMain } from "../exec.ts";
@@ -269,6 +270,7 @@ export class CgroupRunner implements ServiceRunner {
         throw error;
       });
       service.mainPids = mainPidsOf(state);
+      service.readFor = service.mainPids[0];
       this.#letStop(
         name,
         service,
@@ -286,8 +288,7 @@ export class CgroupRunner implements ServiceRunner {
     const changed = (why: string | null): void => this.#unitChanged(name, service, why);
     const running = (state: UnitState): void => {
       service.mainPids = mainPidsOf(state);
-      // An operator may have edited and restarted it.
-      service.containers?.claim(containersNamedBy(spec, state));
+      void this.#readAgain(spec, service, state);
       if (!covers(service, state))
         void this.#queues.inTurn(name, () => this.#follow(spec, granted, service, state));
       else
@@ -303,6 +304,20 @@ export class CgroupRunner implements ServiceRunner {
     service.unwatch.push(
       watchUnit(this.#places.cgroups(name), { ...spec, isDown: service.isDown }, listener),
     );
+  }
+
+  /** An operator may have edited and restarted the unit (G8). */
+  async #readAgain(spec: UnitSpec, service: RunningService, state: UnitState): Promise<void> {
+    service.containers?.claim(containersNamedBy(spec, state));
+    const [before, [now]] = [service.readFor, service.mainPids];
+    service.readFor = now ?? before;
+    if (!spec.isGuarded || state.endsBy !== undefined || [undefined, service.readFor].includes(before))
+      return;
+    const fault = await laterGuestIn(
+      callersIn(state).flatMap(({ starts = [] }) => starts),
+      spec.isHard === true,
+    );
+    if (fault !== null) this.#refuse(spec.name, service, fault);
   }
 
   #letStop(name: string, service: RunningService, record: Runs): void {
@@ -385,6 +400,10 @@ export class CgroupRunner implements ServiceRunner {
       record: this.#places.files(name).containers,
       isAdopted,
       hasStorage: spec.type !== "resource" && spec.hasStorage === true,
+      isGuarded: spec.type !== "resource" && spec.isGuarded === true,
+      isClient:
+        spec.type === "command" &&
+        /(^|\/)(docker|podman|nerdctl) run$/.test(spec.command.slice(0, 2).join(" ")),
       isHard: () => wasHard || this.#hardGroups.includes(groupOf(name)),
       warn: (text: string) => this.#options.onTrouble(name, text),
       refused: (why: string) => this.#refuse(name, service, why),

@@ -20,6 +20,8 @@ import { type ServicePlaces, unitsIn } from "./places.ts";
 
 /** How long the kernel may take to end killed processes before a stop counts as failed. */
 export const KILL_MS = 5000;
+/** For the client of a container that has ended. */
+const TIDY_MS = 2000;
 const KILL_PAUSE_MS = 50;
 
 /** A service, from its start or adoption until its cgroup is empty. */
@@ -34,6 +36,8 @@ export interface RunningService {
   readonly callers: readonly Pick<UnitState, "cgroup" | "names" | "starts">[];
   /** Of a unit and its parts, as systemd has last named them. */
   mainPids: readonly number[];
+  /** The unit's main process when its texts were last read. */
+  readFor?: number | undefined;
   /** Null when adopted. */
   child: ChildProcess | null;
   delegation?: DelegationWatch;
@@ -105,7 +109,12 @@ export class ServiceStops {
       await close(await triggersOf(service, unit)).catch((error: Error) =>
         this.#options.onTrouble(name, error.message),
       );
-    } else await this.#terminate(name, [cgroup, ...scopes()], timeout);
+    } else {
+      const hasAsked = await service?.containers?.stopInOrder(timeout);
+      if (hasAsked) await waitEmpty(cgroup, TIDY_MS);
+      const left = hasAsked ? Math.max(TIDY_MS, Math.round(graceUntil - this.#options.now())) : timeout;
+      await this.#terminate(name, [cgroup, ...scopes()], left);
+    }
     await this.#end(name, graceUntil);
   }
 

@@ -11,7 +11,7 @@ import { isWithin, listMounts, type Mount, mountIn, unescaped } from "./mounts.t
 
 export interface User {
   readonly text: string;
-  /** Only for a process that has a file open below the mount. */
+  /** Only for a process that has a file open below the mount, or a container that has the disk. */
   readonly pid?: number;
   /** The same, if it belongs to the group. No other is ended while the machine stays up (X6). */
   readonly ownPid?: number;
@@ -82,6 +82,7 @@ async function mountsApart({ run }: Operation): Promise<Mounter[]> {
   return [...output.matchAll(/^(\d+) (.*)/gm)].map(([, pid, line = ""]) => ({
     mount: mountIn(line),
     text: `the mount namespace of ${plain(textOf(`/proc/${pid}/comm`))} (pid ${pid})`,
+    ...(/[\da-f]{64}/.test(textOf(`/proc/${pid}/cgroup`)) && { pid: Number(pid) }),
   }));
 }
 

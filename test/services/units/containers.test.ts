@@ -228,6 +228,25 @@ test("X6: a container that is older than its member's start is restarted", async
   assert.equal(await machine.run(["cat", "/run/updated"]), "restart id-of-own\n");
 });
 
+test("G8: a guarded unit is refused after its script was edited and restarted by hand", async () => {
+  await machine.write("/opt/app", "#!/bin/sh\nexec sleep 1000");
+  await machine.write("/etc/systemd/system/edited.service", "[Service]\nExecStart=/bin/sh /opt/app\n");
+  const driver = newDriver();
+  const spec = { type: "unit", name: NAME, unit: "edited.service", startTimeout: 20_000, isGuarded: true };
+  assert.equal((await driver.ask("start", { spec })).value, null);
+  await machine.write("/opt/app", "#!/bin/sh\nsleep 1000; docker run db");
+  await machine.run(["systemctl", "restart", "edited"]);
+  await until("its refusal", () => driver.exits.some(({ why }) => /docker runs its container/.test(why)));
+});
+
+test("the engine stops a command's container before its client gets a signal", async () => {
+  await runContainer({});
+  const driver = await startNamed("[ $1 != stop ] || { pkill -cfx 'sleep 1000' >>/run/clients; }");
+  await isNoted();
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.match(await machine.run(["cat", "/run/clients"]), /^1\n/);
+});
+
 test("G14: an engine's answer in another form is a warning", async () => {
   await machine.write("/run/containers", "[{}]");
   const driver = newDriver();
