@@ -31,7 +31,10 @@ export function createRaftRules({ processes, broken, forgotten }: Known): RaftRu
   /** By index: the term of the leader that committed it. */
   const agreedIn: number[] = [0];
   /** Per "TERM/INDEX": the entry, and the term of the one before it. */
-  const entries = new Map<string, { readonly entry: Entry; readonly before: number | undefined }>();
+  const entries = new Map<
+    string,
+    { readonly writers: Set<string>; readonly entry: Entry; readonly before: number | undefined }
+  >();
   /** Per "VOTER/TERM": for whom a vote has left its voter. */
   const votes = new Map<string, NodeId>();
   const leaders = new Map<number, Process>();
@@ -123,7 +126,8 @@ export function createRaftRules({ processes, broken, forgotten }: Known): RaftRu
           `${name} puts ${index} of term ${term} over what is committed of ${agreed[index]}`,
         );
       const there = entries.get(`${term}/${index}`);
-      if (there === undefined) entries.set(`${term}/${index}`, { entry, before });
+      there?.writers.add(name);
+      if (there === undefined) entries.set(`${term}/${index}`, { entry, before, writers: new Set([name]) });
       else if (there.before !== before || !sameEntry(there.entry, entry))
         broken("log matching", `${name} has another entry ${index} of term ${term}, or another before it`);
       before = term;
@@ -167,6 +171,10 @@ export function createRaftRules({ processes, broken, forgotten }: Known): RaftRu
     agreed: () => agreed.length - 1,
     starts: (process) => {
       pledged.set(process, process.disk.hardState);
+      // A solo step that has reached neither its disk nor another node has not used its term up (R5).
+      for (const [key, { entry, writers }] of entries)
+        if (entry.term > process.disk.hardState.term && writers.size === 1 && writers.has(process.name))
+          entries.delete(key);
     },
     decides: {
       write: written,
