@@ -4,6 +4,9 @@ import { LeaseholdError } from "../../errors.ts";
 import { detaches, plainRunOf, unendedAmong } from "../../services/agents/delegation/namedcontainers.ts";
 import { containerOf } from "../../services/agents/unguarded.ts";
 
+/** These change neither the user nor the engine. */
+const WRAPS = /(^|\/)(timeout|nice|ionice|chronic|nohup|time)$/;
+const OF_WRAPPER = /^[-\dA-Z]/;
 const OF_ENGINE = /^(DOCKER_\w+|CONTAINERD_\w+|PATH|HOME|XDG_RUNTIME_DIR|SSH_AUTH_SOCK)$/;
 
 export interface JobContainer {
@@ -14,7 +17,10 @@ export interface JobContainer {
 }
 
 export function containerOfJob(command: readonly string[]): JobContainer | null {
-  const run = plainRunOf(command);
+  const first = WRAPS.test(command[0] ?? "")
+    ? command.findIndex((word) => !WRAPS.test(word) && !OF_WRAPPER.test(word))
+    : 0;
+  const run = plainRunOf(command.slice(first));
   if (run === null || detaches(run.options)) return null;
   if (run.options.some((option) => /^--restart=(?!no$)/.test(option)))
     throw new LeaseholdError(
@@ -26,13 +32,15 @@ export function containerOfJob(command: readonly string[]): JobContainer | null 
     Object.entries(process.env).filter(([name]) => OF_ENGINE.test(name)),
   );
   return {
-    command: command.toSpliced(run.at, 0, `--label=${label}`),
-    environment: { ...kept, ENGINE: command[0], ENGINE_PATH: PATH, LABEL: label },
+    command: command.toSpliced(first + run.at, 0, `--label=${label}`),
+    environment: { ...kept, ENGINE: command[first], ENGINE_PATH: PATH, LABEL: label },
   };
 }
 
-/** A warning about any other guest that the command line shows, or null. */
+/** A warning about other work of a server that the command line shows, or null. */
 export function describeGuestOfJob(command: readonly string[]): string | null {
+  if (/(^|\/)systemd-run$/.test(command[0] ?? "") && !command.includes("--scope"))
+    return "what systemd-run starts here does not end with the lease; add --scope";
   const step = unendedAmong([command.join(" ")]);
   return step === undefined
     ? null

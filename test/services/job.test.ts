@@ -1,6 +1,6 @@
 /** `leasehold lease NAME -- COMMAND` with real processes: nothing of a job outlives its lease (G13). */
 import assert from "node:assert/strict";
-import { type ChildProcess, execFile, spawn } from "node:child_process";
+import { type ChildProcess, execFile, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import {
   chmodSync,
@@ -17,6 +17,7 @@ import { after, before, test } from "node:test";
 import { setTimeout as wait } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { startJob } from "../../cli/job/job.ts";
 import { identify } from "../../services/agents/exec.ts";
 import { SYSTEM_CALLS } from "../../services/agents/perl.ts";
 import { closeAll, FixedView, serve } from "../api/fixture.ts";
@@ -181,9 +182,14 @@ test("G13: the container of docker run ends when leasehold or its guard is kille
     esac`;
   writeFileSync(`${top}/docker`, engine, { mode: 0o755 });
   for (const isGuard of [false, true]) {
-    const child = spawn(`${top}/leasehold`, ["lease", "box", "--", `${top}/docker`, "run", "db"], {
-      stdio: "ignore",
-    });
+    const wrappers = isGuard ? [] : ["nice", "-n", "5", "timeout", "1h"];
+    const child = spawn(
+      `${top}/leasehold`,
+      ["lease", "box", "--", ...wrappers, `${top}/docker`, "run", "db"],
+      {
+        stdio: "ignore",
+      },
+    );
     started.push(child);
     await until("its container", () => existsSync(made) && readFileSync(made).length > 0);
     process.kill(isGuard ? Number(readFileSync(`${made}-guard`)) : child.pid!, "SIGKILL");
@@ -193,6 +199,24 @@ test("G13: the container of docker run ends when leasehold or its guard is kille
   await assert.rejects(promisify(execFile)(`${top}/leasehold`, restarting), /remove --restart/);
   const { said } = lease("hidden", "exit; docker compose run db");
   await until("the warning", () => /what docker runs here does not end with the lease/.test(said()));
+});
+
+test("the exit code is kept if the job ends while its guard waits for an answer", async () => {
+  let questions = 0;
+  const unheard = () => {};
+  const { ended } = startJob({
+    command: ["sh", "-c", `until [ -e ${top}/asked ]; do sleep 0.05; done; exit 7`],
+    variables: {},
+    timeLeft() {
+      if (++questions === 2) spawnSync("sh", ["-c", `: >${top}/asked; sleep 1`]);
+      return 20_000;
+    },
+    onWeakGuard: unheard,
+    onLeftovers: unheard,
+    onSurvivors: unheard,
+    onConfined: unheard,
+  });
+  assert.equal((await ended).code, 7);
 });
 
 test("signals reach the command's process group, and the exit codes are a shell's", async () => {
