@@ -210,7 +210,7 @@ test("G8: a member that was taken without a container does not start with one", 
 });
 
 test("a shutdown stops the daemon before the engine of a member's container", async () => {
-  await machine.write("/etc/systemd/system/containerd.service", "[Service]\nExecStart=sleep 1000\n");
+  await machine.write("/etc/systemd/system/containerd.service", "[Service]\nExecStart=sleep 3499\n");
   await machine.run(["sh", "-c", "systemctl daemon-reload; systemctl restart containerd"]);
   await startNamed("");
   const order = () => machine.run(["systemctl", "show", "-pBefore,After", "leasehold-after-*"]);
