@@ -3,9 +3,10 @@ import { constants } from "node:os";
 import { isatty } from "node:tty";
 import { connectLeases, type Lease } from "../client/leases.ts";
 import type { Credentials } from "../client/wire.ts";
-import { containerOfJob, describeGuestOfJob } from "./job/container.ts";
+import { containersOfJob, describeGuestOfJob, unlabelledGuest } from "./job/container.ts";
 import { ignoresHangup } from "./job/inherited.ts";
 import { startJob } from "./job/job.ts";
+import { stopTimeoutOfUnit } from "./job/scope.ts";
 import { ABSENCE_MS, lookAtLease } from "./leasewatch.ts";
 import { EXIT } from "./output.ts";
 
@@ -36,8 +37,10 @@ const SIGNAL_EXIT_BASE = 128;
 const KILL_BEFORE_MS = 50;
 /** An engine gets up to this much more to end a container. */
 const ENGINE_MS = 2000;
-/** systemd's default is 90 s. */
-const BEFORE_UNIT_KILL_MS = 60_000;
+/** systemd's default. */
+const UNIT_STOP_MS = 90_000;
+const BEFORE_UNIT_KILL_MS = 10_000;
+const TIMER_MS_MAX = 2 ** 31 - 1;
 
 /**
  * Resolves with the command's exit code, or 1 if the lease was lost. Rejects if the lease cannot be acquired,
@@ -121,11 +124,22 @@ export async function supervise(
   { command, name, linger }: Pick<LeaseRun, "command" | "name" | "linger">,
   say: (event: string, text: string) => void,
 ): Promise<number> {
-  const container = containerOfJob(command);
-  const unguarded = container === null ? describeGuestOfJob(command) : null;
-  if (unguarded !== null) say("warning", unguarded);
-  const margin = KILL_BEFORE_MS + (container === null ? 0 : Math.min(ENGINE_MS, lease.timeToStop() / 5));
-  const timeLeft = (): number => Math.max(0, lease.timeToStop() - margin);
+  const containers = containersOfJob(command, Math.min(ENGINE_MS, lease.timeToStop() / 5));
+  const ended = new AbortController();
+  const warn = (text: string | null): unknown => text !== null && say("warning", text);
+  const unguarded = describeGuestOfJob(command);
+  warn(unguarded);
+  if (unguarded === null && containers !== null) void unlabelledGuest(containers, ended.signal).then(warn);
+  const timeLeft = (): number => Math.max(0, lease.timeToStop() - KILL_BEFORE_MS);
+  let stopTimeout: Promise<number | null> | undefined;
+  let terminatedAt: number | undefined;
+  /** The kill of a user's unit would take the guard along, and leave the container. */
+  const killBeforeUnit = async (): Promise<void> => {
+    if (stopTimeout === undefined || terminatedAt === undefined) return;
+    const limit = Math.min((await stopTimeout) ?? UNIT_STOP_MS, TIMER_MS_MAX);
+    const at = terminatedAt + limit - Math.min(limit / 2, BEFORE_UNIT_KILL_MS);
+    setTimeout(() => job.kill(), Math.max(0, at - performance.now())).unref();
+  };
   let leftovers: readonly string[] | null = null;
   let stoppedBy: NodeJS.Signals | null = null;
   let grace: NodeJS.Timeout | undefined;
@@ -141,9 +155,8 @@ export async function supervise(
   const forward = (signal: NodeJS.Signals): void => {
     // A command may take SIGHUP as the order to reload.
     if (signal !== "SIGHUP" || leftovers !== null) stoppedBy = signal;
-    // The kill of a user's unit would take the guard along, and leave the container.
-    if (signal === "SIGTERM" && container !== null && process.getuid?.() !== 0)
-      setTimeout(() => job.kill(), BEFORE_UNIT_KILL_MS).unref();
+    if (signal === "SIGTERM") terminatedAt ??= performance.now();
+    void killBeforeUnit();
     if (leftovers === null) job.signal(signal, lease.signal.aborted);
     else killLeftovers();
   };
@@ -152,9 +165,9 @@ export async function supervise(
   };
   for (const signal of FORWARDED) process.on(signal, forward);
   const job = startJob({
-    command: container?.command ?? command,
-    ofGuard: container?.environment,
-    variables: { LEASEHOLD_LEASE: name, LEASEHOLD_TOKEN: lease.token.toString() },
+    command: containers?.command ?? command,
+    ofGuard: containers?.ofGuard,
+    variables: { ...containers?.variables, LEASEHOLD_LEASE: name, LEASEHOLD_TOKEN: lease.token.toString() },
     timeLeft,
     onWeakGuard: (why) => say("warning", `${why}, so only the command's process group ends with the lease`),
     onConfined: () =>
@@ -162,6 +175,10 @@ export async function supervise(
         "warning",
         "the job's guard cannot leave this unit, so a kill of the unit spares work under su or sudo",
       ),
+    onContainer: () => {
+      if (process.getuid?.() !== 0) stopTimeout = stopTimeoutOfUnit();
+      void killBeforeUnit();
+    },
     onLeftovers: (names) => {
       leftovers = names;
       // A signal ends a script at once, while its worker still cleans up.
@@ -192,6 +209,7 @@ export async function supervise(
     if (atDeadline && !lease.signal.aborted) sayLost(`${name}: it was not renewed in time`);
     return code || codeIfCut;
   } finally {
+    ended.abort();
     clearTimeout(last);
     clearTimeout(grace);
     lost.removeEventListener("abort", stop);

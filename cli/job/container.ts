@@ -1,57 +1,111 @@
-/** A job whose command is `docker run`. Its container is no descendant, so the guard has the engine end it (G13). */
+/**
+ * The containers of a job's `docker run`. They are no descendants, so the guard has the engine end them (G13). It finds
+ * them by a label, because a name may be that of a stranger's container.
+ */
 import { randomUUID } from "node:crypto";
+import { existsSync } from "node:fs";
+import { basename, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
 import { LeaseholdError } from "../../errors.ts";
 import { detaches, plainRunOf, unendedAmong } from "../../services/agents/delegation/namedcontainers.ts";
 import { containerOf } from "../../services/agents/unguarded.ts";
+import { callOf, descendantsOf } from "./processes.ts";
 
+const ENGINES = ["docker", "nerdctl", "podman"];
+/** It has a folder for each engine, so that a job finds no engine that the machine lacks. */
+const STAND_INS = fileURLToPath(new URL("./engines", import.meta.url));
 /** These change neither the user nor the engine. */
 const WRAPS = /(^|\/)(timeout|nice|ionice|chronic|nohup|time)$/;
 const OF_WRAPPER = /^[-\dA-Z]/;
-const OF_ENGINE = /^(DOCKER_\w+|CONTAINERD_\w+|PATH|HOME|XDG_RUNTIME_DIR|SSH_AUTH_SOCK)$/;
+const OF_ENGINE = /^(DOCKER_\w+|CONTAINER[DS]_\w+|PATH|HOME|XDG_\w+|SSH_AUTH_SOCK)$/;
+const CHOOSE_ENGINE = ["DOCKER_HOST", "DOCKER_CONTEXT", "CONTAINERD_ADDRESS", "CONTAINERD_NAMESPACE"];
+const LOOK_MS = 1000;
 
-export interface JobContainer {
-  /** With a label, because a name may be that of a stranger's container. */
+export interface JobContainers {
   readonly command: readonly string[];
-  /** The variables of the guard. */
-  readonly environment: NodeJS.ProcessEnv;
+  readonly variables: Readonly<Record<string, string>>;
+  readonly ofGuard: NodeJS.ProcessEnv;
 }
 
-export function containerOfJob(command: readonly string[]): JobContainer | null {
+/** Null on a machine without an engine. The guard acts `earlier` milliseconds before its deadline for a container. */
+export function containersOfJob(command: readonly string[], earlier: number): JobContainers | null {
+  const { PATH = "/usr/bin:/bin", ...kept } = Object.fromEntries(
+    Object.entries(process.env).filter(([name]) => OF_ENGINE.test(name)),
+  );
+  const folders = PATH.split(":").filter((folder) => !folder.startsWith(STAND_INS));
+  const isInstalled = (engine: string) => folders.some((folder) => existsSync(join(folder, engine)));
+  const standIns = ENGINES.filter(isInstalled).map((engine) => join(STAND_INS, engine));
+  const LABEL = `job-guard-${randomUUID()}=1`;
+  const containers = {
+    command,
+    variables: {
+      PATH: [...standIns, ...folders].join(":"),
+      LEASEHOLD_ENGINE: CHOOSE_ENGINE.map((name) => kept[name]).join(""),
+    },
+    ofGuard: { ...kept, ENGINE_PATH: PATH, LABEL, EARLIER: String(earlier) },
+  };
+  // The command itself may name its engine by a path, which no stand-in sees.
   const first = WRAPS.test(command[0] ?? "")
     ? command.findIndex((word) => !WRAPS.test(word) && !OF_WRAPPER.test(word))
     : 0;
   const run = plainRunOf(command.slice(first));
-  if (run === null || detaches(run.options)) return null;
+  if (run === null || detaches(run.options)) return standIns.length === 0 ? null : containers;
   if (run.options.some((option) => /^--restart=(?!no$)/.test(option)))
     throw new LeaseholdError(
       "invalid-argument",
       "the container would start again without the lease; remove --restart",
     );
-  const label = `job-guard=${randomUUID()}`;
-  const { PATH = "", ...kept } = Object.fromEntries(
-    Object.entries(process.env).filter(([name]) => OF_ENGINE.test(name)),
-  );
   return {
-    command: command.toSpliced(first + run.at, 0, `--label=${label}`),
-    environment: { ...kept, ENGINE: command[first], ENGINE_PATH: PATH, LABEL: label },
+    ...containers,
+    command: command.toSpliced(first + run.at, 0, `--label=${LABEL}`),
+    ofGuard: { ...containers.ofGuard, ENGINE: command[first] },
   };
 }
 
-/** A warning about other work of a server that the command line shows, or null. */
+const describeGuest = (program: string): string =>
+  `what ${program} runs here does not end with the lease; a "docker run" without -d, a path or sudo does`;
+
+/** A warning about work of a server that the command line shows, or null. Only its call shows whether a `run` is. */
 export function describeGuestOfJob(command: readonly string[]): string | null {
   if (/(^|\/)systemd-run$/.test(command[0] ?? "") && !command.includes("--scope"))
     return "what systemd-run starts here does not end with the lease; add --scope";
   const step = unendedAmong([command.join(" ")]);
-  return step === undefined
-    ? null
-    : `what ${containerOf(step)} runs here does not end with the lease; a plain "docker run" as the command does`;
+  const mayBeLabelled =
+    /\b(docker|nerdctl) (.* )?run /.test(step ?? "") && !detaches(plainRunOf(command)?.options ?? []);
+  return step === undefined || mayBeLabelled ? null : describeGuest(containerOf(step)!);
 }
 
-/** `end_container` for the guard. It returns whether the engine has listed none that runs or may begin. */
+/** Resolves with a warning once a client of the job waits for a container that has no label. */
+export async function unlabelledGuest(
+  { ofGuard }: JobContainers,
+  ended: AbortSignal,
+): Promise<string | null> {
+  for (; !ended.aborted; await sleep(LOOK_MS, undefined, { ref: false })) {
+    for (const call of descendantsOf(String(process.pid)).map(callOf)) {
+      const program = basename(call[0] ?? "");
+      if (!/^(docker(-compose)?|nerdctl)$/.test(program) || call.includes(`--label=${ofGuard.LABEL}`))
+        continue;
+      const verb = call.findIndex((word) => /^(run|exec|up)$/.test(word));
+      const { options = [] } = plainRunOf(["docker", "run", ...call.slice(verb + 1)]) ?? {};
+      const isAttached = call.includes("start") && call.some((word) => /^(-i?ai?|--attach)$/.test(word));
+      // What a call with -d starts is meant to stay.
+      if (verb < 0 ? isAttached : !detaches(options)) return describeGuest(program);
+    }
+  }
+  return null;
+}
+
+/** For the guard. `engine.sh` names each engine that the job calls by a signal. */
 export const PERL_CONTAINER = String.raw`
+my %engines = $ENV{ENGINE} ? ($ENV{ENGINE} => 1) : ();
+my $has_podman;
+$SIG{NUM40} = sub { $engines{docker} = 1 };
+$SIG{NUM41} = sub { $engines{nerdctl} = 1 };
+$SIG{NUM42} = sub { $has_podman = 1 };
 sub ask_engine {
   local $ENV{PATH} = "$ENV{ENGINE_PATH}:$ENV{PATH}";
-  open(my $answer, '-|', 'sh', '-c', 'exec timeout -s KILL 10 "$ENGINE" "$@" 2>&1 </dev/null', 'sh', @_) or return;
+  open(my $answer, '-|', 'sh', '-c', 'exec timeout -s KILL 10 "$@" 2>&1 </dev/null', 'sh', @_) or return;
   my @ids = map { /^([\da-f]{12,})$/ } <$answer>;
   close($answer);
   return @ids;
@@ -62,13 +116,20 @@ sub has_young_container {
   return grep { /^\d+$/ && birth_of($_) >= birth_of($$) && is_guest($_) && !is_guest((status_of($_))[1]) }
     readdir($folder);
 }
-sub end_container {
-  my @filters = map { "--filter=$_" } "label=$ENV{LABEL}", map { "status=$_" } qw(created running restarting paused);
-  my @ids = ask_engine('ps', '-aq', @filters);
+# Returns whether the engine has listed none that runs or may begin.
+sub end_containers {
+  my ($engine) = @_;
+  my @filters = map { "--filter=$_" } "label=$ENV{LABEL}", map { "status=$_" } qw(created running paused);
+  my @ids = ask_engine($engine, 'ps', '-aq', @filters);
   # A container can outlive its engine, and an engine that hangs may yet start one.
   return !$? || $? >> 8 && !has_young_container() if !@ids;
-  ask_engine('kill', @ids);
-  my @unstarted = $? ? ask_engine('ps', '-aq', @filters[0, 1]) : ();
-  ask_engine('rm', '--force', @unstarted) if @unstarted;
+  ask_engine($engine, 'kill', @ids);
+  my @unstarted = $? ? ask_engine($engine, 'ps', '-aq', @filters[0, 1]) : ();
+  ask_engine($engine, 'rm', '--force', @unstarted) if @unstarted;
   return 0;
+}
+# The kill has also ended the process that would have removed them, and their names would stay taken.
+sub remove_podmans {
+  my @ids = ask_engine('podman', 'ps', '-aq', "--filter=label=$ENV{LABEL}") or return;
+  for (1 .. 2) { ask_engine('podman', 'rm', '--force', '--time=0', @ids); last if !$? }
 }`;

@@ -8,6 +8,7 @@
  *   from the guard    now TIME          its clock, in milliseconds
  *                     started PID
  *                     confined PID      the guard cannot leave its cgroup
+ *                     container         the job has had an engine run one
  *                     exited NAME...    the command has exited, and these processes run on
  *                     survivors PID...  processes that SIGKILL has not ended; none for a container
  *                     ended CODE LATE   nothing is left; LATE is 1 after a kill at the deadline
@@ -43,6 +44,7 @@ export interface JobRequest {
   onSurvivors(pids: string): void;
   /** A kill of this process's unit would take the guard along. */
   onConfined(): void;
+  onContainer?(): void;
 }
 
 export interface JobEnd {
@@ -131,7 +133,7 @@ function endOf({ end }: Outcome, killed: AbortSignal): JobEnd {
 /** Answers a guard until it is gone. */
 async function attend(
   guard: ChildProcess,
-  { command, variables, timeLeft, onLeftovers, onSurvivors, onConfined }: JobRequest,
+  { command, variables, timeLeft, onLeftovers, onSurvivors, onConfined, onContainer }: JobRequest,
   killed: AbortSignal,
   onStarted: (send: (signal: NodeJS.Signals, isForced: boolean) => void) => void,
 ): Promise<Outcome> {
@@ -159,6 +161,7 @@ async function attend(
     outcome.hasAnswered = true;
     if (type === "now") deadline.extend(Math.floor(Number(rest[0]) + timeLeft()));
     if (type === "confined") void outlastUnit(rest[0]!, deadline, onConfined);
+    if (type === "container") onContainer?.();
     if (type === "exited") onLeftovers(rest);
     if (type === "survivors") onSurvivors(rest.join(", "));
     if (type === "started") {

@@ -124,10 +124,11 @@ sub end_job {
     report('survivors', @left) if $is_left && @left && now() > $began + 2000 && !$has_reported++;
   }
   remove_cgroup($cgroup) if $cgroup;
-  for (my $tries = 1; $ENV{LABEL} && !end_container(); $tries++) {
+  for (my $tries = 1; grep { !end_containers($_) } keys %engines; $tries++) {
     report('survivors') if $tries == 3;
     sleep(1) if $tries > 1;
   }
+  remove_podmans() if $has_podman;
 }
 
 my @CAUGHT = qw(INT TERM HUP QUIT USR1 USR2 ALRM PIPE);
@@ -162,8 +163,8 @@ if ($guard) {
       kill($signal, $_->{pid}) for grep { $_->{group} == $our_group } descendants();
     }
   }
-  # A guard that has ended in order has seen to the container.
-  delete $ENV{LABEL} if $? == 0;
+  # A guard that has ended in order has seen to the containers.
+  ($has_podman, %engines) = () if $? == 0;
   end_job();
   exit 0;
 }
@@ -171,6 +172,7 @@ if ($guard) {
 close($signals);
 adopt_orphans();
 my ($input, $deadline, $is_asking, $ask_at, $is_ordered, @words) = ('', 0, 0, 0, 0);
+sub kill_at { return $deadline - (%engines ? $ENV{EARLIER} : 0) }
 sub listen_until {
   if (!$is_asking && now() >= $ask_at) { $is_asking = 1; report('now', int(now())) }
   my $wait = (!$is_asking && $ask_at < $_[0] ? $ask_at : $_[0]) - now();
@@ -183,7 +185,7 @@ sub listen_until {
     @words = map { pack('H*', $_) } split(/,/, $rest, -1) if $order eq 'run';
     next if $order ne 'until';
     $deadline = $rest if $rest > $deadline;
-    my $pause = ($deadline - now()) / 8;
+    my $pause = (kill_at() - now()) / 8;
     ($is_asking, $ask_at) = (0, now() + ($pause < 5 ? 5 : $pause));
   }
 }
@@ -193,6 +195,7 @@ exit 0 if $is_ordered;
 pipe(my $gate, my $opener) or exit 1;
 $cgroup = '' if !mkdir($cgroup);
 $SIG{$_} = $_ eq 'HUP' ? $at_hangup : 'DEFAULT' for @CAUGHT;
+my $guards = $ENV{LABEL} && "$ENV{LABEL}:$$:" . getppid();
 $job = fork() // exit 1;
 if (!$job) {
   close($opener);
@@ -205,6 +208,7 @@ if (!$job) {
   close($orders);
   sysread($gate, my $go, 1) && now() < $deadline or kill('KILL', $$);
   %ENV = map { split(/=/, $_, 2) } splice(@words, 0, shift(@words));
+  $ENV{LEASEHOLD_GUARDS} .= " $guards" if $guards;
   exec { $words[0] } @words;
   my $error = $!;
   print STDERR "leasehold: $words[0] could not be started: $error\n";
@@ -225,12 +229,13 @@ sub names_of_children {
   @children = @orphans if !@children;
   return map { (get("/proc/$_/comm") || $_) =~ s/\n//r =~ s/[^!-~]/?/gr } splice(@children, 0, 10);
 }
-my ($is_running, $has_exited);
-while (($is_running = reap() || find_orphans()) && !$is_ordered && now() < $deadline) {
+my ($is_running, $has_exited, $has_engine);
+while (($is_running = reap() || find_orphans()) && !$is_ordered && now() < kill_at()) {
+  report('container') if %engines && !$has_engine++;
   report('exited', names_of_children()) if defined $code && !$has_exited++;
-  listen_until($deadline);
+  listen_until(kill_at());
 }
-my $is_late = now() >= $deadline && ($is_running || $code == 137);
+my $is_late = now() >= kill_at() && ($is_running || $code == 137);
 end_job();
 report('ended', $code, $is_late ? 1 : 0);
 # A late answer must find this end open, or its writer would drop that line unread.

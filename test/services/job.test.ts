@@ -9,6 +9,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
@@ -197,8 +198,75 @@ test("G13: the container of docker run ends when leasehold or its guard is kille
   }
   const restarting = ["lease", "box", "--", `${top}/docker`, "run", "--restart", "always", "db"];
   await assert.rejects(promisify(execFile)(`${top}/leasehold`, restarting), /remove --restart/);
-  const { said } = lease("hidden", "exit; docker compose run db");
+  const { said } = lease("hidden", "exit; docker compose up db");
   await until("the warning", () => /what docker runs here does not end with the lease/.test(said()));
+});
+
+/** An engine that notes its calls. Its container is a file with the labels, and `run` waits if its image is "slow". */
+function engineIn(name: string, program: string) {
+  const folder = mkdtempSync(`${top}/${name}-`);
+  const script = `#!/bin/sh
+    case $1 in
+    ps) ! grep -qsxe "--\${3#--filter=}" ${folder}/made || echo 0123456789ab;;
+    kill | rm) rm ${folder}/made;;
+    *) printf '%s|' "$@"; echo; case $* in *slow) printf '%s\\n' "$@" >${folder}/made; exec sleep 60;; esac;;
+    esac`;
+  writeFileSync(`${folder}/${program}`, script, { mode: 0o755 });
+  const runs = (): boolean => (statSync(`${folder}/made`, { throwIfNoEntry: false })?.size ?? 0) > 0;
+  return { folder, runs, path: `PATH=${folder}:${process.env.PATH}` };
+}
+
+for (const [name, program, script, signal] of [
+  ["script", "docker", "docker run slow; true", "SIGKILL"],
+  ["short-script", "nerdctl", "nerdctl run slow; true", "SIGSTOP"],
+  ["nested", "docker", `${top}/leasehold lease inner -- sh -c 'docker compose run slow'`, "SIGKILL"],
+  ["named", "podman", "podman run --name a --rm slow", "SIGKILL"],
+] as const)
+  test(`G13: a container that a script runs ends with the job (${name})`, async () => {
+    const { runs, path } = engineIn(name, program);
+    const { child } = lease(name, script, ["env", path]);
+    await until("its container", runs);
+    child.kill(signal);
+    await until("its end", () => !runs());
+  });
+
+test("G13: only a container in the foreground gets the job's label", async () => {
+  const calls = {
+    "run --rm -e 'A=$b *' db psql -d ''": "run|LABEL|--rm|-e|A=$b *|db|psql|-d||",
+    "container run -iv /d:/d -edebug db -d": "container|run|LABEL|-iv|/d:/d|-edebug|db|-d|",
+    "compose -f 'a b' -p run run -T db": "compose|-f|a b|-p|run|run|LABEL|-T|db|",
+    "run --name a -itd --restart always db": "run|--name|a|-itd|--restart|always|db|",
+    "run --new --detach db": "run|--new|--detach|db|",
+    "exec db run x": "exec|db|run|x|",
+    "run --restart always db 2>&1 | grep -o remove.*": "remove --restart",
+  };
+  const { folder, path } = engineIn("calls", "docker");
+  writeFileSync(
+    `${folder}/job`,
+    Object.keys(calls)
+      .map((call) => `docker ${call}\n`)
+      .join(""),
+  );
+  const said = await shell(`${path} ./leasehold lease calls -- sh ${folder}/job`);
+  assert.deepEqual(
+    said
+      .replace(/--label=[^|]*/g, "LABEL")
+      .trim()
+      .split("\n"),
+    Object.values(calls),
+  );
+});
+
+test("G13: leasehold warns of a client that has bypassed the label, and of systemd-run", async () => {
+  const { folder, path } = engineIn("bypass", "nerdctl");
+  const { said, child } = lease(
+    "bypass",
+    `cd ${folder}; cp /bin/sh docker; echo read line >run; ./docker run db`,
+    ["env", path],
+  );
+  await until("the warning", () => /what docker runs here does not end with the lease/.test(said()));
+  child.kill();
+  assert.match(await shell("./leasehold lease unit -- ./systemd-run true 2>&1; true"), /add --scope/);
 });
 
 test("the exit code is kept if the job ends while its guard waits for an answer", async () => {
