@@ -73,6 +73,8 @@ const TIMER_SLACK_MS = 20;
 const LATE_MS = 2000;
 /** Each may take the device's whole timeout. These are two nodes with two supplies. */
 const CONTROLS_MAX = 4;
+const CONTROL_SLACK_MS = 3000;
+const ALL_OFF = "it reads the outlets of the nodes that run as off too";
 
 export function createPower(deps: PowerDeps): Power {
   const { document, journal, log, now } = deps;
@@ -155,11 +157,21 @@ export function createPower(deps: PowerDeps): Power {
     name: string,
     known: Parameters<typeof failedControl>[0],
     target: NodeId,
+    took: Millis,
   ): Promise<string | null> => {
     const all = controlsOf(name, target);
     const same = [...new Set(all.flatMap((each) => (each.device === name ? each.outlet : [])))];
     if (same.length > 0 || all[0] === undefined) return failedControl(known, same);
-    return (await hasBegunToLie(document(), all[0])) ? "its agent also says so without a network" : null;
+    // A false "off" comes about as fast the next time. A node often cannot reach its own BMC, so silence is no sign.
+    const late = sleep(2 * took + CONTROL_SLACK_MS, null, { ref: false });
+    const read = ({ device: name, outlet }: Outlet) => device(name)?.device.status(outlet, known.timeout);
+    const [lies, ...readings] = await Promise.all(
+      [hasBegunToLie(document(), all[0]), ...all.slice(0, CONTROLS_MAX).map(read)].map((each) =>
+        Promise.race([each, late]),
+      ),
+    );
+    if (lies) return "its agent also says so without a network";
+    return readings.includes("off") && !readings.includes("on") ? ALL_OFF : null;
   };
   /** The devices as they may be used for one node. `doubts` gets why each has failed, or is not believed (F10). */
   const against = (node: NodeId, isTest: boolean, doubts: Map<string, string>) => (name: string) => {
@@ -193,9 +205,12 @@ export function createPower(deps: PowerDeps): Power {
         return isAccepted;
       },
       async status(outlet, timeout) {
+        const askedAt = now();
         const read = doubted(outlet, "wrong") ? null : await status(outlet, timeout);
         const distrust =
-          read === "off" ? ((await whyUncontrolled(name, known, node)) ?? (await untried(outlet))) : null;
+          read === "off"
+            ? ((await whyUncontrolled(name, known, node, now() - askedAt)) ?? (await untried(outlet)))
+            : null;
         if (distrust !== null) {
           doubts.set(name, `it has read ${node} as off, and that proves nothing, because ${distrust}`);
           return null;
@@ -325,7 +340,7 @@ async function failedControl(
     if (read === null)
       failure ??= `its query of ${control}, which must be on, has failed: ${device.trouble()}`;
   }
-  return controls.length === 0 ? null : (failure ?? "it reads the outlets of the nodes that run as off too");
+  return controls.length === 0 ? null : (failure ?? ALL_OFF);
 }
 
 async function write({ journal, log, wallClock }: PowerDeps, line: object): Promise<void> {
