@@ -3,7 +3,8 @@ import { constants } from "node:os";
 import { isatty } from "node:tty";
 import { connectLeases, type Lease } from "../client/leases.ts";
 import type { Credentials } from "../client/wire.ts";
-import { containersOfJob, describeGuestOfJob, unlabelledGuest } from "./job/container.ts";
+import { watchClients } from "./job/clients.ts";
+import { containersOfJob, describeGuestOfJob } from "./job/container.ts";
 import { ignoresHangup } from "./job/inherited.ts";
 import { startJob } from "./job/job.ts";
 import { stopTimeoutOfUnit } from "./job/scope.ts";
@@ -126,10 +127,13 @@ export async function supervise(
 ): Promise<number> {
   const containers = containersOfJob(command, Math.min(ENGINE_MS, lease.timeToStop() / 5));
   const ended = new AbortController();
-  const warn = (text: string | null): unknown => text !== null && say("warning", text);
-  const unguarded = describeGuestOfJob(command);
-  warn(unguarded);
-  if (unguarded === null && containers !== null) void unlabelledGuest(containers, ended.signal).then(warn);
+  const warned = new Set<string>();
+  const warn = (text: string | null): void => {
+    if (text === null || warned.has(text)) return;
+    warned.add(text);
+    say("warning", text);
+  };
+  warn(describeGuestOfJob(command));
   const timeLeft = (): number => Math.max(0, lease.timeToStop() - KILL_BEFORE_MS);
   let stopTimeout: Promise<number | null> | undefined;
   let terminatedAt: number | undefined;
@@ -193,6 +197,13 @@ export async function supervise(
       );
     },
   });
+  if (containers !== null)
+    void watchClients({
+      label: containers.ofGuard.LABEL!,
+      ended: ended.signal,
+      found: job.addContainer,
+      warn,
+    });
   let last: NodeJS.Timeout | undefined;
   const sayLost = (why: string): void => say("lost", `the lease was lost (${why}); the command is stopped`);
   const { signal: lost } = lease;

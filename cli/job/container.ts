@@ -4,13 +4,16 @@
  */
 import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
-import { basename, join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { LeaseholdError } from "../../errors.ts";
-import { detaches, plainRunOf, unendedAmong } from "../../services/agents/delegation/namedcontainers.ts";
+import {
+  CHOOSE_ENGINE,
+  detaches,
+  plainRunOf,
+  unendedAmong,
+} from "../../services/agents/delegation/namedcontainers.ts";
 import { containerOf } from "../../services/agents/unguarded.ts";
-import { callOf, descendantsOf } from "./processes.ts";
 
 const ENGINES = ["docker", "nerdctl", "podman"];
 /** It has a folder for each engine, so that a job finds no engine that the machine lacks. */
@@ -19,8 +22,6 @@ const STAND_INS = fileURLToPath(new URL("./engines", import.meta.url));
 const WRAPS = /(^|\/)(timeout|nice|ionice|chronic|nohup|time)$/;
 const OF_WRAPPER = /^[-\dA-Z]/;
 const OF_ENGINE = /^(DOCKER_\w+|CONTAINER[DS]_\w+|PATH|HOME|XDG_\w+|SSH_AUTH_SOCK)$/;
-const CHOOSE_ENGINE = ["DOCKER_HOST", "DOCKER_CONTEXT", "CONTAINERD_ADDRESS", "CONTAINERD_NAMESPACE"];
-const LOOK_MS = 1000;
 
 export interface JobContainers {
   readonly command: readonly string[];
@@ -63,43 +64,27 @@ export function containersOfJob(command: readonly string[], earlier: number): Jo
   };
 }
 
-const describeGuest = (program: string): string =>
-  `what ${program} runs here does not end with the lease; a "docker run" without -d, a path or sudo does`;
+export const describeGuest = (program: string): string =>
+  `what ${program} runs here does not end with the lease; a plain "docker run" without -d does`;
 
 /** A warning about work of a server that the command line shows, or null. Only its call shows whether a `run` is. */
 export function describeGuestOfJob(command: readonly string[]): string | null {
   if (/(^|\/)systemd-run$/.test(command[0] ?? "") && !command.includes("--scope"))
     return "what systemd-run starts here does not end with the lease; add --scope";
   const step = unendedAmong([command.join(" ")]);
-  const mayBeLabelled =
-    /\b(docker|nerdctl) (.* )?run /.test(step ?? "") && !detaches(plainRunOf(command)?.options ?? []);
-  return step === undefined || mayBeLabelled ? null : describeGuest(containerOf(step)!);
-}
-
-/** Resolves with a warning once a client of the job waits for a container that has no label. */
-export async function unlabelledGuest(
-  { ofGuard }: JobContainers,
-  ended: AbortSignal,
-): Promise<string | null> {
-  for (; !ended.aborted; await sleep(LOOK_MS, undefined, { ref: false })) {
-    for (const call of descendantsOf(String(process.pid)).map(callOf)) {
-      const program = basename(call[0] ?? "");
-      if (!/^(docker(-compose)?|nerdctl)$/.test(program) || call.includes(`--label=${ofGuard.LABEL}`))
-        continue;
-      const verb = call.findIndex((word) => /^(run|exec|up)$/.test(word));
-      const { options = [] } = plainRunOf(["docker", "run", ...call.slice(verb + 1)]) ?? {};
-      const isAttached = call.includes("start") && call.some((word) => /^(-i?ai?|--attach)$/.test(word));
-      // What a call with -d starts is meant to stay.
-      if (verb < 0 ? isAttached : !detaches(options)) return describeGuest(program);
-    }
-  }
-  return null;
+  const [call, rest = ""] =
+    /\b(?:docker(?:-compose)?|nerdctl) (?:(?!exec )\S+ )*?(?:run (.*)|start (?:-a|--attach))/.exec(
+      step ?? "",
+    ) ?? [];
+  const mayEnd = call !== undefined && !detaches(plainRunOf(["docker", "run", ...rest.split(" ")])!.options);
+  return step === undefined || mayEnd ? null : describeGuest(containerOf(step)!);
 }
 
 /** For the guard. `engine.sh` names each engine that the job calls by a signal. */
 export const PERL_CONTAINER = String.raw`
 my %engines = $ENV{ENGINE} ? ($ENV{ENGINE} => 1) : ();
-my $has_podman;
+my ($has_podman, %unlabelled);
+sub note_container { $engines{docker} = $unlabelled{$_[0]} = 1 }
 $SIG{NUM40} = sub { $engines{docker} = 1 };
 $SIG{NUM41} = sub { $engines{nerdctl} = 1 };
 $SIG{NUM42} = sub { $has_podman = 1 };
@@ -118,15 +103,20 @@ sub has_young_container {
 }
 # Returns whether the engine has listed none that runs or may begin.
 sub end_containers {
-  my ($engine) = @_;
-  my @filters = map { "--filter=$_" } "label=$ENV{LABEL}", map { "status=$_" } qw(created running paused);
+  my ($engine, @which) = @_;
+  my @filters = map { "--filter=$_" } @which, map { "status=$_" } qw(created running paused);
   my @ids = ask_engine($engine, 'ps', '-aq', @filters);
   # A container can outlive its engine, and an engine that hangs may yet start one.
   return !$? || $? >> 8 && !has_young_container() if !@ids;
   ask_engine($engine, 'kill', @ids);
-  my @unstarted = $? ? ask_engine($engine, 'ps', '-aq', @filters[0, 1]) : ();
-  ask_engine($engine, 'rm', '--force', @unstarted) if @unstarted;
+  # It fails for one that has not begun, and for one of Podman's "docker" that has died with the job.
+  my @left = $? ? ask_engine($engine, 'ps', '-aq', @filters) : ();
+  ask_engine($engine, 'rm', '--force', @left) if @left;
   return 0;
+}
+sub has_containers_left {
+  my $is_left = %unlabelled && !end_containers('docker', map { "id=$_" } keys %unlabelled);
+  return grep({ !end_containers($_, "label=$ENV{LABEL}") } keys %engines) || $is_left;
 }
 # The kill has also ended the process that would have removed them, and their names would stay taken.
 sub remove_podmans {

@@ -14,6 +14,10 @@ unset IFS
 # A site's own wrapper may look for the next program in the PATH, which must not be this one.
 case :$PATH in *":${0%/*}:"*) PATH=${PATH%%"${0%/*}:"*}${PATH#*"${0%/*}:"} ;; esac
 
+# Podman's package has such a script as its docker.
+{ read -r lh_line <"$lh_program" && [ "${lh_line#\#!}" != "$lh_line" ] && grep -q '^exec .*podman' "$lh_program"; } \
+  2>/dev/null && lh_engine=podman
+
 # Sets lh_at to the position of `run`. The options are those of `plainRunOf`, and those of Compose.
 runs_in_foreground() {
   lh_at=$# lh_removes= lh_restart=no

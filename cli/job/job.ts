@@ -5,6 +5,7 @@
  *
  *   to the guard      run WORDS         in hex: the number of variables, the variables, and the command
  *                     until TIME        the answer to `now`
+ *                     container ID      it belongs to the job, and has no label
  *   from the guard    now TIME          its clock, in milliseconds
  *                     started PID
  *                     confined PID      the guard cannot leave its cgroup
@@ -57,6 +58,7 @@ export interface Job {
   /** Sends it to the command's process group, unless it is not forced and the group has got it with this process. */
   signal(signal: NodeJS.Signals, isForced: boolean): void;
   kill(): void;
+  addContainer(id: string): void;
   /** Settles when nothing of the job is left. Rejects if its guard has failed. */
   readonly ended: Promise<JobEnd>;
 }
@@ -78,9 +80,12 @@ export function startJob(request: JobRequest): Job {
   const killed = new AbortController();
   const early: NodeJS.Signals[] = [];
   let send: ((signal: NodeJS.Signals, isForced: boolean) => void) | null = null;
+  let channels: Duplex[] = [];
   const under = (guard: ChildProcess): Promise<Outcome> =>
     attend(guard, request, killed.signal, (sender) => {
       send = sender;
+      channels =
+        guard.spawnfile === "perl" ? [ORDERS, SIGNALS].map((each) => guard.stdio[each] as Duplex) : [];
       for (const signal of early.splice(0)) sender(signal, true);
     });
   async function run(): Promise<JobEnd> {
@@ -104,6 +109,9 @@ export function startJob(request: JobRequest): Job {
   return {
     signal: (signal, isForced) => void (send === null ? early.push(signal) : send(signal, isForced)),
     kill: () => killed.abort(),
+    addContainer(id) {
+      for (const channel of channels) if (channel.writable) channel.write(`container ${id}\n`);
+    },
     ended: run(),
   };
 }

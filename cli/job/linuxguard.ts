@@ -124,7 +124,7 @@ sub end_job {
     report('survivors', @left) if $is_left && @left && now() > $began + 2000 && !$has_reported++;
   }
   remove_cgroup($cgroup) if $cgroup;
-  for (my $tries = 1; grep { !end_containers($_) } keys %engines; $tries++) {
+  for (my $tries = 1; has_containers_left(); $tries++) {
     report('survivors') if $tries == 3;
     sleep(1) if $tries > 1;
   }
@@ -145,6 +145,7 @@ if ($guard) {
     next if !is_readable($signals, 0.1);
     my $length = sysread($signals, my $lines, 4096) // next;
     if (!$length) { $is_open = 0; kill('CONT', $guard) }
+    note_container($_) for $lines =~ /^container (\w+)$/mg;
     while ($lines =~ /^SIG(\w+) (\d+) (\d)$/mg) {
       my ($signal, $command, $is_forced) = ($1, $2, $3);
       # systemd signals the main process first, and then all others of the unit.
@@ -164,7 +165,7 @@ if ($guard) {
     }
   }
   # A guard that has ended in order has seen to the containers.
-  ($has_podman, %engines) = () if $? == 0;
+  ($has_podman, %engines, %unlabelled) = () if $? == 0;
   end_job();
   exit 0;
 }
@@ -183,6 +184,7 @@ sub listen_until {
   while ($input =~ s/^(\w+) ?(.*)\n//) {
     my ($order, $rest) = ($1, $2);
     @words = map { pack('H*', $_) } split(/,/, $rest, -1) if $order eq 'run';
+    note_container($rest) if $order eq 'container';
     next if $order ne 'until';
     $deadline = $rest if $rest > $deadline;
     my $pause = (kill_at() - now()) / 8;

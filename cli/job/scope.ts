@@ -108,7 +108,8 @@ export function stopTimeoutOfUnit(): Promise<number | null> {
     .split("/")
     .filter((name) => /\.(service|scope)$/.test(name));
   const unit = units.at(-1) ?? "";
-  const path = `/org/freedesktop/systemd1/unit/${unit.replace(/^\d|[^a-z\d]/gi, (sign) => `_${sign.charCodeAt(0).toString(16)}`)}`;
+  const escaped = unit.replace(/^\d|[^a-z\d]/gi, (sign) => `_${sign.charCodeAt(0).toString(16)}`);
+  const path = `/org/freedesktop/systemd1/unit/${escaped}`;
   const kind = `org.freedesktop.systemd1.${unit.endsWith(".scope") ? "Scope" : "Service"}`;
   const call = [
     units.length > 1 ? "--user" : "--system",

@@ -257,11 +257,28 @@ test("G13: only a container in the foreground gets the job's label", async () =>
   );
 });
 
-test("G13: leasehold warns of a client that has bypassed the label, and of systemd-run", async () => {
+test("G13: the container of a client that has bypassed the label ends too", {
+  skip: process.arch !== "x64",
+}, async () => {
+  const { folder, path, runs } = engineIn("memory", "docker");
+  const id = "0a".repeat(32);
+  // mmap and read put the request where Go has its heap.
+  const client = `syscall(9, 0xc000000000, 4096, 3, 0x32, -1, 0); syscall(0, 0, 0xc000000000, 4096); sleep 60`;
+  writeFileSync(`${folder}/run`, client);
+  writeFileSync(`${folder}/made`, `--id=${id}\n`);
+  const script = `cd ${folder}; mkdir a; cp /usr/bin/perl a/docker; echo /containers/${id}/wait | a/docker run db`;
+  const { child, said } = lease("memory", script, ["env", path]);
+  // This engine's answer reads as a policy.
+  await until("it is found", () => /remove --restart/.test(said()));
+  child.kill("SIGKILL");
+  await until("its end", () => !runs());
+});
+
+test("G13: leasehold warns of docker exec, and of systemd-run", async () => {
   const { folder, path } = engineIn("bypass", "nerdctl");
   const { said, child } = lease(
     "bypass",
-    `cd ${folder}; cp /bin/sh docker; echo read line >run; ./docker run db`,
+    `cd ${folder}; cp /bin/sh docker; echo read line >exec; ./docker exec db`,
     ["env", path],
   );
   await until("the warning", () => /what docker runs here does not end with the lease/.test(said()));

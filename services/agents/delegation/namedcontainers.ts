@@ -2,7 +2,7 @@
  * The containers that a member's command lines name (G14). The node knows these before they begin, so their end is
  * proven. It learns of any other only by watching calls, which can fail. Pure.
  */
-import { basename } from "node:path";
+import { basename, dirname } from "node:path";
 import { containerOf, containerStepsAmong } from "../unguarded.ts";
 
 type Command = readonly string[];
@@ -18,7 +18,9 @@ const IS_WHOLE = new RegExp(
     "oom-kill-disable|privileged|publish-all|quiet|read-only|rm|sig-proxy|tty|use-api-socket)$)",
 );
 const SPELT_OUT = /^\w[\w.-]*$/;
-const CHOOSE_ENGINE = ["DOCKER_HOST", "DOCKER_CONTEXT", "CONTAINERD_ADDRESS", "CONTAINERD_NAMESPACE"];
+/** Where the node looks for a client. The last one wins. */
+export const CLIENT_FOLDERS = ["/snap/bin", "/bin", "/usr/bin", "/usr/local/bin"];
+export const CHOOSE_ENGINE = ["DOCKER_HOST", "DOCKER_CONTEXT", "CONTAINERD_ADDRESS", "CONTAINERD_NAMESPACE"];
 
 /** Of a call such as `docker run --rm db`: its options as `OPTION=VALUE`, and the position of the first. */
 export function plainRunOf([program = "", ...words]: Command) {
@@ -39,6 +41,11 @@ export function containerNamedBy(call: Command, environment = {}): NamedContaine
   const name = run.options.findLast((each) => each.startsWith("--name="))?.slice("--name=".length) ?? "";
   return SPELT_OUT.test(name) ? { engine: run.engine, name } : null;
 }
+
+/** A client in another folder may be that of another engine. */
+export const isProvenRun = (call: Command, environment = {}): boolean =>
+  containerNamedBy(call, environment) !== null &&
+  (!call[0]!.includes("/") || CLIENT_FOLDERS.includes(dirname(call[0]!)));
 
 /** Such a container outlasts its client. */
 export const detaches = (options: readonly string[]): boolean =>
@@ -69,6 +76,7 @@ export const unendedAmong = (steps: readonly string[]): string | undefined =>
 export const describeUnended = (step: string): string =>
   `it runs "${step.trim()}", and Leasehold cannot prove that this ends with the member. ` +
   (/docker|nerdctl/.test(step) && !/\w\s+exec\s/.test(step)
-    ? 'Write "docker run --name NAME --rm ..." as the command or ExecStart= itself, without a shell. Or make'
+    ? 'Write "docker run --name NAME --rm ..." as the command or ExecStart= itself, ' +
+      "without a shell and for the default engine. Or make"
     : "Make") +
   " sure that it keeps a disk of the group busy, or ends by itself or by the member's own stop, and add --force";
