@@ -1,6 +1,7 @@
 /** Finds an agent that is in no table, and takes a device that it cannot reach for "off" (R8). */
 
 import { stat } from "node:fs/promises";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import type { ClusterDocument, Outlet } from "../../consensus/ledger/types.ts";
@@ -72,15 +73,33 @@ export async function whyUntried(document: ClusterDocument | null, outlet: Outle
   }
 }
 
+export const ALL_OFF = "it reads the outlets of the nodes that run as off too";
+const SLACK_MS: Millis = 3000;
+
 /**
- * Whether the agent reads a `running` node as off without a network. It may have changed since its test, by a file that
- * it loads. Only this trial is repeated after a shot, because an agent fails at once in it.
+ * Why an "off" that `took` so long counts for nothing, by what the same agent says of `running` nodes; or null. The
+ * agent may have changed since its test, by a file that it loads. That test stands unless this disproves it, because a
+ * node often cannot reach its own BMC.
  */
-export async function hasBegunToLie(document: ClusterDocument | null, running: Outlet): Promise<boolean> {
-  const spec = deviceOf(document, running);
-  const trial = { outage: "unplugged", files: "own" } as const;
-  // The outlet's test stands unless this disproves it.
-  return spec !== undefined && (await readingIn(trial, spec, running.outlet).catch(() => null)) === "off";
+export async function whyLying(
+  document: ClusterDocument | null,
+  running: readonly Outlet[],
+  took: Millis,
+): Promise<string | null> {
+  // A false "off" comes about as fast the next time.
+  const late = sleep(2 * took + SLACK_MS, null, { ref: false });
+  const read = (outlet: Outlet, outage: Outage | null) => {
+    const spec = deviceOf(document, outlet);
+    return (
+      spec && Promise.race([readingIn({ outage, files: "own" }, spec, outlet.outlet).catch(() => null), late])
+    );
+  };
+  const [unplugged, ...readings] = await Promise.all([
+    read(running[0]!, "unplugged"),
+    ...running.map((outlet) => read(outlet, null)),
+  ]);
+  if (unplugged === "off") return "its agent also says so without a network";
+  return readings.includes("off") && !readings.includes("on") ? ALL_OFF : null;
 }
 
 /**

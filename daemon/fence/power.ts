@@ -18,7 +18,7 @@ import type { FenceDevice } from "../../fencing/port.ts";
 import { bootId } from "../../services/agents/storage/kernelfiles.ts";
 import { Findings, type FindingsDeps } from "./findings.ts";
 import { keyOfOrder, readingsOff } from "./journal.ts";
-import { hasBegunToLie, whyUntried } from "./liars.ts";
+import { ALL_OFF, whyLying, whyUntried } from "./liars.ts";
 
 export interface PowerDeps extends FindingsDeps {
   /** The file in which every shot is written down, and synced, before it is fired. */
@@ -73,8 +73,6 @@ const TIMER_SLACK_MS = 20;
 const LATE_MS = 2000;
 /** Each may take the device's whole timeout. These are two nodes with two supplies. */
 const CONTROLS_MAX = 4;
-const CONTROL_SLACK_MS = 3000;
-const ALL_OFF = "it reads the outlets of the nodes that run as off too";
 
 export function createPower(deps: PowerDeps): Power {
   const { document, journal, log, now } = deps;
@@ -161,17 +159,8 @@ export function createPower(deps: PowerDeps): Power {
   ): Promise<string | null> => {
     const all = controlsOf(name, target);
     const same = [...new Set(all.flatMap((each) => (each.device === name ? each.outlet : [])))];
-    if (same.length > 0 || all[0] === undefined) return failedControl(known, same);
-    // A false "off" comes about as fast the next time. A node often cannot reach its own BMC, so silence is no sign.
-    const late = sleep(2 * took + CONTROL_SLACK_MS, null, { ref: false });
-    const read = ({ device: name, outlet }: Outlet) => device(name)?.device.status(outlet, known.timeout);
-    const [lies, ...readings] = await Promise.all(
-      [hasBegunToLie(document(), all[0]), ...all.slice(0, CONTROLS_MAX).map(read)].map((each) =>
-        Promise.race([each, late]),
-      ),
-    );
-    if (lies) return "its agent also says so without a network";
-    return readings.includes("off") && !readings.includes("on") ? ALL_OFF : null;
+    if (same.length > 0 || all.length === 0) return failedControl(known, same);
+    return whyLying(document(), all.slice(0, CONTROLS_MAX), took);
   };
   /** The devices as they may be used for one node. `doubts` gets why each has failed, or is not believed (F10). */
   const against = (node: NodeId, isTest: boolean, doubts: Map<string, string>) => (name: string) => {

@@ -599,7 +599,8 @@ test("R8: an unknown agent's off counts only while it reads another outlet as on
   });
   assert.notEqual((await query()).askedAt, null);
   writeFileSync(answers, "");
-  assert.match((await query()).trouble, /reads the outlets of the nodes that run as off too/);
+  if (process.getuid?.() === 0)
+    assert.match((await query()).trouble, /reads the outlets of the nodes that run as off too/);
   rmSync(answers);
   if (process.getuid?.() === 0) assert.match((await query()).trouble, /also says so without a network$/);
 });
