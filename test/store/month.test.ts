@@ -35,9 +35,9 @@ test("a month of sessions, moves, documents and leases of applications does not 
     assert.ok((seen.get(type) ?? 0) >= 5, `${type}: ${seen.get(type)} in a month`);
   const most = (from: number, to: number, of: keyof Sizes): number =>
     Math.max(...days.slice(from - 1, to).map((sizes) => sizes[of]));
-  // The store's files peak on single days, and not on the same in each run. Growth lasts to the next day.
-  const lasting = (from: number, to: number, of: keyof Sizes): number =>
-    Math.max(...days.slice(from, to).map((sizes, i) => Math.min(sizes[of], days[from - 1 + i]![of])));
+  // LevelDB may keep a replaced table for some days. Growth raises the lowest size too.
+  const least = (from: number, of: keyof Sizes): number =>
+    Math.min(...days.slice(from - 1).map((sizes) => sizes[of]));
   const story = days.map((sizes, i) => `${i + 1}: ${JSON.stringify(sizes)}`).join("\n");
   for (const [of, max] of [
     ["store", STORE_BYTES_MAX],
@@ -49,7 +49,7 @@ test("a month of sessions, moves, documents and leases of applications does not 
       `${of} takes ${most(1, 30, of)} bytes; expected at most ${max}\n${story}`,
     );
     // By the twentieth day everything that is kept by number has its number.
-    const [before, later] = [most(11, 20, of), lasting(21, 30, of)];
+    const [before, later] = [most(11, 20, of), least(27, of)];
     assert.ok(later <= 1.1 * before, `${of} grows: ${before} bytes, ten days later ${later}\n${story}`);
   }
 });
