@@ -5,6 +5,21 @@ import type { Command } from "commander";
 import { LeaseholdError } from "../errors.ts";
 import { print } from "./output.ts";
 
+/** No `apply` judges the members of a first document (G8). This machine's units and scripts stand for the nodes'. */
+async function check(path: string, force: boolean) {
+  const { readFirstDocument } = await import("../configuration/apply.ts");
+  const { describeProblem, invalid } = await import("../configuration/yaml.ts");
+  const { withOutlivingChecks } = await import("../daemon/outliving/check.ts");
+  const { document, warnings, source } = readFirstDocument(path);
+  const verdict = await withOutlivingChecks({ ok: true, document, warnings, changes: [] }, source, null);
+  if (verdict.ok) return verdict;
+  if (!force) throw invalid(path, verdict.problems);
+  return {
+    document,
+    warnings: [...warnings, ...verdict.problems.map((each) => describeProblem(path, each))],
+  };
+}
+
 export function addInit(program: Command): void {
   program
     .command("init")
@@ -12,12 +27,12 @@ export function addInit(program: Command): void {
     .requiredOption("--cluster <file>", "the cluster document")
     .requiredOption("--out <dir>", "where to write: authority/, and one directory for each node")
     .option("--client <name>", "also a certificate for a tool or application", "admin")
-    .action(async (options: { cluster: string; out: string; client: string }) => {
-      const { readFirstDocument } = await import("../configuration/apply.ts");
+    .option("--force", "only warn of a member whose work may outlive its lease")
+    .action(async (options: { cluster: string; out: string; client: string; force?: boolean }) => {
       const { authorityIn, issueClient, issueNode, makeIssuer } = await import("../identity/issuing.ts");
       const { clientLine } = await import("./keys/issue.ts");
       const { writePermit } = await import("../identity/permit.ts");
-      const { document, warnings } = readFirstDocument(options.cluster);
+      const { document, warnings } = await check(options.cluster, options.force === true);
       for (const warning of warnings) process.stderr.write(`leasehold: warning: ${warning}\n`);
       const out = resolve(options.out);
       if (existsSync(authorityIn(out))) {

@@ -63,8 +63,13 @@ export function checkApply(source: Source, context: ApplyContext): ApplyVerdict 
 }
 
 /** Reads the document of a new cluster, which passes no `apply`. Throws `config-invalid`. */
-export function readFirstDocument(path: string): { document: ClusterDocument; warnings: string[] } {
-  const written = readDocument(readYaml(path), null);
+export function readFirstDocument(path: string): {
+  document: ClusterDocument;
+  warnings: string[];
+  source: Source;
+} {
+  const source = readYaml(path);
+  const written = readDocument(source, null);
   const { reading, file } = written;
   const document = file && checkFenceValues(written, file.document, null);
   if (document === null || !reading.ok) throw invalid(path, reading.problems);
@@ -72,7 +77,7 @@ export function readFirstDocument(path: string): { document: ClusterDocument; wa
     const why = whyCopied(document, name);
     if (why !== null) throw new LeaseholdError("config-invalid", `${path}: fence device ${name} ${why}`);
   }
-  return { document, warnings: reading.doubts.map((doubt) => describeProblem(path, doubt)) };
+  return { document, source, warnings: reading.doubts.map((doubt) => describeProblem(path, doubt)) };
 }
 
 /** Ports come from each node's bootstrap document. Nodes would lose each other during a live change. */

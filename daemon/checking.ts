@@ -15,10 +15,11 @@ import { messageOf } from "../errors.ts";
 import { withDeviceChecks } from "../fencing/devices/check.ts";
 import { unitStatesWithMounts } from "../services/agents/storage/unitmounts.ts";
 import { unitStates } from "../services/agents/unit.ts";
-import { forcedIn, withGuardedMembers } from "./machine/guardedmembers.ts";
-import { unitsOf, withOutlivingChecks } from "./machine/outliving.ts";
 import { missingChecks, missingPrograms, missingUnits, withLacks } from "./machine/programs.ts";
 import type { Answer, Answers, Job } from "./operations/documentworker.ts";
+import { withOutlivingChecks } from "./outliving/check.ts";
+import { forcedIn, withGuardedMembers } from "./outliving/guardedmembers.ts";
+import { unitsOf } from "./outliving/units.ts";
 import { withAgentChecks } from "./resources/metadata.ts";
 
 async function check(job: Extract<Job, { type: "check" }>): Promise<ApplyVerdict> {

@@ -117,11 +117,18 @@ const ROOMS: readonly {
       "standby",
     ],
   },
+  // A first document gets the checks of `apply`.
+  {
+    name: "outliving",
+    files: /^daemon\/outliving\//,
+    pure: false,
+    may: ["ledger", "configuration", "services", "runner", "guarding"],
+  },
   {
     name: "cli",
     files: /^cli\//,
     pure: false,
-    may: ["api", "client", "configuration", "identity", "sightings", "guarding"],
+    may: ["api", "client", "configuration", "identity", "sightings", "guarding", "outliving"],
   },
   { name: "examples", files: /^examples\//, pure: false, may: ["client"] },
   { name: "daemon", files: /^daemon\//, pure: false, may: ["*"] },

@@ -22,17 +22,15 @@ import { delegationOf } from "../../services/agents/unguarded.ts";
 import { foreignUnit, type UnitState } from "../../services/agents/unit.ts";
 import { isBind, mountedNameOf, mountOf } from "../../services/disknames.ts";
 import type { Finding } from "../../services/types.ts";
-import { faultOfGuarded } from "./guardedmembers.ts";
+import { faultOfGuarded } from "../outliving/guardedmembers.ts";
+import { delegationFault } from "../outliving/guests.ts";
+import { describeMountStep, jobFault, mountFault } from "../outliving/mounts.ts";
 import {
-  delegationFault,
   describeCleanup,
   describeFalseParts,
-  describeMountStep,
-  jobFault,
-  mountFault,
   sharedUnitFault,
   stopCommandFault,
-} from "./outliving.ts";
+} from "../outliving/units.ts";
 import { commandsWithGuests, restartingCommands } from "./unguarded.ts";
 
 export interface ForeignSources {

@@ -36,7 +36,7 @@ import { reservationsOf, startPatrol } from "./foreign.ts";
 import type { OwnAddresses } from "./ownedaddresses.ts";
 import { findings, missingChecks, missingPrograms } from "./programs.ts";
 import type { MachineThread } from "./thread/handle.ts";
-import { delegatingCommands, describeDelegation, watchUnguarded } from "./unguarded.ts";
+import { delegatingCommands, describeDelegation, isProven, watchUnguarded } from "./unguarded.ts";
 import { UnitChanges } from "./unitchanges.ts";
 
 /**
@@ -189,7 +189,13 @@ export async function patrol(
       },
       ourUnits: () => thread.call("units"),
       starters: async (unit, state, ours) => {
-        const more = [describeDelegation(unit, state.command), describeOrderingCycle(unit, state)];
+        const delegation = describeDelegation(unit, state.command);
+        const isExcused =
+          delegation !== null &&
+          document().groups.some((group) =>
+            group.members.some((each) => each.type === "unit" && each.unit === unit && isProven(group, each)),
+          );
+        const more = [isExcused ? null : delegation, describeOrderingCycle(unit, state)];
         return [
           ...(await thread.call("activatorsOf", unit, state, ours)),
           ...more.filter((text) => text !== null),

@@ -1,7 +1,14 @@
 /** Reports work that a group runs outside its guard, where it would outlive the lease. */
 
 import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
-import { type ClusterDocument, type GroupName, groupName, servicesOf } from "../../consensus/ledger/types.ts";
+import {
+  type ClusterDocument,
+  type GroupName,
+  type GroupSpec,
+  groupName,
+  type MemberSpec,
+  servicesOf,
+} from "../../consensus/ledger/types.ts";
 import { bootDoubtOf, describePolicy } from "../../services/agents/delegation/bootguests.ts";
 import { laterGuestIn } from "../../services/agents/delegation/laterguests.ts";
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
@@ -24,11 +31,15 @@ export function describeDelegation(service: string, command: string): string | n
   return program === null ? null : `${service} has ${program} run what it serves, ${SEE}`;
 }
 
+/** Its containers provably end before a takeover, or the node is unfit for it (G14). */
+export const isProven = ({ guarded, accepts }: GroupSpec, { name }: MemberSpec): boolean =>
+  !accepts.includes("guard") && guarded?.includes(name) === true;
+
 /** Covers commands only. The patrol gets the commands of units from systemd. */
 export const delegatingCommands = ({ groups }: ClusterDocument): Foreign[] =>
   groups.flatMap((group) =>
     servicesOf(group).flatMap((member) => {
-      if (member.type !== "command") return [];
+      if (member.type !== "command" || isProven(group, member)) return [];
       const text = describeDelegation(`${group.name}.${member.name}`, member.command.join(" "));
       return text === null ? [] : [{ group: group.name, address: null, text, advice: true } as const];
     }),

@@ -2,7 +2,7 @@
 import { lstatSync } from "node:fs";
 import { readablePidFile, strayNoteOf } from "../../services/agents/pidfiles.ts";
 import { lastReload } from "../../services/agents/systemctl.ts";
-import type { UnitStates } from "./outliving.ts";
+import type { UnitStates } from "../outliving/units.ts";
 
 function writtenAt(file: string): number {
   try {

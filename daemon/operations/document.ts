@@ -33,7 +33,8 @@ import { addressesOf, type Lease } from "../../consensus/ledger/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { prepareDocument } from "../../proto/prepare.ts";
 import { unitsToReserve } from "../../services/agents/resources/packageunit.ts";
-import { hasFaultElsewhere, type PeerUnits, unitsOf } from "../machine/outliving.ts";
+import { hasFaultElsewhere } from "../outliving/check.ts";
+import { type PeerUnits, unitsOf } from "../outliving/units.ts";
 import { inSlices } from "../slices.ts";
 import { type AskOwners, describeConflicts, newAddresses } from "./addressconflicts.ts";
 import type { Answers, DocumentWorker, Ports } from "./documentworker.ts";
@@ -114,7 +115,15 @@ export class DocumentOperations {
     const yaml = await this.#worker.run<"render">({ type: "render", document: kept.document });
     const note = `rollback to revision ${revision}`;
     const restored = request.force ? kept.document : undefined;
-    return this.#change(yaml, `revision ${revision}`, { ...request, restored, note, baseRevision: base });
+    const [file, options] = [`revision ${revision}`, { ...request, restored, note, baseRevision: base }];
+    const reply = await this.#change(yaml, file, options);
+    if (reply.ok || request.force) return reply;
+    // The problems name what to write, and a revision cannot be edited.
+    const forced = await this.#change(yaml, file, { ...options, restored: kept.document, dryRun: true });
+    const advice = forced.ok
+      ? [wholeDocument(`${file} has allowed that; add --force to allow it again`)]
+      : [];
+    return { ...reply, problems: [...reply.problems, ...advice] };
   }
 
   async document(revision: number, hideValues?: boolean): Promise<GetDocumentReply> {

@@ -9,7 +9,7 @@ import type { NodeId } from "../../consensus/core/types.ts";
 import type { OutletRecord } from "../../consensus/ledger/outlets.ts";
 import type { ClusterDocument, GroupName, InterfaceFact } from "../../consensus/ledger/types.ts";
 import { LeaseholdError } from "../../errors.ts";
-import type { PeerUnits } from "../machine/outliving.ts";
+import type { PeerUnits } from "../outliving/units.ts";
 
 export interface Ports {
   readonly peer: number;

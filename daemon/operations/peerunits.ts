@@ -2,7 +2,7 @@
 import type { NodeId } from "../../consensus/core/types.ts";
 import type { PeerCalls } from "../../consensus/transport/calls.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
-import type { PeerUnits, UnitStates } from "../machine/outliving.ts";
+import type { PeerUnits, UnitStates } from "../outliving/units.ts";
 
 const TOPIC = "unit-states";
 

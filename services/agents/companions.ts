@@ -1,7 +1,8 @@
 /** Finds what a unit brings up beside its parts. No guard ends that, and a move leaves it behind (G14). */
 import { unitsStartedBy } from "./delegation/askedunits.ts";
 import { type BootDoubt, bootDoubtOf } from "./delegation/bootguests.ts";
-import { containerNamedBy, unendedAmong } from "./delegation/namedcontainers.ts";
+import { choosesEngine } from "./delegation/engines.ts";
+import { containerNamedBy, isProvenRun, unendedAmong } from "./delegation/namedcontainers.ts";
 import { shellStepsIn, stopStepsIn } from "./delegation/texts.ts";
 import { type Reached, walkFrom } from "./reach.ts";
 import { hasOwnGuard } from "./reserved.ts";
@@ -38,9 +39,10 @@ async function delegationsOf(state: UnitState): Promise<Pick<UnitState, "delegat
     found.push(
       ...[...(isJob ? steps : []), ...stopSteps].filter((step) => isTransient(step) || hidesUnit(step)),
     );
-    const unnamed = (each.starts ?? []).filter(
-      (call) => connections.includes(each) || !containerNamedBy(call),
-    );
+    const [named] = (each.starts ?? []).flatMap((call) => containerNamedBy(call) ?? []);
+    const isProven =
+      named && !connections.includes(each) && !(await choosesEngine(each.names[0]!, named.engine));
+    const unnamed = (each.starts ?? []).filter((call) => !isProven || !isProvenRun(call));
     if (!each.endsBy) unended ??= unendedAmong([...(await shellStepsIn(unnamed)), ...stopSteps]);
   }
   return { delegations: found, unended };

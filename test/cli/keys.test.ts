@@ -77,3 +77,16 @@ test("keys that are there stay as they are, and each refusal says what to do", (
   }
   assert.equal(loadIdentity(join(out, "alpha")).tls.key, before);
 });
+
+test("G8: init refuses a member whose container would outlive its lease, and --force only warns", () => {
+  const groups = "groups: [{name: web, members: [{name: app, command: [docker, run, db]}]}]";
+  writeFileSync(
+    join(folder, "first.yaml"),
+    `cluster: shop\nnodes: [{name: alpha, addresses: [10.0.0.1]}]\n${groups}\n`,
+  );
+  const init = ["init", "--cluster", "first.yaml", "--out", "first"];
+  const [refused, forced] = [run(init), run([...init, "--force"])];
+  assert.notEqual(refused.code, 0);
+  assert.equal(forced.code, 0);
+  for (const { err } of [refused, forced]) assert.match(err, /first\.yaml:3: .*docker runs its container/);
+});

@@ -7,8 +7,8 @@ import { test } from "node:test";
 import { parseYaml } from "../../configuration/yaml.ts";
 import { levelNeeded } from "../../consensus/ledger/levels.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
-import { forcedIn, withGuardedMembers } from "../../daemon/machine/guardedmembers.ts";
 import { commandsWithGuests } from "../../daemon/machine/unguarded.ts";
+import { forcedIn, withGuardedMembers } from "../../daemon/outliving/guardedmembers.ts";
 import { documentOf, verdictOf, yamlWith } from "../services/resources/documents.ts";
 
 function applied(members: string, proofs: string, current: ClusterDocument | null) {

@@ -7,14 +7,10 @@ import { test } from "node:test";
 import { parseYaml } from "../../configuration/yaml.ts";
 import { nodeId } from "../../consensus/core/types.ts";
 import { PeerCalls } from "../../consensus/transport/calls.ts";
-import {
-  jobFault,
-  mountFault,
-  sharedUnitFault,
-  stopCommandFault,
-  withOutlivingChecks,
-} from "../../daemon/machine/outliving.ts";
 import { exchangeUnits } from "../../daemon/operations/peerunits.ts";
+import { withOutlivingChecks } from "../../daemon/outliving/check.ts";
+import { jobFault, mountFault } from "../../daemon/outliving/mounts.ts";
+import { sharedUnitFault, stopCommandFault } from "../../daemon/outliving/units.ts";
 import { stateOf } from "../../services/agents/unitstate.ts";
 import { documentOf, verdictOf, yamlWith } from "../services/resources/documents.ts";
 
@@ -93,7 +89,7 @@ test("G14: the template of a socket's connections belongs to one group, and has 
   const connections = [{ template: "sh@.service", slice: "system-sh.slice", cgroup: "/" }];
   const stateFor = (unit: string) => ({ ...stateOf(unit, `Names=${unit}`, "/", "", new Map()), connections });
   const states = new Map(["a.service", "b.service"].map((unit) => [unit, stateFor(unit)]));
-  assert.match(sharedUnitFault([web!, shop!], web!, "a.service", states) ?? "", /^sh@\.service belongs to/);
+  assert.match(sharedUnitFault([web!, shop!], web!, "a.service", states) ?? "", /both have sh@\.service/);
   const unbound = { ...stateFor("a.service"), furtherJobs: ["sh@CONNECTION.service"] };
   assert.match(stopCommandFault(web!, "a.service", unbound) ?? "", /give sh@\.service PartOf=.*no Slice=/);
 });
@@ -113,7 +109,7 @@ test("R15: a part belongs to one group", () => {
       "a.service",
       new Map([withPart("a.service", "ship.service"), withPart("b.service", part)]),
     );
-  assert.match(faultOf("ship.service") ?? "", /ship\.service belongs to a\.service and to the group shop/);
+  assert.match(faultOf("ship.service") ?? "", /and shop both have ship\.service/);
   assert.equal(faultOf("other.service"), null);
 });
 
@@ -380,4 +376,11 @@ test("X5: a unit that requires a blocked job cannot run, and one that only wants
     jobFault("a.service", stateOf("a.service", `${key}=san.service`, "/", "", new Map()), ["san.service"]);
   assert.match(faultBy("Requires") ?? "", /requires san.service/);
   assert.equal(faultBy("Wants"), null);
+});
+
+test("G14: two members cannot give their containers one name", async () => {
+  const member = (name: string) => `{name: ${name}, command: [docker, run, --rm, --name, db, ${name}]}`;
+  const yaml = yamlWith(`${member("a")}, ${member("b")}`, "proofs: any");
+  const verdict = await withOutlivingChecks(verdictOf(yaml), parseYaml("c.yaml", yaml), null);
+  assert.match(verdict.ok ? "" : verdict.problems[0]!.text, /has a container db too/);
 });

@@ -281,7 +281,10 @@ export class Cluster {
     writeFileSync(everybody, this.#clusterDocument(plan.nodes));
     const secrets = join(folder, "secrets");
     const argv = ["init", "--cluster", everybody, "--out", secrets];
-    await run(this.#leasehold(plan.nodes[0]!.name, argv), { timeoutMs: 60_000 });
+    const init = (...more: string[]) =>
+      run(this.#leasehold(plan.nodes[0]!.name, [...argv, ...more]), { timeoutMs: 60_000 });
+    // Some scenes begin with an unsafe member, and earlier releases lack the option.
+    await init().catch(() => init("--force"));
     for (const node of plan.nodes) {
       const disk = this.lab.disk(node.name);
       mkdirSync(join(disk, "run"), { recursive: true });

@@ -26,7 +26,7 @@ const CLIENTS = [
   ...LAUNCHERS.map(({ name }) => name),
   ...GUEST_PROGRAMS,
 ];
-export const PROGRAM_FOLDERS = ["/bin", "/usr/bin", "/usr/local/bin"];
+const PROGRAM_FOLDERS = ["/bin", "/usr/bin", "/usr/local/bin"];
 /** In place of a cgroup: the newest processes of the machine. A search of all would delay that of the members. */
 export const ANYWHERE = "/";
 const READY_MS: Millis = 1000;

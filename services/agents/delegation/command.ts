@@ -34,7 +34,7 @@ import {
   unitsBegunSince,
 } from "./begununits.ts";
 import { type Call, UNWATCHED, watchCalls } from "./calls.ts";
-import { engineOf } from "./engines.ts";
+import { engineOf, pathOf } from "./engines.ts";
 import { guestServerAskedBy, workOfGuests } from "./guests.ts";
 import { laterGuestIn } from "./laterguests.ts";
 import {
@@ -50,6 +50,7 @@ import {
   stillRuns,
 } from "./launchers.ts";
 import type { LeftWork, Work } from "./leftwork.ts";
+import { CLIENT_FOLDERS, containerNamedBy } from "./namedcontainers.ts";
 import { watchOtherCallers } from "./othercallers.ts";
 import { containersOfOthers } from "./owncontainers.ts";
 import { certainStepsOf, isShell, stepsOf, textsOfCommands } from "./texts.ts";
@@ -322,6 +323,12 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     const fault = await laterGuestIn(commands, spec.isHard === true);
     if (fault !== null) throw wrongHere(fault);
   }
+  const named =
+    spec.type === "command" && spec.isGuarded && !isAdopted ? containerNamedBy(spec.command) : null;
+  if (named !== null && pathOf(named.engine) === undefined)
+    throw wrongHere(
+      `${named.engine} is in none of ${CLIENT_FOLDERS.join(", ")}; install it or link it there`,
+    );
   const spelt = unitsStartedBy(written.flatMap(shellStepsOf)).filter((unit) => !unit.includes("$"));
   let hasRestartPolicy = false;
   const [before, beganAt] = [unitRuns(), monotonicNow()];

@@ -7,9 +7,12 @@ import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { ownTurn } from "../spawnqueue.ts";
+import { systemctl } from "../systemctl.ts";
+import { property } from "../unitstate.ts";
 import { unitRuns } from "./begununits.ts";
-import { type Call, PROGRAM_FOLDERS } from "./calls.ts";
+import type { Call } from "./calls.ts";
 import type { Container } from "./containers.ts";
+import { CHOOSE_ENGINE, CLIENT_FOLDERS } from "./namedcontainers.ts";
 import { stopAfterDaemon } from "./sessionorder.ts";
 
 const ENGINES = ["docker", "podman", "nerdctl"];
@@ -22,12 +25,32 @@ export const engineOf = (client: string): string | undefined =>
   ENGINES.find((name) => basename(client).startsWith(name));
 
 export const pathOf = (engine: string): string | undefined =>
-  PROGRAM_FOLDERS.map((folder) => `${folder}/${engine}`).findLast((path) => existsSync(path));
+  CLIENT_FOLDERS.map((folder) => `${folder}/${engine}`).findLast((path) => existsSync(path));
 
 export const hasEngine = (): boolean => ENGINES.some(pathOf);
 
 const DOCKER_SOCKET = "/run/docker.sock";
 const CHOOSES_ENGINE = /^(-H|--(host|context|remote|url|connection|address|namespace|root))/;
+
+const isUsual = (place = ""): boolean => /^(default|unix:\/\/(\/var)?\/run\/docker\.sock)?$/.test(place);
+const CHOICE = new RegExp(
+  `^(?!\\s*[#;]).*?(?:\\b(?:${CHOOSE_ENGINE.join("|")})=|"currentContext": *)["']?([^\\s"']*)`,
+  "gm",
+);
+
+/** Whether the unit's client may go to another engine than root's, as with rootless Docker. */
+export async function choosesEngine(unit: string, engine: string): Promise<boolean> {
+  const shown = await systemctl(["show", "--property=User,Environment,EnvironmentFiles", "--", unit]);
+  const user = property("User", shown).replace(/^(root|0)$/, "");
+  if (user !== "" && engine === "nerdctl") return true;
+  // The user may be dynamic, and a file may be optional or on a disk of the group. Either read may hang.
+  const home = user && (await ask("getent", ["passwd", user]).catch(() => "")).split(":")[5];
+  const files = [...shown.matchAll(/^EnvironmentFiles=(.*) \(/gm)].map(([, file = ""]) => file);
+  if (home) files.push(`${home}/.docker/config.json`);
+  const texts =
+    files.length === 0 ? "" : await ask("grep", ["-hs", "", ...files]).catch(({ stdout }) => stdout);
+  return [...`${shown}\n${texts}`.matchAll(CHOICE)].some(([, place]) => !isUsual(place));
+}
 
 /** Whether the call has surely gone to the engine that root asks, and was allowed there. `options` precede its verb. */
 export function reachesEngine(
@@ -35,7 +58,6 @@ export function reachesEngine(
   options: readonly string[],
 ): boolean {
   const isDocker = engineOf(words[0]!) === "docker";
-  const isUsual = (place = ""): boolean => /^(default|unix:\/\/(\/var)?\/run\/docker\.sock)?$/.test(place);
   const isElsewhere =
     !isUsual(host) ||
     options.some((word, i) => CHOOSES_ENGINE.test(word) && !isUsual(options[i + 1] ?? word));

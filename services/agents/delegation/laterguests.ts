@@ -1,6 +1,6 @@
 /** Finds a guest in the texts of a member that `apply` has taken without one. They can change at any time (G8). */
 import { guestFault } from "../unguarded.ts";
-import { containerNamedBy, describeUnended, unendedAmong } from "./namedcontainers.ts";
+import { describeUnended, isProvenRun, unendedAmong } from "./namedcontainers.ts";
 import { shellStepsIn } from "./texts.ts";
 
 export const describeLaterGuest = (step: string): string =>
@@ -12,6 +12,6 @@ export async function laterGuestIn(
   isHard: boolean,
 ): Promise<string | null> {
   if (!isHard) return guestFault(await shellStepsIn(commands));
-  const step = unendedAmong(await shellStepsIn(commands.filter((each) => containerNamedBy(each) === null)));
+  const step = unendedAmong(await shellStepsIn(commands.filter((each) => !isProvenRun(each))));
   return step === undefined ? null : describeLaterGuest(step);
 }

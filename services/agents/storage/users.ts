@@ -44,6 +44,14 @@ for my $pid (names "/proc") {
   print "$pid $how ", text("$in/comm") =~ s/\n//gr, "\n" if $how;
 }`;
 
+const containerOf = (pid: string): string | undefined =>
+  /[\da-f]{64}/.exec(textOf(`/proc/${pid}/cgroup`))?.[0].slice(0, 12);
+
+function namespaceOf(pid: string, process: string): string {
+  const id = containerOf(pid);
+  return id === undefined ? `the mount namespace of ${process}` : `${process} in the container ${id}`;
+}
+
 /** With the `number` of a disk, also finds other mount namespaces that have it. */
 export async function usersOf(at: string, number: string, { run, name, cgroup }: Operation): Promise<User[]> {
   const output = await succeed(`the search for users of ${at}`, run(["perl", "-e", SEARCH, at, number]));
@@ -52,7 +60,7 @@ export async function usersOf(at: string, number: string, { run, name, cgroup }:
   const own = new Set(members.flatMap((member) => processesIn(join(home, member))));
   const processes = [...output.matchAll(/^(\d+) (\w+) (.*)/gm)].map(([, pid, how, program = ""]): User => {
     const text = `${plain(program)} (pid ${pid})`;
-    if (how === "namespace") return { text: `the mount namespace of ${text}`, isNamespace: true };
+    if (how === "namespace") return { text: namespaceOf(pid!, text), isNamespace: true };
     const user = { text, pid: Number(pid) };
     return how === "marked" || own.has(user.pid) ? { ...user, ownPid: user.pid } : user;
   });
@@ -81,8 +89,8 @@ async function mountsApart({ run }: Operation): Promise<Mounter[]> {
   const output = await succeed("the search for mounts", run(["perl", "-e", OTHER_MOUNTS]));
   return [...output.matchAll(/^(\d+) (.*)/gm)].map(([, pid, line = ""]) => ({
     mount: mountIn(line),
-    text: `the mount namespace of ${plain(textOf(`/proc/${pid}/comm`))} (pid ${pid})`,
-    ...(/[\da-f]{64}/.test(textOf(`/proc/${pid}/cgroup`)) && { pid: Number(pid) }),
+    text: namespaceOf(pid!, `${plain(textOf(`/proc/${pid}/comm`))} (pid ${pid})`),
+    ...(containerOf(pid!) !== undefined && { pid: Number(pid) }),
   }));
 }
 

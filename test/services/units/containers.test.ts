@@ -253,3 +253,31 @@ test("G14: an engine's answer in another form is a warning", async () => {
   assert.ok((await driver.ask("start", calling({ isHard: true }))).ok);
   await until("the warning", () => driver.troubles.some((text) => /may keep a restart policy/.test(text)));
 });
+
+test("G14: a named container is not proven if its unit chooses another engine or client", async () => {
+  await machine.write("/opt/rootless", "A=b\nDOCKER_HOST='unix:///run/user/1000/docker.sock'\n");
+  await machine.write("/opt/usual", "# DOCKER_HOST=other\nDOCKER_CONTEXT=default\n");
+  const driver = newDriver();
+  const cases = [
+    ["User=nobody\nEnvironmentFile=/opt/usual\nEnvironmentFile=-/opt/absent", "/usr/bin/docker", false],
+    ["Environment=A=b DOCKER_CONTEXT=rootless", "/usr/bin/docker", true],
+    ["EnvironmentFile=-/opt/absent\nEnvironmentFile=/opt/rootless", "/usr/bin/docker", true],
+    ["User=nobody", "/usr/bin/nerdctl", true],
+    ["", "/opt/docker", true],
+  ] as const;
+  for (const [i, [settings, client, isUnended]] of cases.entries()) {
+    const unit = `chosen${i}.service`;
+    await machine.write(
+      `/etc/systemd/system/${unit}`,
+      `[Service]\n${settings}\nExecStart=${client} run --name db db\n`,
+    );
+    assert.equal((await driver.ask("unended", { unit })).value, isUnended, unit);
+  }
+});
+
+test("G14: a guarded member's container loses its restart policy", async () => {
+  const spec = { ...command("exec sleep 1000").spec, isGuarded: true };
+  await machine.write("/opt/hidden.pl", `system(q{${CALL}}); sleep 1000`);
+  assert.ok((await newDriver().ask("start", { spec: { ...spec, command: ["perl", "/opt/hidden.pl"] } })).ok);
+  await losesPolicy();
+});

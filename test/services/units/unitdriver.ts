@@ -40,6 +40,7 @@ interface Order {
     | "mounts"
     | "arms"
     | "delegations"
+    | "unended"
     | "left-servers"
     | "needed-mount"
     | "foreign";
@@ -114,6 +115,8 @@ async function obey(order: Order): Promise<unknown> {
       return (await unitStatesWithMounts([order.unit ?? ""])).get(order.unit ?? "")?.furtherJobs?.toSorted();
     case "delegations":
       return (await unitStatesWithMounts([order.unit ?? ""])).get(order.unit ?? "")?.delegations;
+    case "unended":
+      return (await unitStatesWithMounts([order.unit ?? ""])).get(order.unit ?? "")?.unended !== undefined;
     case "left-servers":
       return (await unitStatesWithMounts([order.unit ?? ""])).get(order.unit ?? "")?.leftUnits;
     case "needed-mount":

@@ -8,14 +8,9 @@ import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/led
 import { describeLaterGuest, laterGuestIn } from "../../services/agents/delegation/laterguests.ts";
 import { OR_ANY } from "../../services/agents/unguarded.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
-import {
-  delegationFault,
-  reliesOnGuard,
-  stopCommandFault,
-  type UnitStates,
-  workOf,
-  writtenGroups,
-} from "./outliving.ts";
+import { writtenGroups } from "./check.ts";
+import { delegationFault } from "./guests.ts";
+import { reliesOnGuard, stopCommandFault, type UnitStates, workOf } from "./units.ts";
 
 /** A member that is in force stays as it is, because `config` prints neither `proofs: any` nor `--force`. */
 function guardedIn(group: GroupSpec, was: GroupSpec | undefined): MemberSpec[] {

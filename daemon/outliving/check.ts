@@ -1,0 +1,195 @@
+import type { ApplyVerdict } from "../../configuration/apply.ts";
+import { fieldName, inOrder, type Problem, type Source } from "../../configuration/yaml.ts";
+import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
+import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
+import { bootDoubtOf } from "../../services/agents/delegation/bootguests.ts";
+import {
+  describeUnended,
+  isProvenRun,
+  runFault,
+  unendedAmong,
+} from "../../services/agents/delegation/namedcontainers.ts";
+import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
+import { unitStatesWithMounts } from "../../services/agents/storage/unitmounts.ts";
+import { containerStepsAmong, OR_ANY } from "../../services/agents/unguarded.ts";
+import { containerFault, delegationFault, policyOfResource, sharedNameFault } from "./guests.ts";
+import { neededMountOf, selfMountFault } from "./mounts.ts";
+import {
+  type AskUnits,
+  describeCleanup,
+  describeFalseParts,
+  groupWithTwinOf,
+  type PeerUnits,
+  reliesOnGuard,
+  sharedUnitFault,
+  stopFaultOf,
+  type UnitStates,
+  unitsOf,
+  workOf,
+} from "./units.ts";
+
+const asksForHardProofs = ({ proofs, members }: GroupSpec): boolean =>
+  proofs === "hard" || members.some(impliesHardProofs);
+
+/** A third voter ends a pair's default, and no line of the document shows that. */
+const losesProofsOfPair = (was: GroupSpec | undefined, group: GroupSpec): boolean =>
+  was !== undefined && was.proofs !== "hard" && !reliesOnGuard(was) && reliesOnGuard(group);
+
+const NEEDS_CHOICE =
+  "the group would lose the hard proofs of a pair, and a script that calls systemd would then fail (G14); " +
+  "write proofs: hard or proofs: any for the group";
+
+function faultOf(group: GroupSpec, member: MemberSpec, states: UnitStates): string | null {
+  if (member.type === "command")
+    return containerFault(group, containerStepsAmong([member.command.join(" ")]));
+  const state = member.type === "unit" ? states.get(member.unit) : undefined;
+  return state === undefined ? null : (stopFaultOf(group, member, states) ?? delegationFault(group, state));
+}
+
+type Fault = typeof faultOf;
+
+/** The fault on the first other node that has one. */
+function faultElsewhere(
+  faultOn: Fault,
+  group: GroupSpec,
+  member: MemberSpec,
+  peers: PeerUnits,
+): string | null {
+  for (const [node, states] of member.type === "unit" ? peers : []) {
+    const fault = faultOn(group, member, states);
+    if (fault !== null) return `on ${node}, ${fault}`;
+  }
+  return null;
+}
+
+export const hasFaultElsewhere = ({ groups }: ClusterDocument, peers: PeerUnits): boolean =>
+  groups.some((group) =>
+    group.members.some((member) =>
+      [faultOf, neededMountOf].some((fault) => faultElsewhere(fault, group, member, peers) !== null),
+    ),
+  ) ||
+  [...peers.values()].some((states) =>
+    [...states.values()].some((each) => each.mountStep ?? each.bootDoubt ?? each.unended),
+  );
+
+/**
+ * A member that is in force with the same fault gets a warning. A group that writes `proofs: any` has decided, but
+ * not about a disk, which would stay mounted for good.
+ */
+export async function withOutlivingChecks(
+  verdict: ApplyVerdict,
+  source: Source,
+  current: ClusterDocument | null,
+  unitStates: AskUnits = unitStatesWithMounts,
+  peers: PeerUnits = new Map(),
+  force = false,
+): Promise<ApplyVerdict> {
+  if (!verdict.ok) return verdict;
+  const { groups } = verdict.document;
+  const units = unitsOf(verdict.document);
+  // Without an answer, each node's patrol reports the unit later.
+  const states: UnitStates = units.length === 0 ? new Map() : await unitStates(units).catch(() => new Map());
+  const anywhere = (fault: Fault, group: GroupSpec, member: MemberSpec): string | null =>
+    fault(group, member, states) ?? faultElsewhere(fault, group, member, peers);
+  const written = writtenGroups(source);
+  const before = new Map(current?.groups.map((group) => [group.name, group]));
+  const problems: Problem[] = [];
+  const warnings = [...verdict.warnings];
+  for (const group of groups) {
+    const { at = 0, saysAny = false } = written.get(group.name) ?? {};
+    const was = before.get(group.name);
+    const refuse = (text: string) =>
+      problems.push({ line: source.lineOf(["groups", at]), field: fieldName(["groups", at]), text });
+    for (const member of group.members) {
+      const wasSame = (fault: Fault): boolean =>
+        was?.members.some((old) => workOf(old) === workOf(member) && anywhere(fault, was, old)) === true;
+      const isInForce =
+        was?.members.some((old) => workOf(old) === workOf(member)) &&
+        (reliesOnGuard(was) || !reliesOnGuard(group));
+      const needed = anywhere(neededMountOf, group, member);
+      const mount =
+        needed ??
+        (isInForce ? null : await selfMountFault(group, member, [states, ...peers.values()], unitStates));
+      if (mount !== null) {
+        const text = `${member.name}: ${mount}`;
+        if (force || (isInForce && wasSame(neededMountOf))) warnings.push(`group ${group.name}: ${text}`);
+        else refuse(`${text}, or add --force if that is no disk, or one that the boot mounts`);
+      }
+      const shared = member.type === "unit" ? sharedUnitFault(groups, group, member.unit, states) : null;
+      // The other group may be the new one.
+      const wasShared =
+        shared !== null && isInForce && sharedUnitFault(current!.groups, was!, workOf(member)!, states);
+      if (wasShared) warnings.push(`group ${group.name}: ${shared}`);
+      else if (shared !== null) refuse(`${member.name}: ${shared}`);
+      const twin = isInForce ? undefined : groupWithTwinOf(groups, member);
+      if (twin !== undefined)
+        refuse(
+          `${member.name}: the group ${twin} has the same service, as a unit or an init script; remove one`,
+        );
+      const misuse =
+        member.type === "command" && !isInForce && !force
+          ? (runFault(member.command) ?? sharedNameFault(groups, member))
+          : null;
+      if (misuse !== null) refuse(`${member.name}: ${misuse}`);
+      if (saysAny) continue;
+      const state = member.type === "unit" ? states.get(member.unit) : undefined;
+      const falsePart = state && describeFalseParts(workOf(member)!, state);
+      if (falsePart) warnings.push(`group ${group.name}: ${falsePart}`);
+      const everywhere = isInForce || member.type !== "unit" ? [] : [states, ...peers.values()];
+      const left = [...new Set(everywhere.flatMap((each) => each.get(workOf(member)!)?.leftUnits ?? []))];
+      if (left.length > 0)
+        warnings.push(
+          `group ${group.name}: ${workOf(member)} starts ${left.join(" and ")}, which a move does not stop; ` +
+            `if it must run on one node only, give it PartOf=${workOf(member)}`,
+        );
+      const cleanup =
+        state &&
+        (!isInForce || was?.proofs !== group.proofs) &&
+        describeCleanup(group, workOf(member)!, state);
+      if (cleanup) warnings.push(`group ${group.name}: ${cleanup}`);
+      if (!force && losesProofsOfPair(was, group) && member.type === "resource" && member.kind === "lsb")
+        refuse(`${member.name}: ${NEEDS_CHOICE}`);
+      // `proofs: any` may have spared its containers these checks.
+      const isChecked = isInForce && !(reliesOnGuard(was!) && asksForHardProofs(group));
+      const steps = member.type === "command" && !isChecked ? await shellStepsIn([member.command]) : [];
+      const ofResource = isChecked ? {} : await policyOfResource(member);
+      const ofUnit = (isChecked || member.type !== "unit" ? [] : [states, ...peers.values()]).flatMap(
+        (each) => each.get(workOf(member)!) ?? [],
+      );
+      const doubt =
+        ofUnit.find((each) => each.bootDoubt)?.bootDoubt ??
+        ofResource.doubt ??
+        (await bootDoubtOf(steps, "/"));
+      const fault =
+        anywhere(faultOf, group, member) ??
+        containerFault(group, containerStepsAmong(steps), doubt) ??
+        ofResource.fault ??
+        null;
+      if (fault === null && doubt !== undefined && !force)
+        refuse(
+          `${member.name}: it runs "${doubt.step}", and Leasehold cannot keep the engine from starting that at ` +
+            "boot, without a lease. Make sure that it has no restart policy or autostart on any node, and add --force",
+        );
+      const isNamed = member.type === "command" && isProvenRun(member.command, member.environment);
+      const unended = ofUnit.find((each) => each.unended)?.unended ?? unendedAmong(isNamed ? [] : steps);
+      if (fault === null && unended !== undefined && !force)
+        refuse(`${member.name}: ${describeUnended(unended)}`);
+      if (fault === null) continue;
+      const text = `${member.name}: ${fault}${group.proofs !== "hard" ? `, or ${OR_ANY}` : ""}`;
+      if (isInForce && wasSame(isChecked ? faultOf : stopFaultOf))
+        warnings.push(`group ${group.name}: ${text}`);
+      else refuse(text);
+    }
+  }
+  return problems.length > 0 ? { ok: false, problems: inOrder(problems) } : { ...verdict, warnings };
+}
+
+/** The document does not keep whether `proofs: any` was written. */
+export function writtenGroups({ value }: Source): Map<unknown, { at: number; saysAny: boolean }> {
+  const groups = value instanceof Map ? value.get("groups") : null;
+  return new Map(
+    (Array.isArray(groups) ? groups : []).flatMap((group, at) =>
+      group instanceof Map ? [[group.get("name"), { at, saysAny: group.get("proofs") === "any" }]] : [],
+    ),
+  );
+}

@@ -1,0 +1,122 @@
+import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
+import { hasOwnGuard } from "../../services/agents/reserved.ts";
+import { lsbProgram } from "../../services/agents/resources/lsb.ts";
+import type { UnitState } from "../../services/agents/unit.ts";
+import { CONNECTION } from "../../services/agents/unitstate.ts";
+
+export type UnitStates = ReadonlyMap<string, UnitState>;
+
+/** By the name of the node. */
+export type PeerUnits = ReadonlyMap<string, UnitStates>;
+
+export const reliesOnGuard = ({ accepts }: GroupSpec): boolean => accepts.includes("guard");
+
+/** Why a takeover of the group may come before the unit, or a part of it, has ended. Null if it cannot. Pure. */
+export function stopCommandFault(group: GroupSpec, unit: string, state: UnitState): string | null {
+  const isHollow = state.isUmbrella && state.parts.size === 0 && state.endsBy === undefined;
+  const left = (isHollow ? state.onlyStarts : [])?.find(
+    (other) => !unitsOf({ groups: [group] }).includes(other),
+  );
+  if (left !== undefined)
+    return `${unit} starts ${left} and does not stop it; give that PartOf=${unit}, or make it a member`;
+  const job = state.furtherJobs?.find(
+    (other) => !unitsOf({ groups: [group] }).includes(other) && !hasOwnGuard(other),
+  );
+  if (job?.includes(`@${CONNECTION}.`))
+    return (
+      `the connections of ${unit} would go on after a move; ` +
+      `give ${job.replace(CONNECTION, "")} PartOf=${unit}, and no Slice=`
+    );
+  if (job !== undefined)
+    return (
+      `${unit} starts ${job}, whose work would go on after a move; ` +
+      `give that PartOf=${unit} (and Wants= in place of a call), or let the boot start it. ` +
+      "If it only reports a failure, name it as OnFailure=NAME@%n.service, with Type=oneshot"
+    );
+  const [starter] = state.bootStarters ?? [];
+  if (starter !== undefined)
+    return (
+      `${starter} is enabled, so a job of ${unit} also runs without a lease; if that belongs to the group, ` +
+      `run: systemctl disable --now ${starter}. Otherwise let ${unit} not start it`
+    );
+  for (const [name, { endsBy }] of [[unit, state] as const, ...state.parts]) {
+    const subject = `only its stop command ends what ${name} sets up`;
+    if (endsBy !== undefined && reliesOnGuard(group))
+      return `${subject}, and a takeover does not wait for that; write proofs: hard for the group`;
+    // A pair has hard proofs by default, but probes units only on request (X3).
+    if (endsBy !== undefined && group.proofs !== "hard")
+      return `${subject}, and no start looks for that on the other node; write proofs: hard for the group`;
+    if (endsBy === "ExecStop")
+      return `${subject}, and a failed start skips ExecStop=; give it an ExecStopPost=: systemctl edit ${name}`;
+  }
+  return null;
+}
+
+/** Only its author knows whether a server's ExecStopPost= ends something that a successor would meet. */
+export function describeCleanup({ proofs }: GroupSpec, unit: string, state: UnitState): string | null {
+  if (state.endsBy !== undefined || ![state, ...state.parts.values()].some(({ cleanup }) => cleanup))
+    return null;
+  return proofs === "hard"
+    ? `a failed ExecStopPost= of ${unit} keeps its group down; if it need not, write ExecStopPost=-COMMAND`
+    : `a takeover does not wait for the ExecStopPost= of ${unit}; if it must, write proofs: hard`;
+}
+
+export type AskUnits = (units: readonly string[]) => Promise<UnitStates>;
+
+/** An instance such as openvpn@site, which the boot or a person starts, looks like a part and has no lease. */
+export function describeFalseParts(unit: string, { isUmbrella, onlyStops = [] }: UnitState): string | null {
+  const [other] = isUmbrella ? onlyStops : [];
+  return other === undefined
+    ? null
+    : `${other} stops with ${unit}, but starts without it and without a lease; if it belongs to the group, ` +
+        `run: systemctl disable ${other}; systemctl add-wants ${unit} ${other}`;
+}
+
+/** A unit has one permit, so it runs for only one of the groups that name it or have it as a part (R15). */
+export function sharedUnitFault(
+  groups: readonly GroupSpec[],
+  group: GroupSpec,
+  unit: string,
+  states: UnitStates,
+): string | null {
+  const familyOf = (each: string): string[] => [
+    ...(states.get(each)?.names ?? []),
+    ...(states.get(each)?.parts.keys() ?? []),
+    ...(states.get(each)?.connections ?? []).map(({ template }) => template),
+  ];
+  const own = familyOf(unit);
+  for (const other of own.length > 1 ? groups.filter((each) => each !== group) : []) {
+    const shared = unitsOf({ groups: [other] })
+      .flatMap(familyOf)
+      .find((each) => own.includes(each));
+    if (shared !== undefined)
+      return `the groups ${group.name} and ${other.name} both have ${shared}; give each its own`;
+  }
+  return null;
+}
+
+/** An init script and the unit of its name are one service (R15). */
+export function groupWithTwinOf(groups: readonly GroupSpec[], member: MemberSpec): string | undefined {
+  const isScriptOf = (script: MemberSpec, unit: MemberSpec): boolean =>
+    script.type === "resource" &&
+    script.kind === "lsb" &&
+    unit.type === "unit" &&
+    `${lsbProgram(script.subject)}.service` === `/etc/init.d/${unit.unit}`;
+  if (member.type !== "unit" && member.type !== "resource") return undefined;
+  return groups.find(({ members }) =>
+    members.some((each) => isScriptOf(each, member) || isScriptOf(member, each)),
+  )?.name;
+}
+
+export function stopFaultOf(group: GroupSpec, member: MemberSpec, states: UnitStates): string | null {
+  const state = member.type === "unit" ? states.get(member.unit) : undefined;
+  return member.type === "unit" && state !== undefined ? stopCommandFault(group, member.unit, state) : null;
+}
+
+export const unitsOf = ({ groups }: Pick<ClusterDocument, "groups">): string[] =>
+  groups.flatMap(({ members }) => members.flatMap((each) => (each.type === "unit" ? each.unit : [])));
+
+export function workOf(member: MemberSpec): string | null {
+  if (member.type === "resource") return member.subject;
+  return member.type === "unit" ? member.unit : member.type === "command" ? member.command.join(" ") : null;
+}
