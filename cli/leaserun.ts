@@ -3,11 +3,16 @@ import { constants } from "node:os";
 import { isatty } from "node:tty";
 import { connectLeases, type Lease } from "../client/leases.ts";
 import type { Credentials } from "../client/wire.ts";
-import { watchClients } from "./job/clients.ts";
-import { containersOfJob, describeGuestOfJob } from "./job/container.ts";
+import {
+  containersOfJob,
+  describeGuest,
+  describeGuestOfJob,
+  killContainers,
+  secure,
+} from "./job/container.ts";
 import { ignoresHangup } from "./job/inherited.ts";
 import { startJob } from "./job/job.ts";
-import { stopTimeoutOfUnit } from "./job/scope.ts";
+import { stopOfUnit } from "./job/scope.ts";
 import { ABSENCE_MS, lookAtLease } from "./leasewatch.ts";
 import { EXIT } from "./output.ts";
 
@@ -38,8 +43,6 @@ const SIGNAL_EXIT_BASE = 128;
 const KILL_BEFORE_MS = 50;
 /** An engine gets up to this much more to end a container. */
 const ENGINE_MS = 2000;
-/** systemd's default. */
-const UNIT_STOP_MS = 90_000;
 const BEFORE_UNIT_KILL_MS = 10_000;
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
@@ -125,8 +128,8 @@ export async function supervise(
   { command, name, linger }: Pick<LeaseRun, "command" | "name" | "linger">,
   say: (event: string, text: string) => void,
 ): Promise<number> {
-  const containers = containersOfJob(command, Math.min(ENGINE_MS, lease.timeToStop() / 5));
-  const ended = new AbortController();
+  const earlier = Math.min(ENGINE_MS, lease.timeToStop() / 5);
+  const containers = containersOfJob(command, earlier);
   const warned = new Set<string>();
   const warn = (text: string | null): void => {
     if (text === null || warned.has(text)) return;
@@ -135,14 +138,27 @@ export async function supervise(
   };
   warn(describeGuestOfJob(command));
   const timeLeft = (): number => Math.max(0, lease.timeToStop() - KILL_BEFORE_MS);
-  let stopTimeout: Promise<number | null> | undefined;
-  let terminatedAt: number | undefined;
+  let unitStop: ReturnType<typeof stopOfUnit> | undefined;
+  const signalledAt: Record<number, number> = {};
   /** The kill of a user's unit would take the guard along, and leave the container. */
   const killBeforeUnit = async (): Promise<void> => {
-    if (stopTimeout === undefined || terminatedAt === undefined) return;
-    const limit = Math.min((await stopTimeout) ?? UNIT_STOP_MS, TIMER_MS_MAX);
-    const at = terminatedAt + limit - Math.min(limit / 2, BEFORE_UNIT_KILL_MS);
-    setTimeout(() => job.kill(), Math.max(0, at - performance.now())).unref();
+    const { signal = 0, timeout = 0 } = (await unitStop) ?? {};
+    const at = (signalledAt[signal] ?? Infinity) + timeout - Math.min(timeout / 2, BEFORE_UNIT_KILL_MS);
+    const wait = Math.max(0, at - performance.now());
+    if (wait < TIMER_MS_MAX) setTimeout(() => job.kill(), wait).unref();
+  };
+  const ids: string[] = [];
+  let early: NodeJS.Timeout | undefined;
+  /** The guard kills earlier for a container, so SIGTERM must come earlier too. */
+  const stopEarlier = (): void => {
+    const wait = timeLeft() - 1.5 * earlier;
+    early = setTimeout(wait > 0 ? stopEarlier : stop, Math.max(0, wait));
+  };
+  const expectContainers = (): void => {
+    if (early !== undefined) return;
+    stopEarlier();
+    if (process.getuid?.() !== 0) unitStop = stopOfUnit();
+    void killBeforeUnit();
   };
   let leftovers: readonly string[] | null = null;
   let stoppedBy: NodeJS.Signals | null = null;
@@ -159,9 +175,9 @@ export async function supervise(
   const forward = (signal: NodeJS.Signals): void => {
     // A command may take SIGHUP as the order to reload.
     if (signal !== "SIGHUP" || leftovers !== null) stoppedBy = signal;
-    if (signal === "SIGTERM") terminatedAt ??= performance.now();
+    signalledAt[constants.signals[signal]] ??= performance.now();
     void killBeforeUnit();
-    if (leftovers === null) job.signal(signal, lease.signal.aborted);
+    if (leftovers === null) job.signal(signal, last !== undefined || lease.signal.aborted);
     else killLeftovers();
   };
   const stopForwarding = (): void => {
@@ -171,7 +187,7 @@ export async function supervise(
   const job = startJob({
     command: containers?.command ?? command,
     ofGuard: containers?.ofGuard,
-    variables: { ...containers?.variables, LEASEHOLD_LEASE: name, LEASEHOLD_TOKEN: lease.token.toString() },
+    variables: { LEASEHOLD_LEASE: name, LEASEHOLD_TOKEN: lease.token.toString() },
     timeLeft,
     onWeakGuard: (why) => say("warning", `${why}, so only the command's process group ends with the lease`),
     onConfined: () =>
@@ -179,10 +195,12 @@ export async function supervise(
         "warning",
         "the job's guard cannot leave this unit, so a kill of the unit spares work under su or sudo",
       ),
-    onContainer: () => {
-      if (process.getuid?.() !== 0) stopTimeout = stopTimeoutOfUnit();
-      void killBeforeUnit();
+    onContainer: (id, client) => {
+      ids.push(id);
+      expectContainers();
+      void secure(containers!, id, client).then(warn);
     },
+    onUnguarded: (program) => warn(describeGuest(program)),
     onLeftovers: (names) => {
       leftovers = names;
       // A signal ends a script at once, while its worker still cleans up.
@@ -197,30 +215,29 @@ export async function supervise(
       );
     },
   });
-  if (containers !== null)
-    void watchClients({
-      label: containers.ofGuard.LABEL!,
-      ended: ended.signal,
-      found: job.addContainer,
-      warn,
-    });
   let last: NodeJS.Timeout | undefined;
   const sayLost = (why: string): void => say("lost", `the lease was lost (${why}); the command is stopped`);
   const { signal: lost } = lease;
   const stop = (): void => {
-    forward("SIGTERM");
+    if (last !== undefined) return;
     last = setTimeout(() => job.kill(), timeLeft());
-    sayLost(lost.reason?.message);
+    forward("SIGTERM");
+    sayLost(lost.reason?.message ?? `${name}: it was not renewed in time`);
   };
   // This process may have been paused since it acquired the lease.
   if (lost.aborted) stop();
   else lost.addEventListener("abort", stop);
+  if (containers?.ofGuard.ENGINE !== undefined) expectContainers();
   try {
     const { code, atDeadline } = await job.ended;
-    if (atDeadline && !lease.signal.aborted) sayLost(`${name}: it was not renewed in time`);
+    if (atDeadline && !lease.signal.aborted && last === undefined)
+      sayLost(`${name}: it was not renewed in time`);
     return code || codeIfCut;
+  } catch (error) {
+    if (ids.length > 0) await killContainers(containers!, ids);
+    throw error;
   } finally {
-    ended.abort();
+    clearTimeout(early);
     clearTimeout(last);
     clearTimeout(grace);
     lost.removeEventListener("abort", stop);

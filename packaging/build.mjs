@@ -55,8 +55,6 @@ for (const script of [
   "services/agents/resources/su.sh",
 ])
   cpSync(join(root, script), join(root, out, script));
-for (const engine of ["docker", "nerdctl", "podman"])
-  cpSync(join(root, "cli/job/engine.sh"), join(root, out, "cli/job/engines", engine, engine));
 // A folder given by --out may hold files that are not ours.
 if (tsc.status === 0 && out === "dist") removeStale(join(root, out), root);
 process.exit(tsc.status ?? 1);

@@ -1,96 +1,84 @@
 /**
- * Finds the containers of a job's clients that have bypassed `engine.sh`, as `/usr/bin/docker` does (G13). Docker does
- * not say whose a container is. Only the client knows: its open request for the container's end is in its memory.
+ * How the guard finds the containers of a job's clients (G13). Docker does not say whose a container is. Only the
+ * client knows: before it orders the start, it asks for the container's end, and that request stays in its memory.
  */
-import { execFile } from "node:child_process";
-import { open, readFile } from "node:fs/promises";
-import { basename } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
-import { promisify } from "node:util";
-import { detaches, plainRunOf } from "../../services/agents/delegation/namedcontainers.ts";
-import { describeGuest } from "./container.ts";
-import { callOf, descendantsOf } from "./processes.ts";
+import { DETACHES, IS_WHOLE } from "../../services/agents/delegation/namedcontainers.ts";
 
-const LOOK_MS = 250;
-/** A client may pull its image for longer, and is followed after the warning too. */
-const PATIENCE_MS = 10_000;
-/** Go's heap begins at a multiple of this. */
-const HEAP_STEP = 4 << 20;
-const HEAP_MAX = 16 * HEAP_STEP;
-const REQUEST = /\/containers\/([\da-f]{64})\/(?:wait|attach)/;
-
-/** Throws if this user may not read the process. */
-async function containerOfClient(pid: string): Promise<string | undefined> {
-  const maps = await readFile(`/proc/${pid}/maps`, "latin1");
-  const memory = await open(`/proc/${pid}/mem`);
-  try {
-    for (const [, from, to] of maps.matchAll(/^(\w+)-(\w+) rw-p 0+ 00:00 /gm)) {
-      const [start, end] = [Number(`0x${from}`), Number(`0x${to}`)];
-      if (start % HEAP_STEP !== 0 || end - start > HEAP_MAX) continue;
-      const { buffer } = await memory.read(Buffer.alloc(end - start), 0, end - start, start);
-      const id = REQUEST.exec(buffer.toString("latin1"))?.[1];
-      if (id !== undefined) return id;
-    }
-    return undefined;
-  } finally {
-    await memory.close();
+/** It fills the tables of `PERL_CONTAINER`. */
+export const PERL_CLIENTS = String.raw`
+# One container of Docker, other work, or nothing. What begins with -d is meant to stay.
+sub awaited_by {
+  my ($program, @words) = @_;
+  my $verb;
+  do {
+    $verb = shift(@words) // return '';
+    # Compose is a process of its own.
+    return '' if $verb eq 'compose' && $program eq 'docker';
+  } until $verb =~ /^(run|exec|up|start)$/;
+  return '' if $verb eq 'start' && !grep { /^(-[ai]+|--attach)$/ } @words;
+  return grep(/^(-d|--detach|--wait)/, @words) ? '' : 'other' if $verb eq 'up';
+  while ((my $word = shift(@words)) =~ /^-/) {
+    return '' if $word =~ m'${DETACHES.source}' || $word =~ /^-Td/;
+    # An option that is not known may be a flag.
+    shift(@words) if $word !~ m'${IS_WHOLE.source}' && $words[0] !~ /^-\D/;
   }
+  return $verb eq 'exec' || $program eq 'nerdctl' ? 'other' : 'container';
 }
-
-/** What a call waits for: one container of Docker, other work, or nothing. What begins with -d is meant to stay. */
-function waitsFor(call: readonly string[]): "container" | "other" | null {
-  const program = basename(call[0] ?? "");
-  const at = call.findIndex((word) => /^(run|exec|up|start)$/.test(word));
-  if (at < 0 || !/^(docker(-compose)?|nerdctl)$/.test(program)) return null;
-  // Compose is a process of its own.
-  if (program === "docker" && call.slice(0, at).includes("compose")) return null;
-  const [verb, ...rest] = call.slice(at);
-  const options = verb === "up" ? rest : plainRunOf(["docker", "run", ...rest])!.options;
-  if (detaches(options) || options.includes("--wait")) return null;
-  if (verb === "start" && !rest.some((word) => /^(-[ai]+|--attach)$/.test(word))) return null;
-  return program !== "nerdctl" && (verb === "run" || verb === "start") ? "container" : "other";
-}
-
-export interface ClientWatch {
-  /** The guard finds these containers by itself. */
-  readonly label: string;
-  readonly ended: AbortSignal;
-  found(id: string): void;
-  warn(text: string): void;
-}
-
-/** The guard can only ask the engine of this process. */
-async function objectionTo(id: string): Promise<string | null> {
-  const question = ["inspect", "--format={{.HostConfig.RestartPolicy.Name}}", id];
-  const policy = await promisify(execFile)("docker", question, { timeout: PATIENCE_MS }).then(
-    ({ stdout }) => stdout.trim(),
-    () => null,
-  );
-  if (policy === null) return describeGuest("docker");
-  return /^(no)?$/.test(policy)
-    ? null
-    : "a container of the job would start again without the lease; remove --restart";
-}
-
-export async function watchClients({ label, ended, found, warn }: ClientWatch): Promise<void> {
-  /** When each client was first seen. Null once it is dealt with. */
-  const since = new Map<string, number | null>();
-  for (; !ended.aborted; await sleep(LOOK_MS, undefined, { ref: false })) {
-    const pids = descendantsOf(String(process.pid));
-    for (const pid of since.keys()) if (!pids.includes(pid)) since.delete(pid);
-    for (const pid of pids) {
-      const call = since.get(pid) === null ? [] : callOf(pid);
-      const work = call.includes(`--label=${label}`) ? null : waitsFor(call);
-      if (work === null) continue;
-      const id = work === "container" ? await containerOfClient(pid).catch(() => null) : null;
-      const seenAt = since.get(pid) ?? performance.now();
-      since.set(pid, id === undefined ? seenAt : null);
-      const warnIfThere = (text: string | null) => text !== null && callOf(pid).length > 1 && warn(text);
-      if (id) {
-        found(id);
-        void objectionTo(id).then(warnIfThere);
-      } else if (id === null || performance.now() > seenAt + PATIENCE_MS)
-        warnIfThere(describeGuest(basename(call[0]!)));
-    }
+# Empty if it has none yet. Go's heap begins at a multiple of 4 MiB.
+sub container_of_client {
+  open(my $maps, '<', "/proc/$_[0]/maps") or return;
+  open(my $memory, '<', "/proc/$_[0]/mem") or return;
+  while (my $line = <$maps>) {
+    my ($start, $end) = map { hex } $line =~ /^(\w+[048c]00000)-(\w+) rw-p 0+ 00:00 / or next;
+    next if $end - $start > 64 << 20 || !sysseek($memory, $start, 0);
+    sysread($memory, my $heap, $end - $start);
+    return $1 if $heap =~ m{/containers/([\da-f]{64})/(?:wait|attach)};
   }
+  return '';
 }
+# Root's guard must not end a container for a user who could not.
+sub may_order {
+  my ($status, $group) = (get("/proc/$_[0]/status"), (stat('/run/docker.sock'))[5] // 0);
+  return $status =~ /^Uid:\s+(0|$>)\s/m || $status =~ /^(Gid|Groups):.*\b$group\b/m;
+}
+# When each client was first seen, or 0 once it is dealt with.
+my %client_since;
+sub look_at_client {
+  my ($pid, $program, $is_last) = @_;
+  my (undef, @words) = split(/\0/, get("/proc/$pid/cmdline"));
+  if ($program eq 'conmon') {
+    my ($id) = "@words " =~ /-c ([\da-f]{64}) .* --rm / or return;
+    $of_podman{$id} = 1 if $is_last && may_order($pid);
+    return;
+  }
+  my $awaited = awaited_by($program, @words) or return;
+  my $since = \$client_since{"$pid " . birth_of($pid)};
+  return if !($$since //= now());
+  kill('STOP', $pid) if $is_last;
+  my $id = $awaited eq 'container' && may_order($pid) ? container_of_client($pid) : undef;
+  my $has_label = grep { $_ eq "--label=$ENV{LABEL}" } @words;
+  # It may be pulling its image, so it is followed after the warning too.
+  my $is_unknown = !defined $id || !$id && now() > $$since + 30000;
+  if ($is_unknown && !$has_label && get("/proc/$pid/cmdline") && !$client_since{$program}++) {
+    report('unguarded', $program);
+  }
+  $$since = 0 if $id // 1;
+  return if !$id;
+  if (keys(%of_docker) > 500) {
+    my %runs = reverse(processes_of_docker());
+    delete @of_docker{grep { !$runs{$_} } keys %of_docker};
+  }
+  $of_docker{$id} = 1;
+  report('container', $id, $pid) if !$is_last;
+}
+# A job with very many processes must not delay its kill.
+sub look_at_clients {
+  my ($until, $is_last) = @_;
+  my @pids = $ENV{LABEL} ? ($$) : ();
+  for (my $i = 0; $i < @pids && ($i < 100 || now() < $until); $i++) {
+    my $pid = $pids[$i];
+    look_at_client($pid, "$1", $is_last) if get("/proc/$pid/comm") =~ /^(docker(-compose)?|nerdctl|conmon)$/;
+    opendir(my $threads, "/proc/$pid/task") or next;
+    push(@pids, map { split(' ', get("/proc/$pid/task/$_/children")) } grep { /\d/ } readdir($threads));
+  }
+}`;

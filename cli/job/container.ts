@@ -1,14 +1,13 @@
-/**
- * The containers of a job's `docker run`. They are no descendants, so the guard has the engine end them (G13). It finds
- * them by a label, because a name may be that of a stranger's container.
- */
+/** The containers of a job's `docker run`. They are no descendants, so the guard ends them apart (G13). */
+import { execFile } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
 import { LeaseholdError } from "../../errors.ts";
 import {
-  CHOOSE_ENGINE,
+  CLIENT_FOLDERS,
   detaches,
   plainRunOf,
   unendedAmong,
@@ -16,8 +15,7 @@ import {
 import { containerOf } from "../../services/agents/unguarded.ts";
 
 const ENGINES = ["docker", "nerdctl", "podman"];
-/** It has a folder for each engine, so that a job finds no engine that the machine lacks. */
-const STAND_INS = fileURLToPath(new URL("./engines", import.meta.url));
+const ASK_MS = 10_000;
 /** These change neither the user nor the engine. */
 const WRAPS = /(^|\/)(timeout|nice|ionice|chronic|nohup|time)$/;
 const OF_WRAPPER = /^[-\dA-Z]/;
@@ -25,7 +23,6 @@ const OF_ENGINE = /^(DOCKER_\w+|CONTAINER[DS]_\w+|PATH|HOME|XDG_\w+|SSH_AUTH_SOC
 
 export interface JobContainers {
   readonly command: readonly string[];
-  readonly variables: Readonly<Record<string, string>>;
   readonly ofGuard: NodeJS.ProcessEnv;
 }
 
@@ -34,31 +31,25 @@ export function containersOfJob(command: readonly string[], earlier: number): Jo
   const { PATH = "/usr/bin:/bin", ...kept } = Object.fromEntries(
     Object.entries(process.env).filter(([name]) => OF_ENGINE.test(name)),
   );
-  const folders = PATH.split(":").filter((folder) => !folder.startsWith(STAND_INS));
-  const isInstalled = (engine: string) => folders.some((folder) => existsSync(join(folder, engine)));
-  const standIns = ENGINES.filter(isInstalled).map((engine) => join(STAND_INS, engine));
-  const LABEL = `job-guard-${randomUUID()}=1`;
+  const folders = [...PATH.split(":"), ...CLIENT_FOLDERS];
+  const hasEngine = ENGINES.some((engine) => folders.some((folder) => existsSync(join(folder, engine))));
+  const LABEL = `job-guard=${randomUUID()}`;
   const containers = {
     command,
-    variables: {
-      PATH: [...standIns, ...folders].join(":"),
-      LEASEHOLD_ENGINE: CHOOSE_ENGINE.map((name) => kept[name]).join(""),
-    },
-    ofGuard: { ...kept, ENGINE_PATH: PATH, LABEL, EARLIER: String(earlier) },
+    ofGuard: { ...kept, ENGINE_PATH: folders.join(":"), LABEL, EARLIER: String(earlier) },
   };
-  // The command itself may name its engine by a path, which no stand-in sees.
+  // The command itself dies with its guard, before any last look. Its container therefore gets a label.
   const first = WRAPS.test(command[0] ?? "")
     ? command.findIndex((word) => !WRAPS.test(word) && !OF_WRAPPER.test(word))
     : 0;
   const run = plainRunOf(command.slice(first));
-  if (run === null || detaches(run.options)) return standIns.length === 0 ? null : containers;
+  if (run === null || detaches(run.options)) return hasEngine ? containers : null;
   if (run.options.some((option) => /^--restart=(?!no$)/.test(option)))
     throw new LeaseholdError(
       "invalid-argument",
       "the container would start again without the lease; remove --restart",
     );
   return {
-    ...containers,
     command: command.toSpliced(first + run.at, 0, `--label=${LABEL}`),
     ofGuard: { ...containers.ofGuard, ENGINE: command[first] },
   };
@@ -80,14 +71,37 @@ export function describeGuestOfJob(command: readonly string[]): string | null {
   return step === undefined || mayEnd ? null : describeGuest(containerOf(step)!);
 }
 
-/** For the guard. `engine.sh` names each engine that the job calls by a signal. */
+const askDocker = ({ ofGuard }: JobContainers, words: readonly string[]) =>
+  promisify(execFile)("docker", words, { env: { ...ofGuard, PATH: ofGuard.ENGINE_PATH }, timeout: ASK_MS });
+
+/** The last resort after the guard was killed. The call fails if one of them has ended already. */
+export async function killContainers(containers: JobContainers, ids: readonly string[]): Promise<void> {
+  await askDocker(containers, ["kill", ...ids.toReversed()]).catch(() => {});
+}
+
+/** Takes the restart policy off the container of a job's client. Resolves with a warning, or null. */
+export async function secure(containers: JobContainers, id: string, client: string): Promise<string | null> {
+  const ask = (...words: string[]) => askDocker(containers, [...words, id]);
+  try {
+    if (/^(no)?\s*$/.test((await ask("inspect", "--format={{.HostConfig.RestartPolicy.Name}}")).stdout))
+      return null;
+    await ask("update", "--restart=no");
+    return "a container of the job would start again without the lease, so its restart policy was removed";
+  } catch {
+    // The container has just ended, or is another engine's.
+    await sleep(1000, undefined, { ref: false });
+    return existsSync(`/proc/${client}`) ? describeGuest("docker") : null;
+  }
+}
+
+/** For the guard. The tables have the ids of the job's containers. */
 export const PERL_CONTAINER = String.raw`
-my %engines = $ENV{ENGINE} ? ($ENV{ENGINE} => 1) : ();
-my ($has_podman, %unlabelled);
-sub note_container { $engines{docker} = $unlabelled{$_[0]} = 1 }
-$SIG{NUM40} = sub { $engines{docker} = 1 };
-$SIG{NUM41} = sub { $engines{nerdctl} = 1 };
-$SIG{NUM42} = sub { $has_podman = 1 };
+my (%of_docker, %of_podman);
+sub has_containers { return $ENV{ENGINE} || %of_docker }
+sub processes_of_docker {
+  %of_docker && opendir(my $folder, '/proc') or return;
+  return map { /^\d+$/ && cgroup_of($_) =~ /([\da-f]{64})/ && $of_docker{$1} ? ($_, "$1") : () } readdir($folder);
+}
 sub ask_engine {
   local $ENV{PATH} = "$ENV{ENGINE_PATH}:$ENV{PATH}";
   open(my $answer, '-|', 'sh', '-c', 'exec timeout -s KILL 10 "$@" 2>&1 </dev/null', 'sh', @_) or return;
@@ -115,11 +129,14 @@ sub end_containers {
   return 0;
 }
 sub has_containers_left {
-  my $is_left = %unlabelled && !end_containers('docker', map { "id=$_" } keys %unlabelled);
-  return grep({ !end_containers($_, "label=$ENV{LABEL}") } keys %engines) || $is_left;
+  # At a shutdown, the engine takes no order while it waits for its containers.
+  my %processes = processes_of_docker();
+  kill('KILL', keys %processes);
+  my $is_left = %of_docker && !end_containers('docker', map { "id=$_" } keys %of_docker);
+  return $is_left || $ENV{ENGINE} && !end_containers($ENV{ENGINE}, "label=$ENV{LABEL}");
 }
 # The kill has also ended the process that would have removed them, and their names would stay taken.
 sub remove_podmans {
-  my @ids = ask_engine('podman', 'ps', '-aq', "--filter=label=$ENV{LABEL}") or return;
+  my @ids = keys %of_podman or return;
   for (1 .. 2) { ask_engine('podman', 'rm', '--force', '--time=0', @ids); last if !$? }
 }`;

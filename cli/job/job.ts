@@ -5,11 +5,11 @@
  *
  *   to the guard      run WORDS         in hex: the number of variables, the variables, and the command
  *                     until TIME        the answer to `now`
- *                     container ID      it belongs to the job, and has no label
  *   from the guard    now TIME          its clock, in milliseconds
  *                     started PID
  *                     confined PID      the guard cannot leave its cgroup
- *                     container         the job has had an engine run one
+ *                     container ID PID  this client has Docker run that container
+ *                     unguarded PROGRAM a client waits for work that the guard cannot end
  *                     exited NAME...    the command has exited, and these processes run on
  *                     survivors PID...  processes that SIGKILL has not ended; none for a container
  *                     ended CODE LATE   nothing is left; LATE is 1 after a kill at the deadline
@@ -45,7 +45,8 @@ export interface JobRequest {
   onSurvivors(pids: string): void;
   /** A kill of this process's unit would take the guard along. */
   onConfined(): void;
-  onContainer?(): void;
+  onContainer?(id: string, client: string): void;
+  onUnguarded?(program: string): void;
 }
 
 export interface JobEnd {
@@ -58,7 +59,6 @@ export interface Job {
   /** Sends it to the command's process group, unless it is not forced and the group has got it with this process. */
   signal(signal: NodeJS.Signals, isForced: boolean): void;
   kill(): void;
-  addContainer(id: string): void;
   /** Settles when nothing of the job is left. Rejects if its guard has failed. */
   readonly ended: Promise<JobEnd>;
 }
@@ -80,12 +80,9 @@ export function startJob(request: JobRequest): Job {
   const killed = new AbortController();
   const early: NodeJS.Signals[] = [];
   let send: ((signal: NodeJS.Signals, isForced: boolean) => void) | null = null;
-  let channels: Duplex[] = [];
   const under = (guard: ChildProcess): Promise<Outcome> =>
     attend(guard, request, killed.signal, (sender) => {
       send = sender;
-      channels =
-        guard.spawnfile === "perl" ? [ORDERS, SIGNALS].map((each) => guard.stdio[each] as Duplex) : [];
       for (const signal of early.splice(0)) sender(signal, true);
     });
   async function run(): Promise<JobEnd> {
@@ -109,9 +106,6 @@ export function startJob(request: JobRequest): Job {
   return {
     signal: (signal, isForced) => void (send === null ? early.push(signal) : send(signal, isForced)),
     kill: () => killed.abort(),
-    addContainer(id) {
-      for (const channel of channels) if (channel.writable) channel.write(`container ${id}\n`);
-    },
     ended: run(),
   };
 }
@@ -141,7 +135,16 @@ function endOf({ end }: Outcome, killed: AbortSignal): JobEnd {
 /** Answers a guard until it is gone. */
 async function attend(
   guard: ChildProcess,
-  { command, variables, timeLeft, onLeftovers, onSurvivors, onConfined, onContainer }: JobRequest,
+  {
+    command,
+    variables,
+    timeLeft,
+    onLeftovers,
+    onSurvivors,
+    onConfined,
+    onContainer,
+    onUnguarded,
+  }: JobRequest,
   killed: AbortSignal,
   onStarted: (send: (signal: NodeJS.Signals, isForced: boolean) => void) => void,
 ): Promise<Outcome> {
@@ -169,7 +172,8 @@ async function attend(
     outcome.hasAnswered = true;
     if (type === "now") deadline.extend(Math.floor(Number(rest[0]) + timeLeft()));
     if (type === "confined") void outlastUnit(rest[0]!, deadline, onConfined);
-    if (type === "container") onContainer?.();
+    if (type === "container") onContainer?.(rest[0]!, rest[1]!);
+    if (type === "unguarded") onUnguarded?.(rest[0]!);
     if (type === "exited") onLeftovers(rest);
     if (type === "survivors") onSurvivors(rest.join(", "));
     if (type === "started") {

@@ -8,6 +8,7 @@
  * group of `leasehold`, passes signals on, and kills the job if the guard is killed.
  */
 import { PERL_CGROUPS, PERL_CLOCK, SYSTEM_CALLS } from "../../services/agents/perl.ts";
+import { PERL_CLIENTS } from "./clients.ts";
 import { PERL_CONTAINER } from "./container.ts";
 
 /**
@@ -23,6 +24,7 @@ $0 = 'job-guard';
 ${PERL_CLOCK}
 ${PERL_CGROUPS}
 ${PERL_CONTAINER}
+${PERL_CLIENTS}
 sub now { return clock() * 10 }
 sub adopt_orphans { return syscall($prctl, $PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) == 0 }
 sub is_readable { vec(my $set = '', fileno($_[0]), 1) = 1; return select($set, undef, undef, $_[1]) > 0 }
@@ -107,6 +109,7 @@ sub reap {
 }
 sub end_job {
   my ($began, $has_reported) = (now(), 0);
+  look_at_clients($began + 20, 1);
   kill_cgroup($cgroup) if $cgroup;
   kill('KILL', -$job, $job) if $job && !defined $code;
   kill('KILL', grep { is_in_container($_) } @orphans);
@@ -128,7 +131,7 @@ sub end_job {
     report('survivors') if $tries == 3;
     sleep(1) if $tries > 1;
   }
-  remove_podmans() if $has_podman;
+  remove_podmans();
 }
 
 my @CAUGHT = qw(INT TERM HUP QUIT USR1 USR2 ALRM PIPE);
@@ -145,7 +148,6 @@ if ($guard) {
     next if !is_readable($signals, 0.1);
     my $length = sysread($signals, my $lines, 4096) // next;
     if (!$length) { $is_open = 0; kill('CONT', $guard) }
-    note_container($_) for $lines =~ /^container (\w+)$/mg;
     while ($lines =~ /^SIG(\w+) (\d+) (\d)$/mg) {
       my ($signal, $command, $is_forced) = ($1, $2, $3);
       # systemd signals the main process first, and then all others of the unit.
@@ -165,7 +167,7 @@ if ($guard) {
     }
   }
   # A guard that has ended in order has seen to the containers.
-  ($has_podman, %engines, %unlabelled) = () if $? == 0;
+  delete $ENV{ENGINE} if $? == 0;
   end_job();
   exit 0;
 }
@@ -173,7 +175,7 @@ if ($guard) {
 close($signals);
 adopt_orphans();
 my ($input, $deadline, $is_asking, $ask_at, $is_ordered, @words) = ('', 0, 0, 0, 0);
-sub kill_at { return $deadline - (%engines ? $ENV{EARLIER} : 0) }
+sub kill_at { return $deadline - (has_containers() ? $ENV{EARLIER} : 0) }
 sub listen_until {
   if (!$is_asking && now() >= $ask_at) { $is_asking = 1; report('now', int(now())) }
   my $wait = (!$is_asking && $ask_at < $_[0] ? $ask_at : $_[0]) - now();
@@ -184,7 +186,6 @@ sub listen_until {
   while ($input =~ s/^(\w+) ?(.*)\n//) {
     my ($order, $rest) = ($1, $2);
     @words = map { pack('H*', $_) } split(/,/, $rest, -1) if $order eq 'run';
-    note_container($rest) if $order eq 'container';
     next if $order ne 'until';
     $deadline = $rest if $rest > $deadline;
     my $pause = (kill_at() - now()) / 8;
@@ -197,7 +198,6 @@ exit 0 if $is_ordered;
 pipe(my $gate, my $opener) or exit 1;
 $cgroup = '' if !mkdir($cgroup);
 $SIG{$_} = $_ eq 'HUP' ? $at_hangup : 'DEFAULT' for @CAUGHT;
-my $guards = $ENV{LABEL} && "$ENV{LABEL}:$$:" . getppid();
 $job = fork() // exit 1;
 if (!$job) {
   close($opener);
@@ -210,7 +210,6 @@ if (!$job) {
   close($orders);
   sysread($gate, my $go, 1) && now() < $deadline or kill('KILL', $$);
   %ENV = map { split(/=/, $_, 2) } splice(@words, 0, shift(@words));
-  $ENV{LEASEHOLD_GUARDS} .= " $guards" if $guards;
   exec { $words[0] } @words;
   my $error = $!;
   print STDERR "leasehold: $words[0] could not be started: $error\n";
@@ -231,9 +230,13 @@ sub names_of_children {
   @children = @orphans if !@children;
   return map { (get("/proc/$_/comm") || $_) =~ s/\n//r =~ s/[^!-~]/?/gr } splice(@children, 0, 10);
 }
-my ($is_running, $has_exited, $has_engine);
+my ($is_running, $has_exited, $look_at);
 while (($is_running = reap() || find_orphans()) && !$is_ordered && now() < kill_at()) {
-  report('container') if %engines && !$has_engine++;
+  if (now() >= $look_at) {
+    my $began = now();
+    look_at_clients(kill_at());
+    $look_at = now() + (now() - $began > 5 ? 500 : 50);
+  }
   report('exited', names_of_children()) if defined $code && !$has_exited++;
   listen_until(kill_at());
 }

@@ -1,13 +1,12 @@
 /** Has systemd's help where a kill or a freeze of this process's unit would take the job's guard along (G13). */
 import { execFile, spawn } from "node:child_process";
 import { EventEmitter } from "node:events";
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import type { Socket } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { cgroupMount } from "../../services/agents/cgroup.ts";
 import { CLOCK_CALL, PERL_CGROUPS, PERL_CLOCK } from "../../services/agents/perl.ts";
-import { cgroupOf, descendantsOf, pidsIn } from "./processes.ts";
 
 const LOOK_MS = 250;
 const METHOD =
@@ -43,9 +42,32 @@ export class Deadline extends EventEmitter {
 
 const runs = (pid: string): boolean => existsSync(`/proc/${pid}`);
 
+/** Empty if the process has ended. The next look finds its orphans. */
+function read(path: string): string {
+  try {
+    return readFileSync(path, "latin1");
+  } catch {
+    return "";
+  }
+}
+
+const pidsIn = (path: string): string[] => read(path).match(/\d+/g) ?? [];
+const cgroupOf = (pid: string): string => /^0::(.*)/m.exec(read(`/proc/${pid}/cgroup`))?.[1] ?? "";
+
 /** The cgroup of its scope in the user's own systemd, if any. */
 const scopeOf = (cgroup: string): string | undefined =>
   /^.*?\/user@\d+\.service\/(?:[^/]+\.slice\/)*[^/]+\.scope/.exec(cgroup)?.[0];
+
+function descendantsOf(pid: string): string[] {
+  let threads = [pid];
+  try {
+    threads = readdirSync(`/proc/${pid}/task`);
+  } catch {
+    // It has ended.
+  }
+  const children = threads.flatMap((thread) => pidsIn(`/proc/${pid}/task/${thread}/children`));
+  return children.flatMap((child) => [child, ...descendantsOf(child)]);
+}
 
 /** Under ProtectControlGroups=, only systemd can move root's guard out of its unit. */
 function giveScope(pid: string, onFailure: () => void): void {
@@ -102,8 +124,8 @@ export async function outlastUnit(guard: string, deadline: Deadline, onFailure: 
   for (const dismiss of sentinels.values()) dismiss();
 }
 
-/** How many milliseconds after its SIGTERM systemd kills this process's service. Null if it does not say. */
-export function stopTimeoutOfUnit(): Promise<number | null> {
+/** The signal by which systemd stops this process's unit, and the milliseconds until its kill; or its defaults. */
+export function stopOfUnit(): Promise<{ signal: number; timeout: number }> {
   const units = cgroupOf("self")
     .split("/")
     .filter((name) => /\.(service|scope)$/.test(name));
@@ -117,11 +139,13 @@ export function stopTimeoutOfUnit(): Promise<number | null> {
     "org.freedesktop.systemd1",
     path,
     kind,
+    "KillSignal",
     "TimeoutStopUSec",
   ];
   return new Promise((resolve) => {
-    execFile("busctl", call, { timeout: 5000 }, (error, answer) =>
-      resolve(error === null ? Number(answer.slice(2)) / 1000 : null),
-    );
+    execFile("busctl", call, { timeout: 5000 }, (_, answer) => {
+      const [signal = 15, micros = 90e6] = answer.match(/\d+/g)?.map(Number) ?? [];
+      resolve({ signal, timeout: micros / 1000 });
+    });
   });
 }

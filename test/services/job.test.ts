@@ -9,7 +9,6 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
-  statSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
@@ -202,87 +201,69 @@ test("G13: the container of docker run ends when leasehold or its guard is kille
   await until("the warning", () => /what docker runs here does not end with the lease/.test(said()));
 });
 
-/** An engine that notes its calls. Its container is a file with the labels, and `run` waits if its image is "slow". */
-function engineIn(name: string, program: string) {
+const ID = "0a".repeat(32);
+const ON_X64 = { skip: process.arch !== "x64" && "its client has the system calls of x64" };
+
+/** An engine with one container, which is a file. `client` is the command line of a process that waits for it. */
+function engineFor(name: string) {
   const folder = mkdtempSync(`${top}/${name}-`);
-  const script = `#!/bin/sh
-    case $1 in
-    ps) ! grep -qsxe "--\${3#--filter=}" ${folder}/made || echo 0123456789ab;;
-    kill | rm) rm ${folder}/made;;
-    *) printf '%s|' "$@"; echo; case $* in *slow) printf '%s\\n' "$@" >${folder}/made; exec sleep 60;; esac;;
+  const engine = `#!/bin/sh
+    case $* in
+    ps*id=${ID}*) [ ! -e ${folder}/made ] || echo ${ID};;
+    kill*${ID} | rm*${ID}) rm ${folder}/made;;
+    inspect*) echo always;;
     esac`;
-  writeFileSync(`${folder}/${program}`, script, { mode: 0o755 });
-  const runs = (): boolean => (statSync(`${folder}/made`, { throwIfNoEntry: false })?.size ?? 0) > 0;
-  return { folder, runs, path: `PATH=${folder}:${process.env.PATH}` };
+  for (const program of ["docker", "podman"]) writeFileSync(`${folder}/${program}`, engine, { mode: 0o755 });
+  // mmap and read put the request where Go has its heap.
+  const heap = "syscall(9, 0xc000000000, 4096, 3, 0x32, -1, 0); syscall(0, 0, 0xc000000000, 4096)";
+  for (const verb of ["run", "exec"])
+    writeFileSync(`${folder}/${verb}`, `${heap}; open(F, ">made"); sleep 60`);
+  return {
+    runs: (): boolean => existsSync(`${folder}/made`),
+    before: ["env", `PATH=${folder}:${process.env.PATH}`],
+    client: (program: string, words: string): string =>
+      `cd ${folder}; mkdir a; cp /usr/bin/perl a/${program}; echo /containers/${ID}/wait | a/${program} ${words}`,
+  };
 }
 
-for (const [name, program, script, signal] of [
-  ["script", "docker", "docker run slow; true", "SIGKILL"],
-  ["short-script", "nerdctl", "nerdctl run slow; true", "SIGSTOP"],
-  ["nested", "docker", `${top}/leasehold lease inner -- sh -c 'docker compose run slow'`, "SIGKILL"],
-  ["named", "podman", "podman run --name a --rm slow", "SIGKILL"],
+for (const [name, program, words] of [
+  ["script", "docker", "run --rm -v /d:/d -edebug db psql -d shop"],
+  ["compose", "docker-compose", "run -T --no-deps db"],
+  ["podman", "conmon", `run -c ${ID} --exit-command-arg --rm x`],
 ] as const)
-  test(`G13: a container that a script runs ends with the job (${name})`, async () => {
-    const { runs, path } = engineIn(name, program);
-    const { child } = lease(name, script, ["env", path]);
+  test(`G13: a container that a script runs ends with the job (${name})`, ON_X64, async () => {
+    const { runs, before, client } = engineFor(name);
+    const { child, said } = lease(name, client(program, words), before);
     await until("its container", runs);
-    child.kill(signal);
+    if (name === "script") await until("its policy", () => /restart policy was removed/.test(said()));
+    child.kill("SIGKILL");
     await until("its end", () => !runs());
   });
 
-test("G13: only a container in the foreground gets the job's label", async () => {
-  const calls = {
-    "run --rm -e 'A=$b *' db psql -d ''": "run|LABEL|--rm|-e|A=$b *|db|psql|-d||",
-    "container run -iv /d:/d -edebug db -d": "container|run|LABEL|-iv|/d:/d|-edebug|db|-d|",
-    "compose -f 'a b' -p run run -T db": "compose|-f|a b|-p|run|run|LABEL|-T|db|",
-    "run --name a -itd --restart always db": "run|--name|a|-itd|--restart|always|db|",
-    "run --new --detach db": "run|--new|--detach|db|",
-    "exec db run x": "exec|db|run|x|",
-    "run --restart always db 2>&1 | grep -o remove.*": "remove --restart",
-  };
-  const { folder, path } = engineIn("calls", "docker");
-  writeFileSync(
-    `${folder}/job`,
-    Object.keys(calls)
-      .map((call) => `docker ${call}\n`)
-      .join(""),
-  );
-  const said = await shell(`${path} ./leasehold lease calls -- sh ${folder}/job`);
-  assert.deepEqual(
-    said
-      .replace(/--label=[^|]*/g, "LABEL")
-      .trim()
-      .split("\n"),
-    Object.values(calls),
-  );
-});
-
-test("G13: the container of a client that has bypassed the label ends too", {
-  skip: process.arch !== "x64",
-}, async () => {
-  const { folder, path, runs } = engineIn("memory", "docker");
-  const id = "0a".repeat(32);
-  // mmap and read put the request where Go has its heap.
-  const client = `syscall(9, 0xc000000000, 4096, 3, 0x32, -1, 0); syscall(0, 0, 0xc000000000, 4096); sleep 60`;
-  writeFileSync(`${folder}/run`, client);
-  writeFileSync(`${folder}/made`, `--id=${id}\n`);
-  const script = `cd ${folder}; mkdir a; cp /usr/bin/perl a/docker; echo /containers/${id}/wait | a/docker run db`;
-  const { child, said } = lease("memory", script, ["env", path]);
-  // This engine's answer reads as a policy.
-  await until("it is found", () => /remove --restart/.test(said()));
+test("G13: so does one that begins while leasehold stands still", ON_X64, async () => {
+  const { runs, before, client } = engineFor("stalled");
+  const { child } = lease("stalled", `echo begun >&2; read line; ${client("docker", "run db")}`, before);
+  await once(child.stderr, "data");
+  child.kill("SIGSTOP");
+  child.stdin.write("\n");
+  await until("its container", runs);
   child.kill("SIGKILL");
   await until("its end", () => !runs());
 });
 
-test("G13: leasehold warns of docker exec, and of systemd-run", async () => {
-  const { folder, path } = engineIn("bypass", "nerdctl");
-  const { said, child } = lease(
-    "bypass",
-    `cd ${folder}; cp /bin/sh docker; echo read line >exec; ./docker exec db`,
-    ["env", path],
-  );
-  await until("the warning", () => /what docker runs here does not end with the lease/.test(said()));
-  child.kill();
+test("G13: a detached container stays, and leasehold warns of work that it cannot end", ON_X64, async () => {
+  for (const words of ["run --pids-limit -1 --name a -itd db", "run --new --detach db", "exec db run"]) {
+    const { runs, before, client } = engineFor("stays");
+    writeFileSync(`${top}/stays`, client("docker", words));
+    const { child, exit, said } = lease("stays", `. ${top}/stays`, before);
+    await until("its container", runs);
+    if (words.startsWith("exec"))
+      await until("the warning", () => /what docker runs here does not/.test(said()));
+    await wait(300);
+    child.kill();
+    await exit;
+    assert.ok(runs(), words);
+  }
   assert.match(await shell("./leasehold lease unit -- ./systemd-run true 2>&1; true"), /add --scope/);
 });
 

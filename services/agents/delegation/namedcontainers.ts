@@ -13,10 +13,11 @@ export interface NamedContainer {
 }
 
 /** The options of `run` that do not take the next word. */
-const IS_WHOLE = new RegExp(
+export const IS_WHOLE = new RegExp(
   "^(--[\\w-]+=|-[ditPq]*[^-ditPq].|-[ditPq]+$|--(detach|disable-content-trust|init|interactive|no-healthcheck|" +
     "oom-kill-disable|privileged|publish-all|quiet|read-only|rm|sig-proxy|tty|use-api-socket)$)",
 );
+export const DETACHES = /^(--detach(=true)?$|-[itPq]*d)/;
 const SPELT_OUT = /^\w[\w.-]*$/;
 /** Where the node looks for a client. The last one wins. */
 export const CLIENT_FOLDERS = ["/snap/bin", "/bin", "/usr/bin", "/usr/local/bin"];
@@ -49,7 +50,7 @@ export const isProvenRun = (call: Command, environment = {}): boolean =>
 
 /** Such a container outlasts its client. */
 export const detaches = (options: readonly string[]): boolean =>
-  options.some((option) => /^(--detach(=true)?$|-[itPq]*d)/.test(option));
+  options.some((option) => DETACHES.test(option));
 
 /** Why such a call cannot be a member's command, or null. */
 export function runFault(call: Command): string | null {
