@@ -141,14 +141,9 @@ export function createPower(deps: PowerDeps): Power {
       ...nodes.filter(({ name }) => name === deps.self),
       ...nodes.filter(({ name }) => isHeard(name)),
     ];
-    return running.flatMap(({ name, power = [] }) =>
-      power
-        .flat()
-        .filter(
-          (each) =>
-            each.device === device ||
-            (agentOf(each.device) === agentOf(device) && !isDoubt(findings.of(name, each))),
-        ),
+    // Also those in doubt, because the agent's first false "off" may be the cause of that.
+    return running.flatMap(({ power = [] }) =>
+      power.flat().filter((each) => agentOf(each.device) === agentOf(device)),
     );
   };
   const whyUncontrolled = async (

@@ -599,6 +599,8 @@ test("R8: an unknown agent's off counts only while it reads another outlet as on
   });
   assert.notEqual((await query()).askedAt, null);
   writeFileSync(answers, "");
+  for (const node of [beta, gamma])
+    await fencing.findings.note(node, [{ device: "other", outlet: node }], "off");
   if (process.getuid?.() === 0)
     assert.match((await query()).trouble, /reads the outlets of the nodes that run as off too/);
   rmSync(answers);
