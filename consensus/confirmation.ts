@@ -11,7 +11,7 @@ import type { Command, Incarnation, Ledger } from "./ledger/types.ts";
 import { heardOf, newestOf, type PeerLiveness, reportOf } from "./sessions/liveness.ts";
 
 const FOR_FORMER_STORE =
-  ". Its new store cannot answer for the groups of the former one: stop its daemon, confirm, and start it again";
+  ". Its new store cannot answer for the groups of the former one: switch the machine off, confirm, and switch it on";
 
 /** Whether a group waits for a proof about a store of the node that has been replaced (R13.5). */
 export function isLeftByFormerStore({ leases, stores }: Ledger, node: NodeId): boolean {

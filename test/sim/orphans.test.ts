@@ -67,6 +67,6 @@ test("R13.5: no process on a readmitted store releases what the store before it 
     }),
   );
   world.run(stage.ttl);
-  assert.match(refusal, /stop its daemon, confirm, and start it again/);
+  assert.match(refusal, /switch the machine off, confirm, and switch it on/);
   stage.noViolation();
 });
