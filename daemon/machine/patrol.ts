@@ -212,7 +212,7 @@ export async function patrol(
     },
     onChange: (listener) => loop.onChange(listener),
     reserve,
-    ...(hasSystemd() && { lastReload: () => unitChanges.version() }),
+    lastReload: () => unitChanges.version(document()),
     bar: (addresses) => {
       // Even an empty change of the tables holds the engine up.
       if (addresses.length === 0 && !mayBlock) return null;

@@ -2,12 +2,16 @@
  * Notes in a revision which members `apply` has taken because all their work provably ends (G8). A unit or script can
  * change later, and a node cannot otherwise tell that from work that an operator has allowed.
  */
+import { existsSync } from "node:fs";
+import { isAbsolute, resolve } from "node:path";
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import type { Source } from "../../configuration/yaml.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { describeLaterGuest, laterGuestIn } from "../../services/agents/delegation/laterguests.ts";
+import { isProvenRun } from "../../services/agents/delegation/namedcontainers.ts";
 import { OR_ANY } from "../../services/agents/unguarded.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
+import { mountOf } from "../../services/disknames.ts";
 import { writtenGroups } from "./check.ts";
 import { delegationFault } from "./guests.ts";
 import { reliesOnGuard, stopCommandFault, type UnitStates, workOf } from "./units.ts";
@@ -21,16 +25,37 @@ function guardedIn(group: GroupSpec, was: GroupSpec | undefined): MemberSpec[] {
     .filter((member) => !spared.some((old) => workOf(old) === workOf(member)));
 }
 
+export const startsOf = (state: UnitState) =>
+  [state, ...state.parts.values()].flatMap(({ starts = [] }) => starts);
+
+/** Only the holder can read a script there, also by a link. */
+function mayRunFromDisk({ members }: GroupSpec, command: readonly string[]): boolean {
+  const places = members.flatMap((each) => (each.type === "resource" ? (mountOf(each)?.at ?? []) : []));
+  const isThere = (word: string): boolean => places.some((at) => word.startsWith(`${resolve(at)}/`));
+  if (places.length === 0 || isProvenRun(command)) return false;
+  return (
+    command
+      .join(" ")
+      .split(/[\s"']/)
+      .some(isThere) ||
+    (isAbsolute(command[0] ?? "") && !existsSync(command[0]!))
+  );
+}
+
 /** The members whose guests `--force` allows. `states` are those of each node. */
 export async function forcedIn(
   { groups }: ClusterDocument,
   states: readonly UnitStates[],
 ): Promise<MemberSpec[]> {
   const forced: MemberSpec[] = [];
-  for (const member of groups.flatMap((group) => (reliesOnGuard(group) ? [] : group.members))) {
-    if (member.type === "unit" && states.some((each) => each.get(member.unit)?.unended)) forced.push(member);
-    if (member.type === "command" && (await laterGuestIn([member.command], true))) forced.push(member);
-  }
+  for (const group of groups.filter((each) => !reliesOnGuard(each)))
+    for (const member of group.members) {
+      const units = member.type === "unit" ? states.flatMap((each) => each.get(member.unit) ?? []) : [];
+      const commands = member.type === "command" ? [member.command] : units.flatMap(startsOf);
+      const hasGuest =
+        member.type === "command" ? await laterGuestIn(commands, true) : units.some((each) => each.unended);
+      if (hasGuest || commands.some((each) => mayRunFromDisk(group, each))) forced.push(member);
+    }
   return forced;
 }
 

@@ -4,10 +4,12 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { setTimeout as wait } from "node:timers/promises";
 import { parseYaml } from "../../configuration/yaml.ts";
 import { levelNeeded } from "../../consensus/ledger/levels.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { commandsWithGuests } from "../../daemon/machine/unguarded.ts";
+import { UnitChanges } from "../../daemon/machine/unitchanges.ts";
 import { forcedIn, withGuardedMembers } from "../../daemon/outliving/guardedmembers.ts";
 import { documentOf, verdictOf, yamlWith } from "../services/resources/documents.ts";
 
@@ -50,4 +52,25 @@ test("G8: a node is unfit once the script of such a member runs a container", as
   assert.ok(verdict.ok);
   const forced = withGuardedMembers(verdict, source, null, await forcedIn(verdict.document, []));
   assert.deepEqual(forced.ok && forced.document.groups[0]!.guarded, ["plain"]);
+});
+
+test("G14: --force holds for a script on the group's disk, which only the holder can read", async () => {
+  const members =
+    "{filesystem: /dev/sdb, at: /srv/d}, {name: on, command: [sh, /srv/d/run]}, {command: [sleep]}";
+  const forced = await forcedIn(documentOf(yamlWith(members)), []);
+  assert.deepEqual(
+    forced.map(({ name }) => name),
+    ["on"],
+  );
+});
+
+test("G8: an edit of a guarded member's script calls for another look", async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "leasehold-guarded-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const [{ document }, changes] = [applied(`{command: [sh, ${folder}/app]}`, "", null), new UnitChanges()];
+  for (const text of ["server", "docker run db"]) {
+    const before = changes.version();
+    writeFileSync(`${folder}/app`, text);
+    for (let tries = 0; changes.version(document) === before; await wait(20)) assert.ok(++tries < 1000, text);
+  }
 });
