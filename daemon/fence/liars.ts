@@ -85,6 +85,7 @@ export async function whyLying(
   document: ClusterDocument | null,
   running: readonly Outlet[],
   took: Millis,
+  isTested: boolean,
 ): Promise<string | null> {
   // A false "off" comes about as fast the next time.
   const late = sleep(2 * took + SLACK_MS, null, { ref: false });
@@ -94,12 +95,15 @@ export async function whyLying(
       spec && Promise.race([readingIn({ outage, files: "own" }, spec, outlet.outlet).catch(() => null), late])
     );
   };
-  const [unplugged, ...readings] = await Promise.all([
+  const [unplugged, unauthorised, ...readings] = await Promise.all([
     read(running[0]!, "unplugged"),
+    isTested ? null : read(running.at(-1)!, "unauthorised"),
     ...running.map((outlet) => read(outlet, null)),
   ]);
   if (unplugged === "off") return "its agent also says so without a network";
-  return readings.includes("off") && !readings.includes("on") ? ALL_OFF : null;
+  if (readings.includes("off") && !readings.includes("on")) return ALL_OFF;
+  const isOfLogin = unauthorised === "off" && readings.at(-1) !== "off";
+  return isOfLogin ? "its agent also says so after a failed login" : null;
 }
 
 /**

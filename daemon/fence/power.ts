@@ -151,11 +151,13 @@ export function createPower(deps: PowerDeps): Power {
     known: Parameters<typeof failedControl>[0],
     target: NodeId,
     took: Millis,
+    isTest: boolean,
   ): Promise<string | null> => {
     const all = controlsOf(name, target);
     const same = [...new Set(all.flatMap((each) => (each.device === name ? each.outlet : [])))];
     if (same.length > 0 || all.length === 0) return failedControl(known, same);
-    return whyLying(document(), all.slice(0, CONTROLS_MAX), took);
+    const isTested = isTest || !findings.untried().some(({ outlet }) => outlet.device === name);
+    return whyLying(document(), all.slice(0, CONTROLS_MAX), took, isTested);
   };
   /** The devices as they may be used for one node. `doubts` gets why each has failed, or is not believed (F10). */
   const against = (node: NodeId, isTest: boolean, doubts: Map<string, string>) => (name: string) => {
@@ -193,7 +195,7 @@ export function createPower(deps: PowerDeps): Power {
         const read = doubted(outlet, "wrong") ? null : await status(outlet, timeout);
         const distrust =
           read === "off"
-            ? ((await whyUncontrolled(name, known, node, now() - askedAt)) ?? (await untried(outlet)))
+            ? ((await whyUncontrolled(name, known, node, now() - askedAt, isTest)) ?? (await untried(outlet)))
             : null;
         if (distrust !== null) {
           doubts.set(name, `it has read ${node} as off, and that proves nothing, because ${distrust}`);

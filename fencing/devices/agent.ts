@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import { type FenceDeviceSpec, ONLY_OUTLET, type RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import { KNOWN_AGENTS } from "./agent/known.ts";
 import { type Metadata, metadataOf } from "./agent/metadata.ts";
-import { launchIn, patienceIn, SET_UP, specIn, TIDY_MS, type Trial } from "./agent/outages.ts";
+import { launchIn, patienceIn, SET_UP, specIn, TIDY_MS, type Trial, WRONG_LOGIN } from "./agent/outages.ts";
 import { isYes, objectionsTo, plugOf, presetOf, settingsOf } from "./agent/parameters.ts";
 import { siteProgramsOf, versionOf } from "./agent/programs.ts";
 import { findAgent, type Launch, type Ran, runAgent } from "./agent/run.ts";
@@ -148,7 +148,7 @@ async function ask(
   // An agent ignores an option that it does not know, and a cluster's first document passes no `apply`.
   const [objection] = objectionsTo(spec, metadata, [outlet]);
   if (objection !== undefined) throw new Error(`${objection.field.join(".") || "power"}: ${objection.text}`);
-  const { options, variables, secrets } = await inputOf(spec, metadata);
+  const { options, variables, secrets } = await inputOf(spec, metadata, trial);
   const plug = plugOf(spec, metadata);
   if (plug !== undefined && outlet !== ONLY_OUTLET) options[plug.name] = outlet;
   const own: Launch = (await launchOf(program, metadata.name, spec.settle)) ?? {
@@ -185,7 +185,7 @@ function withoutTraceback(stderr: string): string {
   return before === "" ? `${CRASHED} (${crash[1]})` : `${before}; then the agent has crashed (${crash[1]})`;
 }
 
-async function inputOf(spec: RemoteDeviceSpec, metadata: Metadata) {
+async function inputOf(spec: RemoteDeviceSpec, metadata: Metadata, trial?: Trial) {
   const options: Record<string, string> = {};
   const variables: Record<string, string> = {};
   const secrets: string[] = [];
@@ -195,7 +195,7 @@ async function inputOf(spec: RemoteDeviceSpec, metadata: Metadata) {
     const parameter = metadata.parameters.get(name);
     // Many agents only look whether a flag is there: ssl_insecure=0 would switch verification off.
     if (parameter?.type === "boolean" && !isYes(value) && !isYes(parameter.default ?? "")) continue;
-    const text = secret ? await readSecret(value) : value;
+    const text = !secret ? value : trial?.outage === "unauthorised" ? WRONG_LOGIN : await readSecret(value);
     if (secret) secrets.push(text);
     if (parameter?.current === "password" && metadata.parameters.has("ipmitool_path"))
       variables.IPMI_PASSWORD = text;

@@ -364,3 +364,13 @@ test("R8: an agent that fetches its password from a server meets a lost device t
   const readIn = (outage: "unplugged" | "misaddressed") => readingIn({ outage, files: "own" }, spec, "1");
   assert.deepEqual([await readIn("unplugged"), await readIn("misaddressed")], [null, "off"]);
 });
+
+test("R8: a trial shows an agent that reads a failed login as off", async () => {
+  const { spec } = scripted(
+    'echo "$input" | grep -qx username=admin || exit 2',
+    ", user: admin, timeout: 60s, bound: 60s",
+    METADATA.replace("insecure", "username").replace("boolean", "string"),
+  );
+  const readIn = (outage: "unauthorised" | null) => readingIn({ outage, files: "own" }, spec, "1");
+  assert.deepEqual([await readIn(null), await readIn("unauthorised")], ["on", "off"]);
+});

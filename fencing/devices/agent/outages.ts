@@ -49,9 +49,12 @@ const OUTAGES = {
 /** The broadcast address of the loopback interface takes no connection, and sends nothing from the machine. */
 const NOWHERE = "127.255.255.255";
 
-/** `misaddressed` keeps the machine's network, over which an agent may fetch its password. */
-export type Outage = keyof typeof OUTAGES | "misaddressed";
-export const ALL_OUTAGES = [...Object.keys(OUTAGES), "misaddressed"] as Outage[];
+/** These keep the machine's network, over which an agent may fetch its password. `unauthorised` asks the device. */
+const ON_NETWORK = ["misaddressed", "unauthorised"] as const;
+export type Outage = keyof typeof OUTAGES | (typeof ON_NETWORK)[number];
+export const ALL_OUTAGES = [...Object.keys(OUTAGES), ...ON_NETWORK] as Outage[];
+/** As the user too, so that no real account is locked. */
+export const WRONG_LOGIN = "leasehold-trial";
 
 export interface Trial {
   /** Null to see whether the agent works with these files at all. */
@@ -59,8 +62,10 @@ export interface Trial {
   readonly files: keyof typeof FILES;
 }
 
-export const specIn = ({ outage }: Trial, spec: RemoteDeviceSpec): RemoteDeviceSpec =>
-  outage === "misaddressed" && spec.address !== undefined ? { ...spec, address: NOWHERE } : spec;
+export function specIn({ outage }: Trial, spec: RemoteDeviceSpec): RemoteDeviceSpec {
+  if (outage === "unauthorised" && spec.user !== undefined) return { ...spec, user: WRONG_LOGIN };
+  return outage === "misaddressed" && spec.address !== undefined ? { ...spec, address: NOWHERE } : spec;
+}
 
 /** In the others, an agent waits for its own timeout. */
 export const QUICK_OUTAGES: readonly Outage[] = ["unplugged", "refusing", "denying"];
@@ -106,7 +111,7 @@ function portsOf({ port, options }: RemoteDeviceSpec): string {
 /** The agent runs as it does for a shot. */
 export function launchIn(trial: Trial, { program, input }: Launch, spec: RemoteDeviceSpec): Launch {
   const { outage, files } = trial;
-  const network = outage === null || outage === "misaddressed" ? [] : [OUTAGES[outage]];
+  const network = Object.entries(OUTAGES).flatMap(([name, script]) => (name === outage ? script : []));
   const script = [
     `mount -nt tmpfs own ${SCRATCH}`,
     FILES[files],
