@@ -14,8 +14,9 @@ sub awaited_by {
     $verb = shift(@words) // return '';
     # Compose is a process of its own.
     return '' if $verb eq 'compose' && $program eq 'docker';
-  } until $verb =~ /^(run|exec|up|start)$/;
-  return '' if $verb eq 'start' && !grep { /^(-[ai]+|--attach)$/ } @words;
+  } until $verb =~ /^(run|exec|up|start|wait)$/;
+  return 'other' if $verb eq 'wait';
+  return '' if $verb eq 'start' && !grep { /^(-[ai]+|--attach|--interactive)$/ } @words;
   return grep(/^(-d|--detach|--wait)/, @words) ? '' : 'other' if $verb eq 'up';
   while ((my $word = shift(@words)) =~ /^-/) {
     return '' if $word =~ m'${DETACHES.source}' || $word =~ /^-Td/;

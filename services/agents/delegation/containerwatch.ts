@@ -25,7 +25,7 @@ import {
   reachesEngine,
   stopByEngine,
 } from "./engines.ts";
-import { containerNamedBy, type NamedContainer } from "./namedcontainers.ts";
+import { containerNamedBy, detaches, type NamedContainer, plainRunOf } from "./namedcontainers.ts";
 import { type Noted, ownAmong } from "./notedcalls.ts";
 import {
   type Claim,
@@ -157,14 +157,17 @@ export class ContainerWatch {
     if (!hasEngine() || this.#over.aborted) return;
     const further = cgroups.filter((cgroup) => !this.#cgroups.has(cgroup));
     for (const cgroup of further) this.#cgroups.add(cgroup);
-    const watch = { ...this.#options, listener: (call: Call) => this.#note(call) };
+    const watch = { ...this.#options, until: Infinity, listener: (call: Call) => this.#note(call) };
     await Promise.all(further.map((cgroup) => watchCalls(cgroup, watch, this.#over)));
     if (this.#options.isAdopted) await searchNow();
   }
 
   #note(call: Call): void {
     const engine = pathOf(engineOf(call.words[0] ?? "") ?? "-");
-    const isOfMember = call.phase === "start" || bootNow() < this.#options.until;
+    const run = plainRunOf(call.words);
+    // A server may later run the work of others. A client that waits ends with the member all the same.
+    const isOfMember =
+      (run !== null && !detaches(run.options)) || call.phase === "start" || bootNow() < this.#options.until;
     if (engine === undefined || !isOfMember) return;
     // A later word may be free text.
     const remedy = swarmRemedy(`${call.words.slice(0, 3).join(" ")} `);

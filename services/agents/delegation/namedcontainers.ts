@@ -56,7 +56,9 @@ export const detaches = (options: readonly string[]): boolean =>
 export function runFault(call: Command): string | null {
   const { options = [] } = plainRunOf(call) ?? {};
   if (detaches(options)) return "a command must stay in the foreground; remove -d or --detach";
-  if (options.some((option) => /^-(it|ti)$/.test(option))) return "a command has no terminal; remove -it";
+  const has = (flag: RegExp): boolean => options.some((option) => flag.test(option));
+  if (has(/^(-t?it?|--interactive)$/) && has(/^(-i?ti?|--tty)$/))
+    return "a command has no terminal; remove -it";
   const staysBehind =
     containerNamedBy(call) !== null && !options.some((option) => /^--rm(=true)?$/.test(option));
   return staysBehind
