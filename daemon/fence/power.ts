@@ -157,7 +157,13 @@ export function createPower(deps: PowerDeps): Power {
     const same = [...new Set(all.flatMap((each) => (each.device === name ? each.outlet : [])))];
     if (same.length > 0 || all.length === 0) return failedControl(known, same);
     const isTested = isTest || !findings.untried().some(({ outlet }) => outlet.device === name);
-    return whyLying(document(), all.slice(0, CONTROLS_MAX), took, isTested);
+    // A node often cannot reach its own BMC, and the agent may hold a lock while it tries.
+    const own =
+      document()
+        ?.nodes.find((each) => each.name === deps.self)
+        ?.power?.flat() ?? [];
+    const others = all.filter((each) => !includes(own, each));
+    return whyLying(document(), (others.length > 0 ? others : all).slice(0, CONTROLS_MAX), took, isTested);
   };
   /** The devices as they may be used for one node. `doubts` gets why each has failed, or is not believed (F10). */
   const against = (node: NodeId, isTest: boolean, doubts: Map<string, string>) => (name: string) => {

@@ -556,6 +556,8 @@ test("R8: an unknown agent's off counts only while it reads another outlet as on
     '<actions><action name="off"/><action name="status"/></actions></resource-agent>\'',
     `case $input in plug=beta*) ! grep -qs vanish ${answers} || rm "$0";; esac`,
     `for on in $(cat ${answers}); do case $input in plug=$on*) exit 0;; esac; done`,
+    `[ $(readlink /proc/self/ns/net) = $(readlink /proc/${process.pid}/ns/net) ] ||`,
+    `case $input in plug=gamma*) [ -e ${answers} ] && exit 1;; esac`,
     `case $input in plug=beta*) [ -e ${answers} ] && exit 1;; esac; echo Status: OFF; exit 2`,
   ];
   writeFileSync(agent, script.join("\n"), { mode: 0o700 });
