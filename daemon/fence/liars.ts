@@ -13,6 +13,7 @@ import { findAgent } from "../../fencing/devices/agent/run.ts";
 import {
   digestOfAgent,
   filesForTrials,
+  hasLogin,
   NoTrials,
   nameOfAgent,
   readingIn,
@@ -27,6 +28,9 @@ const deviceOf = (document: ClusterDocument | null, { device }: Outlet) =>
 const passed = new Map<string, Millis>();
 /** No version covers the files that an agent loads. */
 const REPEAT_MS: Millis = 3_600_000;
+
+/** Likewise the devices that have passed a wrong login. Many such logins could lock this node out. */
+const askedWrongly = new Set<string>();
 
 export interface Trials {
   readonly outages: readonly Outage[];
@@ -45,13 +49,21 @@ async function readsAsOffInAny(
   const key = JSON.stringify([ctimeMs, digestOfAgent(spec), spec, outlet]);
   if (outages === QUICK_OUTAGES && performance.now() < (passed.get(key) ?? -Infinity) + REPEAT_MS)
     return false;
-  // The daemon's own trials ask no device, because a shot may need its only session.
+  // The repeated trials ask no device, because a shot may need its only session.
   const files = outages === QUICK_OUTAGES ? "own" : await filesForTrials(spec, outlet);
   for (const outage of outages) {
     announce?.(outage, patienceIn({ outage, files }, spec));
     if ((await readingIn({ outage, files }, spec, outlet)) === "off") return true;
   }
   passed.set(key, performance.now());
+  return false;
+}
+
+async function readsFailedLoginAsOff(spec: RemoteDeviceSpec, outlet: string): Promise<boolean> {
+  const key = JSON.stringify([digestOfAgent(spec), spec]);
+  if (askedWrongly.has(key) || !hasLogin(spec)) return false;
+  if ((await readingIn({ outage: "unauthorised", files: "own" }, spec, outlet)) === "off") return true;
+  askedWrongly.add(key);
   return false;
 }
 
@@ -65,7 +77,10 @@ export async function whyUntried(document: ClusterDocument | null, outlet: Outle
   const unproven = "has passed no leasehold fence test --really";
   try {
     const lies = await readsAsOffInAny({ outages: QUICK_OUTAGES }, spec, outlet.outlet);
-    return lies ? `its agent also says so without a network, and ${unproven}` : null;
+    if (lies) return `its agent also says so without a network, and ${unproven}`;
+    return (await readsFailedLoginAsOff(spec, outlet.outlet))
+      ? `its agent also says so with a wrong login, and ${unproven}`
+      : null;
   } catch (error) {
     // Such a node could never use the agent otherwise. The warning about it stands, and `--really` names the cause.
     if (error instanceof NoTrials) return null;
@@ -83,27 +98,31 @@ const SLACK_MS: Millis = 3000;
  */
 export async function whyLying(
   document: ClusterDocument | null,
-  running: readonly Outlet[],
+  { others, own }: Readonly<Record<"others" | "own", readonly Outlet[]>>,
   took: Millis,
-  isTested: boolean,
 ): Promise<string | null> {
   // A false "off" comes about as fast the next time.
-  const late = sleep(2 * took + SLACK_MS, null, { ref: false });
+  const late = () => sleep(2 * took + SLACK_MS, null, { ref: false });
   const read = (outlet: Outlet, outage: Outage | null) => {
     const spec = deviceOf(document, outlet);
     return (
-      spec && Promise.race([readingIn({ outage, files: "own" }, spec, outlet.outlet).catch(() => null), late])
+      spec &&
+      Promise.race([readingIn({ outage, files: "own" }, spec, outlet.outlet).catch(() => null), late()])
     );
   };
-  const [unplugged, unauthorised, ...readings] = await Promise.all([
+  // The agent may hold a lock while it tries to reach this node's own BMC.
+  const running = others.length > 0 ? others : own;
+  const [unplugged, ...readings] = await Promise.all([
     read(running[0]!, "unplugged"),
-    isTested ? null : read(running.at(-1)!, "unauthorised"),
     ...running.map((outlet) => read(outlet, null)),
   ]);
   if (unplugged === "off") return "its agent also says so without a network";
-  if (readings.includes("off") && !readings.includes("on")) return ALL_OFF;
-  const isOfLogin = unauthorised === "off" && readings.at(-1) !== "off";
-  return isOfLogin ? "its agent also says so after a failed login" : null;
+  if (readings.includes("off") && !readings.includes("on")) {
+    const further = await Promise.all((running === own ? [] : own).map((outlet) => read(outlet, null)));
+    if (!further.includes("on"))
+      return `${ALL_OFF}; correct the agent, or ${running.map(({ device }) => device).join(" and ")}`;
+  }
+  return null;
 }
 
 /**
@@ -120,7 +139,13 @@ export async function exposeLiar(
   const spec = deviceOf(document, outlet);
   const agent = untrustedAgentOf(spec);
   if (spec === undefined || agent === null) return null;
-  if (!(await readsAsOffInAny(trials, spec, outlet.outlet)) || !(await trials.isOn())) return null;
+  const isUntested =
+    trials.outages === QUICK_OUTAGES &&
+    fencing.findings.untried().some((each) => each.outlet.device === outlet.device);
+  const saysOff =
+    (await readsAsOffInAny(trials, spec, outlet.outlet)) ||
+    (isUntested && (await readsFailedLoginAsOff(spec, outlet.outlet)));
+  if (!saysOff || !(await trials.isOn())) return null;
   fencing.findings.lies.set(
     agent,
     `${describeAgent(nameOfAgent(agent))} has read a machine as off when it could not reach its device, ` +

@@ -151,19 +151,20 @@ export function createPower(deps: PowerDeps): Power {
     known: Parameters<typeof failedControl>[0],
     target: NodeId,
     took: Millis,
-    isTest: boolean,
   ): Promise<string | null> => {
     const all = controlsOf(name, target);
     const same = [...new Set(all.flatMap((each) => (each.device === name ? each.outlet : [])))];
     if (same.length > 0 || all.length === 0) return failedControl(known, same);
-    const isTested = isTest || !findings.untried().some(({ outlet }) => outlet.device === name);
-    // A node often cannot reach its own BMC, and the agent may hold a lock while it tries.
     const own =
       document()
         ?.nodes.find((each) => each.name === deps.self)
         ?.power?.flat() ?? [];
     const others = all.filter((each) => !includes(own, each));
-    return whyLying(document(), (others.length > 0 ? others : all).slice(0, CONTROLS_MAX), took, isTested);
+    return whyLying(
+      document(),
+      { others: others.slice(0, CONTROLS_MAX), own: all.filter((each) => includes(own, each)) },
+      took,
+    );
   };
   /** The devices as they may be used for one node. `doubts` gets why each has failed, or is not believed (F10). */
   const against = (node: NodeId, isTest: boolean, doubts: Map<string, string>) => (name: string) => {
@@ -201,7 +202,7 @@ export function createPower(deps: PowerDeps): Power {
         const read = doubted(outlet, "wrong") ? null : await status(outlet, timeout);
         const distrust =
           read === "off"
-            ? ((await whyUncontrolled(name, known, node, now() - askedAt, isTest)) ?? (await untried(outlet)))
+            ? ((await whyUncontrolled(name, known, node, now() - askedAt)) ?? (await untried(outlet)))
             : null;
         if (distrust !== null) {
           doubts.set(name, `it has read ${node} as off, and that proves nothing, because ${distrust}`);

@@ -85,6 +85,10 @@ export function agentDriver(spec: RemoteDeviceSpec): Driver {
   };
 }
 
+/** Whether a trial can give the agent a wrong one. */
+export const hasLogin = (spec: RemoteDeviceSpec): boolean =>
+  (spec.user ?? spec.passwordFile ?? spec.secretFiles) !== undefined;
+
 /** This node lacks a right or a program that every trial needs. */
 export class NoTrials extends Error {}
 
