@@ -12,18 +12,19 @@ sub awaited_by {
   my $verb;
   do {
     $verb = shift(@words) // return '';
+    shift(@words) if $verb =~ /^(-[cfpH]|--(context|file|host|profile|project-\w+|env-file))$/;
     # Compose is a process of its own.
     return '' if $verb eq 'compose' && $program eq 'docker';
   } until $verb =~ /^(run|exec|up|start|wait)$/;
   return 'other' if $verb eq 'wait';
-  return '' if $verb eq 'start' && !grep { /^(-[ai]+|--attach|--interactive)$/ } @words;
+  return '' if $verb eq 'start' && !grep { /^(-[ai]+|--attach|--interactive)(=true)?$/ } @words;
   return grep(/^(-d|--detach|--wait)/, @words) ? '' : 'other' if $verb eq 'up';
   while ((my $word = shift(@words)) =~ /^-/) {
-    return '' if $word =~ m'${DETACHES.source}' || $word =~ /^-Td/;
+    return '' if $word =~ m'${DETACHES.source}';
     # An option that is not known may be a flag.
     shift(@words) if $word !~ m'${IS_WHOLE.source}' && $words[0] !~ /^-\D/;
   }
-  return $verb eq 'exec' || $program eq 'nerdctl' ? 'other' : 'container';
+  return $verb eq 'exec' || $program !~ /^docker/ ? 'other' : 'container';
 }
 # Empty if it has none yet. Go's heap begins at a multiple of 4 MiB.
 sub container_of_client {
@@ -52,6 +53,8 @@ sub look_at_client {
     $of_podman{$id} = 1 if $is_last && may_order($pid);
     return;
   }
+  return if $program eq 'podman' && $words[0] !~ /^(-[rcH]|--(remote$|url|connection))/
+    && get("/proc/$pid/environ") !~ /(^|\0)CONTAINER_(HOST|CONNECTION)=/;
   my $awaited = awaited_by($program, @words) or return;
   my $since = \$client_since{"$pid " . birth_of($pid)};
   return if !($$since //= now());
@@ -78,7 +81,8 @@ sub look_at_clients {
   my @pids = $ENV{LABEL} ? ($$) : ();
   for (my $i = 0; $i < @pids && ($i < 100 || now() < $until); $i++) {
     my $pid = $pids[$i];
-    look_at_client($pid, "$1", $is_last) if get("/proc/$pid/comm") =~ /^(docker(-compose)?|nerdctl|conmon)$/;
+    look_at_client($pid, "$1", $is_last)
+      if get("/proc/$pid/comm") =~ /^(docker(-compose)?|nerdctl|podman(-remote)?|conmon)$/;
     opendir(my $threads, "/proc/$pid/task") or next;
     push(@pids, map { split(' ', get("/proc/$pid/task/$_/children")) } grep { /\d/ } readdir($threads));
   }

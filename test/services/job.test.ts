@@ -228,7 +228,7 @@ function engineFor(name: string) {
 
 for (const [name, program, words] of [
   ["script", "docker", "run --rm -v /d:/d -edebug db psql -d shop"],
-  ["compose", "docker-compose", "run -T --no-deps db"],
+  ["compose", "docker-compose", "run --no-deps -T db -d shop"],
   ["podman", "conmon", `run -c ${ID} --exit-command-arg --rm x`],
 ] as const)
   test(`G13: a container that a script runs ends with the job (${name})`, ON_X64, async () => {

@@ -164,7 +164,10 @@ export class ContainerWatch {
 
   #note(call: Call): void {
     const engine = pathOf(engineOf(call.words[0] ?? "") ?? "-");
-    const run = plainRunOf(call.words);
+    const run =
+      parseCall(call.words)?.verb === "run"
+        ? plainRunOf(["docker", ...call.words.slice(call.words.indexOf("run"))])
+        : null;
     // A server may later run the work of others. A client that waits ends with the member all the same.
     const isOfMember =
       (run !== null && !detaches(run.options)) || call.phase === "start" || bootNow() < this.#options.until;

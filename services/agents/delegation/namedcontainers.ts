@@ -12,12 +12,13 @@ export interface NamedContainer {
   readonly name: string;
 }
 
-/** The options of `run` that do not take the next word. */
+/** The options of `run`, also that of Compose, that do not take the next word. */
 export const IS_WHOLE = new RegExp(
-  "^(--[\\w-]+=|-[ditPq]*[^-ditPq].|-[ditPq]+$|--(detach|disable-content-trust|init|interactive|no-healthcheck|" +
-    "oom-kill-disable|privileged|publish-all|quiet|read-only|rm|sig-proxy|tty|use-api-socket)$)",
+  "^(--[\\w-]+=|-[ditTPq]*[^-ditTPq].|-[ditTPq]+$|--(detach|disable-content-trust|init|interactive|" +
+    "oom-kill-disable|privileged|publish-all|quiet|read-only|rm|sig-proxy|tty|(no|quiet|use)-[\\w-]+|" +
+    "build|dry-run|remove-orphans|service-ports)$)",
 );
-export const DETACHES = /^(--detach(=true)?$|-[itPq]*d)/;
+export const DETACHES = /^(--detach(=true)?$|-[itTPq]*d)/;
 const SPELT_OUT = /^\w[\w.-]*$/;
 /** Where the node looks for a client. The last one wins. */
 export const CLIENT_FOLDERS = ["/snap/bin", "/bin", "/usr/bin", "/usr/local/bin"];
