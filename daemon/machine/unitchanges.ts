@@ -3,9 +3,17 @@
  * edit of a script (G8).
  */
 import { lstatSync } from "node:fs";
-import { stat } from "node:fs/promises";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
+import {
+  headOf,
+  isShellProgram,
+  pathsNamedBy,
+  scriptOf,
+  textWithin,
+} from "../../services/agents/delegation/texts.ts";
 import { readablePidFile, strayNoteOf } from "../../services/agents/pidfiles.ts";
+import { listMounts, mountsToward } from "../../services/agents/storage/mounts.ts";
 import { hasSystemd, lastReload } from "../../services/agents/systemctl.ts";
 import { startsOf } from "../outliving/guardedmembers.ts";
 import type { UnitStates } from "../outliving/units.ts";
@@ -22,8 +30,15 @@ export class UnitChanges {
   #written = new Map<string, number>();
   #writes = 0;
   #states: UnitStates = new Map();
-  #scripts = new Map<string, number>();
+  #scripts = new Map<string, string>();
   #reading: Promise<void> | null = null;
+
+  readonly #pause: number;
+
+  /** `pause` lies between two looks at the scripts. */
+  constructor(pause = 8000) {
+    this.#pause = pause;
+  }
 
   /** Call it with the result of each look. */
   follow(states: UnitStates): void {
@@ -34,7 +49,6 @@ export class UnitChanges {
     this.#written = new Map(files.map((file) => [file, this.#written.get(file) ?? writtenAt(file)]));
   }
 
-  /** One file at a time, because its disk may hang. */
   async #readScripts({ groups }: ClusterDocument): Promise<void> {
     const guarded = groups.flatMap(({ members, guarded }) =>
       guarded ? members.filter(({ name }) => guarded.includes(name)) : [],
@@ -43,29 +57,33 @@ export class UnitChanges {
       const state = member.type === "unit" ? this.#states.get(member.unit) : undefined;
       return member.type === "command" ? [member.command] : state ? startsOf(state) : [];
     });
-    const scripts = new Map<string, number>();
-    for (const [program = "", ...words] of commands) {
-      const programs = program.includes("/")
-        ? [program]
-        : (process.env.PATH ?? "").split(":").map((at) => `${at}/${program}`);
-      for (const file of [...programs, ...words.join(" ").split(/[\s"';&|]/)]) {
-        if (!file.startsWith("/") || scripts.has(file)) continue;
-        const found = await stat(file).catch(() => null);
-        const mayRun =
-          found?.isFile() && (found.mode & 0o111 || (program.endsWith("sh") && file === words[0]));
-        scripts.set(file, mayRun ? found!.ctimeMs : 0);
-        if (scripts.get(file) !== (this.#scripts.get(file) ?? 0)) this.#writes++;
-      }
+    const scripts = new Map<string, string>();
+    const follow = async (key: string, read: () => Promise<string>): Promise<void> => {
+      if (scripts.has(key)) return;
+      scripts.set(key, await textWithin(read()));
+      if (scripts.get(key) !== (this.#scripts.get(key) ?? "")) this.#writes++;
+    };
+    const mounts = commands.length === 0 ? [] : listMounts();
+    // A regular look would keep it mounted on each standby.
+    const isAutomatic = (file: string) => mountsToward(file, mounts).some(({ type }) => type === "autofs");
+    for (const command of commands) {
+      const run = command.slice(0, isShellProgram(command[0] ?? "") ? 2 : 1);
+      if (!run.some(isAutomatic)) await follow(`run ${run}`, () => scriptOf(run, process.env.PATH ?? ""));
+      for (const file of pathsNamedBy(command).filter((each) => !isAutomatic(each)))
+        await follow(file, async () => /^#!.*sh\b[\s\S]*/.exec(await headOf(file))?.[0] ?? "");
     }
     this.#scripts = scripts;
+    await sleep(this.#pause, undefined, { ref: false });
   }
 
   /** Differs after each change. That of a script shows at the next call. */
   version(document?: ClusterDocument): number {
     if (document !== undefined)
-      this.#reading ??= this.#readScripts(document).finally(() => {
-        this.#reading = null;
-      });
+      this.#reading ??= this.#readScripts(document)
+        .catch(() => {})
+        .finally(() => {
+          this.#reading = null;
+        });
     for (const [file, before] of this.#written) {
       const now = writtenAt(file);
       if (now !== before && now !== 0) this.#writes++;

@@ -2,13 +2,14 @@
  * Notes in a revision which members `apply` has taken because all their work provably ends (G8). A unit or script can
  * change later, and a node cannot otherwise tell that from work that an operator has allowed.
  */
-import { existsSync } from "node:fs";
+
 import { isAbsolute, resolve } from "node:path";
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import type { Source } from "../../configuration/yaml.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { describeLaterGuest, laterGuestIn } from "../../services/agents/delegation/laterguests.ts";
 import { isProvenRun } from "../../services/agents/delegation/namedcontainers.ts";
+import { localPathOf } from "../../services/agents/storage/localfiles.ts";
 import { OR_ANY } from "../../services/agents/unguarded.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
 import { mountOf } from "../../services/disknames.ts";
@@ -38,7 +39,7 @@ function mayRunFromDisk({ members }: GroupSpec, command: readonly string[]): boo
       .join(" ")
       .split(/[\s"']/)
       .some(isThere) ||
-    (isAbsolute(command[0] ?? "") && !existsSync(command[0]!))
+    (isAbsolute(command[0] ?? "") && localPathOf(command[0]!) === null)
   );
 }
 

@@ -67,10 +67,13 @@ test("G14: --force holds for a script on the group's disk, which only the holder
 test("G8: an edit of a guarded member's script calls for another look", async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "leasehold-guarded-"));
   t.after(() => rmSync(folder, { recursive: true }));
-  const [{ document }, changes] = [applied(`{command: [sh, ${folder}/app]}`, "", null), new UnitChanges()];
+  const [{ document }, changes] = [
+    applied(`{command: [sh, -e, ${folder}/app]}`, "", null),
+    new UnitChanges(0),
+  ];
   for (const text of ["server", "docker run db"]) {
     const before = changes.version();
-    writeFileSync(`${folder}/app`, text);
+    writeFileSync(`${folder}/app`, `#!/bin/sh\n${text}`);
     for (let tries = 0; changes.version(document) === before; await wait(20)) assert.ok(++tries < 1000, text);
   }
 });

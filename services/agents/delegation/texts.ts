@@ -1,9 +1,12 @@
 /** Reads what a member's command lines and scripts say (G14). */
+import { execFile } from "node:child_process";
 import { open, stat } from "node:fs/promises";
 import { basename } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
+import { promisify } from "node:util";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { findProgram } from "../exec.ts";
+import { leavesSystem } from "../storage/localfiles.ts";
 
 const SCRIPT_MAX = 1 << 16;
 const READ_MS: Millis = 5000;
@@ -28,27 +31,54 @@ export const stepsOf = (text: string): string[] =>
     .replace(/["']/g, "")
     .split(/[\n;&|()]/);
 
-/** The text of the script that the command runs, or nothing. */
-export async function scriptOf([program = "", first = ""]: readonly string[], path: string): Promise<string> {
-  const script = /^(ba|da)?sh$/.test(basename(program)) ? first : findProgram(program, path);
-  if (!script.startsWith("/") || !(await stat(script)).isFile()) return "";
-  const file = await open(script);
-  const { buffer, bytesRead } = await file.read(Buffer.alloc(SCRIPT_MAX)).finally(() => file.close());
-  const text = buffer.toString("utf8", 0, bytesRead);
+const READER = `-f $ARGV[0] && open(F, "<", $ARGV[0]) && read(F, $_, ${SCRIPT_MAX}) && print`;
+const readers = new Map<string, Promise<string>>();
+
+/** By a process, because a read that hangs would keep one of the four threads that the store needs too. */
+function readApart(file: string): Promise<string> {
+  const options = { timeout: READ_MS, killSignal: "SIGKILL" } as const;
+  const reader =
+    readers.get(file) ??
+    promisify(execFile)("perl", ["-e", READER, file], options)
+      .then(({ stdout }) => stdout)
+      .finally(() => readers.delete(file));
+  readers.set(file, reader);
+  return reader;
+}
+
+/** The beginning of a file, or nothing if it is no text. */
+export async function headOf(path: string): Promise<string> {
+  const text = await (leavesSystem(path) ? readApart(path) : readHere(path));
   return text.includes("\0") ? "" : text;
 }
 
+async function readHere(path: string): Promise<string> {
+  if (!(await stat(path)).isFile()) return "";
+  const file = await open(path);
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(SCRIPT_MAX)).finally(() => file.close());
+  return buffer.toString("utf8", 0, bytesRead);
+}
+
+export const isShellProgram = (program: string): boolean => /^(ba|da)?sh$/.test(basename(program));
+
+/** The text of the script that the command runs, or nothing. */
+export async function scriptOf([program = "", first = ""]: readonly string[], path: string): Promise<string> {
+  const script = isShellProgram(program)
+    ? first
+    : program.includes("/")
+      ? program
+      : findProgram(program, path);
+  return script.startsWith("/") ? headOf(script) : "";
+}
+
+/** As in `su - app -c /opt/start`. */
+export const pathsNamedBy = ([, ...words]: readonly string[]): string[] =>
+  words.join(" ").match(/(?<=^|[\s"'])\/[^\s"';&|]+/g) ?? [];
+
 /** The command lines, and the scripts that they run. They may also run the scripts that they name. */
 export async function textsOfCommands(commands: readonly (readonly string[])[], path: string) {
-  // As in `su - app -c /opt/start`.
-  const paths = commands.flatMap(
-    (each) =>
-      each
-        .slice(1)
-        .join(" ")
-        .match(/(?<=^|[\s"'])\/[^\s"';&|]+/g) ?? [],
-  );
-  const inner = Promise.all(paths.map((each) => textWithin(scriptOf(["sh", each], ""))));
+  const paths = commands.flatMap(pathsNamedBy);
+  const inner = Promise.all(paths.map((each) => textWithin(headOf(each))));
   const scripts = Promise.all(commands.map((each) => textWithin(scriptOf(each, path))));
   const lines = commands.map((each) => each.join(" ").replace(/^\S*sh -\w*c /, ""));
   return {

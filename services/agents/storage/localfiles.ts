@@ -8,7 +8,13 @@ const LINKS_MAX = 40;
 const SYSTEM = ["/", "/etc", "/run", "/usr", "/usr/local", "/var"];
 
 /** The real path, or null if it is missing or leaves the system's own file systems. */
-export function localPathOf(path: string, table: readonly Mount[] = listMounts()): string | null {
+export const localPathOf = (path: string, table: readonly Mount[] = listMounts()): string | null =>
+  follow(path, table) || null;
+
+export const leavesSystem = (path: string): boolean => follow(path, listMounts()) === null;
+
+/** Empty if it is missing. */
+function follow(path: string, table: readonly Mount[]): string | null {
   const mountAt = (place: string) => mountsToward(place, table).at(-1);
   const own = SYSTEM.map(mountAt);
   let [reached, ahead, links] = ["/", path.split("/"), 0];
@@ -28,6 +34,6 @@ export function localPathOf(path: string, table: readonly Mount[] = listMounts()
     }
     return reached;
   } catch {
-    return null;
+    return "";
   }
 }
