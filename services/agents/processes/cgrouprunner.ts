@@ -10,10 +10,7 @@ import type { ServiceRunner, ServiceSpec } from "../../port.ts";
 import { type Cause, NotAdopted, unguarded } from "../../resources.ts";
 import { reopen } from "../activators.ts";
 import { createCgroup, isPopulated, killAll } from "../cgroup.ts";
-import { type DelegationWatch, refusingPath, watchDelegation } from "../delegation/command.ts";
-import { ContainerWatch, containersNamedBy } from "../delegation/containerwatch.ts";
-import { laterGuestIn } from "../delegation/laterguests.ts";
-import { SessionWatch } from "../delegation/sessions.ts";
+import { refusingPath } from "../delegation/command.ts";
 import { EscapeWatch } from "../escapewatch.ts";
 import { isAlive, type MainProcess, recallMain } from "../exec.ts";
 import { FOR_GUARD, groupOf, marksOf } from "../files.ts";
@@ -31,6 +28,7 @@ import { launchCommand } from "./command.ts";
 import type { Endings } from "./endings.ts";
 import { placeOf, type ServicePlaces } from "./places.ts";
 import { KILL_MS, type RunningService, ServiceStops, stopWatching } from "./stops.ts";
+import { type CommandSpec, callersIn, ServiceWatches, type UnitSpec } from "./watches.ts";
 
 export interface RunnerOptions {
   readonly node: string;
@@ -53,9 +51,6 @@ export interface RunnerOptions {
 
 const STOP_ORDERED = "its guard ordered its stop at the deadline";
 
-type CommandSpec = Extract<ServiceSpec, { type: "command" }>;
-type UnitSpec = Extract<ServiceSpec, { type: "unit" }>;
-
 const covers = ({ cgroups }: RunningService, state: UnitState): boolean =>
   [state, ...state.parts.values(), ...(state.connections ?? [])].every(({ cgroup }) =>
     cgroups.includes(cgroup),
@@ -64,19 +59,13 @@ const covers = ({ cgroups }: RunningService, state: UnitState): boolean =>
 const mainPidsOf = (state: UnitState): number[] =>
   [state, ...state.parts.values()].flatMap(({ mainPid }) => mainPid || []);
 
-/** A job may do the work of others, and a part without a process ends its work by its stop command (G8). */
-const callersIn = (state: UnitState): UnitState[] => [
-  state,
-  ...[...state.parts.values()].filter(({ isOnDemand, endsBy }) => !isOnDemand && endsBy === undefined),
-];
-
 export class CgroupRunner implements ServiceRunner {
   readonly #options: RunnerOptions;
   readonly #places: ServicePlaces;
   readonly #endings: Endings;
   readonly #services = new Map<string, RunningService>();
   readonly #reservations: Reservations;
-  readonly #sessions: SessionWatch;
+  readonly #watches: ServiceWatches;
   readonly #escapes: EscapeWatch;
   readonly #outputs: ServiceOutputs;
   readonly #stops: ServiceStops;
@@ -86,15 +75,16 @@ export class CgroupRunner implements ServiceRunner {
   readonly #returnListeners: ((name: string) => void)[] = [];
   /** Each service's latest deadline, including one that arrives while its guard is starting. */
   readonly #extended = new Map<string, Millis>();
-  #hardGroups: readonly string[] = [];
 
   constructor(options: RunnerOptions, places: ServicePlaces, outputs: ServiceOutputs) {
     this.#options = options;
     this.#places = places;
     this.#endings = places.endings;
     this.#outputs = outputs;
-    this.#sessions = new SessionWatch(options.runtimeDirectory);
     this.#escapes = new EscapeWatch(options);
+    this.#watches = new ServiceWatches(options, places, this.#escapes, (...refusal) =>
+      this.#refuse(...refusal),
+    );
     this.#reservations = new Reservations(options.runtimeDirectory);
     this.#stops = new ServiceStops(options, places, this.#services, this.#reservations, this.#escapes);
     createCgroup(this.#places.guards); // fails early on a machine that forbids cgroups
@@ -154,9 +144,9 @@ export class CgroupRunner implements ServiceRunner {
     };
     this.#services.set(spec.name, service);
     this.#relyOnGuard(spec.name, service, deadline);
-    this.#watchSessions(spec, service, left !== null);
+    this.#watches.sessions(spec, service, left !== null);
     if (left !== null && spec.type !== "unit") void moveInside(cgroup);
-    service.containers = this.#watchContainers(spec, service, state, left !== null);
+    service.containers = this.#watches.containers(spec, service, state, left !== null);
     await service.containers.cover(cgroups);
     if (spec.type === "resource") return; // its agent starts it
     try {
@@ -166,7 +156,7 @@ export class CgroupRunner implements ServiceRunner {
         const isWatched = state?.endsBy === undefined;
         if (isWatched && left === null) return await this.#runWatchedUnit(spec, deadline, service);
         if (isWatched)
-          void this.#watchDelegation(spec, service, true).then(
+          void this.#watches.delegation(spec, service, true).then(
             (watch) => (service.over ? watch.end() : null),
             (error) => this.#options.onTrouble(spec.name, `its calls are not watched: ${messageOf(error)}`),
           );
@@ -175,7 +165,7 @@ export class CgroupRunner implements ServiceRunner {
       const output = await opening!;
       if (left?.main != null && isAlive(left.main) && this.#places.hasProcesses(spec.name)) {
         service.unwatch.push(watchMain(cgroup, left.main, (why) => this.#ended(spec.name, service, why)));
-        await this.#watchDelegation(spec, service, true);
+        await this.#watches.delegation(spec, service, true);
         return;
       }
       if (left !== null) throw new NotAdopted();
@@ -238,7 +228,7 @@ export class CgroupRunner implements ServiceRunner {
   async #runWatchedUnit(spec: UnitSpec, granted: Millis, service: RunningService): Promise<void> {
     let refusal: string | null = null;
     let isStarted = false;
-    const delegation = await this.#watchDelegation(spec, service, false, (why) => {
+    const delegation = await this.#watches.delegation(spec, service, false, (why) => {
       refusal = why;
       if (isStarted) this.#refuse(spec.name, service, why);
     });
@@ -288,7 +278,7 @@ export class CgroupRunner implements ServiceRunner {
     const changed = (why: string | null): void => this.#unitChanged(name, service, why);
     const running = (state: UnitState): void => {
       service.mainPids = mainPidsOf(state);
-      void this.#readAgain(spec, service, state);
+      void this.#watches.readAgain(spec, service, state);
       if (!covers(service, state))
         void this.#queues.inTurn(name, () => this.#follow(spec, granted, service, state));
       else
@@ -304,20 +294,6 @@ export class CgroupRunner implements ServiceRunner {
     service.unwatch.push(
       watchUnit(this.#places.cgroups(name), { ...spec, isDown: service.isDown }, listener),
     );
-  }
-
-  /** An operator may have edited and restarted the unit (G8). */
-  async #readAgain(spec: UnitSpec, service: RunningService, state: UnitState): Promise<void> {
-    service.containers?.claim(containersNamedBy(spec, state));
-    const [before, [now]] = [service.readFor, service.mainPids];
-    service.readFor = now ?? before;
-    if (!spec.isGuarded || state.endsBy !== undefined || [undefined, service.readFor].includes(before))
-      return;
-    const fault = await laterGuestIn(
-      callersIn(state).flatMap(({ starts = [] }) => starts),
-      spec.isHard === true,
-    );
-    if (fault !== null) this.#refuse(spec.name, service, fault);
   }
 
   #letStop(name: string, service: RunningService, record: Runs): void {
@@ -360,89 +336,6 @@ export class CgroupRunner implements ServiceRunner {
     return !service.over && !service.guard.isDue(this.#options.now());
   }
 
-  async #watchDelegation(
-    spec: CommandSpec | UnitSpec,
-    service: RunningService,
-    isAdopted: boolean,
-    refused = (why: string): void => this.#refuse(spec.name, service, why),
-  ): Promise<DelegationWatch> {
-    service.delegation = await watchDelegation({
-      spec,
-      cgroups: [this.#places.cgroups(spec.name)[0], ...service.callers.slice(1).map(({ cgroup }) => cgroup)],
-      runtimeDirectory: this.#options.runtimeDirectory,
-      units: service.callers,
-      isAdopted,
-      leftWork: this.#places.leftWork,
-      refused,
-      asked: (units) => this.#options.onUnitsAsked?.(spec.name, units),
-      warn: (text) => this.#options.onTrouble(spec.name, text),
-    });
-    return service.delegation;
-  }
-
-  #watchContainers(
-    spec: ServiceSpec,
-    service: RunningService,
-    state: UnitState | null,
-    isAdopted: boolean,
-  ): ContainerWatch {
-    const { name, startTimeout } = spec;
-    // A server may later run the work of others, as cron does.
-    const hasProcess = (): boolean =>
-      state === null ? this.#places.hasProcesses(name) : state.endsBy === undefined;
-    const isServer = spec.type === "resource" || (spec.type === "unit" && hasProcess());
-    const wasHard = spec.type === "resource" ? spec.reliesOnGuard === false : spec.isHard === true;
-    const options = {
-      tag: tagOf(this.#options.runtimeDirectory, name),
-      youth: spec.type === "unit" ? startTimeout : 0,
-      until: isServer ? this.#options.now() + startTimeout : Number.POSITIVE_INFINITY,
-      named: containersNamedBy(spec, state),
-      record: this.#places.files(name).containers,
-      isAdopted,
-      hasStorage: spec.type !== "resource" && spec.hasStorage === true,
-      isGuarded: spec.type !== "resource" && spec.isGuarded === true,
-      isClient:
-        spec.type === "command" &&
-        /(^|\/)(docker|podman|nerdctl) run$/.test(spec.command.slice(0, 2).join(" ")),
-      isHard: () => wasHard || this.#hardGroups.includes(groupOf(name)),
-      warn: (text: string) => this.#options.onTrouble(name, text),
-      refused: (why: string) => this.#refuse(name, service, why),
-    };
-    return new ContainerWatch(options);
-  }
-
-  #watchSessions(spec: ServiceSpec, service: RunningService, isAdopted: boolean): void {
-    const { name } = spec;
-    // A unit or resource may later run the work of others, as cron does.
-    const until =
-      spec.type === "command" ? Number.POSITIVE_INFINITY : this.#options.now() + spec.startTimeout;
-    const ofCommand = () => recallMain(this.#places.files(name).main)?.pid;
-    const mainPid = async () => (spec.type === "unit" ? (await unitState(spec.unit)).mainPid : ofCommand());
-    const owner = {
-      name,
-      cgroups: () => service.cgroups,
-    };
-    this.#escapes.add({
-      ...owner,
-      mainPids: () => (spec.type === "unit" ? service.mainPids : [ofCommand() ?? []].flat()),
-      refused: (why) => this.#refuse(name, service, why),
-    });
-    this.#sessions.add({
-      ...owner,
-      isOver: () => service.over,
-      warn: (text) => this.#options.onTrouble(name, text),
-      isAdopted,
-      isMain: async (pid) => pid === (await mainPid()),
-      mustBeGuarded: () =>
-        (spec.type !== "resource" || spec.reliesOnGuard === true) && this.#options.now() < until,
-      lost: (scope) => service.untagged.push(scope),
-      refused: (why) => {
-        this.#refuse(name, service, why);
-        killAll(service.untagged);
-      },
-    });
-  }
-
   async #launch(
     spec: CommandSpec,
     token: bigint,
@@ -450,7 +343,7 @@ export class CgroupRunner implements ServiceRunner {
     service: RunningService,
     output: Output,
   ): Promise<void> {
-    const delegation = await this.#watchDelegation(spec, service, false);
+    const delegation = await this.#watches.delegation(spec, service, false);
     await ownTurn();
     const deadline = this.#latest(spec.name, granted);
     // No service starts after its deadline (T4).
@@ -513,7 +406,7 @@ export class CgroupRunner implements ServiceRunner {
     reloadAfter: Millis = 0,
     hardGroups: readonly string[] = [],
   ): Promise<void> {
-    this.#hardGroups = hardGroups;
+    this.#watches.hardGroups = hardGroups;
     return this.#reservations.set(units, this.#places.units(), reloadAfter);
   }
 

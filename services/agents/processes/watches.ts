@@ -1,0 +1,141 @@
+import type { ServiceSpec } from "../../port.ts";
+import { killAll } from "../cgroup.ts";
+import { type DelegationWatch, watchDelegation } from "../delegation/command.ts";
+import { ContainerWatch, containersNamedBy } from "../delegation/containerwatch.ts";
+import { laterGuestIn } from "../delegation/laterguests.ts";
+import { SessionWatch } from "../delegation/sessions.ts";
+import type { EscapeWatch } from "../escapewatch.ts";
+import { recallMain } from "../exec.ts";
+import { groupOf } from "../files.ts";
+import { tagOf } from "../tags.ts";
+import { type UnitState, unitState } from "../unit.ts";
+import type { RunnerOptions } from "./cgrouprunner.ts";
+import type { ServicePlaces } from "./places.ts";
+import type { RunningService } from "./stops.ts";
+
+export type CommandSpec = Extract<ServiceSpec, { type: "command" }>;
+export type UnitSpec = Extract<ServiceSpec, { type: "unit" }>;
+
+type Refuse = (name: string, service: RunningService, why: string) => void;
+type Options = Pick<RunnerOptions, "runtimeDirectory" | "now" | "onTrouble" | "onUnitsAsked">;
+
+/** A job may do the work of others, and a part without a process ends its work by its stop command (G8). */
+export const callersIn = (state: UnitState): UnitState[] => [
+  state,
+  ...[...state.parts.values()].filter(({ isOnDemand, endsBy }) => !isOnDemand && endsBy === undefined),
+];
+
+export class ServiceWatches {
+  readonly #options: Options;
+  readonly #places: ServicePlaces;
+  readonly #sessions: SessionWatch;
+  readonly #escapes: EscapeWatch;
+  readonly #refuse: Refuse;
+  /** As of the newest revision. */
+  hardGroups: readonly string[] = [];
+
+  constructor(options: Options, places: ServicePlaces, escapes: EscapeWatch, refuse: Refuse) {
+    this.#options = options;
+    this.#places = places;
+    this.#sessions = new SessionWatch(options.runtimeDirectory);
+    this.#escapes = escapes;
+    this.#refuse = refuse;
+  }
+
+  async delegation(
+    spec: CommandSpec | UnitSpec,
+    service: RunningService,
+    isAdopted: boolean,
+    refused = (why: string): void => this.#refuse(spec.name, service, why),
+  ): Promise<DelegationWatch> {
+    service.delegation = await watchDelegation({
+      spec,
+      cgroups: [this.#places.cgroups(spec.name)[0], ...service.callers.slice(1).map(({ cgroup }) => cgroup)],
+      runtimeDirectory: this.#options.runtimeDirectory,
+      units: service.callers,
+      isAdopted,
+      leftWork: this.#places.leftWork,
+      refused,
+      asked: (units) => this.#options.onUnitsAsked?.(spec.name, units),
+      warn: (text) => this.#options.onTrouble(spec.name, text),
+    });
+    return service.delegation;
+  }
+
+  containers(
+    spec: ServiceSpec,
+    service: RunningService,
+    state: UnitState | null,
+    isAdopted: boolean,
+  ): ContainerWatch {
+    const { name, startTimeout } = spec;
+    // A server may later run the work of others, as cron does.
+    const hasProcess = (): boolean =>
+      state === null ? this.#places.hasProcesses(name) : state.endsBy === undefined;
+    const isServer = spec.type === "resource" || (spec.type === "unit" && hasProcess());
+    const wasHard = spec.type === "resource" ? spec.reliesOnGuard === false : spec.isHard === true;
+    const options = {
+      tag: tagOf(this.#options.runtimeDirectory, name),
+      youth: spec.type === "unit" ? startTimeout : 0,
+      until: isServer ? this.#options.now() + startTimeout : Number.POSITIVE_INFINITY,
+      named: containersNamedBy(spec, state),
+      record: this.#places.files(name).containers,
+      isAdopted,
+      hasStorage: spec.type !== "resource" && spec.hasStorage === true,
+      isGuarded: spec.type !== "resource" && spec.isGuarded === true,
+      isClient:
+        spec.type === "command" &&
+        /(^|\/)(docker|podman|nerdctl) run$/.test(spec.command.slice(0, 2).join(" ")),
+      isHard: () => wasHard || this.hardGroups.includes(groupOf(name)),
+      warn: (text: string) => this.#options.onTrouble(name, text),
+      refused: (why: string) => this.#refuse(name, service, why),
+    };
+    return new ContainerWatch(options);
+  }
+
+  sessions(spec: ServiceSpec, service: RunningService, isAdopted: boolean): void {
+    const { name } = spec;
+    // A unit or resource may later run the work of others, as cron does.
+    const until =
+      spec.type === "command" ? Number.POSITIVE_INFINITY : this.#options.now() + spec.startTimeout;
+    const ofCommand = () => recallMain(this.#places.files(name).main)?.pid;
+    const mainPid = async () => (spec.type === "unit" ? (await unitState(spec.unit)).mainPid : ofCommand());
+    const owner = {
+      name,
+      cgroups: () => service.cgroups,
+    };
+    this.#escapes.add({
+      ...owner,
+      mainPids: () => (spec.type === "unit" ? service.mainPids : [ofCommand() ?? []].flat()),
+      refused: (why) => this.#refuse(name, service, why),
+    });
+    this.#sessions.add({
+      ...owner,
+      isOver: () => service.over,
+      warn: (text) => this.#options.onTrouble(name, text),
+      isAdopted,
+      isMain: async (pid) => pid === (await mainPid()),
+      mustBeGuarded: () =>
+        (spec.type !== "resource" || spec.reliesOnGuard === true) && this.#options.now() < until,
+      lost: (scope) => service.untagged.push(scope),
+      refused: (why) => {
+        this.#refuse(name, service, why);
+        killAll(service.untagged);
+      },
+    });
+  }
+
+  /** An operator may have edited and restarted the unit (G8). */
+  async readAgain(spec: UnitSpec, service: RunningService, state: UnitState): Promise<void> {
+    service.containers?.claim(containersNamedBy(spec, state));
+    const [before, [now]] = [service.readFor, service.mainPids];
+    service.readFor = now ?? before;
+    if (!spec.isGuarded || state.endsBy !== undefined || [undefined, service.readFor].includes(before))
+      return;
+    const fault = await laterGuestIn(
+      callersIn(state).flatMap(({ starts = [] }) => starts),
+      spec.isHard === true,
+    );
+    if (fault !== null) this.#refuse(spec.name, service, fault);
+  }
+}
