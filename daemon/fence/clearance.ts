@@ -38,7 +38,7 @@ export function canSpare(
     !silent.includes(name) &&
     isHeard(parts, name) &&
     !isLeaving(name) &&
-    diskOf(replica, name) === "certified" &&
+    diskOf(parts, name) === "certified" &&
     streamFailureOf(parts, name) === null;
   return replica.configurations.every(
     ({ voters }) => voters.filter(counts).length >= strictMajority(voters.length),

@@ -1,7 +1,6 @@
 /** Explains to the operator why a disk is not certified (R13). */
 import type { NodeId } from "../../consensus/core/types.ts";
 import type { DiskStatus } from "../../consensus/diskcertification.ts";
-import type { Replica } from "../../consensus/replica.ts";
 import { heardOf } from "../../consensus/sessions/liveness.ts";
 import type { NodeParts } from "../parts.ts";
 
@@ -74,11 +73,12 @@ function describeFounding({ missing, odd }: Extract<DiskStatus, { type: "foundin
 }
 
 /** Warnings about this node's disk first, then about the disks of its peers. */
-export function diskWarnings({ replica, self }: NodeParts): string[] {
+export function diskWarnings(parts: NodeParts): string[] {
+  const { replica, self } = parts;
   const own = describeDisk(replica.vouched, self);
   const others = (replica.ledger.document?.nodes ?? []).flatMap(({ name }) => {
     if (name === self) return [];
-    const disk = diskOf(replica, name);
+    const disk = diskOf(parts, name);
     if (disk === "old-image")
       return [`${name} runs on an old copy of its disk, and does not count. ${wipeAdvice(name)}`];
     return disk === "unknown-disk"
@@ -92,11 +92,14 @@ export function diskWarnings({ replica, self }: NodeParts): string[] {
 }
 
 /** A node's disk as it is seen here; empty when the node is not heard. */
-export function diskOf(replica: Replica, node: NodeId): string {
+export function diskOf({ replica, now }: NodeParts, node: NodeId): string {
   if (node === replica.self) return replica.vouched.type;
-  const newest = heardOf(replica.liveness, node)?.newest;
-  if (newest === undefined) return "";
+  const heard = heardOf(replica.liveness, node);
+  if (heard === null) return "";
+  const { newest, receivedAt } = heard;
   const doubt = replica.doubtOf(newest);
+  // The ledger may know of a start or a disk that has come after that heartbeat.
+  if (doubt !== null && now() - receivedAt > replica.timing.ttl) return "";
   if (doubt !== null) return doubt.kind === "older" ? "old-image" : "unknown-disk";
   return newest.store?.standing ?? "certified";
 }

@@ -117,7 +117,7 @@ function nodesOf(parts: NodeParts): NodeFacts[] {
       name,
       voter: voter || (inForce !== undefined && isVoter(inForce, name)),
       heard: name === self || (heard !== null && at - heard.receivedAt < suspectAfter),
-      counts: diskOf(replica, name) === "certified",
+      counts: diskOf(parts, name) === "certified",
       noStream: streamFailureOf(parts, name),
       watchdog: mustDieOnSilence(replica.ledger, name),
       awayAndUntested: (voter && replica.arbitration.peer !== null ? lostBesidePair : awayAndUntested)(

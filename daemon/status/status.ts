@@ -168,7 +168,7 @@ function membersOf(parts: NodeParts): StatusReply["members"] {
       ready: ready !== null && ready.revision === ledger.revision && !ready.leaving,
       reason: ready === null ? "" : ready.guard && !ready.leaving ? describeUnfit(ready) : ready.reason,
       standby: ledger.standby.get(name) ?? "",
-      disk: diskOf(replica, name),
+      disk: diskOf(parts, name),
       role: role ?? "full",
       cards:
         name === self && condition !== undefined
