@@ -37,11 +37,13 @@ export interface Trials {
   isOn(): Promise<boolean>;
   /** Called before each trial, with the time that it may take. It throws to end them. */
   announce?(outage: Outage, patience: Millis): void;
+  /** The agent has read "on" with the wrong login. */
+  hasOwnLogin?(): void;
 }
 
 /** One at a time and seldom, because a trial takes none of the agent's locks, and its device may be a local one. */
 async function readsAsOffInAny(
-  { outages, announce }: Omit<Trials, "isOn">,
+  { outages, announce, hasOwnLogin }: Omit<Trials, "isOn">,
   spec: RemoteDeviceSpec,
   outlet: string,
 ): Promise<boolean> {
@@ -53,7 +55,9 @@ async function readsAsOffInAny(
   const files = outages === QUICK_OUTAGES ? "own" : await filesForTrials(spec, outlet);
   for (const outage of outages) {
     announce?.(outage, patienceIn({ outage, files }, spec));
-    if ((await readingIn({ outage, files }, spec, outlet)) === "off") return true;
+    const read = await readingIn({ outage, files }, spec, outlet);
+    if (read === "off") return true;
+    if (read === "on" && outage === "unauthorised") hasOwnLogin?.();
   }
   passed.set(key, performance.now());
   return false;

@@ -130,6 +130,12 @@ async function refuseLiars(switching: Switching): Promise<void> {
       const trials = exposeLiar(parts, node, outlet, {
         outages: ALL_OUTAGES,
         isOn: async () => isHeard(parts, node),
+        hasOwnLogin: () =>
+          report(
+            "wanted",
+            `the agent of ${outlet.device} takes no login from the document, so a failed login is NOT tested; ` +
+              "make sure that it exits with 1 then",
+          ),
         announce(outage, patience) {
           requireWanted();
           const time = `up to ${Math.ceil(patience / 1000)} s`;
