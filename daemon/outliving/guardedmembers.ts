@@ -9,6 +9,7 @@ import type { Source } from "../../configuration/yaml.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { describeLaterGuest, laterGuestIn } from "../../services/agents/delegation/laterguests.ts";
 import { isProvenRun } from "../../services/agents/delegation/namedcontainers.ts";
+import { pathsNamedBy } from "../../services/agents/delegation/texts.ts";
 import { localPathOf } from "../../services/agents/storage/localfiles.ts";
 import { OR_ANY } from "../../services/agents/unguarded.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
@@ -29,18 +30,19 @@ function guardedIn(group: GroupSpec, was: GroupSpec | undefined): MemberSpec[] {
 export const startsOf = (state: UnitState) =>
   [state, ...state.parts.values()].flatMap(({ starts = [] }) => starts);
 
+const RUNS_ARGUMENT =
+  /(^|\/)((ba|da|k|z)?sh|env|su|sudo|runuser|setpriv|flock|timeout|(io)?nice|chrt|taskset)$/;
+
 /** Only the holder can read a script there, also by a link. */
 function mayRunFromDisk({ members }: GroupSpec, command: readonly string[]): boolean {
   const places = members.flatMap((each) => (each.type === "resource" ? (mountOf(each)?.at ?? []) : []));
-  const isThere = (word: string): boolean => places.some((at) => word.startsWith(`${resolve(at)}/`));
   if (places.length === 0 || isProvenRun(command)) return false;
-  return (
-    command
-      .join(" ")
-      .split(/[\s"']/)
-      .some(isThere) ||
-    (isAbsolute(command[0] ?? "") && localPathOf(command[0]!) === null)
-  );
+  const [program = ""] = command;
+  const scripts = pathsNamedBy(command).filter((path) => RUNS_ARGUMENT.test(program) || path.endsWith(".sh"));
+  return [program, ...scripts]
+    .filter(isAbsolute)
+    .map((path) => localPathOf(path))
+    .some((real) => real === null || places.some((at) => real.startsWith(`${resolve(at)}/`)));
 }
 
 /** The members whose guests `--force` allows. `states` are those of each node. */

@@ -56,7 +56,7 @@ test("G8: a node is unfit once the script of such a member runs a container", as
 
 test("G14: --force holds for a script on the group's disk, which only the holder can read", async () => {
   const members =
-    "{filesystem: /dev/sdb, at: /srv/d}, {name: on, command: [sh, /srv/d/run]}, {command: [sleep]}";
+    "{filesystem: /dev/sdb, at: /srv/d}, {name: on, command: [sh, /opt/link/run]}, {command: [ls, /srv/d/a]}";
   const forced = await forcedIn(documentOf(yamlWith(members)), []);
   assert.deepEqual(
     forced.map(({ name }) => name),
