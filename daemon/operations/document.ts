@@ -117,7 +117,7 @@ export class DocumentOperations {
     const restored = request.force ? kept.document : undefined;
     const [file, options] = [`revision ${revision}`, { ...request, restored, note, baseRevision: base }];
     const reply = await this.#change(yaml, file, options);
-    if (reply.ok || request.force) return reply;
+    if (request.force || !reply.problems.some(({ field }) => field.startsWith("groups"))) return reply;
     // The problems name what to write, and a revision cannot be edited.
     const forced = await this.#change(yaml, file, { ...options, restored: kept.document, dryRun: true });
     const advice = forced.ok

@@ -159,3 +159,17 @@ test("a dry run returns the revision that it compared with, even if another arri
   const { revision } = await ask(CLUSTER.replace("10.0.0.100", "10.0.0.99"), true);
   assert.deepEqual([revision, ledger.revision], [1, 2]);
 });
+
+test("a rollback to a member that proofs: any has allowed asks for --force, and takes it", async () => {
+  const { commit, ask, applying } = cluster();
+  commit([{ type: "raise-level", to: 4, by: "root" }]);
+  const member = "  - {name: box, proofs: any, members: [{name: db, command: [sh, -c, docker run db]}]}\n";
+  for (const yaml of [CLUSTER.replace("groups:\n", `groups:\n${member}`), CLUSTER])
+    assert.deepEqual((await ask(yaml, false)).problems, []);
+  const back = { revision: 2, by: "root", dryRun: false };
+  assert.match(
+    (await applying.rollback(back)).problems.at(-1)?.text ?? "",
+    /revision 2 has allowed that; add --force/,
+  );
+  assert.ok((await applying.rollback({ ...back, force: true })).ok);
+});
