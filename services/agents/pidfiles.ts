@@ -131,5 +131,7 @@ function isStartedByHand(pid: number): boolean {
 function clockStepSinceBoot(): Millis {
   const [mark, systemd] = [statSync(MADE_AT_BOOT, { throwIfNoEntry: false }), processOf(1)];
   if (mark === undefined || systemd === null) return Number.POSITIVE_INFINITY;
-  return Math.abs(bootNow() - (Date.now() - mark.mtimeMs) - systemd.startedAt * TICK_MS);
+  const madeAfter = bootNow() - (Date.now() - mark.mtimeMs) - systemd.startedAt * TICK_MS;
+  // systemd takes a while to make the mark, which hides as much of a step forward.
+  return Math.abs(madeAfter) + (madeAfter < -SLACK_MS ? STARTUP_MS : 0);
 }

@@ -289,7 +289,7 @@ test("R15: a server that runs outside its unit is found by a pid file at the usu
   await machine.run(["touch", "-d", "1 hour ago", "/run/web.pid"]);
   assert.equal(await found(), "ours", "the number is another process's");
   await whileStepped("-2hours", async () => {
-    await machine.run(["touch", "-d", "-2hours", "/run/web.pid"]);
+    await machine.run(["touch", "-d", "-2hours -5seconds", "/run/web.pid"]);
     assert.match(await found(), /runs outside its unit/, "the wall clock has been stepped (T1)");
   });
   const linked = "mv /run/web.pid /run/web.1.pid; ln -s web.1.pid /run/web.pid";
