@@ -107,8 +107,9 @@ test("H6: a peer that goes deaf during the gap is fenced too", async () => {
   await ended;
   await until("alpha to go solo", SETTLED_MS, 100, async () =>
     (await cluster.status("alpha"))?.pair?.phase === "alone" ? true : null,
-  );
-  await cluster.lab.faults([]);
+  )
+    .catch((error) => assert.fail(`${error.message}\n${cluster.logTails()}`))
+    .finally(() => cluster.lab.faults([]));
   await cluster.settled(SETTLED_MS);
 });
 
