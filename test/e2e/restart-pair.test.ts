@@ -102,7 +102,8 @@ test("H6: a peer that loses power during the gap is fenced by the next process, 
 });
 
 test("H6: a peer that goes deaf during the gap is fenced too", async () => {
-  const { ended } = await beginSlowReload();
+  // On a busy machine, the fault takes a second to set. After a shorter gap, beta could have the first turn.
+  const { ended } = await beginSlowReload(3000);
   await cluster.lab.faults(oneWay("alpha", "beta"));
   await ended;
   await until("alpha to go solo", SETTLED_MS, 100, async () =>
