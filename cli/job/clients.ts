@@ -15,7 +15,8 @@ sub awaited_by {
     shift(@words) if $verb =~ /^(-[cfpH]|--(context|file|host|profile|project-\w+|env-file))$/;
     # Compose is a process of its own.
     return '' if $verb eq 'compose' && $program eq 'docker';
-  } until $verb =~ /^(run|exec|up|start|wait|attach)$/;
+  } until $verb =~ /^(run|exec|up|start|wait|attach|logs)$/;
+  return grep(/^(-t?ft?|--follow)$/, @words) ? 'other' : '' if $verb eq 'logs';
   return 'other' if $verb =~ /^(wait|attach)$/;
   return '' if $verb eq 'start' && !grep { /^(-[ai]+|--attach|--interactive)(=true)?$/ } @words;
   return grep(/^(-d|--detach|--wait)/, @words) ? '' : 'other' if $verb eq 'up';

@@ -216,7 +216,7 @@ function engineFor(name: string) {
   for (const program of ["docker", "podman"]) writeFileSync(`${folder}/${program}`, engine, { mode: 0o755 });
   // mmap and read put the request where Go has its heap.
   const heap = "syscall(9, 0xc000000000, 4096, 3, 0x32, -1, 0); syscall(0, 0, 0xc000000000, 4096)";
-  for (const verb of ["run", "exec"])
+  for (const verb of ["run", "exec", "wait", "attach", "logs"])
     writeFileSync(`${folder}/${verb}`, `${heap}; open(F, ">made"); sleep 60`);
   return {
     runs: (): boolean => existsSync(`${folder}/made`),
@@ -252,12 +252,19 @@ test("G13: so does one that begins while leasehold stands still", ON_X64, async 
 });
 
 test("G13: a detached container stays, and leasehold warns of work that it cannot end", ON_X64, async () => {
-  for (const words of ["run --pids-limit -1 --name a -itd db", "run --new --detach db", "exec db run"]) {
+  for (const words of [
+    "run --pids-limit -1 --name a -itd db",
+    "run --new --detach db",
+    "exec db run",
+    "wait db",
+    "attach db",
+    "logs -f db",
+  ]) {
     const { runs, before, client } = engineFor("stays");
     writeFileSync(`${top}/stays`, client("docker", words));
     const { child, exit, said } = lease("stays", `. ${top}/stays`, before);
     await until("its container", runs);
-    if (words.startsWith("exec"))
+    if (!words.startsWith("run"))
       await until("the warning", () => /what docker runs here does not/.test(said()));
     await wait(300);
     child.kill();
