@@ -1,13 +1,12 @@
 /** Finds an agent that is in no table, and takes a device that it cannot reach for "off" (R8). */
 
 import { stat } from "node:fs/promises";
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import type { ClusterDocument, Outlet } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
 import { describeAgent } from "../../fencing/devices/agent/known.ts";
-import { type Outage, patienceIn, QUICK_OUTAGES } from "../../fencing/devices/agent/outages.ts";
+import { type Outage, patienceIn, QUICK_OUTAGES, type Trial } from "../../fencing/devices/agent/outages.ts";
 import { presetOf } from "../../fencing/devices/agent/parameters.ts";
 import { findAgent } from "../../fencing/devices/agent/run.ts";
 import {
@@ -21,7 +20,7 @@ import {
 } from "../../fencing/devices/agent.ts";
 import type { NodeParts } from "../parts.ts";
 
-const deviceOf = (document: ClusterDocument | null, { device }: Outlet) =>
+export const deviceOf = (document: ClusterDocument | null, { device }: Outlet) =>
   document?.devices?.flatMap((spec) => (spec.name === device && spec.type !== "lab" ? spec : []))[0];
 
 /** The trials that an agent has passed, by its file's version and its settings, each with its time. */
@@ -29,21 +28,32 @@ const passed = new Map<string, Millis>();
 /** No version covers the files that an agent loads. */
 const REPEAT_MS: Millis = 3_600_000;
 
-/** Likewise the devices that have passed a wrong login. Many such logins could lock this node out. */
-const askedWrongly = new Set<string>();
+type Answer = Awaited<ReturnType<typeof readingIn>>;
+
+/** By `loginOf`. Many wrong logins could lock this node out. */
+const withWrongLogin = new Map<string, Answer>();
+const loginOf = (spec: RemoteDeviceSpec, state: "on" | "off"): string =>
+  JSON.stringify([digestOfAgent(spec), spec, state]);
+
+/** The versions of agents that have read "on" without a network. Their device is a local one. */
+const local = new Set<string | undefined>();
+
+export async function tryIn(trial: Trial, spec: RemoteDeviceSpec, outlet: string): Promise<Answer> {
+  const read = await readingIn(trial, spec, outlet);
+  if (read === "on" && trial.outage === "unplugged") local.add(digestOfAgent(spec));
+  return read;
+}
 
 export interface Trials {
   readonly outages: readonly Outage[];
   isOn(): Promise<boolean>;
   /** Called before each trial, with the time that it may take. It throws to end them. */
   announce?(outage: Outage, patience: Millis): void;
-  /** The agent has read "on" with the wrong login. */
-  hasOwnLogin?(): void;
 }
 
 /** One at a time and seldom, because a trial takes none of the agent's locks, and its device may be a local one. */
 async function readsAsOffInAny(
-  { outages, announce, hasOwnLogin }: Omit<Trials, "isOn">,
+  { outages, announce }: Omit<Trials, "isOn">,
   spec: RemoteDeviceSpec,
   outlet: string,
 ): Promise<boolean> {
@@ -55,20 +65,49 @@ async function readsAsOffInAny(
   const files = outages === QUICK_OUTAGES ? "own" : await filesForTrials(spec, outlet);
   for (const outage of outages) {
     announce?.(outage, patienceIn({ outage, files }, spec));
-    const read = await readingIn({ outage, files }, spec, outlet);
+    const read = await tryIn({ outage, files }, spec, outlet);
     if (read === "off") return true;
-    if (read === "on" && outage === "unauthorised") hasOwnLogin?.();
+    if (outage === "unauthorised") withWrongLogin.set(loginOf(spec, "on"), read);
   }
   passed.set(key, performance.now());
   return false;
 }
 
-async function readsFailedLoginAsOff(spec: RemoteDeviceSpec, outlet: string): Promise<boolean> {
-  const key = JSON.stringify([digestOfAgent(spec), spec]);
-  if (askedWrongly.has(key) || !hasLogin(spec)) return false;
-  if ((await readingIn({ outage: "unauthorised", files: "own" }, spec, outlet)) === "off") return true;
-  askedWrongly.add(key);
-  return false;
+/** The answer with a wrong login about an outlet that reads as `state`. One about an outlet that is on says more. */
+async function readWrongly(spec: RemoteDeviceSpec, outlet: string, state: "on" | "off"): Promise<Answer> {
+  if (!hasLogin(spec)) return state;
+  const key = loginOf(spec, withWrongLogin.has(loginOf(spec, "on")) ? "on" : state);
+  if (!withWrongLogin.has(key))
+    withWrongLogin.set(key, await readingIn({ outage: "unauthorised", files: "own" }, spec, outlet));
+  return withWrongLogin.get(key) ?? null;
+}
+
+/** False if the agent of an outlet that reads as off is known to fail with a wrong login, or needs no network. */
+export async function mayHideFailedLogin(document: ClusterDocument | null, outlet: Outlet): Promise<boolean> {
+  const spec = deviceOf(document, outlet);
+  if (spec === undefined || local.has(digestOfAgent(spec))) return false;
+  return readWrongly(spec, outlet.outlet, "off").then(
+    (read) => read !== null,
+    () => true,
+  );
+}
+
+/** For `doctor` and the test: the devices that give no proof of an outlet that was off. */
+export function ownLoginAdvice(document: ClusterDocument | null): string[] {
+  const { nodes = [] } = document ?? {};
+  const devices = nodes.flatMap(({ power = [] }) => [...new Set(power.flat().map(({ device }) => device))]);
+  const named = devices.filter((device) => {
+    const spec = deviceOf(document, { device, outlet: "" });
+    if (spec === undefined || untrustedAgentOf(spec) === null || local.has(digestOfAgent(spec))) return false;
+    const isShared = devices.indexOf(device) !== devices.lastIndexOf(device);
+    return !isShared && (!hasLogin(spec) || withWrongLogin.get(loginOf(spec, "on")) === "on");
+  });
+  if (named.length === 0) return [];
+  return [
+    `the agent of ${named.join(", ")} takes no login from the document, so no trial shows how it reads a failed one. ` +
+      "An outlet that is off before the shot therefore needs `leasehold fence confirm`. " +
+      "To avoid that, let the agent use the device's user and passwordFile",
+  ];
 }
 
 /**
@@ -81,52 +120,12 @@ export async function whyUntried(document: ClusterDocument | null, outlet: Outle
   const unproven = "has passed no leasehold fence test --really";
   try {
     const lies = await readsAsOffInAny({ outages: QUICK_OUTAGES }, spec, outlet.outlet);
-    if (lies) return `its agent also says so without a network, and ${unproven}`;
-    return (await readsFailedLoginAsOff(spec, outlet.outlet))
-      ? `its agent also says so with a wrong login, and ${unproven}`
-      : null;
+    return lies ? `its agent also says so without a network, and ${unproven}` : null;
   } catch (error) {
     // Such a node could never use the agent otherwise. The warning about it stands, and `--really` names the cause.
     if (error instanceof NoTrials) return null;
     return `its agent could not be tried without a network (${messageOf(error)}), and ${unproven}`;
   }
-}
-
-export const ALL_OFF = "it reads the outlets of the nodes that run as off too";
-const SLACK_MS: Millis = 3000;
-
-/**
- * Why an "off" that `took` so long counts for nothing, by what the same agent says of `running` nodes; or null. The
- * agent may have changed since its test, by a file that it loads. That test stands unless this disproves it, because a
- * node often cannot reach its own BMC.
- */
-export async function whyLying(
-  document: ClusterDocument | null,
-  { others, own }: Readonly<Record<"others" | "own", readonly Outlet[]>>,
-  took: Millis,
-): Promise<string | null> {
-  // A false "off" comes about as fast the next time.
-  const late = () => sleep(2 * took + SLACK_MS, null, { ref: false });
-  const read = (outlet: Outlet, outage: Outage | null) => {
-    const spec = deviceOf(document, outlet);
-    return (
-      spec &&
-      Promise.race([readingIn({ outage, files: "own" }, spec, outlet.outlet).catch(() => null), late()])
-    );
-  };
-  // The agent may hold a lock while it tries to reach this node's own BMC.
-  const running = others.length > 0 ? others : own;
-  const [unplugged, ...readings] = await Promise.all([
-    read(running[0]!, "unplugged"),
-    ...running.map((outlet) => read(outlet, null)),
-  ]);
-  if (unplugged === "off") return "its agent also says so without a network";
-  if (readings.includes("off") && !readings.includes("on")) {
-    const further = await Promise.all((running === own ? [] : own).map((outlet) => read(outlet, null)));
-    if (!further.includes("on"))
-      return `${ALL_OFF}; correct the agent, or ${running.map(({ device }) => device).join(" and ")}`;
-  }
-  return null;
 }
 
 /**
@@ -148,8 +147,12 @@ export async function exposeLiar(
     fencing.findings.untried().some((each) => each.outlet.device === outlet.device);
   const saysOff =
     (await readsAsOffInAny(trials, spec, outlet.outlet)) ||
-    (isUntested && (await readsFailedLoginAsOff(spec, outlet.outlet)));
-  if (!saysOff || !(await trials.isOn())) return null;
+    (isUntested && (await readWrongly(spec, outlet.outlet, "on")) === "off");
+  if (!saysOff) return null;
+  if (!(await trials.isOn())) {
+    withWrongLogin.delete(loginOf(spec, "on"));
+    return null;
+  }
   fencing.findings.lies.set(
     agent,
     `${describeAgent(nameOfAgent(agent))} has read a machine as off when it could not reach its device, ` +

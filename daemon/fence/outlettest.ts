@@ -3,7 +3,7 @@ import { currentSession } from "../../consensus/ledger/query.ts";
 import { heardOf } from "../../consensus/sessions/liveness.ts";
 import { ALL_OUTAGES } from "../../fencing/devices/agent/outages.ts";
 import { canSpare } from "./clearance.ts";
-import { exposeLiar } from "./liars.ts";
+import { exposeLiar, ownLoginAdvice } from "./liars.ts";
 import { type Switching, within } from "./operator.ts";
 import { describeOutlet, inspectFrom, isHeard, shootersAt } from "./outlets.ts";
 import { awaitTakeover, switchOff, switchOn } from "./switching.ts";
@@ -55,6 +55,7 @@ export async function testBySwitching(switching: Switching): Promise<string> {
   const { document } = parts.replica.ledger;
   await testByReading(switching);
   await refuseLiars(switching);
+  for (const advice of ownLoginAdvice(document)) report("wanted", advice);
   for (const level of levels) {
     const harm = whyHarmful(switching);
     if (harm !== null) throw new Error(harm);
@@ -130,12 +131,6 @@ async function refuseLiars(switching: Switching): Promise<void> {
       const trials = exposeLiar(parts, node, outlet, {
         outages: ALL_OUTAGES,
         isOn: async () => isHeard(parts, node),
-        hasOwnLogin: () =>
-          report(
-            "wanted",
-            `the agent of ${outlet.device} takes no login from the document, so a failed login is NOT tested; ` +
-              "make sure that it exits with 1 then",
-          ),
         announce(outage, patience) {
           requireWanted();
           const time = `up to ${Math.ceil(patience / 1000)} s`;

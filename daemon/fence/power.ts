@@ -10,15 +10,15 @@ import { type Doubt, isDoubt } from "../../consensus/ledger/outlets.ts";
 import { isConfirmedOff } from "../../consensus/ledger/shots.ts";
 import type { FenceAttempt, Incarnation, Outlet, StopRecord } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
-import { nameOfAgent, untrustedAgentOf } from "../../fencing/devices/agent.ts";
+import { nameOfAgent } from "../../fencing/devices/agent.ts";
 import { openDeviceOf } from "../../fencing/devices/open.ts";
 import { carryOut, type PowerOrder, type PowerOutcome } from "../../fencing/edges/executor.ts";
 import { includes } from "../../fencing/policy.ts";
 import type { FenceDevice } from "../../fencing/port.ts";
 import { bootId } from "../../services/agents/storage/kernelfiles.ts";
+import { Controls, LATE_MS } from "./controls.ts";
 import { Findings, type FindingsDeps } from "./findings.ts";
 import { keyOfOrder, readingsOff } from "./journal.ts";
-import { ALL_OFF, whyLying, whyUntried } from "./liars.ts";
 
 export interface PowerDeps extends FindingsDeps {
   /** The file in which every shot is written down, and synced, before it is fired. */
@@ -69,10 +69,6 @@ export interface Power {
 
 /** A timer may fire a little early by another clock. */
 const TIMER_SLACK_MS = 20;
-/** No heartbeat is on its way for longer, also on a serial line. */
-const LATE_MS = 2000;
-/** Each may take the device's whole timeout. These are two nodes with two supplies. */
-const CONTROLS_MAX = 4;
 
 export function createPower(deps: PowerDeps): Power {
   const { document, journal, log, now } = deps;
@@ -130,42 +126,7 @@ export function createPower(deps: PowerDeps): Power {
     void findings.note(node, outlets, "wrong");
     return outlets;
   };
-  const agentOf = (device: string) =>
-    untrustedAgentOf(document()?.devices?.find(({ name }) => name === device));
-  /** The outlets of running nodes with this device's agent, if that is in no table. This node's own come first. */
-  const controlsOf = (device: string, target: NodeId): Outlet[] => {
-    if (agentOf(device) === null) return [];
-    const nodes = document()?.nodes.filter(({ name }) => name !== target) ?? [];
-    const isHeard = (node: NodeId): boolean => (deps.heardAt?.(node) ?? -Infinity) > now() - LATE_MS;
-    const running = [
-      ...nodes.filter(({ name }) => name === deps.self),
-      ...nodes.filter(({ name }) => isHeard(name)),
-    ];
-    // Also those in doubt, because the agent's first false "off" may be the cause of that.
-    return running.flatMap(({ power = [] }) =>
-      power.flat().filter((each) => agentOf(each.device) === agentOf(device)),
-    );
-  };
-  const whyUncontrolled = async (
-    name: string,
-    known: Parameters<typeof failedControl>[0],
-    target: NodeId,
-    took: Millis,
-  ): Promise<string | null> => {
-    const all = controlsOf(name, target);
-    const same = [...new Set(all.flatMap((each) => (each.device === name ? each.outlet : [])))];
-    if (same.length > 0 || all.length === 0) return failedControl(known, same);
-    const own =
-      document()
-        ?.nodes.find((each) => each.name === deps.self)
-        ?.power?.flat() ?? [];
-    const others = all.filter((each) => !includes(own, each));
-    return whyLying(
-      document(),
-      { others: others.slice(0, CONTROLS_MAX), own: all.filter((each) => includes(own, each)) },
-      took,
-    );
-  };
+  const controls = new Controls(deps, findings);
   /** The devices as they may be used for one node. `doubts` gets why each has failed, or is not believed (F10). */
   const against = (node: NodeId, isTest: boolean, doubts: Map<string, string>) => (name: string) => {
     const known = device(name);
@@ -178,11 +139,6 @@ export function createPower(deps: PowerDeps): Power {
       if (doubt !== undefined) doubts.set(name, findings.describe(node, { device: name, outlet }, doubt));
       return doubt !== undefined;
     };
-    const untried = async (outlet: string): Promise<string | null> =>
-      !isTest &&
-      findings.untried().some((each) => each.outlet.device === name && each.outlet.outlet === outlet)
-        ? whyUntried(document(), { device: name, outlet })
-        : null;
     let overdue = false;
     const wary: FenceDevice = {
       name,
@@ -190,7 +146,11 @@ export function createPower(deps: PowerDeps): Power {
       async command(outlet, action, timeout) {
         if (action === "off" && doubted(outlet, "wrong")) return false;
         const end = now() + timeout - TIMER_SLACK_MS;
-        const isAccepted = await command(outlet, action, timeout);
+        // The command begins in the first half of its time, so that no shot is late (F8).
+        const spent = await controls.before(action, node, { device: name, outlet }, () =>
+          status(outlet, timeout / 2),
+        );
+        const isAccepted = await command(outlet, action, timeout - spent);
         overdue = !isAccepted && now() >= end;
         // The queries that follow would replace the reason.
         const trouble = isAccepted ? null : known.device.trouble();
@@ -200,10 +160,8 @@ export function createPower(deps: PowerDeps): Power {
       async status(outlet, timeout) {
         const askedAt = now();
         const read = doubted(outlet, "wrong") ? null : await status(outlet, timeout);
-        const distrust =
-          read === "off"
-            ? ((await whyUncontrolled(name, known, node, now() - askedAt)) ?? (await untried(outlet)))
-            : null;
+        const reading = { node, outlet: { device: name, outlet }, read, took: now() - askedAt, isTest };
+        const distrust = await controls.objectionTo(reading, known);
         if (distrust !== null) {
           doubts.set(name, `it has read ${node} as off, and that proves nothing, because ${distrust}`);
           return null;
@@ -313,27 +271,6 @@ export function createPower(deps: PowerDeps): Power {
       return { attempts, askedAt, trouble };
     },
   };
-}
-
-/** A machine that runs has its outlet on, so an agent that reads none as on has no true answer from its device (R8). */
-async function failedControl(
-  {
-    device,
-    timeout,
-  }: {
-    readonly device: Pick<ReturnType<typeof openDeviceOf>, "status" | "trouble">;
-    readonly timeout: Millis;
-  },
-  controls: readonly string[],
-): Promise<string | null> {
-  let failure: string | undefined;
-  for (const control of controls.slice(0, CONTROLS_MAX)) {
-    const read = await device.status(control, timeout);
-    if (read === "on") return null;
-    if (read === null)
-      failure ??= `its query of ${control}, which must be on, has failed: ${device.trouble()}`;
-  }
-  return controls.length === 0 ? null : (failure ?? ALL_OFF);
 }
 
 async function write({ journal, log, wallClock }: PowerDeps, line: object): Promise<void> {

@@ -24,6 +24,7 @@ import { nestedMounts } from "../../services/nestedmounts.ts";
 import { describeFailure } from "../../services/placement/failures.ts";
 import { fitnessOf } from "../../services/placement/place.ts";
 import { leftActiveWarnings } from "../../services/placement/verdicts.ts";
+import { ownLoginAdvice } from "../fence/liars.ts";
 import { cablingAdvice, outletsNow, untriedWarnings } from "../fence/outlets.ts";
 import { keptOffWarnings } from "../fence/unanswered.ts";
 import { tooOldWarnings } from "../operations/upgrade.ts";
@@ -68,6 +69,7 @@ export function* readinessSteps(
       ...untriedWarnings(parts),
       ...keptOffWarnings(parts),
       ...cablingAdvice(parts),
+      ...ownLoginAdvice(ledger.document),
       ...nestedMounts(ledger.document).map(({ text }) => text),
       ...(ledger.document === null ? [] : fencePolicyWarnings(ledger.document)),
       ...tooOldWarnings(replica.levelState(now())),

@@ -1,6 +1,6 @@
 /** What a daemon does about a shot whose order has long ended (F9, F10), and about one that lands late. */
 import assert from "node:assert/strict";
-import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -543,68 +543,4 @@ test("a record of the journal is read although a power cut has torn the one befo
   const file = join(folder, "fencing.jsonl");
   appendFileSync(file, `{"at":1,"node":"al${JSON.stringify({ at: 2, node: "beta", action: "off" })}\n`);
   assert.equal((await readJournal(file, "alpha"))[0]?.node, "beta");
-});
-
-test("R8: an unknown agent's off counts only while it reads another outlet as on", async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), "leasehold-control-"));
-  t.after(() => rmSync(folder, { recursive: true }));
-  const [agent, answers] = [join(folder, "fence_site"), join(folder, "answers")];
-  const script = [
-    "#!/bin/sh",
-    'input=$(cat); [ "$input" != action=metadata ] || exec echo \'<resource-agent name="fence_site">',
-    '<parameters><parameter name="plug"/></parameters>',
-    '<actions><action name="off"/><action name="status"/></actions></resource-agent>\'',
-    `case $input in plug=beta*) ! grep -qs vanish ${answers} || rm "$0";; esac`,
-    `for on in $(cat ${answers}); do case $input in plug=$on*) exit 0;; esac; done`,
-    `[ $(readlink /proc/self/ns/net) = $(readlink /proc/${process.pid}/ns/net) ] ||`,
-    `case $input in plug=gamma*) [ -e ${answers} ] && exit 1;; esac`,
-    `case $input in plug=beta*) [ -e ${answers} ] && exit 1;; esac; echo Status: OFF; exit 2`,
-  ];
-  writeFileSync(agent, script.join("\n"), { mode: 0o700 });
-  const outletOf = (name: string) => ({ device: "strip", outlet: name });
-  const revised = document({
-    nodes: document().nodes.map((node) => ({
-      ...node,
-      power: [[outletOf(node.name), outletOf(`second-${node.name}`)]],
-    })),
-    devices: [{ name: "strip", type: "agent", agent, bound: 60_000, timeout: 60_000 }],
-  });
-  const fencing = createPower({
-    self: beta,
-    heardAt: (node) => (node === gamma ? performance.now() : undefined),
-    document: () => revised,
-    journal: join(folder, "fencing.jsonl"),
-    log: pino({ enabled: false }),
-    now: () => performance.now(),
-    wallClock: () => 0,
-  });
-  const query = () => fencing.power({ ...order, action: "status", outlets: [outletOf(alpha)] });
-  assert.match((await query()).trouble, /reads the outlets of the nodes that run as off too/);
-  writeFileSync(answers, "beta");
-  // Only root can set a trial up.
-  if (process.getuid?.() === 0) assert.match((await query()).trouble, /also says so without a network/);
-  // Its file is gone by the time of the trial.
-  writeFileSync(answers, "beta vanish");
-  assert.match((await query()).trouble, /could not be tried without a network \(.*is not installed/);
-  writeFileSync(agent, script.join("\n"), { mode: 0o700 });
-  await fencing.findings.note(alpha, [outletOf(alpha)], "proven");
-  for (const on of ["beta", "second-beta", "gamma"]) {
-    writeFileSync(answers, on);
-    assert.notEqual((await query()).askedAt, null, on);
-  }
-  // With a device for each node, the tested agent begins to lie by a file that it reads.
-  Object.assign(revised, {
-    devices: [...revised.devices!, { ...revised.devices![0]!, name: "other" }],
-    nodes: revised.nodes.map((node) =>
-      node.name === alpha ? node : { ...node, power: [[{ device: "other", outlet: node.name }]] },
-    ),
-  });
-  assert.notEqual((await query()).askedAt, null);
-  writeFileSync(answers, "");
-  for (const node of [beta, gamma])
-    await fencing.findings.note(node, [{ device: "other", outlet: node }], "off");
-  if (process.getuid?.() === 0)
-    assert.match((await query()).trouble, /reads the outlets of the nodes that run as off too/);
-  rmSync(answers);
-  if (process.getuid?.() === 0) assert.match((await query()).trouble, /also says so without a network$/);
 });

@@ -20,7 +20,7 @@ import { nodeId } from "../../consensus/core/types.ts";
 import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { Findings } from "../../daemon/fence/findings.ts";
-import { whyUntried } from "../../daemon/fence/liars.ts";
+import { mayHideFailedLogin } from "../../daemon/fence/liars.ts";
 import { filesForTrials, readingIn } from "../../fencing/devices/agent.ts";
 import { makeInviterCertificate, newAuthority } from "../../identity/authority.ts";
 import { program } from "../lab/documents.ts";
@@ -375,5 +375,5 @@ test("R8: a trial shows an agent that reads a failed login as off", async () => 
   const readIn = (outage: "unauthorised" | null) => readingIn({ outage, files: "own" }, spec, "1");
   assert.deepEqual([await readIn(null), await readIn("unauthorised")], ["on", "off"]);
   const document = { devices: [spec] } as unknown as ClusterDocument;
-  assert.match((await whyUntried(document, { device: spec.name, outlet: "1" })) ?? "", /with a wrong login/);
+  assert.ok(await mayHideFailedLogin(document, { device: spec.name, outlet: "1" }));
 });

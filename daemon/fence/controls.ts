@@ -1,0 +1,182 @@
+/** The readings that must agree before an agent that is in no table is believed to have read "off" (R8). */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Millis, NodeId } from "../../consensus/core/types.ts";
+import { isDoubt } from "../../consensus/ledger/outlets.ts";
+import type { ClusterDocument, Outlet } from "../../consensus/ledger/types.ts";
+import type { Outage } from "../../fencing/devices/agent/outages.ts";
+import { untrustedAgentOf } from "../../fencing/devices/agent.ts";
+import { includes } from "../../fencing/policy.ts";
+import type { InspectableDevice } from "../../fencing/port.ts";
+import type { Findings } from "./findings.ts";
+import { deviceOf, mayHideFailedLogin, tryIn, whyUntried } from "./liars.ts";
+
+/** No heartbeat is on its way for longer, also on a serial line. */
+export const LATE_MS = 2000;
+/** Each may take the device's whole timeout. These are two nodes with two supplies. */
+const CONTROLS_MAX = 4;
+const SLACK_MS: Millis = 3000;
+const ALL_OFF = "it reads the outlets of the nodes that run as off too";
+
+interface ControlsDeps {
+  readonly document: () => ClusterDocument | null;
+  readonly self?: NodeId;
+  readonly now: () => Millis;
+  readonly heardAt?: (node: NodeId) => Millis | undefined;
+}
+
+interface Reading {
+  readonly node: NodeId;
+  readonly outlet: Outlet;
+  readonly read: "on" | "off" | null;
+  readonly took: Millis;
+  readonly isTest: boolean;
+}
+
+interface Device {
+  readonly device: Pick<InspectableDevice, "status" | "trouble">;
+  readonly timeout: Millis;
+}
+
+export class Controls {
+  readonly #deps: ControlsDeps;
+  readonly #findings: Findings;
+  /** For each outlet, when it read as on before a shot from here, and when it was first believed to be off. */
+  readonly #shots = new Map<string, { readonly onAt: Millis; offAt?: Millis }>();
+
+  constructor(deps: ControlsDeps, findings: Findings) {
+    this.#deps = deps;
+    this.#findings = findings;
+  }
+
+  /** Call it before each command. Resolves with the time that it has spent on `read`. */
+  async before(
+    action: "on" | "off",
+    node: NodeId,
+    outlet: Outlet,
+    read: () => Promise<Reading["read"]>,
+  ): Promise<Millis> {
+    const { now } = this.#deps;
+    if (this.#agentOf(outlet) === null) return 0;
+    if (action === "on") this.#shots.delete(this.#keyOf(outlet));
+    if (
+      action === "on" ||
+      this.#runningBeside(node, outlet, true).some(({ device }) => device === outlet.device)
+    )
+      return 0;
+    const begun = now();
+    if ((await read()) === "on") this.#shots.set(this.#keyOf(outlet), { onAt: now() });
+    return now() - begun;
+  }
+
+  /** Why the reading is an "off" that proves nothing; or null. */
+  async objectionTo(reading: Reading, device: Device): Promise<string | null> {
+    const { node, outlet, read, took, isTest } = reading;
+    if (read !== "off" || this.#agentOf(outlet) === null) return null;
+    const document = this.#deps.document();
+    const shot = this.#shotThatExplains(reading);
+    const running = this.#runningBeside(node, outlet, shot !== undefined);
+    const same = [...new Set(running.flatMap((each) => (each.device === outlet.device ? each.outlet : [])))];
+    const ofSelf = document?.nodes.find(({ name }) => name === this.#deps.self)?.power?.flat() ?? [];
+    const own = running.filter((each) => includes(ofSelf, each));
+    const others = running.filter((each) => !includes(own, each)).slice(0, CONTROLS_MAX);
+    const isUntried = !isTest && this.#findings.untried().some((each) => includes([outlet], each.outlet));
+    const objection =
+      (same.length > 0 || running.length === 0
+        ? await failedControl(device, same)
+        : await whyLying(document, { others, own }, took)) ??
+      (isUntried ? await whyUntried(document, outlet) : null);
+    if (objection !== null) return objection;
+    if (shot !== undefined) shot.offAt ??= this.#deps.now();
+    if (shot !== undefined || same.length > 0 || !(await mayHideFailedLogin(document, outlet))) return null;
+    return (
+      "it did not read as on in half of its timeout before the shot, and its agent may say so after a failed login. " +
+      `If ${node} is off: leasehold fence confirm ${node}`
+    );
+  }
+
+  /** The shot from here that found the outlet on, unless it has failed to act in time, or the node has run since. */
+  #shotThatExplains({ node, outlet }: Reading) {
+    const { document, now, heardAt } = this.#deps;
+    const [shot, spec] = [this.#shots.get(this.#keyOf(outlet)), deviceOf(document(), outlet)];
+    if (shot === undefined || spec === undefined) return undefined;
+    const stands =
+      shot.offAt === undefined
+        ? now() < shot.onAt + spec.bound + 2 * spec.timeout
+        : (heardAt?.(node) ?? -Infinity) < shot.offAt + LATE_MS;
+    return stands ? shot : undefined;
+  }
+
+  /**
+   * The outlets of running nodes with the same agent, this node's own first. Those in doubt matter until the agent
+   * has read "on", because its first false "off" may be the cause of that doubt.
+   */
+  #runningBeside(target: NodeId, outlet: Outlet, onlySound: boolean): Outlet[] {
+    const { document, self, now, heardAt } = this.#deps;
+    const nodes = document()?.nodes.filter(({ name }) => name !== target) ?? [];
+    return [
+      ...nodes.filter(({ name }) => name === self),
+      ...nodes.filter(({ name }) => (heardAt?.(name) ?? -Infinity) > now() - LATE_MS),
+    ].flatMap(({ name, power = [] }) =>
+      power
+        .flat()
+        .filter((each) => this.#agentOf(each) === this.#agentOf(outlet))
+        .filter((each) => !onlySound || !isDoubt(this.#findings.of(name, each))),
+    );
+  }
+
+  #agentOf(outlet: Outlet): string | null {
+    return untrustedAgentOf(deviceOf(this.#deps.document(), outlet));
+  }
+
+  #keyOf(outlet: Outlet): string {
+    return JSON.stringify([deviceOf(this.#deps.document(), outlet), outlet.outlet]);
+  }
+}
+
+/** A machine that runs has its outlet on, so an agent that reads none as on has no true answer from its device (R8). */
+async function failedControl(
+  { device, timeout }: Device,
+  controls: readonly string[],
+): Promise<string | null> {
+  let failure: string | undefined;
+  for (const control of controls.slice(0, CONTROLS_MAX)) {
+    const read = await device.status(control, timeout);
+    if (read === "on") return null;
+    if (read === null)
+      failure ??= `its query of ${control}, which must be on, has failed: ${device.trouble()}`;
+  }
+  return controls.length === 0 ? null : (failure ?? ALL_OFF);
+}
+
+/**
+ * Why an "off" that `took` so long counts for nothing, by what the same agent says of `running` nodes; or null. The
+ * agent may have changed since its test, by a file that it loads. That test stands unless this disproves it, because a
+ * node often cannot reach its own BMC.
+ */
+async function whyLying(
+  document: ClusterDocument | null,
+  { others, own }: Readonly<Record<"others" | "own", readonly Outlet[]>>,
+  took: Millis,
+): Promise<string | null> {
+  // A false "off" comes about as fast the next time.
+  const late = () => sleep(2 * took + SLACK_MS, null, { ref: false });
+  const read = (outlet: Outlet, outage: Outage | null) => {
+    const spec = deviceOf(document, outlet);
+    return (
+      spec && Promise.race([tryIn({ outage, files: "own" }, spec, outlet.outlet).catch(() => null), late()])
+    );
+  };
+  // The agent may hold a lock while it tries to reach this node's own BMC.
+  const running = others.length > 0 ? others : own;
+  const [unplugged, ...readings] = await Promise.all([
+    read(running[0]!, "unplugged"),
+    ...running.map((outlet) => read(outlet, null)),
+  ]);
+  if (unplugged === "off") return "its agent also says so without a network";
+  if (readings.includes("off") && !readings.includes("on")) {
+    const further = await Promise.all((running === own ? [] : own).map((outlet) => read(outlet, null)));
+    if (!further.includes("on"))
+      return `${ALL_OFF}; correct the agent, or ${running.map(({ device }) => device).join(" and ")}`;
+  }
+  return null;
+}

@@ -1,0 +1,155 @@
+/** What must agree with the "off" of an agent that is in no table (R8). */
+import assert from "node:assert/strict";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { pino } from "pino";
+import { createPower } from "../../daemon/fence/power.ts";
+import { alpha, beta, document, gamma } from "../ledger/world.ts";
+
+const order = { node: alpha, until: Number.MAX_SAFE_INTEGER } as const;
+const AS_ROOT = { skip: process.getuid?.() !== 0 && "only root can set a trial up" };
+
+/** The daemon of beta, and a tested agent for one BMC of each node. `login` is shell code that may end the agent. */
+async function bmcs(t: TestContext, login: string) {
+  // A trial writes only to copies of the temporary folders.
+  const folder = mkdtempSync(join("/var/cache", "leasehold-bmcs-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const agent = join(folder, "fence_site");
+  const script = `#!/bin/sh
+    cd ${folder}; eval "$(cat)"
+    [ $action != metadata ] || exec echo '<resource-agent name="fence_site">
+      <parameters><parameter name="plug"/><parameter name="username"/></parameters>
+      <actions><action name="on"/><action name="off"/><action name="status"/></actions></resource-agent>'
+    [ $(readlink /proc/self/ns/net) = $(readlink /proc/${process.pid}/ns/net) ] || exit 1
+    off() { [ $action = status ] || exit 0; echo Status: OFF; exit 2; }
+    echo $username >>logins; ${login}
+    case $action in on) rm -f $plug.off;; off) touch $plug.off;; *) [ ! -e $plug.off ] || off;; esac`;
+  writeFileSync(agent, script, { mode: 0o700 });
+  const outletsOf = (name: string) => [{ device: `bmc-${name}`, outlet: name }];
+  const { nodes } = document();
+  const device = { type: "agent", agent, user: "admin", bound: 3000, timeout: 3000 } as const;
+  const revised = document({
+    nodes: nodes.map((node) => ({ ...node, power: [outletsOf(node.name)] })),
+    devices: nodes.map(({ name }) => ({ ...device, name: `bmc-${name}` })),
+  });
+  const { power, findings } = createPower({
+    self: beta,
+    document: () => revised,
+    journal: join(folder, "fencing.jsonl"),
+    log: pino({ enabled: false }),
+    now: () => performance.now(),
+    wallClock: () => 0,
+  });
+  const ask = (action: "on" | "off" | "status") => power({ ...order, action, outlets: outletsOf(alpha) });
+  await ask("status");
+  await findings.note(alpha, outletsOf(alpha), "proven");
+  return {
+    ask,
+    doubtOwn: () => findings.note(beta, outletsOf(beta), "off"),
+    touch: (name: string) => writeFileSync(join(folder, name), ""),
+    wrongLogins: () => readFileSync(join(folder, "logins"), "utf8").match(/trial/g)?.length ?? 0,
+  };
+}
+
+test(
+  "R8: an agent with its own login gives a proof only of an outlet that it has seen go off",
+  AS_ROOT,
+  async (t) => {
+    const { ask, touch, wrongLogins } = await bmcs(t, "[ ! -e $plug.rotated ] || off");
+    assert.notEqual((await ask("off")).askedAt, null);
+    assert.notEqual((await ask("off")).askedAt, null, "a second shot");
+    await ask("on");
+    touch("alpha.rotated");
+    const { askedAt, trouble } = await ask("off");
+    assert.equal(askedAt, null);
+    assert.match(trouble, /failed login.*leasehold fence confirm alpha/);
+    assert.equal(wrongLogins(), 1);
+  },
+);
+
+test(
+  "R8: an agent that fails with a wrong login also gives a proof of a machine that was off",
+  AS_ROOT,
+  async (t) => {
+    const { ask, touch } = await bmcs(t, "[ $username = admin ] || exit 1");
+    touch("alpha.off");
+    assert.notEqual((await ask("off")).askedAt, null);
+  },
+);
+
+test(
+  "R8: another node's wrong outlet does not void the proof of one that was seen to go off",
+  AS_ROOT,
+  async (t) => {
+    const { ask, touch, doubtOwn } = await bmcs(t, ":");
+    touch("beta.off");
+    await doubtOwn();
+    assert.notEqual((await ask("off")).askedAt, null);
+  },
+);
+
+test("R8: an unknown agent's off counts only while it reads another outlet as on", async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "leasehold-control-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const [agent, answers] = [join(folder, "fence_site"), join(folder, "answers")];
+  const script = [
+    "#!/bin/sh",
+    'input=$(cat); [ "$input" != action=metadata ] || exec echo \'<resource-agent name="fence_site">',
+    '<parameters><parameter name="plug"/></parameters>',
+    '<actions><action name="off"/><action name="status"/></actions></resource-agent>\'',
+    `case $input in plug=beta*) ! grep -qs vanish ${answers} || rm "$0";; esac`,
+    `for on in $(cat ${answers}); do case $input in plug=$on*) exit 0;; esac; done`,
+    `[ $(readlink /proc/self/ns/net) = $(readlink /proc/${process.pid}/ns/net) ] ||`,
+    `case $input in plug=gamma*) [ -e ${answers} ] && exit 1;; esac`,
+    `case $input in plug=beta*) [ -e ${answers} ] && exit 1;; esac; echo Status: OFF; exit 2`,
+  ];
+  writeFileSync(agent, script.join("\n"), { mode: 0o700 });
+  const outletOf = (name: string) => ({ device: "strip", outlet: name });
+  const revised = document({
+    nodes: document().nodes.map((node) => ({
+      ...node,
+      power: [[outletOf(node.name), outletOf(`second-${node.name}`)]],
+    })),
+    devices: [{ name: "strip", type: "agent", agent, bound: 60_000, timeout: 60_000 }],
+  });
+  const fencing = createPower({
+    self: beta,
+    heardAt: (node) => (node === gamma ? performance.now() : undefined),
+    document: () => revised,
+    journal: join(folder, "fencing.jsonl"),
+    log: pino({ enabled: false }),
+    now: () => performance.now(),
+    wallClock: () => 0,
+  });
+  const query = () => fencing.power({ ...order, action: "status", outlets: [outletOf(alpha)] });
+  assert.match((await query()).trouble, /reads the outlets of the nodes that run as off too/);
+  writeFileSync(answers, "beta");
+  // Only root can set a trial up.
+  if (process.getuid?.() === 0) assert.match((await query()).trouble, /also says so without a network/);
+  // Its file is gone by the time of the trial.
+  writeFileSync(answers, "beta vanish");
+  assert.match((await query()).trouble, /could not be tried without a network \(.*is not installed/);
+  writeFileSync(agent, script.join("\n"), { mode: 0o700 });
+  await fencing.findings.note(alpha, [outletOf(alpha)], "proven");
+  for (const on of ["beta", "second-beta", "gamma"]) {
+    writeFileSync(answers, on);
+    assert.notEqual((await query()).askedAt, null, on);
+  }
+  // With a device for each node, the tested agent begins to lie by a file that it reads.
+  Object.assign(revised, {
+    devices: [...revised.devices!, { ...revised.devices![0]!, name: "other" }],
+    nodes: revised.nodes.map((node) =>
+      node.name === alpha ? node : { ...node, power: [[{ device: "other", outlet: node.name }]] },
+    ),
+  });
+  assert.notEqual((await query()).askedAt, null);
+  writeFileSync(answers, "");
+  for (const node of [beta, gamma])
+    await fencing.findings.note(node, [{ device: "other", outlet: node }], "off");
+  if (process.getuid?.() === 0)
+    assert.match((await query()).trouble, /reads the outlets of the nodes that run as off too/);
+  rmSync(answers);
+  if (process.getuid?.() === 0) assert.match((await query()).trouble, /also says so without a network$/);
+});
