@@ -77,6 +77,10 @@ function scopesBelow(cgroup: string): string[] {
 
 export const allScopes = (): string[] => (hasSystemd() ? scopesBelow(userSlice()) : []);
 
+/** Those of root's containers and their monitors. */
+export const scopesOfPodman = (): string[] =>
+  scopesBelow(join(userSlice(), "../machine.slice")).filter((scope) => scope.includes("/libpod-"));
+
 /** The members whose guards would end the scope. */
 export function membersIn(runtimeDirectory: string, scope: string): string[] {
   const pids = attempt(() => processesIn(scope), []).slice(

@@ -6,7 +6,7 @@ import { messageOf } from "../../../errors.ts";
 import { cgroupMount, isPopulated, processesIn } from "../cgroup.ts";
 import { cgroupOf, processOf } from "../resources/strays.ts";
 import { hasSystemd } from "../systemctl.ts";
-import { allScopes, canReadTags, memberOf, membersIn } from "../tags.ts";
+import { allScopes, canReadTags, memberOf, membersIn, scopesOfPodman } from "../tags.ts";
 import { loginFactOf } from "./launchers.ts";
 import { stopAfterDaemon } from "./sessionorder.ts";
 
@@ -83,7 +83,7 @@ export class SessionWatch {
       if (watched.owner.isOver()) this.#watched.delete(name);
       else if (TAG_LOOKS.includes(++watched.looks)) await nextTurn(this.#readTag(watched));
     }
-    const scopes = new Set(allScopes());
+    const scopes = new Set([...allScopes(), ...scopesOfPodman()]);
     for (const [scope, session] of this.#sessions)
       if (!scopes.has(scope) || session?.owner.isOver()) this.#sessions.delete(scope);
     for (const scope of scopes) {
@@ -158,5 +158,7 @@ async function order(scope: string, session: Session): Promise<void> {
   }, messageOf);
   if (why === null || session.hasWarned || !isPopulated(scope)) return;
   session.hasWarned = true;
-  session.owner.warn(`a shutdown may end its login session too early, so move the group before one: ${why}`);
+  session.owner.warn(
+    `a shutdown may end its ${basename(scope)} too early, so move the group before one: ${why}`,
+  );
 }

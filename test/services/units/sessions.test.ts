@@ -135,17 +135,22 @@ test("G14: a command in a login session is adopted, and its stop spares a sessio
   assert.deepEqual([await isRunning("sleep 346[12]"), await isRunning("sleep 3469")], [false, true]);
 });
 
-test("G14: systemd ends a member's login session only after the daemon", async (t) => {
-  if (!(await hasLogind())) return t.skip("no logind");
-  const stop = `ExecStop=sh -c "sleep 1; pgrep -fx 'sleep 3465' && : > /run/in-order"`;
-  await machine.run(["systemd-run", "-u", "leaseholdd", "-p", stop, "sleep", "1000"]);
-  await newDriver().ask("start", command("exec /bin/su -c 'exec sleep 3465'"));
-  const isOrdered = async () =>
-    (await machine.tryRun(["systemctl", "is-active", "leasehold-after-*"])).status === 0;
-  await until("the order", isOrdered);
-  await machine.run(["systemctl", "stop", "leaseholdd", "session-*.scope"]);
-  assert.deepEqual([await has("/run/in-order"), await isOrdered()], [true, false]);
-});
+for (const [what, launcher, scope] of [
+  ["login session", "/bin/su", "session-*.scope"],
+  ["container of Podman", "/run/engine --scope --slice=machine --unit=libpod-1 sh", "libpod-1.scope"],
+] as const)
+  test(`G14: systemd ends a member's ${what} only after the daemon`, async (t) => {
+    if (!(await hasLogind())) return t.skip("no logind");
+    await machine.run(["sh", "-c", "rm -f /run/in-order; ln -sf /usr/bin/systemd-run /run/engine"]);
+    const stop = `ExecStop=sh -c "sleep 1; pgrep -fx 'sleep 3465' && : > /run/in-order"`;
+    await machine.run(["systemd-run", "-u", "leaseholdd", "-p", stop, "sleep", "1000"]);
+    await newDriver().ask("start", command(`exec ${launcher} -c 'exec sleep 3465'`));
+    const isOrdered = async () =>
+      (await machine.tryRun(["systemctl", "is-active", "leasehold-after-*"])).status === 0;
+    await until("the order", isOrdered);
+    await machine.run(["systemctl", "stop", "leaseholdd", scope]);
+    assert.deepEqual([await has("/run/in-order"), await isOrdered()], [true, false]);
+  });
 
 test("G14: a member that opens a login session without its tag is refused, and that session ends", async (t) => {
   if (!(await hasLogind())) return t.skip("no logind");
