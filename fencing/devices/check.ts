@@ -1,6 +1,7 @@
 /** Holds a document's devices against this machine: their agents' metadata, and their secret files. */
 
 import { stat } from "node:fs/promises";
+import { basename } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import { fieldName, type Problem, type Source } from "../../configuration/yaml.ts";
@@ -10,7 +11,7 @@ import { type FenceDeviceSpec, ONLY_OUTLET, type RemoteDeviceSpec } from "../../
 import { findingOf, type OutletRecord, recordOf, testOf } from "../../consensus/ledger/outlets.ts";
 import type { ClusterDocument, Outlet } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
-import { describeAgent } from "./agent/known.ts";
+import { describeAgent, refusalOf } from "./agent/known.ts";
 import { type Metadata, metadataOf } from "./agent/metadata.ts";
 import { type Objection, objectionsTo, objectionsToAddress, plugOf, presetOf } from "./agent/parameters.ts";
 import { siteProgramsOf, versionOf } from "./agent/programs.ts";
@@ -145,7 +146,11 @@ async function examineAgent(
       metadata,
     };
   } catch (error) {
-    const objections = [{ field: [spec.type === "agent" ? "agent" : "type"], text: messageOf(error) }];
+    // To install it would not help.
+    const name = basename(presetOf(spec).agent);
+    const refusal = refusalOf(name);
+    const text = refusal === null ? messageOf(error) : `${name} ${refusal}`;
+    const objections = [{ field: [spec.type === "agent" ? "agent" : "type"], text }];
     return { objections, isKnown: false };
   }
 }

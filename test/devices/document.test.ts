@@ -90,6 +90,7 @@ const REFUSED: readonly [string, string, RegExp][] = [
   ["a password", documentWith(`${IPMI}, password: hunter2`), /password-file/],
   ["a password as an option", documentWith(`${IPMI}, options: {passwd: hunter2}`), /is a secret/],
   ["a password as a path", documentWith("type: wti, address: a, password-file: hunter2"), /absolute path/],
+  ["a refused agent that is not there", documentWith("type: agent, agent: /no/fence_scsi"), /proves no stop/],
   ["an agent that is not there", documentWith("type: agent, agent: fence_nothing"), /not installed/],
   [
     "an agent that leaves the machine running",

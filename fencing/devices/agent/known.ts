@@ -100,6 +100,13 @@ export const KNOWN_AGENTS: ReadonlyMap<string, Finding> = new Map(
   ROWS.flatMap(([agents, finding]) => agents.split(" ").map((agent) => [`fence_${agent}`, finding] as const)),
 );
 
+/** Completes a sentence that begins with the name of a refused agent. Null for any other. */
+export function refusalOf(name: string): string | null {
+  const finding = KNOWN_AGENTS.get(name);
+  if (finding?.type !== "false") return null;
+  return `${finding.why}, which proves no stop (R8); use ${finding.instead ?? "a watchdog or another agent"}`;
+}
+
 /** For messages about an agent that the table does not answer for. `name` is that of its metadata. */
 export const describeAgent = (name: string, otherwise = name): string =>
   KNOWN_AGENTS.has(name) ? `a wrapper or copy of ${name}` : otherwise;

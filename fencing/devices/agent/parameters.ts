@@ -1,6 +1,6 @@
 /** Turns the fields of a device into its agent's parameters, and checks them against the metadata. Pure. */
 import { ONLY_OUTLET, type RemoteDeviceSpec, type ShortForm } from "../../../consensus/ledger/devices.ts";
-import { KNOWN_AGENTS } from "./known.ts";
+import { KNOWN_AGENTS, refusalOf } from "./known.ts";
 import type { Metadata, Parameter } from "./metadata.ts";
 
 interface Preset {
@@ -158,8 +158,7 @@ export function objectionsTo(
 
 function whyNoProof({ settle }: RemoteDeviceSpec, { name, actions, isolates }: Metadata): string | null {
   const finding = KNOWN_AGENTS.get(name);
-  if (finding?.type === "false")
-    return `${finding.why}, which proves no stop (R8); use ${finding.instead ?? "a watchdog or another agent"}`;
+  if (finding?.type === "false") return refusalOf(name);
   const lacking = ["off", "status"].find((action) => !actions.includes(action));
   if (lacking !== undefined)
     return `has no action "${lacking}", so it proves no stop (R8); use another agent`;
