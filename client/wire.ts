@@ -281,10 +281,15 @@ export class Wire {
     const isEnded =
       (why instanceof Closed || (why as NodeJS.ErrnoException).code === "ECONNRESET") &&
       !this.target.startsWith("unix:");
-    const hint = isEnded
-      ? "a node ends connections when it stops, when they come too fast, and beyond the 64 that one key may have. " +
-        "Its log says why"
-      : "is leaseholdd running there, and may you open it?";
+    const isForeign = /SELF_SIGNED|UNABLE_TO_VERIFY|CERT_SIGNATURE/.test(
+      `${(why as NodeJS.ErrnoException).code}`,
+    );
+    const hint = isForeign
+      ? "this key is of another cluster, or of a former authority; make a new one: leasehold keys add"
+      : isEnded
+        ? "a node ends connections when it stops, when they come too fast, and beyond the 64 that one key may have. " +
+          "Its log says why"
+        : "is leaseholdd running there, and may you open it?";
     // A name with several addresses fails once for each.
     const reason = why instanceof AggregateError ? why.errors.map(messageOf).join(", ") : why.message;
     const text = `${this.target}: ${reason}; ${hint}`;

@@ -201,7 +201,7 @@ test("a client does not speak to a server that is no node of its cluster", async
   const member = await makeClientCertificate(other, "admin");
   const tls = { ca: other.certificate, cert: member.certificate, key: member.key };
   const client = connectCluster(`127.0.0.1:${port}`, tls, 2000);
-  await assert.rejects(client.status(), withCode("unreachable", /./));
+  await assert.rejects(client.status(), withCode("unreachable", /of another cluster, or of a former/));
   client.close();
 });
 
