@@ -49,20 +49,11 @@ export class Controls {
   }
 
   /** Call it before each command. Resolves with the time that it has spent on `read`. */
-  async before(
-    action: "on" | "off",
-    node: NodeId,
-    outlet: Outlet,
-    read: () => Promise<Reading["read"]>,
-  ): Promise<Millis> {
+  async before(action: "on" | "off", outlet: Outlet, read: () => Promise<Reading["read"]>): Promise<Millis> {
     const { now } = this.#deps;
     if (this.#agentOf(outlet) === null) return 0;
     if (action === "on") this.#shots.delete(this.#keyOf(outlet));
-    if (
-      action === "on" ||
-      this.#runningBeside(node, outlet, true).some(({ device }) => device === outlet.device)
-    )
-      return 0;
+    if (action === "on") return 0;
     const begun = now();
     if ((await read()) === "on") this.#shots.set(this.#keyOf(outlet), { onAt: now() });
     return now() - begun;
@@ -87,7 +78,7 @@ export class Controls {
       (isUntried ? await whyUntried(document, outlet) : null);
     if (objection !== null) return objection;
     if (shot !== undefined) shot.offAt ??= this.#deps.now();
-    if (shot !== undefined || same.length > 0 || !(await mayHideFailedLogin(document, outlet))) return null;
+    if (shot !== undefined || !(await mayHideFailedLogin(document, outlet))) return null;
     return (
       "it did not read as on in half of its timeout before the shot, and its agent may say so after a failed login. " +
       `If ${node} is off: leasehold fence confirm ${node}`

@@ -94,13 +94,9 @@ export async function mayHideFailedLogin(document: ClusterDocument | null, outle
 
 /** For `doctor` and the test: the devices that give no proof of an outlet that was off. */
 export function ownLoginAdvice(document: ClusterDocument | null): string[] {
-  const { nodes = [] } = document ?? {};
-  const devices = nodes.flatMap(({ power = [] }) => [...new Set(power.flat().map(({ device }) => device))]);
-  const named = devices.filter((device) => {
-    const spec = deviceOf(document, { device, outlet: "" });
-    if (spec === undefined || untrustedAgentOf(spec) === null || local.has(digestOfAgent(spec))) return false;
-    const isShared = devices.indexOf(device) !== devices.lastIndexOf(device);
-    return !isShared && (!hasLogin(spec) || withWrongLogin.get(loginOf(spec, "on")) === "on");
+  const named = (document?.devices ?? []).flatMap((spec) => {
+    if (spec.type === "lab" || untrustedAgentOf(spec) === null || local.has(digestOfAgent(spec))) return [];
+    return !hasLogin(spec) || withWrongLogin.get(loginOf(spec, "on")) === "on" ? spec.name : [];
   });
   if (named.length === 0) return [];
   return [

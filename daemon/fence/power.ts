@@ -147,7 +147,7 @@ export function createPower(deps: PowerDeps): Power {
         if (action === "off" && doubted(outlet, "wrong")) return false;
         const end = now() + timeout - TIMER_SLACK_MS;
         // The command begins in the first half of its time, so that no shot is late (F8).
-        const spent = await controls.before(action, node, { device: name, outlet }, () =>
+        const spent = await controls.before(action, { device: name, outlet }, () =>
           status(outlet, timeout / 2),
         );
         const isAccepted = await command(outlet, action, timeout - spent);

@@ -12,7 +12,7 @@ const order = { node: alpha, until: Number.MAX_SAFE_INTEGER } as const;
 const AS_ROOT = { skip: process.getuid?.() !== 0 && "only root can set a trial up" };
 
 /** The daemon of beta, and a tested agent for one BMC of each node. `login` is shell code that may end the agent. */
-async function bmcs(t: TestContext, login: string) {
+async function bmcs(t: TestContext, login: string, isOneDevice = false) {
   // A trial writes only to copies of the temporary folders.
   const folder = mkdtempSync(join("/var/cache", "leasehold-bmcs-"));
   t.after(() => rmSync(folder, { recursive: true }));
@@ -27,7 +27,7 @@ async function bmcs(t: TestContext, login: string) {
     echo $username >>logins; ${login}
     case $action in on) rm -f $plug.off;; off) touch $plug.off;; *) [ ! -e $plug.off ] || off;; esac`;
   writeFileSync(agent, script, { mode: 0o700 });
-  const outletsOf = (name: string) => [{ device: `bmc-${name}`, outlet: name }];
+  const outletsOf = (name: string) => [{ device: `bmc-${isOneDevice ? alpha : name}`, outlet: name }];
   const { nodes } = document();
   const device = { type: "agent", agent, user: "admin", bound: 3000, timeout: 3000 } as const;
   const revised = document({
@@ -90,15 +90,22 @@ test(
   },
 );
 
-test("R8: an unknown agent's off counts only while it reads another outlet as on", async (t) => {
+test("R8: another outlet that reads as on says nothing of the login for this one", AS_ROOT, async (t) => {
+  const { ask, touch } = await bmcs(t, "[ ! -e $plug.rotated ] || off", true);
+  touch("alpha.rotated");
+  assert.equal((await ask("off")).askedAt, null);
+});
+
+test("R8: an unknown agent's off counts only while it reads another outlet as on", AS_ROOT, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "leasehold-control-"));
   t.after(() => rmSync(folder, { recursive: true }));
   const [agent, answers] = [join(folder, "fence_site"), join(folder, "answers")];
   const script = [
     "#!/bin/sh",
     'input=$(cat); [ "$input" != action=metadata ] || exec echo \'<resource-agent name="fence_site">',
-    '<parameters><parameter name="plug"/></parameters>',
+    '<parameters><parameter name="plug"/><parameter name="username"/></parameters>',
     '<actions><action name="off"/><action name="status"/></actions></resource-agent>\'',
+    'case $input in *leasehold-trial*) exit 1;; esac; input=$(echo "$input" | grep ^plug=)',
     `case $input in plug=beta*) ! grep -qs vanish ${answers} || rm "$0";; esac`,
     `for on in $(cat ${answers}); do case $input in plug=$on*) exit 0;; esac; done`,
     `[ $(readlink /proc/self/ns/net) = $(readlink /proc/${process.pid}/ns/net) ] ||`,
@@ -112,7 +119,7 @@ test("R8: an unknown agent's off counts only while it reads another outlet as on
       ...node,
       power: [[outletOf(node.name), outletOf(`second-${node.name}`)]],
     })),
-    devices: [{ name: "strip", type: "agent", agent, bound: 60_000, timeout: 60_000 }],
+    devices: [{ name: "strip", type: "agent", agent, user: "admin", bound: 60_000, timeout: 60_000 }],
   });
   const fencing = createPower({
     self: beta,
@@ -126,8 +133,7 @@ test("R8: an unknown agent's off counts only while it reads another outlet as on
   const query = () => fencing.power({ ...order, action: "status", outlets: [outletOf(alpha)] });
   assert.match((await query()).trouble, /reads the outlets of the nodes that run as off too/);
   writeFileSync(answers, "beta");
-  // Only root can set a trial up.
-  if (process.getuid?.() === 0) assert.match((await query()).trouble, /also says so without a network/);
+  assert.match((await query()).trouble, /also says so without a network/);
   // Its file is gone by the time of the trial.
   writeFileSync(answers, "beta vanish");
   assert.match((await query()).trouble, /could not be tried without a network \(.*is not installed/);
@@ -148,8 +154,8 @@ test("R8: an unknown agent's off counts only while it reads another outlet as on
   writeFileSync(answers, "");
   for (const node of [beta, gamma])
     await fencing.findings.note(node, [{ device: "other", outlet: node }], "off");
-  if (process.getuid?.() === 0)
-    assert.match((await query()).trouble, /reads the outlets of the nodes that run as off too/);
+
+  assert.match((await query()).trouble, /reads the outlets of the nodes that run as off too/);
   rmSync(answers);
-  if (process.getuid?.() === 0) assert.match((await query()).trouble, /also says so without a network$/);
+  assert.match((await query()).trouble, /also says so without a network$/);
 });
