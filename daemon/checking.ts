@@ -65,7 +65,11 @@ async function check(job: Extract<Job, { type: "check" }>): Promise<ApplyVerdict
   // Without an answer no unit is excused, and this node's patrol names the remedy.
   const states = asked.length === 0 ? [] : [await unitStatesWithMounts(asked).catch(() => new Map())];
   const forced = job.force
-    ? await forcedIn(checked.document, [...states, ...(job.peerUnits?.values() ?? [])])
+    ? await forcedIn(
+        checked.document,
+        [...states, ...(job.peerUnits?.values() ?? [])],
+        checked.changes.length === 0,
+      )
     : [];
   return withGuardedMembers(checked, source, job.restored ?? job.current, forced);
 }

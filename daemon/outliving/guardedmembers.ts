@@ -31,24 +31,30 @@ export const startsOf = (state: UnitState) =>
   [state, ...state.parts.values()].flatMap(({ starts = [] }) => starts);
 
 const RUNS_ARGUMENT =
-  /(^|\/)((ba|da|k|z)?sh|env|su|sudo|runuser|setpriv|flock|timeout|(io)?nice|chrt|taskset)$/;
+  /(^|\/)((ba|da|k|z)?sh|env|su|sudo|runuser|setpriv|flock|timeout|(io)?nice|chrt|taskset|stdbuf|systemd-cat|nohup)$/;
 
 /** Only the holder can read a script there, also by a link. */
-function mayRunFromDisk({ members }: GroupSpec, command: readonly string[]): boolean {
+function mayRunFromDisk({ members }: GroupSpec, command: readonly string[], byAnyPath: boolean): boolean {
   const places = members.flatMap((each) => (each.type === "resource" ? (mountOf(each)?.at ?? []) : []));
   if (places.length === 0 || isProvenRun(command)) return false;
   const [program = ""] = command;
-  const scripts = pathsNamedBy(command).filter((path) => RUNS_ARGUMENT.test(program) || path.endsWith(".sh"));
+  const scripts = pathsNamedBy(command).filter(
+    (path) => byAnyPath || RUNS_ARGUMENT.test(program) || path.endsWith(".sh"),
+  );
   return [program, ...scripts]
     .filter(isAbsolute)
     .map((path) => localPathOf(path))
     .some((real) => real === null || places.some((at) => real.startsWith(`${resolve(at)}/`)));
 }
 
-/** The members whose guests `--force` allows. `states` are those of each node. */
+/**
+ * The members whose guests `--force` allows. `states` are those of each node. An argument on the disk is mostly data,
+ * so it counts as a script only if the revision `isForForce` alone.
+ */
 export async function forcedIn(
   { groups }: ClusterDocument,
   states: readonly UnitStates[],
+  isForForce = false,
 ): Promise<MemberSpec[]> {
   const forced: MemberSpec[] = [];
   for (const group of groups.filter((each) => !reliesOnGuard(each)))
@@ -57,7 +63,7 @@ export async function forcedIn(
       const commands = member.type === "command" ? [member.command] : units.flatMap(startsOf);
       const hasGuest =
         member.type === "command" ? await laterGuestIn(commands, true) : units.some((each) => each.unended);
-      if (hasGuest || commands.some((each) => mayRunFromDisk(group, each))) forced.push(member);
+      if (hasGuest || commands.some((each) => mayRunFromDisk(group, each, isForForce))) forced.push(member);
     }
   return forced;
 }

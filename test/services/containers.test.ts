@@ -272,6 +272,19 @@ test("G14: a call of Compose without services also claims one that is added to i
   }
 });
 
+test("G14: a one-off of Compose owns only the services that have begun with it", async () => {
+  const call = {
+    words: "docker compose run dump".split(" "),
+    folder: "/opt/shop",
+    composeFile: "",
+    isDirect: true,
+  };
+  const noted = { ...call, since: Date.parse(CALLED), listed: null, services: [], environment: null };
+  const all = [container("web", BEFORE, "compose.yaml"), container("db", AFTER, "compose.yaml")];
+  const { named, claims } = await ownAmong(all, [noted as unknown as Noted]);
+  assert.deepEqual([named, claims.map(({ key }) => key)], [[], ["shop db"]]);
+});
+
 test("G14: a call is taken at its word only if it has reached root's engine", () => {
   const reaches = (options: string, host = "", user = 0) => {
     const words = `docker ${options}`.trim().split(" ");

@@ -278,7 +278,8 @@ export class ContainerWatch {
       if (claims.length > 0 && !this.#over.aborted) void keepUntilDaemonStops(engine, this.#options.warn);
       await this.#restartOlder(engine, all);
       const isOwn = (each: Container): boolean =>
-        claims.some(({ key }) => key === each.Id) || identitiesOf(each).some((id) => identities.includes(id));
+        claims.some(({ key }) => key === each.Id || key === identitiesOf(each)[0]) ||
+        identitiesOf(each).some((id) => identities.includes(id));
       for (const container of forbidsPolicy ? all.filter(hasPolicy).filter(isOwn) : [])
         isClean = (await this.#removePolicy(engine, container)) && isClean;
     }

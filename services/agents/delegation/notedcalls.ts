@@ -120,7 +120,8 @@ export async function ownAmong(all: readonly Container[], noted: readonly Noted[
     const guessed = !call.hasNamed && call.isDirect ? ofCall(call, doneAt(call)) : made;
     call.guessed = guessed.map(({ Id }) => ({ key: Id, isId: true, isSure: call.hasNamed === true }));
     const lasting = isNameless ? [] : found.filter((each) => !isCompose || !isOneOff(each));
-    named.push(...lasting);
+    // The other services of a one-off's file may be the machine's own.
+    if (!isCompose || verb !== "run") named.push(...lasting);
     for (const each of verb === "update" ? [] : lasting) {
       const isSure = isSurelyOf(each, call);
       if (isSure || (!call.isUp && hasBegunSince(each, call)))
