@@ -16,6 +16,7 @@ import { messageOf } from "../../errors.ts";
 import { findProgram } from "../../services/agents/exec.ts";
 import { NO_PERL } from "../../services/agents/guard.ts";
 import { belongsToSystem, missingAgent } from "../../services/agents/resources/kinds.ts";
+import { needsServer } from "../../services/agents/storage/localfiles.ts";
 import { hasSystemd } from "../../services/agents/systemctl.ts";
 import { missingUnit, type UnitState } from "../../services/agents/unit.ts";
 import type { Foreign } from "./foreign.ts";
@@ -104,6 +105,7 @@ export function missingPrograms(
 
 function caFault(file: string): string | null {
   try {
+    if (needsServer(file)) return null;
     accessSync(file, constants.R_OK);
     return statSync(file).isFile() ? null : `the ca "${file}" is not a file; name a file with certificates`;
   } catch (error) {

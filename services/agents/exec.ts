@@ -13,6 +13,8 @@ import {
 } from "node:fs";
 import { delimiter, join } from "node:path";
 import { LeaseholdError } from "../../errors.ts";
+import { needsServer } from "./storage/localfiles.ts";
+import { listMounts, type Mount } from "./storage/mounts.ts";
 
 /** These variables describe the daemon's own process. */
 const NOT_INHERITED = [
@@ -47,14 +49,17 @@ export function findProgram(name: string, path: string): string {
   const places = name.includes("/")
     ? [name]
     : path.split(delimiter).map((folder) => join(folder || ".", name));
+  const mounts = process.platform === "linux" ? listMounts() : [];
   for (const place of name === "" ? [] : places) {
+    // A look could hold up the heartbeats. The shell that runs the program finds it.
+    if (needsServer(place, mounts)) return name;
     try {
       accessSync(place, constants.X_OK);
       if (!statSync(place).isFile()) continue;
     } catch {
       continue; // not here
     }
-    const missing = missingInterpreter(place);
+    const missing = missingInterpreter(place, mounts);
     if (missing === null) return place;
     throw new LeaseholdError("service", `the command "${name}" cannot run: ${missing}`);
   }
@@ -63,7 +68,7 @@ export function findProgram(name: string, path: string): string {
 }
 
 /** Explains a bad `#!` line. The kernel would report it as if the script itself were missing. */
-function missingInterpreter(file: string): string | null {
+function missingInterpreter(file: string, mounts: readonly Mount[]): string | null {
   const begin = Buffer.alloc(256);
   try {
     const fd = openSync(file, constants.O_RDONLY);
@@ -73,7 +78,7 @@ function missingInterpreter(file: string): string | null {
     return null; // an executable need not be readable
   }
   const program = /^#![ \t]*([^ \t\n\0]+)/.exec(begin.toString("latin1"))?.[1];
-  if (program === undefined || existsSync(program)) return null;
+  if (program === undefined || needsServer(program, mounts) || existsSync(program)) return null;
   return program.endsWith("\r")
     ? "its lines end as on Windows; convert it: sed -i 's/\\r$//' FILE"
     : `its first line names ${program}, which is not there`;

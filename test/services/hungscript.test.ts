@@ -7,12 +7,13 @@ import { test } from "node:test";
 const TEXTS = new URL("../../services/agents/delegation/texts.js", import.meta.url);
 const HANG = "exec 7<>/dev/fuse; mount -i -c -t fuse -o fd=7,rootmode=40000,user_id=0,group_id=0 nas /mnt";
 
-test("the search for scripts there leaves the daemon its threads", {
+test("the search for scripts and programs there leaves the daemon its threads", {
   skip: !existsSync("/dev/fuse") && "needs FUSE",
 }, () => {
   const program = `
     const { shellStepsIn } = await import("${TEXTS}");
     await shellStepsIn([["/mnt/app", "/mnt/a", "/mnt/b", "/mnt/c", "/mnt/d"]]);
+    (await import("${new URL("../exec.js", TEXTS)}")).findProgram("/mnt/app", "");
     console.log((await (await import("node:fs/promises")).stat("/")).isDirectory());`;
   const words = [
     "-m",

@@ -5,6 +5,7 @@ import type { Resource } from "../../port.ts";
 import { findProgram } from "../exec.ts";
 import { withMountsElsewhere } from "../storage/agentmounts.ts";
 import { filesystemAgent } from "../storage/filesystem.ts";
+import { needsServer } from "../storage/localfiles.ts";
 import { nfsAgent } from "../storage/nfs.ts";
 import { withVolumeGroupRules } from "../storage/volumegroup.ts";
 import type { ResourceAgent } from "./agent.ts";
@@ -36,7 +37,8 @@ export function missingAgent({ kind, subject }: Resource): string | null {
   if (kind !== "ocf" && kind !== "lsb") return null;
   const program = kind === "ocf" ? ocfProgram(subject) : lsbProgram(subject);
   const from = subject.startsWith("heartbeat:") ? "the package resource-agents" : "it";
-  if (!existsSync(program)) return `${program} is not there; check its name, or install ${from}`;
+  if (!needsServer(program) && !existsSync(program))
+    return `${program} is not there; check its name, or install ${from}`;
   try {
     findProgram(program, "");
     return null;
