@@ -8,7 +8,7 @@ import { untrustedAgentOf } from "../../fencing/devices/agent.ts";
 import { includes } from "../../fencing/policy.ts";
 import type { InspectableDevice } from "../../fencing/port.ts";
 import type { Findings } from "./findings.ts";
-import { deviceOf, mayHideFailedLogin, tryIn, whyUntried } from "./liars.ts";
+import { deviceOf, mayHideFailedLogin, needsFirstQuery, tryIn, whyUntried } from "./liars.ts";
 
 /** No heartbeat is on its way for longer, also on a serial line. */
 export const LATE_MS = 2000;
@@ -49,14 +49,32 @@ export class Controls {
   }
 
   /** Call it before each command. Resolves with the time that it has spent on `read`. */
-  async before(action: "on" | "off", outlet: Outlet, read: () => Promise<Reading["read"]>): Promise<Millis> {
+  async before(
+    action: "on" | "off",
+    node: NodeId,
+    outlet: Outlet,
+    read: () => Promise<Reading["read"]>,
+  ): Promise<Millis> {
     const { now } = this.#deps;
     if (this.#agentOf(outlet) === null) return 0;
     if (action === "on") this.#shots.delete(this.#keyOf(outlet));
     if (action === "on") return 0;
+    const hasDoubtedControl =
+      this.#runningBeside(node, outlet, true).length < this.#runningBeside(node, outlet, false).length;
+    if (!needsFirstQuery(deviceOf(this.#deps.document(), outlet)!) && !hasDoubtedControl) return 0;
     const begun = now();
     if ((await read()) === "on") this.#shots.set(this.#keyOf(outlet), { onAt: now() });
     return now() - begun;
+  }
+
+  /** An operator's order on another node has just switched this one off, by these same rules. */
+  noteOff(node: NodeId): void {
+    const at = this.#deps.now();
+    for (const outlet of this.#deps
+      .document()
+      ?.nodes.find(({ name }) => name === node)
+      ?.power?.flat() ?? [])
+      this.#shots.set(this.#keyOf(outlet), { onAt: at, offAt: at });
   }
 
   /** Why the reading is an "off" that proves nothing; or null. */

@@ -82,6 +82,12 @@ async function readWrongly(spec: RemoteDeviceSpec, outlet: string, state: "on" |
   return withWrongLogin.get(key) ?? null;
 }
 
+/** Whether a shot must begin with a query, as far as this node knows without a further trial. */
+export const needsFirstQuery = (spec: RemoteDeviceSpec): boolean =>
+  untrustedAgentOf(spec) !== null &&
+  !local.has(digestOfAgent(spec)) &&
+  (!hasLogin(spec) || withWrongLogin.get(loginOf(spec, "on")) !== null);
+
 /** False if the agent of an outlet that reads as off is known to fail with a wrong login, or needs no network. */
 export async function mayHideFailedLogin(document: ClusterDocument | null, outlet: Outlet): Promise<boolean> {
   const spec = deviceOf(document, outlet);
@@ -95,7 +101,7 @@ export async function mayHideFailedLogin(document: ClusterDocument | null, outle
 /** For `doctor` and the test: the devices that give no proof of an outlet that was off. */
 export function ownLoginAdvice(document: ClusterDocument | null): string[] {
   const named = (document?.devices ?? []).flatMap((spec) => {
-    if (spec.type === "lab" || untrustedAgentOf(spec) === null || local.has(digestOfAgent(spec))) return [];
+    if (spec.type === "lab" || !needsFirstQuery(spec)) return [];
     return !hasLogin(spec) || withWrongLogin.get(loginOf(spec, "on")) === "on" ? spec.name : [];
   });
   if (named.length === 0) return [];
@@ -138,12 +144,9 @@ export async function exposeLiar(
   const spec = deviceOf(document, outlet);
   const agent = untrustedAgentOf(spec);
   if (spec === undefined || agent === null) return null;
-  const isUntested =
-    trials.outages === QUICK_OUTAGES &&
-    fencing.findings.untried().some((each) => each.outlet.device === outlet.device);
   const saysOff =
-    (await readsAsOffInAny(trials, spec, outlet.outlet)) ||
-    (isUntested && (await readWrongly(spec, outlet.outlet, "on")) === "off");
+    (trials.outages === QUICK_OUTAGES && (await readWrongly(spec, outlet.outlet, "on")) === "off") ||
+    (await readsAsOffInAny(trials, spec, outlet.outlet));
   if (!saysOff) return null;
   if (!(await trials.isOn())) {
     withWrongLogin.delete(loginOf(spec, "on"));

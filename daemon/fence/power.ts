@@ -45,6 +45,7 @@ interface OffReading {
 export interface Power {
   readonly journal: string;
   readonly findings: Findings;
+  readonly controls: Pick<Controls, "noteOff">;
   /** Nodes for which no device answered the newest order, with what the devices reported. */
   readonly unanswered: ReadonlyMap<NodeId, { readonly devices: string; readonly at: Millis }>;
   /** For each node, the newest shot from here that was read as off, with its incarnation before that. */
@@ -147,7 +148,7 @@ export function createPower(deps: PowerDeps): Power {
         if (action === "off" && doubted(outlet, "wrong")) return false;
         const end = now() + timeout - TIMER_SLACK_MS;
         // The command begins in the first half of its time, so that no shot is late (F8).
-        const spent = await controls.before(action, { device: name, outlet }, () =>
+        const spent = await controls.before(action, node, { device: name, outlet }, () =>
           status(outlet, timeout / 2),
         );
         const isAccepted = await command(outlet, action, timeout - spent);
@@ -180,6 +181,7 @@ export function createPower(deps: PowerDeps): Power {
   return {
     journal,
     findings,
+    controls,
     unanswered,
     readAsOff,
     noteIfRanOn,

@@ -85,9 +85,9 @@ export function agentDriver(spec: RemoteDeviceSpec): Driver {
   };
 }
 
-/** Whether a trial can give the agent a wrong one. */
+/** Whether a trial can give the agent a wrong one. With a wrong user alone, its own search for a password fails. */
 export const hasLogin = (spec: RemoteDeviceSpec): boolean =>
-  (spec.user ?? spec.passwordFile ?? spec.secretFiles) !== undefined;
+  (spec.passwordFile ?? spec.secretFiles) !== undefined;
 
 /** This node lacks a right or a program that every trial needs. */
 export class NoTrials extends Error {}

@@ -135,6 +135,7 @@ function open(
       journal: "",
       unanswered: new Map(),
       findings: new Findings({ document: () => null }),
+      controls: { noteOff: () => {} },
       keepOff: () => {},
       isKeptOff: () => false,
       readAsOff: new Map(),

@@ -5,11 +5,18 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { pino } from "pino";
+import { inspectOutlet } from "../../daemon/fence/outlets.ts";
 import { createPower } from "../../daemon/fence/power.ts";
+import type { NodeParts } from "../../daemon/parts.ts";
 import { alpha, beta, document, gamma } from "../ledger/world.ts";
 
 const order = { node: alpha, until: Number.MAX_SAFE_INTEGER } as const;
 const AS_ROOT = { skip: process.getuid?.() !== 0 && "only root can set a trial up" };
+
+function secretIn(folder: string): string {
+  writeFileSync(join(folder, "password"), "secret", { mode: 0o600 });
+  return join(folder, "password");
+}
 
 /** The daemon of beta, and a tested agent for one BMC of each node. `login` is shell code that may end the agent. */
 async function bmcs(t: TestContext, login: string, isOneDevice = false) {
@@ -20,21 +27,27 @@ async function bmcs(t: TestContext, login: string, isOneDevice = false) {
   const script = `#!/bin/sh
     cd ${folder}; eval "$(cat)"
     [ $action != metadata ] || exec echo '<resource-agent name="fence_site">
-      <parameters><parameter name="plug"/><parameter name="username"/></parameters>
+      <parameters><parameter name="plug"/><parameter name="password"/></parameters>
       <actions><action name="on"/><action name="off"/><action name="status"/></actions></resource-agent>'
     [ $(readlink /proc/self/ns/net) = $(readlink /proc/${process.pid}/ns/net) ] || exit 1
     off() { [ $action = status ] || exit 0; echo Status: OFF; exit 2; }
-    echo $username >>logins; ${login}
+    echo $password >>logins; ${login}
     case $action in on) rm -f $plug.off;; off) touch $plug.off;; *) [ ! -e $plug.off ] || off;; esac`;
   writeFileSync(agent, script, { mode: 0o700 });
   const outletsOf = (name: string) => [{ device: `bmc-${isOneDevice ? alpha : name}`, outlet: name }];
   const { nodes } = document();
-  const device = { type: "agent", agent, user: "admin", bound: 3000, timeout: 3000 } as const;
+  const device = {
+    type: "agent",
+    agent,
+    passwordFile: secretIn(folder),
+    bound: 3000,
+    timeout: 3000,
+  } as const;
   const revised = document({
     nodes: nodes.map((node) => ({ ...node, power: [outletsOf(node.name)] })),
     devices: nodes.map(({ name }) => ({ ...device, name: `bmc-${name}` })),
   });
-  const { power, findings } = createPower({
+  const fencing = createPower({
     self: beta,
     document: () => revised,
     journal: join(folder, "fencing.jsonl"),
@@ -42,11 +55,24 @@ async function bmcs(t: TestContext, login: string, isOneDevice = false) {
     now: () => performance.now(),
     wallClock: () => 0,
   });
+  const { power, findings } = fencing;
+  const replica = { ledger: { document: revised }, liveness: { peers: new Map() } };
   const ask = (action: "on" | "off" | "status") => power({ ...order, action, outlets: outletsOf(alpha) });
   await ask("status");
   await findings.note(alpha, outletsOf(alpha), "proven");
   return {
     ask,
+    controls: fencing.controls,
+    /** By this daemon's clock, the query takes `took`. */
+    inspect(took: number) {
+      let time = 0;
+      const now = () => time++ * took;
+      return inspectOutlet(
+        { self: beta, fencing, replica, now } as unknown as NodeParts,
+        alpha,
+        outletsOf(alpha)[0]!,
+      );
+    },
     doubtOwn: () => findings.note(beta, outletsOf(beta), "off"),
     touch: (name: string) => writeFileSync(join(folder, name), ""),
     wrongLogins: () => readFileSync(join(folder, "logins"), "utf8").match(/trial/g)?.length ?? 0,
@@ -73,7 +99,7 @@ test(
   "R8: an agent that fails with a wrong login also gives a proof of a machine that was off",
   AS_ROOT,
   async (t) => {
-    const { ask, touch } = await bmcs(t, "[ $username = admin ] || exit 1");
+    const { ask, touch } = await bmcs(t, "[ $password = secret ] || exit 1");
     touch("alpha.off");
     assert.notEqual((await ask("off")).askedAt, null);
   },
@@ -96,6 +122,19 @@ test("R8: another outlet that reads as on says nothing of the login for this one
   assert.equal((await ask("off")).askedAt, null);
 });
 
+test("R8: an operator's shot from another node counts as seen", AS_ROOT, async (t) => {
+  const { ask, touch, controls } = await bmcs(t, ":");
+  touch("alpha.off");
+  assert.equal((await ask("status")).askedAt, null);
+  controls.noteOff(alpha);
+  assert.notEqual((await ask("status")).askedAt, null);
+});
+
+test("a slow agent needs a longer timeout only if its shot must begin with a query", AS_ROOT, async (t) => {
+  assert.match(JSON.stringify(await (await bmcs(t, ":")).inspect(2000)), /set timeout: 8s/);
+  assert.equal((await (await bmcs(t, "[ $password = secret ] || exit 1")).inspect(2000)).status, "on");
+});
+
 test("R8: an unknown agent's off counts only while it reads another outlet as on", AS_ROOT, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "leasehold-control-"));
   t.after(() => rmSync(folder, { recursive: true }));
@@ -103,7 +142,7 @@ test("R8: an unknown agent's off counts only while it reads another outlet as on
   const script = [
     "#!/bin/sh",
     'input=$(cat); [ "$input" != action=metadata ] || exec echo \'<resource-agent name="fence_site">',
-    '<parameters><parameter name="plug"/><parameter name="username"/></parameters>',
+    '<parameters><parameter name="plug"/><parameter name="password"/></parameters>',
     '<actions><action name="off"/><action name="status"/></actions></resource-agent>\'',
     'case $input in *leasehold-trial*) exit 1;; esac; input=$(echo "$input" | grep ^plug=)',
     `case $input in plug=beta*) ! grep -qs vanish ${answers} || rm "$0";; esac`,
@@ -119,7 +158,9 @@ test("R8: an unknown agent's off counts only while it reads another outlet as on
       ...node,
       power: [[outletOf(node.name), outletOf(`second-${node.name}`)]],
     })),
-    devices: [{ name: "strip", type: "agent", agent, user: "admin", bound: 60_000, timeout: 60_000 }],
+    devices: [
+      { name: "strip", type: "agent", agent, passwordFile: secretIn(folder), bound: 60_000, timeout: 60_000 },
+    ],
   });
   const fencing = createPower({
     self: beta,
