@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import { isDoubt } from "../../consensus/ledger/outlets.ts";
-import type { ClusterDocument, Outlet } from "../../consensus/ledger/types.ts";
+import type { ClusterDocument, FenceDeviceSpec, Outlet } from "../../consensus/ledger/types.ts";
 import type { Outage } from "../../fencing/devices/agent/outages.ts";
 import { untrustedAgentOf } from "../../fencing/devices/agent.ts";
 import { includes } from "../../fencing/policy.ts";
@@ -15,7 +15,11 @@ export const LATE_MS = 2000;
 /** Each may take the device's whole timeout. These are two nodes with two supplies. */
 const CONTROLS_MAX = 4;
 const SLACK_MS: Millis = 3000;
+/** A node of a pair has its next turn within so many. */
+const TURNS_MAX = 8;
 const ALL_OFF = "it reads the outlets of the nodes that run as off too";
+
+const reachOf = ({ bound, timeout }: FenceDeviceSpec): Millis => Math.max(bound, timeout);
 
 interface ControlsDeps {
   readonly document: () => ClusterDocument | null;
@@ -40,31 +44,50 @@ interface Device {
 export class Controls {
   readonly #deps: ControlsDeps;
   readonly #findings: Findings;
-  /** For each outlet, when it read as on before a shot from here, and when it was first believed to be off. */
+  /** For each outlet, when a shot from here found it on, and when it was first believed to be off. */
   readonly #shots = new Map<string, { readonly onAt: Millis; offAt?: Millis }>();
+  /** The queries whose shot is yet to be fired. */
+  readonly #prepared = new Map<string, { readonly at: Millis; readonly isOn: boolean }>();
+  readonly #landsBy = new Map<string, Millis>();
 
   constructor(deps: ControlsDeps, findings: Findings) {
     this.#deps = deps;
     this.#findings = findings;
   }
 
-  /** Call it before each command. Resolves with the time that it has spent on `read`. */
-  async before(
-    action: "on" | "off",
-    node: NodeId,
-    outlet: Outlet,
-    read: () => Promise<Reading["read"]>,
-  ): Promise<Millis> {
-    const { now } = this.#deps;
-    if (this.#agentOf(outlet) === null) return 0;
-    if (action === "on") this.#shots.delete(this.#keyOf(outlet));
-    if (action === "on") return 0;
+  /**
+   * Queries the outlet before a shot, if its proof will need that. The shot's window may close meanwhile, so the answer
+   * also serves the next try (F8, R11).
+   */
+  async prepare(node: NodeId, outlet: Outlet, { device, timeout }: Device): Promise<void> {
+    const { document, now, heardAt } = this.#deps;
+    if (this.#agentOf(outlet) === null) return;
+    const [spec, key] = [deviceOf(document(), outlet)!, this.#keyOf(outlet)];
+    const { at = -Infinity } = this.#prepared.get(key) ?? {};
+    const isSameSilence = (heardAt?.(node) ?? -Infinity) < at;
+    if (now() < at + (isSameSilence ? TURNS_MAX : 1) * (reachOf(spec) + SLACK_MS)) return;
+    this.#prepared.delete(key);
     const hasDoubtedControl =
       this.#runningBeside(node, outlet, true).length < this.#runningBeside(node, outlet, false).length;
-    if (!needsFirstQuery(deviceOf(this.#deps.document(), outlet)!) && !hasDoubtedControl) return 0;
-    const begun = now();
-    if ((await read()) === "on") this.#shots.set(this.#keyOf(outlet), { onAt: now() });
-    return now() - begun;
+    if (needsFirstQuery(spec) || hasDoubtedControl)
+      this.#prepared.set(key, { isOn: (await device.status(outlet.outlet, timeout)) === "on", at: now() });
+  }
+
+  noteCommand(action: "on" | "off", outlet: Outlet): void {
+    if (this.#agentOf(outlet) === null) return;
+    const [key, at] = [this.#keyOf(outlet), this.#deps.now()];
+    if (action === "on") this.#shots.delete(key);
+    else if (this.#prepared.get(key)?.isOn) this.#shots.set(key, { onAt: at });
+    else this.#landsBy.set(key, at + reachOf(deviceOf(this.#deps.document(), outlet)!));
+    this.#prepared.delete(key);
+  }
+
+  /** Unlike Debian's, such an agent may send "off" to an outlet that is off, and no reading shows that land (F9). */
+  async awaitLanding(outlets: readonly Outlet[]): Promise<void> {
+    const wait =
+      Math.max(...outlets.map((each) => this.#landsBy.get(this.#keyOf(each)) ?? -Infinity)) -
+      this.#deps.now();
+    if (wait > 0) await sleep(wait);
   }
 
   /** An operator's order on another node has just switched this one off, by these same rules. */
@@ -98,7 +121,7 @@ export class Controls {
     if (shot !== undefined) shot.offAt ??= this.#deps.now();
     if (shot !== undefined || !(await mayHideFailedLogin(document, outlet))) return null;
     return (
-      "it did not read as on in half of its timeout before the shot, and its agent may say so after a failed login. " +
+      "it did not read as on before the shot, and its agent may say so after a failed login. " +
       `If ${node} is off: leasehold fence confirm ${node}`
     );
   }

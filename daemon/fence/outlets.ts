@@ -13,7 +13,7 @@ import type { DeviceFacts } from "../../fencing/failoverreadiness.ts";
 import type { Inspection } from "../../fencing/port.ts";
 import type { NodeParts } from "../parts.ts";
 import { adviceAboutOff } from "./findings.ts";
-import { deviceOf, exposeLiar, needsFirstQuery } from "./liars.ts";
+import { exposeLiar } from "./liars.ts";
 
 export const INSPECT = "fence-inspect";
 const RELAY_MS = 2000;
@@ -87,9 +87,7 @@ export async function inspectOutlet(parts: NodeParts, node: NodeId, outlet: Outl
   const running = (): unknown => isHeard(parts, node) && newestOf(parts.replica.liveness, node);
   const before = running();
   const { document } = parts.replica.ledger;
-  const askedAt = parts.now();
   const read = await (node === parts.self ? inspectOwn : inspectHere)(parts, outlet);
-  const took = parts.now() - askedAt;
   if (read.status === null && !read.mayBeOff) return read;
   if (read.status !== null && namesOf(parts).some((name) => name !== node && name === read.label))
     return failed(`the device calls this outlet ${read.label}; correct the power of ${node}, or that name`);
@@ -112,12 +110,7 @@ export async function inspectOutlet(parts: NodeParts, node: NodeId, outlet: Outl
     const said = read.status === null ? ` (${read.trouble})` : "";
     return failed(`the outlet reads as off while ${node} runs${said}; ${adviceAboutOff(node)}`);
   } else if (findings.of(node, outlet) === "off") return failed(findings.describe(node, outlet, "off"));
-  const spec = read.status === "on" && node !== parts.self ? deviceOf(document, outlet) : undefined;
-  if (spec === undefined || !needsFirstQuery(spec) || took < spec.timeout / 3) return read;
-  return failed(
-    `a query takes ${Math.round(took)} ms, and a shot by this agent needs one beside its command; ` +
-      `set timeout: ${Math.ceil((4 * took) / 1000)}s`,
-  );
+  return read;
 }
 
 /** The newest answers, with what is known of each outlet now. A finding does not wait for the next query (F10). */

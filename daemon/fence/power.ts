@@ -147,11 +147,8 @@ export function createPower(deps: PowerDeps): Power {
       async command(outlet, action, timeout) {
         if (action === "off" && doubted(outlet, "wrong")) return false;
         const end = now() + timeout - TIMER_SLACK_MS;
-        // The command begins in the first half of its time, so that no shot is late (F8).
-        const spent = await controls.before(action, node, { device: name, outlet }, () =>
-          status(outlet, timeout / 2),
-        );
-        const isAccepted = await command(outlet, action, timeout - spent);
+        controls.noteCommand(action, { device: name, outlet });
+        const isAccepted = await command(outlet, action, timeout);
         overdue = !isAccepted && now() >= end;
         // The queries that follow would replace the reason.
         const trouble = isAccepted ? null : known.device.trouble();
@@ -193,6 +190,12 @@ export function createPower(deps: PowerDeps): Power {
     async power(order, cause) {
       const { node, action } = order;
       await recalled;
+      if (action === "on" && cause === undefined) await controls.awaitLanding(order.outlets);
+      if (action === "off") {
+        const known = order.outlets.filter((each) => device(each.device) !== null);
+        await Promise.all(known.map((outlet) => controls.prepare(node, outlet, device(outlet.device)!)));
+        if (now() > order.until) return { attempts: [], askedAt: null, trouble: "" };
+      }
       noteIfRanOn(node);
       // The earlier readings are on record, and may be of settings that were corrected for this test.
       if (order.isTest && action === "off") offSince.delete(node);

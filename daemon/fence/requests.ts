@@ -37,9 +37,10 @@ const WITHDRAW_LOOKS = 240;
 const ACTIONS: Record<FenceRequest["action"], (switching: Switching) => Promise<string>> = {
   async off(switching) {
     const { parts, node } = switching;
-    const away = isHeard(parts, node) ? [] : awayAndUntested(parts.replica.ledger, node);
+    const wasHeard = isHeard(parts, node);
+    const away = wasHeard ? [] : awayAndUntested(parts.replica.ledger, node);
     const proof = await switchOff(switching);
-    await awaitTakeover(switching);
+    await awaitTakeover(switching, !wasHeard);
     await endHoldBack(switching, proof);
     if (switching.withdrawal?.aborted)
       return `${node} was switched off before --on came, and gets its power back`;

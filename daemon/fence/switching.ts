@@ -10,6 +10,7 @@ import { awayAndUntested, describeUntested, isConfirmedOff, reachOf } from "../.
 import { knownTies } from "../../consensus/ledger/ties.ts";
 import type { Command, Outlet } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
+import { untrustedAgentOf } from "../../fencing/devices/agent.ts";
 import { BMC_START, includes } from "../../fencing/policy.ts";
 import { NEVER_SEEN } from "../../fencing/types.ts";
 import { propose, proposeAndWait } from "../operations/proposal.ts";
@@ -17,6 +18,7 @@ import { watchBystanders } from "./bystanders.ts";
 import { clearShot, recordLate } from "./clearance.ts";
 import { describeAttempts } from "./journal.ts";
 import { awaitLateShot, describeLateness, type Fired, requireInTime } from "./lateshots.ts";
+import { deviceOf } from "./liars.ts";
 import { type Switching, within } from "./operator.ts";
 import { describeOutlet, inspectHere, isHeard, keepsRunning, namesOf } from "./outlets.ts";
 import { isAwaited } from "./unanswered.ts";
@@ -307,7 +309,7 @@ async function giveBack(switching: Switching, outlets: readonly Outlet[]): Promi
 }
 
 /** A machine that boots before the cluster has its proof would be switched off again. */
-export async function awaitTakeover(switching: Switching): Promise<void> {
+export async function awaitTakeover(switching: Switching, wasSilent = false): Promise<void> {
   const { parts, node, report } = switching;
   const { ledger, timing } = parts.replica;
   const shot = Math.max(0, ...(ledger.document?.devices ?? []).map(({ bound }) => bound));
@@ -319,6 +321,11 @@ export async function awaitTakeover(switching: Switching): Promise<void> {
   if (!(await within(parts, ms / 10, isDone)))
     report("wanted", `waiting up to ${Math.ceil(ms / 1000)} s for the cluster to take over from ${node}`);
   const isOver = await within(parts, ms - ms / 10, isDone);
+  // Only the first of two shots is seen to land. A site's agent may send the cluster's to an outlet that is off (F9).
+  const mayLand = switching.levels
+    .flat()
+    .some((each) => untrustedAgentOf(deviceOf(ledger.document, each)) !== null);
+  if (wasSilent || mayLand) await within(parts, reachOf(ledger, node), isMoot);
   if (wrong().length > 0)
     await takeBack(
       switching,

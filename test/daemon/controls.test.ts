@@ -4,10 +4,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { pino } from "pino";
-import { inspectOutlet } from "../../daemon/fence/outlets.ts";
 import { createPower } from "../../daemon/fence/power.ts";
-import type { NodeParts } from "../../daemon/parts.ts";
 import { alpha, beta, document, gamma } from "../ledger/world.ts";
 
 const order = { node: alpha, until: Number.MAX_SAFE_INTEGER } as const;
@@ -56,23 +55,13 @@ async function bmcs(t: TestContext, login: string, isOneDevice = false) {
     wallClock: () => 0,
   });
   const { power, findings } = fencing;
-  const replica = { ledger: { document: revised }, liveness: { peers: new Map() } };
-  const ask = (action: "on" | "off" | "status") => power({ ...order, action, outlets: outletsOf(alpha) });
+  const ask = (action: "on" | "off" | "status", until: number = order.until) =>
+    power({ ...order, action, until, outlets: outletsOf(alpha) });
   await ask("status");
   await findings.note(alpha, outletsOf(alpha), "proven");
   return {
     ask,
     controls: fencing.controls,
-    /** By this daemon's clock, the query takes `took`. */
-    inspect(took: number) {
-      let time = 0;
-      const now = () => time++ * took;
-      return inspectOutlet(
-        { self: beta, fencing, replica, now } as unknown as NodeParts,
-        alpha,
-        outletsOf(alpha)[0]!,
-      );
-    },
     doubtOwn: () => findings.note(beta, outletsOf(beta), "off"),
     touch: (name: string) => writeFileSync(join(folder, name), ""),
     wrongLogins: () => readFileSync(join(folder, "logins"), "utf8").match(/trial/g)?.length ?? 0,
@@ -130,9 +119,27 @@ test("R8: an operator's shot from another node counts as seen", AS_ROOT, async (
   assert.notEqual((await ask("status")).askedAt, null);
 });
 
-test("a slow agent needs a longer timeout only if its shot must begin with a query", AS_ROOT, async (t) => {
-  assert.match(JSON.stringify(await (await bmcs(t, ":")).inspect(2000)), /set timeout: 8s/);
-  assert.equal((await (await bmcs(t, "[ $password = secret ] || exit 1")).inspect(2000)).status, "on");
+test(
+  "R11: a query that outlasts the shot's window is followed by no command, and serves the next try",
+  AS_ROOT,
+  async (t) => {
+    const { ask, touch } = await bmcs(t, "! rm slow 2>/dev/null || sleep 0.3");
+    touch("slow");
+    assert.deepEqual((await ask("off", performance.now() + 200)).attempts, []);
+    // A second query would find it off.
+    touch("alpha.off");
+    assert.notEqual((await ask("off")).askedAt, null);
+  },
+);
+
+test("F9: the cluster's on follows a late off for an outlet that was off already", AS_ROOT, async (t) => {
+  const late = "[ $action != off ] || setsid -f sh -c 'sleep 0.5; touch alpha.off' >/dev/null 2>&1";
+  const { ask, touch } = await bmcs(t, `[ $password = secret ] || exit 1; ${late}`);
+  touch("alpha.off");
+  await ask("off");
+  await ask("on");
+  await sleep(1000);
+  assert.equal((await ask("status")).attempts[0]?.status, "on");
 });
 
 test("R8: an unknown agent's off counts only while it reads another outlet as on", AS_ROOT, async (t) => {
