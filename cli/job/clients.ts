@@ -54,7 +54,8 @@ sub look_at_client {
     $of_podman{$id} = 1 if $is_last && may_order($pid);
     return;
   }
-  return if $program eq 'podman' && $words[0] !~ /^(-[rcH]|--(remote$|url|connection))/
+  return if $program eq 'podman' && ("@words" =~ s/(^| )(run|start|exec) .*//sr) !~ /(^| )(-[rcH]|--(remote|url|conn))/
+    && join('', map { get("$_/containers/containers.conf") } '/etc', "$ENV{HOME}/.config") !~ /^\s*remote\s*=\s*t/m
     && get("/proc/$pid/environ") !~ /(^|\0)CONTAINER_(HOST|CONNECTION)=/;
   my $awaited = awaited_by($program, @words) or return;
   my $since = \$client_since{"$pid " . birth_of($pid)};
