@@ -19,7 +19,7 @@ import type { Reservation } from "../../services/agents/reserved.ts";
 import { isWithin } from "../../services/agents/storage/mounts.ts";
 import { hasSystemd } from "../../services/agents/systemctl.ts";
 import { delegationOf } from "../../services/agents/unguarded.ts";
-import { foreignUnit, type UnitState } from "../../services/agents/unit.ts";
+import { foreignUnit, type UnitState, unitStates } from "../../services/agents/unit.ts";
 import { isBind, mountedNameOf, mountOf } from "../../services/disknames.ts";
 import type { Finding } from "../../services/types.ts";
 import { faultOfGuarded } from "../outliving/guardedmembers.ts";
@@ -31,7 +31,7 @@ import {
   sharedUnitFault,
   stopCommandFault,
 } from "../outliving/units.ts";
-import { commandsWithGuests, restartingCommands } from "./unguarded.ts";
+import { commandsWithGuests, commandsWithUnits, restartingCommands } from "./unguarded.ts";
 
 export interface ForeignSources {
   /** State of each unit, by its name. */
@@ -63,6 +63,7 @@ export async function findForeign(document: ClusterDocument, sources: ForeignSou
     ...foreignAddresses(document, sources),
     ...(await foreignUnits(document, sources)),
     ...(await commandsWithGuests(document)),
+    ...(hasSystemd() ? await commandsWithUnits(document, unitStates) : []),
     ...(await restartingCommands(document)),
     ...(sources.lacking?.(document) ?? []),
   ];

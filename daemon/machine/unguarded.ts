@@ -9,9 +9,15 @@ import {
   type MemberSpec,
   servicesOf,
 } from "../../consensus/ledger/types.ts";
+import { unitsStartedBy } from "../../services/agents/delegation/askedunits.ts";
 import { bootDoubtOf, describePolicy } from "../../services/agents/delegation/bootguests.ts";
 import { laterGuestIn } from "../../services/agents/delegation/laterguests.ts";
-import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
+import {
+  certainStepsOf,
+  isShell,
+  shellStepsIn,
+  textsOfCommands,
+} from "../../services/agents/delegation/texts.ts";
 import {
   comesBack,
   containerStepsAmong,
@@ -20,6 +26,7 @@ import {
 } from "../../services/agents/unguarded.ts";
 import type { Runner } from "../../services/runner.ts";
 import type { Finding } from "../../services/types.ts";
+import { type AskUnits, type UnitStates, unitsOf } from "../outliving/units.ts";
 import type { Foreign } from "./foreign.ts";
 
 const SEE =
@@ -53,6 +60,40 @@ export async function commandsWithGuests({ groups }: ClusterDocument): Promise<F
       if (member.type !== "command" || !guarded?.includes(member.name)) continue;
       const fault = await laterGuestIn([member.command], !accepts.includes("guard"));
       if (fault !== null) found.push({ group, address: null, text: `${member.name}: ${fault}` });
+    }
+  return found;
+}
+
+/** The commands whose start would be refused, because their script begins by starting a server's unit (G14). */
+export async function commandsWithUnits(document: ClusterDocument, unitStates: AskUnits): Promise<Foreign[]> {
+  const found: Foreign[] = [];
+  for (const group of document.groups)
+    for (const [i, member] of servicesOf(group).entries()) {
+      if (member.type !== "command" || !group.guarded?.includes(member.name)) continue;
+      const { run } = await textsOfCommands([member.command], process.env.PATH ?? "");
+      const steps = run.filter(isShell).flatMap(certainStepsOf);
+      const asked = unitsStartedBy(steps.filter((step) => /^\s*(\S*\/)?(systemctl|service) /.test(step)));
+      if (asked.length === 0) continue;
+      const members = unitsOf(document);
+      // Without an answer, the start finds it.
+      const states: UnitStates = await unitStates([...new Set([...asked, ...members])]).catch(
+        () => new Map(),
+      );
+      const guarded = members.flatMap((unit) => [unit, ...(states.get(unit)?.parts.keys() ?? [])]);
+      for (const unit of asked.filter((each) => each.endsWith(".service"))) {
+        const state = states.get(unit);
+        if (
+          state === undefined ||
+          state.type === "oneshot" ||
+          state.names.some((name) => guarded.includes(name))
+        )
+          continue;
+        // An earlier member may pull a static unit in.
+        if (state.file !== "disabled" && (i > 0 || state.file !== "static" || state.active !== "inactive"))
+          continue;
+        const text = `it has systemd run ${unit}, where no guard ends it with the lease; write {unit: ${unit}}`;
+        found.push({ group: group.name, address: null, text: `${member.name}: ${text} in its place` });
+      }
     }
   return found;
 }

@@ -3,14 +3,15 @@
  * change later, and a node cannot otherwise tell that from work that an operator has allowed.
  */
 
-import { isAbsolute, resolve } from "node:path";
+import { isAbsolute } from "node:path";
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import type { Source } from "../../configuration/yaml.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { describeLaterGuest, laterGuestIn } from "../../services/agents/delegation/laterguests.ts";
 import { isProvenRun } from "../../services/agents/delegation/namedcontainers.ts";
 import { pathsNamedBy } from "../../services/agents/delegation/texts.ts";
-import { localPathOf } from "../../services/agents/storage/localfiles.ts";
+import { destinationOf } from "../../services/agents/storage/localfiles.ts";
+import { isWithin } from "../../services/agents/storage/mounts.ts";
 import { OR_ANY } from "../../services/agents/unguarded.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
 import { mountOf } from "../../services/disknames.ts";
@@ -41,10 +42,13 @@ function mayRunFromDisk({ members }: GroupSpec, command: readonly string[], byAn
   const scripts = pathsNamedBy(command).filter(
     (path) => byAnyPath || RUNS_ARGUMENT.test(program) || path.endsWith(".sh"),
   );
-  return [program, ...scripts]
-    .filter(isAbsolute)
-    .map((path) => localPathOf(path))
-    .some((real) => real === null || places.some((at) => real.startsWith(`${resolve(at)}/`)));
+  return (
+    [program, ...scripts]
+      .filter(isAbsolute)
+      .map(destinationOf)
+      // A standby may lack the mount point.
+      .some((real) => places.some((at) => isWithin(real, destinationOf(at))))
+  );
 }
 
 /**

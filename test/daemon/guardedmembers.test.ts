@@ -1,6 +1,6 @@
 /** A member that `apply` has taken as guarded must stay so (G8). */
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -8,7 +8,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import { parseYaml } from "../../configuration/yaml.ts";
 import { levelNeeded } from "../../consensus/ledger/levels.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
-import { commandsWithGuests } from "../../daemon/machine/unguarded.ts";
+import { commandsWithGuests, commandsWithUnits } from "../../daemon/machine/unguarded.ts";
 import { UnitChanges } from "../../daemon/machine/unitchanges.ts";
 import { forcedIn, withGuardedMembers } from "../../daemon/outliving/guardedmembers.ts";
 import { documentOf, verdictOf, yamlWith } from "../services/resources/documents.ts";
@@ -54,9 +54,26 @@ test("G8: a node is unfit once the script of such a member runs a container", as
   assert.deepEqual(forced.ok && forced.document.groups[0]!.guarded, ["plain"]);
 });
 
-test("G14: --force holds for a script on the group's disk, which only the holder can read", async () => {
+test("G14: a node is unfit for a command that begins by starting a disabled server", async () => {
+  const count = async (script: string, changes: object = {}, others = "") => {
+    const state = { names: ["db.service"], parts: new Map(), type: "simple", file: "disabled", ...changes };
+    const { document } = applied(`{command: [sh, -c, "${script}"]}${others}`, "", null);
+    return (await commandsWithUnits(document, async () => new Map([["db.service", state as never]]))).length;
+  };
+  assert.equal(await count("systemctl start db; app"), 1);
+  assert.equal(await count("systemctl start db", { type: "oneshot" }), 0);
+  assert.equal(await count("systemctl restart db", { file: "enabled" }), 0);
+  assert.equal(await count("systemctl restart db", {}, ", {unit: db.service}"), 0);
+  assert.equal(await count("ssh other systemctl start db; app || systemctl start db"), 0);
+});
+
+test("G14: --force holds for a script on the group's disk, which only the holder can read", async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "leasehold-guarded-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  symlinkSync("/srv/d", `${folder}/link`);
   const members =
-    "{filesystem: /dev/sdb, at: /srv/d}, {name: on, command: [sh, /opt/link/run]}, {command: [ls, /srv/d/a]}";
+    `{filesystem: /dev/sdb, at: /srv/d}, {name: on, command: [sh, ${folder}/link/run]}, ` +
+    "{command: [ls, /srv/d/a]}, {command: [flock, /run/lock/missing, /dev/null]}";
   const forced = await forcedIn(documentOf(yamlWith(members)), []);
   assert.deepEqual(
     forced.map(({ name }) => name),

@@ -18,8 +18,22 @@ export const leavesSystem = (path: string): boolean => follow(path, listMounts()
 export const needsServer = (path: string, table: readonly Mount[] = listMounts()): boolean =>
   follow(resolve(path), table, (type) => !SERVED.test(type)) === null;
 
+/** The real path of its first part that is missing or needs a server, or else of the whole. */
+export function destinationOf(path: string): string {
+  let last = path;
+  follow(path, listMounts(), (type, place) => {
+    last = place;
+    return !SERVED.test(type);
+  });
+  return last;
+}
+
 /** Empty if it is missing. `mayEnter` judges the types of further file systems. */
-function follow(path: string, table: readonly Mount[], mayEnter?: (type: string) => boolean): string | null {
+function follow(
+  path: string,
+  table: readonly Mount[],
+  mayEnter?: (type: string, place: string) => boolean,
+): string | null {
   const mountAt = (place: string) => mountsToward(place, table).at(-1);
   const own = SYSTEM.map(mountAt);
   let [reached, ahead, links] = ["/", path.split("/"), 0];
@@ -27,7 +41,7 @@ function follow(path: string, table: readonly Mount[], mayEnter?: (type: string)
     for (let name = ahead.shift(); name !== undefined; name = ahead.shift()) {
       const next = join(reached, name);
       const { number, type = "" } = mountAt(next) ?? {};
-      if (links > LINKS_MAX || !(mayEnter?.(type) || own.some((each) => each?.number === number)))
+      if (links > LINKS_MAX || !(mayEnter?.(type, next) || own.some((each) => each?.number === number)))
         return null;
       const target = lstatSync(next).isSymbolicLink() ? readlinkSync(next) : null;
       if (target === null) reached = next;
