@@ -3,8 +3,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { reachOf } from "../../consensus/ledger/shots.ts";
 import type { Outlet } from "../../consensus/ledger/types.ts";
+import { untrustedAgentOf } from "../../fencing/devices/agent.ts";
+import { deviceOf } from "./liars.ts";
 import type { Switching } from "./operator.ts";
-import { describeOutlet, inspectHere } from "./outlets.ts";
+import { within } from "./operator.ts";
+import { describeOutlet, inspectHere, isHeard } from "./outlets.ts";
 
 /** How much later than the document says a device is still seen to act. */
 const PATIENCE = 5;
@@ -45,4 +48,27 @@ export async function awaitLateShot(switching: Switching, fired: Fired): Promise
     const read = await Promise.all(fired.outlets.map((outlet) => inspectHere(parts, outlet)));
     if (read.every(({ status }) => status === "off")) requireInTime(switching, fired, parts.now());
   } while (parts.now() < end);
+}
+
+/**
+ * Call it before an operator's shot, and await its result after the takeover. No reading shows a second "off" land.
+ * The cluster may be firing at a silent node, and a site's agent may send its shot to an outlet that is off (F9).
+ */
+export function watchSecondShot({
+  parts,
+  node,
+  levels,
+  staysOff,
+  withdrawal,
+}: Switching): () => Promise<void> {
+  const { ledger } = parts.replica;
+  const isOfSite = levels.flat().some((each) => untrustedAgentOf(deviceOf(ledger.document, each)) !== null);
+  const mayCome = isOfSite || !isHeard(parts, node);
+  const lastProof = () =>
+    parts.replica.ledger.stops.findLast((each) => each.node === node && each.kind === "fenced")?.index;
+  const before = lastProof();
+  return async () => {
+    if (mayCome && (!staysOff || lastProof() !== before))
+      await within(parts, reachOf(ledger, node), () => withdrawal?.aborted === true);
+  };
 }

@@ -108,7 +108,7 @@ export function ownLoginAdvice(document: ClusterDocument | null): string[] {
   return [
     `the agent of ${named.join(", ")} takes no login from the document, so no trial shows how it reads a failed one. ` +
       "An outlet that is off before the shot therefore needs `leasehold fence confirm`. " +
-      "To avoid that, let the agent use the device's user and passwordFile",
+      "To avoid that, let the agent use the device's password-file",
   ];
 }
 

@@ -3,6 +3,7 @@ import { currentSession } from "../../consensus/ledger/query.ts";
 import { heardOf } from "../../consensus/sessions/liveness.ts";
 import { ALL_OUTAGES } from "../../fencing/devices/agent/outages.ts";
 import { canSpare } from "./clearance.ts";
+import { watchSecondShot } from "./lateshots.ts";
 import { exposeLiar, ownLoginAdvice } from "./liars.ts";
 import { type Switching, within } from "./operator.ts";
 import { describeOutlet, inspectFrom, isHeard, shootersAt } from "./outlets.ts";
@@ -60,6 +61,7 @@ export async function testBySwitching(switching: Switching): Promise<string> {
     const harm = whyHarmful(switching);
     if (harm !== null) throw new Error(harm);
     const boot = bootOf(switching);
+    const awaitSecondShot = watchSecondShot(switching);
     let hasShutDown = false;
     const watch = setInterval(() => {
       hasShutDown ||= currentSession(parts.replica.ledger, node)?.ready?.leaving === true;
@@ -68,6 +70,7 @@ export async function testBySwitching(switching: Switching): Promise<string> {
     try {
       await switchOff({ ...switching, objection: () => whyUnwanted(switching) }, [level]);
       await awaitTakeover(switching);
+      await awaitSecondShot();
     } catch (error) {
       // One of two supplies may have gone off.
       await switchOn(switching).catch(({ message }: Error) => report("wanted", message));

@@ -12,6 +12,7 @@ import { onBehalfOf, type Proposer } from "../operations/proposal.ts";
 import type { NodeParts } from "../parts.ts";
 import { canSpare } from "./clearance.ts";
 import { readJournal } from "./journal.ts";
+import { watchSecondShot } from "./lateshots.ts";
 import type { Switching } from "./operator.ts";
 import { INSPECT, inspectHere, isHeard, namesOf } from "./outlets.ts";
 import { testByReading, testBySwitching } from "./outlettest.ts";
@@ -37,11 +38,12 @@ const WITHDRAW_LOOKS = 240;
 const ACTIONS: Record<FenceRequest["action"], (switching: Switching) => Promise<string>> = {
   async off(switching) {
     const { parts, node } = switching;
-    const wasHeard = isHeard(parts, node);
-    const away = wasHeard ? [] : awayAndUntested(parts.replica.ledger, node);
+    const awaitSecondShot = watchSecondShot(switching);
+    const away = isHeard(parts, node) ? [] : awayAndUntested(parts.replica.ledger, node);
     const proof = await switchOff(switching);
-    await awaitTakeover(switching, !wasHeard);
+    await awaitTakeover(switching);
     await endHoldBack(switching, proof);
+    await awaitSecondShot();
     if (switching.withdrawal?.aborted)
       return `${node} was switched off before --on came, and gets its power back`;
     const until = `until: leasehold fence ${node} --on`;

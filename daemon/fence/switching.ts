@@ -10,7 +10,6 @@ import { awayAndUntested, describeUntested, isConfirmedOff, reachOf } from "../.
 import { knownTies } from "../../consensus/ledger/ties.ts";
 import type { Command, Outlet } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
-import { untrustedAgentOf } from "../../fencing/devices/agent.ts";
 import { BMC_START, includes } from "../../fencing/policy.ts";
 import { NEVER_SEEN } from "../../fencing/types.ts";
 import { propose, proposeAndWait } from "../operations/proposal.ts";
@@ -18,12 +17,13 @@ import { watchBystanders } from "./bystanders.ts";
 import { clearShot, recordLate } from "./clearance.ts";
 import { describeAttempts } from "./journal.ts";
 import { awaitLateShot, describeLateness, type Fired, requireInTime } from "./lateshots.ts";
-import { deviceOf } from "./liars.ts";
 import { type Switching, within } from "./operator.ts";
 import { describeOutlet, inspectHere, isHeard, keepsRunning, namesOf } from "./outlets.ts";
 import { isAwaited } from "./unanswered.ts";
 
 export const KEEP_OFF = "fence-keep-off";
+/** An order has switched the node off, so the cluster's own shot cannot find it on (R8). */
+export const SEEN_OFF = "fence-seen-off";
 /** Ends an operator's tries to switch the node on. The answer says whether an order may still act. */
 export const OVERRULE_ON = "fence-overrule-on";
 /** An operator does not wait longer for the ledger before a machine gets its power. */
@@ -257,6 +257,8 @@ export async function switchOff(switching: Switching, levels = switching.levels)
     const silenced = await silencedWithin(isRunning ? 0 : BYSTANDER_MS);
     if (!isRunning && silenced.length === 0) {
       report("stopped", `${result}, and ${node} is silent`);
+      if (!switching.isTest)
+        void Promise.allSettled(others.map((name) => parts.calls?.ask(name, SEEN_OFF, { node })));
       // A daemon that has begun there during the shot has ended the wish on record (F9).
       if (switching.staysOff && switching.withdrawal?.aborted !== true) {
         await keepOff(switching, true, true);
@@ -309,7 +311,7 @@ async function giveBack(switching: Switching, outlets: readonly Outlet[]): Promi
 }
 
 /** A machine that boots before the cluster has its proof would be switched off again. */
-export async function awaitTakeover(switching: Switching, wasSilent = false): Promise<void> {
+export async function awaitTakeover(switching: Switching): Promise<void> {
   const { parts, node, report } = switching;
   const { ledger, timing } = parts.replica;
   const shot = Math.max(0, ...(ledger.document?.devices ?? []).map(({ bound }) => bound));
@@ -321,11 +323,6 @@ export async function awaitTakeover(switching: Switching, wasSilent = false): Pr
   if (!(await within(parts, ms / 10, isDone)))
     report("wanted", `waiting up to ${Math.ceil(ms / 1000)} s for the cluster to take over from ${node}`);
   const isOver = await within(parts, ms - ms / 10, isDone);
-  // Only the first of two shots is seen to land. A site's agent may send the cluster's to an outlet that is off (F9).
-  const mayLand = switching.levels
-    .flat()
-    .some((each) => untrustedAgentOf(deviceOf(ledger.document, each)) !== null);
-  if (wasSilent || mayLand) await within(parts, reachOf(ledger, node), isMoot);
   if (wrong().length > 0)
     await takeBack(
       switching,
