@@ -83,8 +83,8 @@ sub look_at_clients {
   my @pids = $ENV{LABEL} ? ($$) : ();
   for (my $i = 0; $i < @pids && ($i < 100 || now() < $until); $i++) {
     my $pid = $pids[$i];
-    look_at_client($pid, "$1", $is_last)
-      if get("/proc/$pid/comm") =~ /^(docker(-compose)?|nerdctl|podman(-remote)?|conmon)$/;
+    my $names = get("/proc/$pid/comm") . (readlink("/proc/$pid/exe") =~ s{.*/}{}sr);
+    look_at_client($pid, "$1", $is_last) if $names =~ /^(docker(-compose)?|nerdctl|podman(-remote)?|conmon)$/m;
     opendir(my $threads, "/proc/$pid/task") or next;
     push(@pids, map { split(' ', get("/proc/$pid/task/$_/children")) } grep { /\d/ } readdir($threads));
   }

@@ -222,7 +222,8 @@ function engineFor(name: string) {
     runs: (): boolean => existsSync(`${folder}/made`),
     before: ["env", `PATH=${folder}:${process.env.PATH}`],
     client: (program: string, words: string): string =>
-      `cd ${folder}; mkdir a; cp /usr/bin/perl a/${program}; echo /containers/${ID}/wait | a/${program} ${words}`,
+      `cd ${folder}; mkdir a; cp /usr/bin/perl a/${program}; ln -s ${program} a/link
+      echo /containers/${ID}/wait | a/link ${words}`,
   };
 }
 
