@@ -17,6 +17,7 @@ const CONTROLS_MAX = 4;
 const SLACK_MS: Millis = 3000;
 /** A node of a pair has its next turn within so many. */
 const TURNS_MAX = 8;
+const AGAIN_MS: Millis = 500;
 const ALL_OFF = "it reads the outlets of the nodes that run as off too";
 
 const reachOf = ({ bound, timeout }: FenceDeviceSpec): Millis => Math.max(bound, timeout);
@@ -69,8 +70,13 @@ export class Controls {
     this.#prepared.delete(key);
     const hasDoubtedControl =
       this.#runningBeside(node, outlet, true).length < this.#runningBeside(node, outlet, false).length;
-    if (needsFirstQuery(spec) || hasDoubtedControl)
-      this.#prepared.set(key, { isOn: (await device.status(outlet.outlet, timeout)) === "on", at: now() });
+    if (!needsFirstQuery(spec) && !hasDoubtedControl) return;
+    // After the shot it is too late, so a device that is busy is asked again.
+    const end = now() + timeout + SLACK_MS;
+    let read = await device.status(outlet.outlet, timeout);
+    while (read === null && now() < end)
+      read = await sleep(AGAIN_MS).then(() => device.status(outlet.outlet, timeout));
+    this.#prepared.set(key, { isOn: read === "on", at: now() });
   }
 
   noteCommand(action: "on" | "off", outlet: Outlet): void {

@@ -1,12 +1,11 @@
-/** `fence test --really` measures the time that the rules for shots take from the document (F8, R11). */
+/** Shots that land after an operator's order. `--really` holds their time against the document (F8, R11). */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { reachOf } from "../../consensus/ledger/shots.ts";
 import type { Outlet } from "../../consensus/ledger/types.ts";
 import { untrustedAgentOf } from "../../fencing/devices/agent.ts";
 import { deviceOf } from "./liars.ts";
-import type { Switching } from "./operator.ts";
-import { within } from "./operator.ts";
+import { type Switching, within } from "./operator.ts";
 import { describeOutlet, inspectHere, isHeard } from "./outlets.ts";
 
 /** How much later than the document says a device is still seen to act. */

@@ -21,6 +21,7 @@ import {
   endHoldBack,
   KEEP_OFF,
   OVERRULE_ON,
+  SEEN_OFF,
   switchOff,
   switchOn,
   watchLaterOrders,
@@ -92,6 +93,7 @@ export class FenceRequests {
         (each) => each.node === node && each.action === "on" && (each.at > since || each.underWay),
       );
     });
+    calls?.serve(SEEN_OFF, (_from, body) => fencing.controls.noteOff((body as { node: NodeId }).node));
     calls?.serve(KEEP_OFF, (from, body) => {
       const { node, keep, returns, isPending } = body as { node: NodeId } & Record<
         string,
@@ -104,7 +106,6 @@ export class FenceRequests {
       // A machine that boots while the order is on its way has not come back.
       const until = isPending === true ? parts.now() + PENDING_MS : 0;
       const isWished = (): boolean => parts.now() < until || newestOf(replica.liveness, node) === target;
-      if (keep === true && returns === false) fencing.controls.noteOff(node);
       fencing.keepOff(node, () => keep === true && isWished() && !isDeserted());
     });
   }

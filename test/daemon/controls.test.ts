@@ -142,6 +142,12 @@ test("F9: the cluster's on follows a late off for an outlet that was off already
   assert.equal((await ask("status")).attempts[0]?.status, "on");
 });
 
+test("R8: the query before a shot is repeated if the device is busy", AS_ROOT, async (t) => {
+  const { ask, touch } = await bmcs(t, "! rm busy 2>/dev/null || exit 1");
+  touch("busy");
+  assert.notEqual((await ask("off")).askedAt, null);
+});
+
 test("R8: an unknown agent's off counts only while it reads another outlet as on", AS_ROOT, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "leasehold-control-"));
   t.after(() => rmSync(folder, { recursive: true }));

@@ -156,3 +156,27 @@ test("F9: a machine that boots while an operator's shot is on its way stays off"
   const isKeptOff = async () => /stays off until/.test(await typed("alpha", "status")) || null;
   await until("the wish", WAIT_MS, 200, isKeptOff);
 });
+
+test("R8: an operator's shot on a third node gives the proof, also by an agent with its own login", async (t) => {
+  const { cluster, typed, holder } = await raise(t, { device: "lab", patient: true, hard: true });
+  const agent = join(cluster.lab.folder, "site");
+  const scriptFor = (socket: string) => `#!/usr/bin/perl -l
+    use IO::Socket::UNIX;
+    my %in = map { /(\\w+)=(.*)/ } <STDIN>;
+    print('<resource-agent name="site"><parameters><parameter name="plug"/></parameters><actions>
+      <action name="off"/><action name="status"/></actions></resource-agent>'), exit if $in{action} eq "metadata";
+    exit 1 if qx(ip -o link) !~ /eth/;
+    my $switch = IO::Socket::UNIX->new("${socket}") or exit 1;
+    print $switch "$in{action} $in{plug}";
+    print("Status: OFF"), exit 2 if <$switch> =~ /off/;`;
+  await revise(cluster, (text) =>
+    text.replace(/type: lab, socket: ([^,}]+)[^}]*/, (_, socket: string) => {
+      writeFileSync(agent, scriptFor(socket), { mode: 0o700 });
+      return `type: agent, agent: ${agent}`;
+    }),
+  );
+  await cluster.order("alpha", ["move", "web", "alpha"]);
+  await cluster.order("alpha", ["standby", "gamma"]);
+  assert.match(await typed("gamma", "fence alpha --off --reason fan"), /^0 /);
+  await until("the takeover", WAIT_MS, 100, async () => (await holder("beta")) === "beta" || null);
+});
