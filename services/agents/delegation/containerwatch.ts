@@ -169,8 +169,13 @@ export class ContainerWatch {
         ? plainRunOf(["docker", ...call.words.slice(call.words.indexOf("run"))])
         : null;
     // A server may later run the work of others. A client that waits ends with the member all the same.
+    const isAttached =
+      parseCall(call.words)?.verb === "start" && call.words.some((word) => /^(-i?ai?|--attach)$/.test(word));
     const isOfMember =
-      (run !== null && !detaches(run.options)) || call.phase === "start" || bootNow() < this.#options.until;
+      (run !== null && !detaches(run.options)) ||
+      isAttached ||
+      call.phase === "start" ||
+      bootNow() < this.#options.until;
     if (engine === undefined || !isOfMember) return;
     // A later word may be free text.
     const remedy = swarmRemedy(`${call.words.slice(0, 3).join(" ")} `);

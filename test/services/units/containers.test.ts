@@ -282,20 +282,24 @@ test("G14: a guarded member's container loses its restart policy", async () => {
   await losesPolicy();
 });
 
-test("G14: the container that a unit's server waits for ends with it, also after its startTimeout", async () => {
-  await machine.write("/opt/run", "sleep 1000");
-  await machine.write("/opt/late.pl", 'sleep 8; chdir "/opt"; system qw(/usr/bin/nerdctl run --name own db)');
-  await machine.write(
-    "/etc/systemd/system/late.service",
-    "[Service]\nExecStart=/usr/bin/perl /opt/late.pl\n",
-  );
-  await runContainer({});
-  const [driver, spec] = [
-    newDriver(),
-    { type: "unit", name: NAME, unit: "late.service", startTimeout: 5000 },
-  ];
-  assert.equal((await driver.ask("start", { spec })).value, null);
-  await isNoted();
-  assert.equal((await driver.ask("stop")).value, null);
-  assert.equal(await isRunning("sleep 3497"), false);
-});
+for (const [verb, rest] of [
+  ["run", "--name own db"],
+  ["start", "-a own"],
+])
+  test(`G14: the container of a server's late ${verb} ends with its unit`, async () => {
+    await machine.write(`/opt/${verb}`, "sleep 1000");
+    await machine.write("/opt/late.pl", `sleep 8; chdir "/opt"; system qw(/usr/bin/nerdctl ${verb} ${rest})`);
+    await machine.write(
+      "/etc/systemd/system/late.service",
+      "[Service]\nExecStart=/usr/bin/perl /opt/late.pl\n",
+    );
+    await runContainer({});
+    const [driver, spec] = [
+      newDriver(),
+      { type: "unit", name: NAME, unit: "late.service", startTimeout: 5000 },
+    ];
+    assert.equal((await driver.ask("start", { spec })).value, null);
+    await isNoted();
+    assert.equal((await driver.ask("stop")).value, null);
+    assert.equal(await isRunning("sleep 3497"), false);
+  });
