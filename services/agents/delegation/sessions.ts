@@ -8,7 +8,7 @@ import { cgroupOf, processOf } from "../resources/strays.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { allScopes, canReadTags, memberOf, membersIn, scopesOfPodman } from "../tags.ts";
 import { loginFactOf } from "./launchers.ts";
-import { stopAfterDaemon } from "./sessionorder.ts";
+import { endOrderOnceEmpty, stopAfterDaemon } from "./sessionorder.ts";
 
 const LOOK_MS: Millis = 1000;
 /** The looks after its start at which a member's own tag is read. */
@@ -154,6 +154,8 @@ const warnOfTag = (owner: SessionOwner): void =>
 async function order(scope: string, session: Session): Promise<void> {
   const why = await stopAfterDaemon(scope).then((obstacle) => {
     session.isOrdered = true;
+    if (/\/libpod-(?!conmon)/.test(scope))
+      endOrderOnceEmpty(scope).catch((error) => session.owner.warn(messageOf(error)));
     return obstacle;
   }, messageOf);
   if (why === null || session.hasWarned || !isPopulated(scope)) return;

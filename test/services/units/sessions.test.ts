@@ -152,6 +152,17 @@ for (const [what, launcher, scope] of [
     assert.deepEqual([await has("/run/in-order"), await isOrdered()], [true, false]);
   });
 
+test("G14: that order ends with a container of Podman, whose client waits for the scope's stop", async () => {
+  const wait = "while systemctl is-active leasehold-after-libpod-2-scope; do sleep 0.1; done";
+  const stop = `ExecStop=sh -c "systemctl kill libpod-2.scope; ${wait}; : >/run/freed"`;
+  await machine.run(["systemd-run", "-u", "leaseholdd", "-p", stop, "-pTimeoutStopSec=15", "sleep", "1000"]);
+  await machine.run(["ln", "-sf", "/usr/bin/systemd-run", "/run/engine"]);
+  await newDriver().ask("start", command("/run/engine --scope --slice=machine --unit=libpod-2 sleep 3464"));
+  await until("the order", () => has("/run/systemd/transient/leasehold-after-libpod-2-scope.service"));
+  await machine.run(["systemctl", "stop", "leaseholdd", "libpod-2.scope"]);
+  assert.ok(await has("/run/freed"));
+});
+
 test("G14: a member that opens a login session without its tag is refused, and that session ends", async (t) => {
   if (!(await hasLogind())) return t.skip("no logind");
   const su = '/bin/su -c "sleep 3466"';
