@@ -68,7 +68,7 @@ async function check(job: Extract<Job, { type: "check" }>): Promise<ApplyVerdict
     ? await forcedIn(
         checked.document,
         [...states, ...(job.peerUnits?.values() ?? [])],
-        checked.changes.length === 0,
+        checked.changes.length === 0 ? job.failing : [],
       )
     : [];
   return withGuardedMembers(checked, source, job.restored ?? job.current, forced);

@@ -275,6 +275,11 @@ export class DocumentOperations {
       level: this.#ledger.level,
       running,
       force,
+      failing: force
+        ? [...this.#ledger.leases.values()].flatMap(({ group, failures, report }) =>
+            failures.size > 0 && report?.state !== "running" ? group : [],
+          )
+        : [],
       restored,
       packed: true,
     } as const;

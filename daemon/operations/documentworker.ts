@@ -36,6 +36,8 @@ export type Job =
       readonly running?: readonly GroupName[];
       readonly peerUnits?: PeerUnits;
       readonly force?: boolean;
+      /** With `force`: the groups that are down after a failure. */
+      readonly failing?: readonly GroupName[];
       /** Of a forced rollback. What that revision has allowed its members counts again. */
       readonly restored?: ClusterDocument | undefined;
       /** Asks for `packedGroups` in the answer. Earlier releases do not. */

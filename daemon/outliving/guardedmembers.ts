@@ -53,12 +53,12 @@ function mayRunFromDisk({ members }: GroupSpec, command: readonly string[], byAn
 
 /**
  * The members whose guests `--force` allows. `states` are those of each node. An argument on the disk is mostly data,
- * so it counts as a script only if the revision `isForForce` alone.
+ * so it counts as a script only in a group that is `failing`.
  */
 export async function forcedIn(
   { groups }: ClusterDocument,
   states: readonly UnitStates[],
-  isForForce = false,
+  failing: readonly string[] = [],
 ): Promise<MemberSpec[]> {
   const forced: MemberSpec[] = [];
   for (const group of groups.filter((each) => !reliesOnGuard(each)))
@@ -67,7 +67,8 @@ export async function forcedIn(
       const commands = member.type === "command" ? [member.command] : units.flatMap(startsOf);
       const hasGuest =
         member.type === "command" ? await laterGuestIn(commands, true) : units.some((each) => each.unended);
-      if (hasGuest || commands.some((each) => mayRunFromDisk(group, each, isForForce))) forced.push(member);
+      if (hasGuest || commands.some((each) => mayRunFromDisk(group, each, failing.includes(group.name))))
+        forced.push(member);
     }
   return forced;
 }
