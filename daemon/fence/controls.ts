@@ -37,8 +37,13 @@ interface Reading {
   readonly isTest: boolean;
 }
 
+interface FirstQuery {
+  readonly at: Millis;
+  isOn: boolean;
+}
+
 interface Device {
-  readonly device: Pick<InspectableDevice, "status" | "trouble">;
+  readonly device: Pick<InspectableDevice, "status" | "inspect" | "trouble">;
   readonly timeout: Millis;
 }
 
@@ -48,7 +53,7 @@ export class Controls {
   /** For each outlet, when a shot from here found it on, and when it was first believed to be off. */
   readonly #shots = new Map<string, { readonly onAt: Millis; offAt?: Millis }>();
   /** The queries whose shot is yet to be fired. */
-  readonly #prepared = new Map<string, { readonly at: Millis; readonly isOn: boolean }>();
+  readonly #prepared = new Map<string, FirstQuery>();
   readonly #landsBy = new Map<string, Millis>();
 
   constructor(deps: ControlsDeps, findings: Findings) {
@@ -58,15 +63,18 @@ export class Controls {
 
   /**
    * Queries the outlet before a shot, if its proof will need that. The shot's window may close meanwhile, so the answer
-   * also serves the next try (F8, R11).
+   * is kept fresh for the next try (F8, R11).
    */
   async prepare(node: NodeId, outlet: Outlet, { device, timeout }: Device): Promise<void> {
     const { document, now, heardAt } = this.#deps;
     if (this.#agentOf(outlet) === null) return;
     const [spec, key] = [deviceOf(document(), outlet)!, this.#keyOf(outlet)];
-    const { at = -Infinity } = this.#prepared.get(key) ?? {};
-    const isSameSilence = (heardAt?.(node) ?? -Infinity) < at;
-    if (now() < at + (isSameSilence ? TURNS_MAX : 1) * (reachOf(spec) + SLACK_MS)) return;
+    const stands = (query: FirstQuery | undefined): boolean => {
+      if (query === undefined || query !== this.#prepared.get(key)) return false;
+      const isSameSilence = (heardAt?.(node) ?? -Infinity) < query.at;
+      return now() < query.at + (isSameSilence ? TURNS_MAX : 1) * (reachOf(spec) + SLACK_MS);
+    };
+    if (stands(this.#prepared.get(key))) return;
     this.#prepared.delete(key);
     const hasDoubtedControl =
       this.#runningBeside(node, outlet, true).length < this.#runningBeside(node, outlet, false).length;
@@ -76,7 +84,16 @@ export class Controls {
     let read = await device.status(outlet.outlet, timeout);
     while (read === null && now() < end)
       read = await sleep(AGAIN_MS).then(() => device.status(outlet.outlet, timeout));
-    this.#prepared.set(key, { isOn: read === "on", at: now() });
+    const query = { isOn: read === "on", at: now() };
+    this.#prepared.set(key, query);
+    // The login may begin to fail meanwhile. These queries give way to the shot.
+    const renew = async (): Promise<void> => {
+      if (!stands(query)) return;
+      const again = await device.inspect(outlet.outlet, timeout);
+      if (again.status !== null || again.mayBeOff) query.isOn = again.status === "on";
+      setTimeout(renew, AGAIN_MS).unref();
+    };
+    setTimeout(renew, AGAIN_MS).unref();
   }
 
   noteCommand(action: "on" | "off", outlet: Outlet): void {

@@ -1,12 +1,13 @@
 /** What must agree with the "off" of an agent that is in no table (R8). */
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pino } from "pino";
 import { createPower } from "../../daemon/fence/power.ts";
+import { until } from "../lab/shell.ts";
 import { alpha, beta, document, gamma } from "../ledger/world.ts";
 
 const order = { node: alpha, until: Number.MAX_SAFE_INTEGER } as const;
@@ -55,13 +56,14 @@ async function bmcs(t: TestContext, login: string, isOneDevice = false) {
     wallClock: () => 0,
   });
   const { power, findings } = fencing;
-  const ask = (action: "on" | "off" | "status", until: number = order.until) =>
-    power({ ...order, action, until, outlets: outletsOf(alpha) });
+  const ask = (action: "on" | "off" | "status", latest: number = order.until) =>
+    power({ ...order, action, until: latest, outlets: outletsOf(alpha) });
   await ask("status");
   await findings.note(alpha, outletsOf(alpha), "proven");
   return {
     ask,
     controls: fencing.controls,
+    has: (name: string) => existsSync(join(folder, name)),
     doubtOwn: () => findings.note(beta, outletsOf(beta), "off"),
     touch: (name: string) => writeFileSync(join(folder, name), ""),
     wrongLogins: () => readFileSync(join(folder, "logins"), "utf8").match(/trial/g)?.length ?? 0,
@@ -147,6 +149,21 @@ test("R8: the query before a shot is repeated if the device is busy", AS_ROOT, a
   touch("busy");
   assert.notEqual((await ask("off")).askedAt, null);
 });
+
+test(
+  "R8: a login that fails while the shot waits for its turn voids the query before it",
+  AS_ROOT,
+  async (t) => {
+    const { ask, touch, has } = await bmcs(
+      t,
+      "[ ! -e $plug.rotated ] || { [ -e once ] && touch twice; touch once; off; }",
+    );
+    assert.deepEqual((await ask("off", 0)).attempts, []);
+    touch("alpha.rotated");
+    await until("two more queries", 20_000, 50, () => has("twice") || null);
+    assert.equal((await ask("off")).askedAt, null);
+  },
+);
 
 test("R8: an unknown agent's off counts only while it reads another outlet as on", AS_ROOT, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "leasehold-control-"));
