@@ -64,6 +64,10 @@ export async function commandsWithGuests({ groups }: ClusterDocument): Promise<F
   return found;
 }
 
+/** Only wrappers and their options precede the call. Behind `ssh` or `docker exec`, it is for another systemd. */
+const CALLS_HERE =
+  /^\s*(((\S*\/)?(sudo|exec|env|timeout|nice|(ba)?sh)|root|[-\d]\S*|\w+=\S*) +)*(\S*\/)?(systemctl|service) /;
+
 /** The commands whose start would be refused, because their script begins by starting a server's unit (G14). */
 export async function commandsWithUnits(document: ClusterDocument, unitStates: AskUnits): Promise<Foreign[]> {
   const found: Foreign[] = [];
@@ -72,7 +76,7 @@ export async function commandsWithUnits(document: ClusterDocument, unitStates: A
       if (member.type !== "command" || !group.guarded?.includes(member.name)) continue;
       const { run } = await textsOfCommands([member.command], process.env.PATH ?? "");
       const steps = run.filter(isShell).flatMap(certainStepsOf);
-      const asked = unitsStartedBy(steps.filter((step) => /^\s*(\S*\/)?(systemctl|service) /.test(step)));
+      const asked = unitsStartedBy(steps.filter((step) => CALLS_HERE.test(step)));
       if (asked.length === 0) continue;
       const members = unitsOf(document);
       // Without an answer, the start finds it.

@@ -61,6 +61,7 @@ test("G14: a node is unfit for a command that begins by starting a disabled serv
     return (await commandsWithUnits(document, async () => new Map([["db.service", state as never]]))).length;
   };
   assert.equal(await count("systemctl start db; app"), 1);
+  assert.equal(await count("sudo -n timeout 30 /bin/systemctl start db"), 1);
   assert.equal(await count("systemctl start db", { type: "oneshot" }), 0);
   assert.equal(await count("systemctl restart db", { file: "enabled" }), 0);
   assert.equal(await count("systemctl restart db", {}, ", {unit: db.service}"), 0);
