@@ -539,6 +539,7 @@ export function isDrained(context: ReportContext): { readonly clean: boolean } |
     if (isStopped(local)) continue;
     // A group that cannot be stopped is left to the service guard and the gate. Its lease is not released.
     if (local.phase !== "stop-failed" || now - local.since < FAILED_STOP_WAIT_MS) return null;
+    if (local.members.some(({ resource }) => resource.undoing !== null && resource.failures < 2)) return null;
   }
   if (holder.strays.some((stray) => stray.removing !== null || stray.retryAt < now)) return null;
   const held = [...basis.view.leases.values()].some((lease) => holderHere(holder, lease) !== null);

@@ -55,6 +55,8 @@ export type GroupGoal =
   | {
       readonly type: "stop";
       readonly urgent: boolean;
+      /** The daemon is shutting down, so nothing would stop the members before one that has failed. */
+      readonly isLast?: true;
       /** Supplies the stop timeouts of services that a predecessor left. */
       readonly spec: GroupSpec | null;
       readonly why: string;

@@ -224,7 +224,13 @@ export function goalFor(basis: ServingBasis, local: LocalGroup, now: Millis): Gr
   const { view } = basis;
   const lease = view.leases.get(local.name);
   const spec = view.groups.get(local.name) ?? null;
-  const stop: Stop = (urgent, why) => ({ type: "stop", urgent, spec, why });
+  const stop: Stop = (urgent, why) => ({
+    type: "stop",
+    urgent,
+    spec,
+    why,
+    ...(basis.draining && { isLast: true }),
+  });
   if (isOurs(basis, lease)) return goalForOurs(basis, local, lease, now, stop);
   if (isCarried(basis, local, lease) && local.spec !== null) {
     const { validUntil } = basis.handed!;

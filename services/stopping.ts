@@ -40,11 +40,17 @@ export function takeDown(local: LocalGroup, goal: Stop, context: GroupContext): 
   // Adjacent addresses go together, as they came.
   const service = there.findIndex((member) => !isAddress(member));
   const together = service < 0 ? there.length : Math.max(1, service);
+  // A resource that has failed to stop, such as a mount, still needs what is before it.
+  const isPassed = ({ spec, resource }: LocalMember): boolean =>
+    (spec?.type === "unit" || spec?.type === "command") && resource.failures > 1;
   for (const [index, member] of there.entries()) {
     // An orderly stop takes one member at a time, so that clients are served as long as possible. An urgent
     // stop takes all at once. If a service cannot be stopped, the addresses are still removed.
     const addressAnyway = local.phase === "stop-failed" && isAddress(member);
-    if (index < together || goal.urgent || addressAnyway) actions.push(...undo(local, member, goal, context));
+    const isNext =
+      index < together ||
+      (goal.isLast && local.phase === "stop-failed" && there.slice(0, index).every(isPassed));
+    if (isNext || goal.urgent || addressAnyway) actions.push(...undo(local, member, goal, context));
   }
   return actions;
 }

@@ -81,6 +81,19 @@ test("X2: a resource is not restarted under a service that cannot be stopped", (
   assert.deepEqual([phaseOf(world), world.lease().state], ["stop-failed", "held"]);
 });
 
+test("a shutdown stops what is before a command that cannot be stopped, but not before such a resource", () => {
+  for (const [stuck, expected] of [
+    ["app", /stop disk.*stop volume/],
+    ["disk", /^(?!.*volume).*stop disk/],
+  ] as const) {
+    const world = serving();
+    world.ending = (action) => ({ ok: !("member" in action) || action.member !== stuck, detail: "" });
+    world.feed({ type: "shutdown" });
+    assert.match(steps(world), expected);
+    assert.equal(world.lease().state, "held");
+  }
+});
+
 test("a lasting fault gives the group up without a restart", () => {
   const world = serving();
   world.exit("web", "disk", "status 5", false, "wrong-here");
