@@ -1,7 +1,10 @@
 /** Waits for a stopping daemon to release its groups, for as long as the releases make progress. */
+
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
+import { currentSession } from "../../consensus/ledger/query.ts";
 import { UNIT_STOP_FACTOR } from "../../consensus/ledger/spec.ts";
-import { type ClusterDocument, type Lease, servicesOf } from "../../consensus/ledger/types.ts";
+import { type ClusterDocument, type Lease, type Ledger, servicesOf } from "../../consensus/ledger/types.ts";
 import type { Holder } from "../../services/holder.ts";
 import type { EventLoop } from "../loop.ts";
 import type { ServiceManager } from "../process/servicemanager.ts";
@@ -59,6 +62,48 @@ export function drain({ loop, replica, holder, manager, document }: DrainDeps): 
     }, LOOK_MS);
     void loop.drain().then(end);
   });
+}
+
+/** Machines that are shut down together begin about this far apart. */
+const TOGETHER_MS: Millis = 3000;
+
+/** Whether the holders of services that would lose their majority with `self` are shutting down too. Pure. */
+export function dependentsOf(ledger: Ledger, self: NodeId): "none" | "serving" | "leaving" {
+  const voters = ledger.document?.nodes.filter(({ voter }) => voter).map(({ name }) => name) ?? [];
+  // A pair's node goes on alone after the farewell.
+  if (voters.length < 3 || !voters.includes(self)) return "none";
+  const stateOf = (node: NodeId) => {
+    const session = node === self ? null : currentSession(ledger, node);
+    return session?.suspect !== null ? "none" : session.ready?.leaving ? "leaving" : "serving";
+  };
+  if (2 * voters.filter((node) => stateOf(node) === "serving").length > voters.length) return "none";
+  const holders = ledger.document!.groups.flatMap((group) => {
+    const lease = ledger.leases.get(group.name);
+    return lease?.state === "held" && lease.holder && servicesOf(group).length > 0
+      ? stateOf(lease.holder.node)
+      : [];
+  });
+  return holders.includes("leaving") ? "leaving" : holders.includes("serving") ? "serving" : "none";
+}
+
+/** Keeps voting while another node stops its services. They would be killed halfway at the end of its lease. */
+export async function awaitOtherStops(
+  { loop, replica, manager, document }: DrainDeps,
+  hasMajority: () => boolean,
+): Promise<void> {
+  const limits = {
+    none: 0,
+    serving: TOGETHER_MS,
+    leaving: TOGETHER_MS + UNIT_STOP_FACTOR * slowestStop(document()),
+  };
+  for (
+    let spent = 0;
+    hasMajority() && spent < limits[dependentsOf(loop.ledger(), replica.self)];
+    spent += LOOK_MS
+  ) {
+    manager.stopping(CLOSING_MS);
+    await sleep(LOOK_MS);
+  }
 }
 
 /** A stop waits for a start that is under way. */

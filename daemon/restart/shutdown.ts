@@ -18,7 +18,7 @@ import type { Sweeper } from "../machine/sweeper.ts";
 import type { MachineThread } from "../machine/thread/handle.ts";
 import type { ServiceManager } from "../process/servicemanager.ts";
 import type { SelfFence } from "../selffence/selffence.ts";
-import { drain } from "./drain.ts";
+import { awaitOtherStops, drain } from "./drain.ts";
 import {
   awaitFreshEcho,
   awaitOperations,
@@ -155,6 +155,7 @@ async function shutDown(parts: Shutdown, why: string): Promise<void> {
     );
   let clean = await releaseAll(parts);
   await parts.selfFence?.leave();
+  await awaitOtherStops(parts, () => parts.replica.validUntil > bootNow());
   for (let tries = 1; clean; tries++) {
     // The leader may be about to grant a group, and has yet to tell the peer of its last commit.
     await sleep(FAREWELL_DELAY_MS);

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { type DrainDeps, drain } from "../../daemon/restart/drain.ts";
+import { currentSession } from "../../consensus/ledger/query.ts";
+import { type DrainDeps, dependentsOf, drain } from "../../daemon/restart/drain.ts";
+import { alpha, beta, gamma, heldWorld } from "../ledger/world.ts";
 
 const GROUPS = 20;
 
@@ -106,4 +108,20 @@ test("a unit whose stop systemd has begun late gets three times its timeout", as
   assert.equal(seen.clean, null);
   await pass(2);
   assert.equal(seen.clean, false);
+});
+
+test("the last needed voter stays for a holder of services that is shutting down too", () => {
+  const { ledger } = heldWorld();
+  const groups = ledger.document!.groups.map((group) => ({
+    ...group,
+    members: [{ type: "command" } as never],
+  }));
+  const withServices = { ...ledger, document: { ...ledger.document!, groups } };
+  const seen = [dependentsOf(withServices, gamma)];
+  for (const node of [beta, alpha]) {
+    Object.assign(currentSession(ledger, node)!.ready!, { leaving: true });
+    seen.push(dependentsOf(withServices, gamma));
+  }
+  assert.deepEqual(seen, ["none", "serving", "leaving"]);
+  assert.equal(dependentsOf(withServices, alpha), "none", "not for itself");
 });
