@@ -68,6 +68,10 @@ export async function commandsWithGuests({ groups }: ClusterDocument): Promise<F
 const CALLS_HERE =
   /^\s*(((\S*\/)?(sudo|exec|env|timeout|nice|(ba)?sh)|root|[-\d]\S*|\w+=\S*) +)*(\S*\/)?(systemctl|service) /;
 
+/** A static unit that an earlier member has pulled in is not refused. */
+const mayStartUnits = (member: MemberSpec): boolean =>
+  member.type === "unit" || (member.type === "resource" && member.kind !== "filesystem");
+
 /** The commands whose start would be refused, because their script begins by starting a server's unit (G14). */
 export async function commandsWithUnits(document: ClusterDocument, unitStates: AskUnits): Promise<Foreign[]> {
   const found: Foreign[] = [];
@@ -92,8 +96,12 @@ export async function commandsWithUnits(document: ClusterDocument, unitStates: A
           state.names.some((name) => guarded.includes(name))
         )
           continue;
-        // An earlier member may pull a static unit in.
-        if (state.file !== "disabled" && (i > 0 || state.file !== "static" || state.active !== "inactive"))
+        if (
+          state.file !== "disabled" &&
+          (servicesOf(group).slice(0, i).some(mayStartUnits) ||
+            state.file !== "static" ||
+            state.active !== "inactive")
+        )
           continue;
         const text = `it has systemd run ${unit}, where no guard ends it with the lease; write {unit: ${unit}}`;
         found.push({ group: group.name, address: null, text: `${member.name}: ${text} in its place` });

@@ -57,14 +57,17 @@ test("G8: a node is unfit once the script of such a member runs a container", as
 test("G14: a node is unfit for a command that begins by starting a disabled server", async () => {
   const count = async (script: string, changes: object = {}, others = "") => {
     const state = { names: ["db.service"], parts: new Map(), type: "simple", file: "disabled", ...changes };
-    const { document } = applied(`{command: [sh, -c, "${script}"]}${others}`, "", null);
+    const { document } = applied(`${others}{command: [sh, -c, "${script}"]}`, "", null);
     return (await commandsWithUnits(document, async () => new Map([["db.service", state as never]]))).length;
   };
   assert.equal(await count("systemctl start db; app"), 1);
   assert.equal(await count("sudo -n timeout 30 /bin/systemctl start db"), 1);
   assert.equal(await count("systemctl start db", { type: "oneshot" }), 0);
   assert.equal(await count("systemctl restart db", { file: "enabled" }), 0);
-  assert.equal(await count("systemctl restart db", {}, ", {unit: db.service}"), 0);
+  assert.equal(await count("systemctl restart db", {}, "{unit: db.service}, "), 0);
+  const stopped = { file: "static", active: "inactive" };
+  assert.equal(await count("systemctl start db", stopped, "{filesystem: /dev/sdb, at: /srv/d}, "), 1);
+  assert.equal(await count("systemctl start db", stopped, "{unit: other.service}, "), 0);
   assert.equal(await count("ssh other systemctl start db; app || systemctl start db"), 0);
 });
 
