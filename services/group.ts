@@ -369,6 +369,7 @@ function run(local: LocalGroup, member: LocalService, context: GroupContext): Ho
   const id = context.nextId();
   const adopt = resource.presence === "left" || (resource.awaited && member.spec.type === "unit");
   beginMaking(resource, id);
+  member.isStartedHere ||= resource.presence !== "left";
   if (resource.presence !== "left") member.exitedWhileStarting = null;
   const what = `${adopt ? "taking over" : "starting"} ${member.name}`;
   if (local.phase !== "restarting" && local.phase !== "running") enter(local, "starting", what, now);

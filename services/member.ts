@@ -43,6 +43,8 @@ export interface LocalMember {
   taken: readonly Millis[];
   /** The handover listed the member as up (G4). */
   handed: boolean;
+  /** This daemon has started it, and not only taken it over. */
+  isStartedHere: boolean;
   /** The check history from the previous daemon, until this daemon starts checking. */
   past: CheckHistory | null;
   check: CheckState;
@@ -79,6 +81,7 @@ export const newMember = (name: string, spec: MemberSpec | null): LocalMember =>
   wasUp: false,
   taken: NEVER,
   handed: false,
+  isStartedHere: false,
   past: null,
   check: spec?.check === undefined ? UNCHECKED : newCheck(),
 });

@@ -102,8 +102,12 @@ async function awaitGuards({ localGroups }: Holder, guardedUntil: Millis): Promi
     for (const member of waiting) if (member.resource.presence === "present") waiting.delete(member);
     if (waiting.size > 0) await sleep(LOOK_MS);
   }
+  // An adoption replaces the guard well before it ends, and fails if that has fired.
+  const isAdopting = ({ resource }: LocalMember): boolean =>
+    resource.presence === "left" && resource.making.size > 0;
+  while ([...waiting].some(isAdopting) && bootNow() < guardedUntil + START_MS) await sleep(LOOK_MS);
   return [...localGroups.values()].flatMap(({ name, members }) =>
-    members.some((each) => waiting.has(each)) ? [name] : [],
+    members.some((each) => waiting.has(each) && (each.isStartedHere || isWaiting(each))) ? [name] : [],
   );
 }
 

@@ -13,7 +13,12 @@ function arrive(guardedUntil: number, leaseLeft = FAR, dependent: readonly strin
   const world = readyWorld();
   world.give(session("alpha"), web);
   world.ledger.stopped.set(web, "root" as never); // so that the outcome does not wait for a start
-  const member = { spec: { type: "command" }, handed: true, exits: [0], resource: { presence: "left" } };
+  const member = {
+    spec: { type: "command" },
+    handed: true,
+    exits: [0],
+    resource: { presence: "left", making: new Set<number>() },
+  };
   const validUntil = bootNow() + FAR;
   const replica = {
     self: alpha,
@@ -49,9 +54,17 @@ test("H2: one that had to be started anew is not called kept", async () => {
   assert.match(text, /a service of web was started anew/);
 });
 
-test("H2: one that is seen to be taken over only after that counts as interrupted", async () => {
+test("H2: one whose adoption succeeds after that time is kept too", async () => {
+  const { member, outcome, takeOver } = arrive(bootNow() + 100);
+  member.resource.making.add(1);
+  setTimeout(takeOver, 200);
+  assert.equal((await outcome()).text, "alpha has restarted and keeps web");
+});
+
+test("H2: one that is started anew after its old guard has fired counts as interrupted", async () => {
   const guardedUntil = bootNow() + 5;
-  const { outcome, takeOver } = arrive(guardedUntil);
+  const { member, outcome, takeOver } = arrive(guardedUntil);
+  Object.assign(member, { isStartedHere: true });
   while (bootNow() <= guardedUntil); // a stall of the process
   takeOver();
   const { ok, text } = await outcome();
