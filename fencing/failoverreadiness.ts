@@ -22,6 +22,8 @@ export interface NodeFacts {
   readonly watchdog?: boolean;
   /** The nodes whose absence forbids a shot at it (F3). */
   readonly awayAndUntested?: readonly NodeId[];
+  /** The ledger has as many recent shots at it as are allowed (F4). */
+  readonly hasNoShotLeft?: boolean;
   /** The paths to it, including a serial line, and how many are live. For this node: 0 of 0. */
   readonly paths: number;
   readonly livePaths: number;
@@ -343,6 +345,10 @@ function withoutProof(
   if (able.length === 0) {
     const unconfirmed = `${of} until an operator confirms it (leasehold fence confirm ${dead})`;
     return { dead, of: unconfirmed, why: `no fence device switches ${dead} off` };
+  }
+  if (nodes.some(({ name, hasNoShotLeft }) => name === dead && hasNoShotLeft)) {
+    const why = `${dead} was switched off three times in ten minutes, and gets no further shot yet`;
+    return { dead, of, why: `${why}; to allow one, run leasehold restart NODE for each other node` };
   }
   const levels = new Set(able.map(({ level }) => level));
   const whole = (level: number): boolean =>

@@ -19,6 +19,7 @@ import {
   type ReadinessFacts,
 } from "../../fencing/failoverreadiness.ts";
 import { pingFindings } from "../../fencing/pingrounds.ts";
+import { recentProofs, SHOT_LIMITS } from "../../fencing/policy.ts";
 import { mustDieOnSilence, proofWarnings } from "../../fencing/proofstatus.ts";
 import { nestedMounts } from "../../services/nestedmounts.ts";
 import { describeFailure } from "../../services/placement/failures.ts";
@@ -126,6 +127,7 @@ function nodesOf(parts: NodeParts): NodeFacts[] {
         replica.ledger,
         name,
       ),
+      hasNoShotLeft: recentProofs(replica.ledger, name, parts.wallClock()).length >= SHOT_LIMITS.shots,
       paths: paths.length,
       livePaths: paths.filter((ms) => ms < suspectAfter).length,
     };

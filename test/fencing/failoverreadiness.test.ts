@@ -495,3 +495,10 @@ test("the verdict promises nothing for a group under maintenance", () => {
   const groups = [group(alpha, [], { resting: true, maintained: true })];
   assert.match(failoverReadinessOf({ ...THREE, groups }, NOW).sentence, /except web under maintenance$/);
 });
+
+test("F4: a holder whose shots are used up is an obstacle", () => {
+  const nodes = [node(alpha), node(beta, { hasNoShotLeft: true }), node(gamma)];
+  const groups = [group(beta, [[gamma, ""]], { hard: true })];
+  const { sentence } = failoverReadinessOf({ ...THREE, nodes, groups, devices: [switches(beta)] }, NOW);
+  assert.match(sentence, /^If beta fails, web stays down: beta was switched off three times/);
+});
