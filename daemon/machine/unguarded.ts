@@ -79,7 +79,12 @@ export async function commandsWithUnits(document: ClusterDocument, unitStates: A
     for (const [i, member] of servicesOf(group).entries()) {
       if (member.type !== "command" || !group.guarded?.includes(member.name)) continue;
       const { run } = await textsOfCommands([member.command], process.env.PATH ?? "");
-      const steps = run.filter(isShell).flatMap(certainStepsOf);
+      // Nothing follows the `exec` of a program.
+      const steps = run
+        .filter(isShell)
+        .flatMap((text) =>
+          certainStepsOf(text.replace(/((?:^|[;\n])\s*exec +[a-z/"$][^;\n]*)[\s\S]*/, "$1")),
+        );
       const asked = unitsStartedBy(steps.filter((step) => CALLS_HERE.test(step)));
       if (asked.length === 0) continue;
       const members = unitsOf(document);
@@ -104,7 +109,11 @@ export async function commandsWithUnits(document: ClusterDocument, unitStates: A
         )
           continue;
         const text = `it has systemd run ${unit}, where no guard ends it with the lease; write {unit: ${unit}}`;
-        found.push({ group: group.name, address: null, text: `${member.name}: ${text} in its place` });
+        found.push({
+          group: group.name,
+          address: null,
+          text: `${group.name}.${member.name}: ${text} in its place`,
+        });
       }
     }
   return found;

@@ -65,6 +65,7 @@ test("G14: a node is unfit for a command that begins by starting a disabled serv
   assert.equal(await count("systemctl start db", { type: "oneshot" }), 0);
   assert.equal(await count("systemctl restart db", { file: "enabled" }), 0);
   assert.equal(await count("systemctl restart db", {}, "{unit: db.service}, "), 0);
+  assert.equal(await count("exec app; systemctl start db"), 0);
   const stopped = { file: "static", active: "inactive" };
   assert.equal(await count("systemctl start db", stopped, "{filesystem: /dev/sdb, at: /srv/d}, "), 1);
   assert.equal(await count("systemctl start db", stopped, "{unit: other.service}, "), 0);
