@@ -5,7 +5,7 @@ import { reachOf } from "../../consensus/ledger/shots.ts";
 import type { Outlet } from "../../consensus/ledger/types.ts";
 import { untrustedAgentOf } from "../../fencing/devices/agent.ts";
 import { deviceOf } from "./liars.ts";
-import { type Switching, within } from "./operator.ts";
+import type { Switching } from "./operator.ts";
 import { describeOutlet, inspectHere, isHeard } from "./outlets.ts";
 
 /** How much later than the document says a device is still seen to act. */
@@ -53,13 +53,7 @@ export async function awaitLateShot(switching: Switching, fired: Fired): Promise
  * Call it before an operator's shot, and await its result after the takeover. No reading shows a second "off" land.
  * The cluster may be firing at a silent node, and a site's agent may send its shot to an outlet that is off (F9).
  */
-export function watchSecondShot({
-  parts,
-  node,
-  levels,
-  staysOff,
-  withdrawal,
-}: Switching): () => Promise<void> {
+export function watchSecondShot({ parts, node, levels, staysOff }: Switching): () => Promise<void> {
   const { ledger } = parts.replica;
   const isOfSite = levels.flat().some((each) => untrustedAgentOf(deviceOf(ledger.document, each)) !== null);
   const mayCome = isOfSite || !isHeard(parts, node);
@@ -67,7 +61,6 @@ export function watchSecondShot({
     parts.replica.ledger.stops.findLast((each) => each.node === node && each.kind === "fenced")?.index;
   const before = lastProof();
   return async () => {
-    if (mayCome && (!staysOff || lastProof() !== before))
-      await within(parts, reachOf(ledger, node), () => withdrawal?.aborted === true);
+    if (mayCome && (!staysOff || lastProof() !== before)) await sleep(reachOf(ledger, node));
   };
 }
