@@ -1,6 +1,7 @@
 /** Finds an agent that is in no table, and takes a device that it cannot reach for "off" (R8). */
 
 import { stat } from "node:fs/promises";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import type { ClusterDocument, Outlet } from "../../consensus/ledger/types.ts";
@@ -35,13 +36,39 @@ const withWrongLogin = new Map<string, Answer>();
 const loginOf = (spec: RemoteDeviceSpec, state: "on" | "off"): string =>
   JSON.stringify([digestOfAgent(spec), spec, state]);
 
-/** The versions of agents that have read "on" without a network. Their device is a local one. */
-const local = new Set<string | undefined>();
+/** For each version of an agent, the devices that it has read as on without a network. */
+const local = new Map<string | undefined, Set<string>>();
+const isLocal = (spec: RemoteDeviceSpec): boolean =>
+  local.get(digestOfAgent(spec))?.has(JSON.stringify(spec)) === true;
+/** About any other device, such an answer may come from a cache. */
+const mayBeLocal = (spec: RemoteDeviceSpec): boolean => spec.address === undefined && !hasLogin(spec);
 
 export async function tryIn(trial: Trial, spec: RemoteDeviceSpec, outlet: string): Promise<Answer> {
   const read = await readingIn(trial, spec, outlet);
-  if (read === "on" && trial.outage === "unplugged") local.add(digestOfAgent(spec));
+  const digest = digestOfAgent(spec);
+  if (read === "on" && trial.outage === "unplugged" && mayBeLocal(spec))
+    local.set(digest, new Set(local.get(digest)).add(JSON.stringify(spec)));
   return read;
+}
+
+/** The pauses are random, because all nodes make their trials after the same revision. */
+const BUSY = { tries: 3, pause: 500 } as const;
+
+/** Null only if the wrong login fails twice, and the right one reads `state` in between with the same files. */
+async function tryLogin(
+  files: Trial["files"],
+  spec: RemoteDeviceSpec,
+  outlet: string,
+  state: "on" | "off",
+): Promise<Answer> {
+  const wrongly = () => readingIn({ outage: "unauthorised", files }, spec, outlet);
+  const first = await wrongly();
+  if (first !== null) return first;
+  for (let tries = 1; (await readingIn({ outage: null, files }, spec, outlet)) !== state; tries++) {
+    if (tries === BUSY.tries) return state;
+    await sleep(BUSY.pause * (tries + Math.random()));
+  }
+  return wrongly();
 }
 
 export interface Trials {
@@ -65,7 +92,9 @@ async function readsAsOffInAny(
   const files = outages === QUICK_OUTAGES ? "own" : await filesForTrials(spec, outlet);
   for (const outage of outages) {
     announce?.(outage, patienceIn({ outage, files }, spec));
-    const read = await tryIn({ outage, files }, spec, outlet);
+    const read = await (outage === "unauthorised"
+      ? tryLogin(files, spec, outlet, "on")
+      : tryIn({ outage, files }, spec, outlet));
     if (read === "off") return true;
     if (outage === "unauthorised") withWrongLogin.set(loginOf(spec, "on"), read);
   }
@@ -77,21 +106,26 @@ async function readsAsOffInAny(
 async function readWrongly(spec: RemoteDeviceSpec, outlet: string, state: "on" | "off"): Promise<Answer> {
   if (!hasLogin(spec)) return state;
   const key = loginOf(spec, withWrongLogin.has(loginOf(spec, "on")) ? "on" : state);
-  if (!withWrongLogin.has(key))
-    withWrongLogin.set(key, await readingIn({ outage: "unauthorised", files: "own" }, spec, outlet));
+  if (!withWrongLogin.has(key)) withWrongLogin.set(key, await tryLogin("own", spec, outlet, state));
   return withWrongLogin.get(key) ?? null;
 }
 
 /** Whether a shot must begin with a query, as far as this node knows without a further trial. */
 export const needsFirstQuery = (spec: RemoteDeviceSpec): boolean =>
   untrustedAgentOf(spec) !== null &&
-  !local.has(digestOfAgent(spec)) &&
+  !isLocal(spec) &&
   (!hasLogin(spec) || withWrongLogin.get(loginOf(spec, "on")) !== null);
 
 /** False if the agent of an outlet that reads as off is known to fail with a wrong login, or needs no network. */
 export async function mayHideFailedLogin(document: ClusterDocument | null, outlet: Outlet): Promise<boolean> {
   const spec = deviceOf(document, outlet);
-  if (spec === undefined || local.has(digestOfAgent(spec))) return false;
+  if (spec === undefined) return false;
+  // One agent may serve a relay and a BMC.
+  if (mayBeLocal(spec) && local.has(digestOfAgent(spec)))
+    return (
+      (await readingIn({ outage: "unplugged", files: "own" }, spec, outlet.outlet).catch(() => null)) !==
+      "off"
+    );
   return readWrongly(spec, outlet.outlet, "off").then(
     (read) => read !== null,
     () => true,
@@ -106,9 +140,9 @@ export function ownLoginAdvice(document: ClusterDocument | null): string[] {
   });
   if (named.length === 0) return [];
   return [
-    `the agent of ${named.join(", ")} takes no login from the document, so no trial shows how it reads a failed one. ` +
+    `no trial has shown how the agent of ${named.join(", ")} reads a failed login. ` +
       "An outlet that is off before the shot therefore needs `leasehold fence confirm`. " +
-      "To avoid that, let the agent use the device's password-file",
+      "To avoid that, let the agent log in at each call, with the device's password-file",
   ];
 }
 

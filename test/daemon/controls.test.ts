@@ -19,7 +19,7 @@ function secretIn(folder: string): string {
 }
 
 /** The daemon of beta, and a tested agent for one BMC of each node. `login` is shell code that may end the agent. */
-async function bmcs(t: TestContext, login: string, isOneDevice = false) {
+async function bmcs(t: TestContext, login: string, { isOneDevice = false, relays = "" } = {}) {
   // A trial writes only to copies of the temporary folders.
   const folder = mkdtempSync(join("/var/cache", "leasehold-bmcs-"));
   t.after(() => rmSync(folder, { recursive: true }));
@@ -29,7 +29,8 @@ async function bmcs(t: TestContext, login: string, isOneDevice = false) {
     [ $action != metadata ] || exec echo '<resource-agent name="fence_site">
       <parameters><parameter name="plug"/><parameter name="password"/></parameters>
       <actions><action name="on"/><action name="off"/><action name="status"/></actions></resource-agent>'
-    [ $(readlink /proc/self/ns/net) = $(readlink /proc/${process.pid}/ns/net) ] || exit 1
+    has() { [ $(readlink /proc/self/ns/$1) = $(readlink /proc/${process.pid}/ns/$1) ]; }
+    has net || echo ${relays} | grep -q $plug || exit 1
     off() { [ $action = status ] || exit 0; echo Status: OFF; exit 2; }
     echo $password >>logins; ${login}
     case $action in on) rm -f $plug.off;; off) touch $plug.off;; *) [ ! -e $plug.off ] || off;; esac`;
@@ -39,7 +40,7 @@ async function bmcs(t: TestContext, login: string, isOneDevice = false) {
   const device = {
     type: "agent",
     agent,
-    passwordFile: secretIn(folder),
+    ...(relays === "" && { passwordFile: secretIn(folder) }),
     bound: 3000,
     timeout: 3000,
   } as const;
@@ -108,9 +109,27 @@ test(
 );
 
 test("R8: another outlet that reads as on says nothing of the login for this one", AS_ROOT, async (t) => {
-  const { ask, touch } = await bmcs(t, "[ ! -e $plug.rotated ] || off", true);
+  const { ask, touch } = await bmcs(t, "[ ! -e $plug.rotated ] || off", { isOneDevice: true });
   touch("alpha.rotated");
   assert.equal((await ask("off")).askedAt, null);
+});
+
+for (const [cause, failure] of Object.entries({
+  "a busy device": "[ $password = secret ] || ! mkdir busy",
+  "the trial's files": "has mnt",
+}))
+  test(`R8: a wrong login that fails because of ${cause} shows nothing`, AS_ROOT, async (t) => {
+    const { ask, touch } = await bmcs(t, `${failure} || exit 1; [ ! -e $plug.rotated ] || off`);
+    touch("alpha.rotated");
+    assert.equal((await ask("status")).askedAt, null);
+  });
+
+test("R8: only the outlets that an agent reads without a network need no login", AS_ROOT, async (t) => {
+  for (const relays of ["alpha beta", "beta"]) {
+    const { ask, touch } = await bmcs(t, ":", { relays });
+    touch("alpha.off");
+    assert.equal((await ask("status")).askedAt !== null, relays.includes(alpha), relays);
+  }
 });
 
 test("R8: an operator's shot from another node counts as seen", AS_ROOT, async (t) => {
