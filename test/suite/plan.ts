@@ -84,8 +84,15 @@ const LONG = {
     "services/resources.test.ts",
     "services/units/",
   ],
-  /** With root, beside those, because it only waits for slow devices. */
-  longWaiting: ["e2e/orders.test.ts"],
+  /** With root, one at a time beside those, because they mostly wait for devices and timeouts. */
+  longWaiting: [
+    "e2e/devices.test.ts",
+    "e2e/orders.test.ts",
+    "e2e/shareddisk.test.ts",
+    "e2e/shots.test.ts",
+    "e2e/shutdowns.test.ts",
+    "e2e/twolosses.test.ts",
+  ],
   /** With root, one at a time, because another lab would disturb them. */
   longAlone: ["chaos/chaos.test.ts", "edges/", "untrusted/siege.test.ts", "upgrade/"],
 };

@@ -57,7 +57,10 @@ export function lanesOf(files: readonly string[], tools: readonly Job[]): Lane[]
   ];
   return [
     [{ width: 2, jobs: computing }],
-    [{ width: 2, jobs: [...at("ordinary"), ...at("longWaiting")] }],
+    [
+      { width: 2, jobs: at("ordinary") },
+      { width: 1, jobs: at("longWaiting") },
+    ],
     [
       // The first files by name are short, so they fill the gaps at the stage's end.
       { width: 3, jobs: [...at("root"), ...at("longBeside").toReversed()] },
