@@ -1,8 +1,9 @@
 /** Operators' orders about power, beside each other and beside faults, under real daemons. */
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import type { Cluster } from "../lab/cluster.ts";
 import { revise } from "../lab/macmoves.ts";
 import { inside, run, until } from "../lab/shell.ts";
 import { DELAY_MS, raise, WAIT_MS } from "./shots.ts";
@@ -157,8 +158,8 @@ test("F9: a machine that boots while an operator's shot is on its way stays off"
   await until("the wish", WAIT_MS, 200, isKeptOff);
 });
 
-test("R8: an operator's shot on a third node gives the proof, also by an agent with its own login", async (t) => {
-  const { cluster, typed, holder } = await raise(t, { device: "lab", patient: true, hard: true });
+/** Puts a site's agent before the lab's switch. `first` is Perl code that runs before it connects. */
+async function useSiteAgent(cluster: Cluster, first = ""): Promise<void> {
   const agent = join(cluster.lab.folder, "site");
   const scriptFor = (socket: string) => `#!/usr/bin/perl -l
     use IO::Socket::UNIX;
@@ -166,15 +167,38 @@ test("R8: an operator's shot on a third node gives the proof, also by an agent w
     print('<resource-agent name="site"><parameters><parameter name="plug"/></parameters><actions>
       <action name="off"/><action name="status"/></actions></resource-agent>'), exit if $in{action} eq "metadata";
     exit 1 if qx(ip -o link) !~ /eth/;
+    ${first}
     my $switch = IO::Socket::UNIX->new("${socket}") or exit 1;
     print $switch "$in{action} $in{plug}";
     print("Status: OFF"), exit 2 if <$switch> =~ /off/;`;
   await revise(cluster, (text) =>
     text.replace(/type: lab, socket: ([^,}]+)[^}]*/, (_, socket: string) => {
       writeFileSync(agent, scriptFor(socket), { mode: 0o700 });
-      return `type: agent, agent: ${agent}`;
+      return `type: agent, agent: ${agent}, timeout: 20s`;
     }),
   );
+}
+
+test("F9: --on waits for a second off that no reading shows", async (t) => {
+  const { cluster, typed, thrown } = await raise(t, { device: "lab", patient: true });
+  const landed = join(cluster.lab.folder, "landed");
+  await useSiteAgent(
+    cluster,
+    `use POSIX; END { open(my $file, ">", "${landed}") if $late }
+    if ($in{action} eq "off" && !fork) { setsid; close(STDOUT); close(STDERR); $late = sleep 16 }`,
+  );
+  const reboot = typed("alpha", "fence gamma --reboot --reason hangs");
+  await until("the first off", WAIT_MS, 50, () => thrown().includes("gamma off") || null);
+  assert.match(await typed("beta", "fence gamma --on"), /^0 /);
+  await reboot;
+  await until("the second off", WAIT_MS, 50, () => existsSync(landed) || null);
+  assert.equal(thrown().at(-1), "gamma on");
+  await cluster.settled(WAIT_MS);
+});
+
+test("R8: an operator's shot on a third node gives the proof, also by an agent with its own login", async (t) => {
+  const { cluster, typed, holder } = await raise(t, { device: "lab", patient: true, hard: true });
+  await useSiteAgent(cluster);
   await cluster.order("alpha", ["move", "web", "alpha"]);
   await cluster.order("alpha", ["standby", "gamma"]);
   assert.match(await typed("gamma", "fence alpha --off --reason fan"), /^0 /);
