@@ -194,7 +194,10 @@ export class FenceRequests {
         const stake = canSpare({ parts, node }, silent)
           ? ""
           : ` The cluster could also decide nothing without ${node}.`;
-        const override = action === "test-really" ? "" : ". If it must go off even so, add --force";
+        const override =
+          action === "test-really"
+            ? ""
+            : ". If it must go off even if that leaves most machines off, add --force";
         throw new Error(
           `${silent.join(" and ")} may be switching ${node} too, and does not answer.${stake} ` +
             `See \`leasehold status\`, and try again${override}`,

@@ -15,7 +15,6 @@ import { activeFault } from "../../consensus/ledger/activemembers.ts";
 import { movedDisk, movedService, movedUnnamed } from "../../consensus/ledger/disks.ts";
 import { documentFault, factsOf } from "../../consensus/ledger/document.ts";
 import { NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
-import { weakenedBy } from "../../consensus/ledger/outlets.ts";
 import { currentSession, groupSpecOf, RESTART_TURN } from "../../consensus/ledger/query.ts";
 import type { CommandOf } from "../../consensus/ledger/refuse.ts";
 import { shotFault } from "../../consensus/ledger/shots.ts";
@@ -38,10 +37,10 @@ import { type PeerUnits, unitsOf } from "../outliving/units.ts";
 import { inSlices } from "../slices.ts";
 import { type AskOwners, describeConflicts, newAddresses } from "./addressconflicts.ts";
 import type { Answers, DocumentWorker, Ports } from "./documentworker.ts";
+import { describeExcused, forcibleIn } from "./forcible.ts";
 import { withHiddenValues } from "./hiddenvalues.ts";
 import type { AskUnits } from "./peerunits.ts";
 import { onBehalfOf, type Proposer, proposeAndWait, refusalIn } from "./proposal.ts";
-import { unprobedMembers } from "./unprobed.ts";
 import { tooNewFor } from "./upgrade.ts";
 
 interface Checked {
@@ -54,12 +53,14 @@ interface ChangeOptions {
   readonly dryRun: boolean;
   readonly baseRevision: number;
   readonly force?: boolean | undefined;
+  /** Of a rollback. It counts only with `force`. */
   readonly restored?: ClusterDocument | undefined;
 }
 
 const REMEMBERED_MS = 10_000;
 
 const wholeDocument = (text: string): Problem => ({ line: 0, field: "", text });
+const isOfGroups = ({ field }: Problem): boolean => field.startsWith("groups");
 
 export class DocumentOperations {
   readonly #proposer: Proposer;
@@ -114,12 +115,12 @@ export class DocumentOperations {
     const kept = this.#revision(revision);
     const yaml = await this.#worker.run<"render">({ type: "render", document: kept.document });
     const note = `rollback to revision ${revision}`;
-    const restored = request.force ? kept.document : undefined;
+    const restored = kept.document;
     const [file, options] = [`revision ${revision}`, { ...request, restored, note, baseRevision: base }];
     const reply = await this.#change(yaml, file, options);
-    if (request.force || !reply.problems.some(({ field }) => field.startsWith("groups"))) return reply;
+    if (request.force || !reply.problems.some(isOfGroups)) return reply;
     // The problems name what to write, and a revision cannot be edited.
-    const forced = await this.#change(yaml, file, { ...options, restored: kept.document, dryRun: true });
+    const forced = await this.#change(yaml, file, { ...options, force: true, dryRun: true });
     const advice = forced.ok
       ? [wholeDocument(`${file} has allowed that; add --force to allow it again`)]
       : [];
@@ -188,9 +189,18 @@ export class DocumentOperations {
     if (options.baseRevision !== 0 && options.baseRevision !== revision) {
       return this.#refused([wholeDocument(this.#overtaken(options.baseRevision))]);
     }
-    const verdict = await this.#check(yaml, file === "" ? "document" : file, current, cards, options);
-    if (!verdict.ok)
-      return this.#refused(verdict.problems.map(({ line, ...rest }) => ({ line: line ?? 0, ...rest })));
+    const check = (force = false) =>
+      this.#check(yaml, file || "document", current, cards, {
+        force,
+        restored: force ? options.restored : undefined,
+      });
+    const verdict = await check(options.force);
+    if (!verdict.ok) {
+      const problems = verdict.problems.map(({ line, ...rest }) => ({ line: line ?? 0, ...rest }));
+      return options.force || !problems.every(isOfGroups)
+        ? this.#refused(problems)
+        : this.#refusedUnforced(problems, await check(true));
+    }
     const { document, changes } = verdict;
     const { by, note } = options;
     const command = { type: "configure", baseRevision: revision, document, by, note } as const;
@@ -198,26 +208,18 @@ export class DocumentOperations {
     if (tooNew !== null) return this.#refused([wholeDocument(tooNew)]);
     const fault =
       documentFault(document) ??
-      activeFault(this.#ledger, document, { force: options.force === true }) ??
+      activeFault(this.#ledger, document) ??
       newProgramFault(this.#ledger, document) ??
       shotFault(this.#ledger, document);
     if (fault !== null) return this.#refused([wholeDocument(fault)]);
     const held = await inSlices(stillHeld(this.#ledger, document));
     if (held.length > 0) return this.#refused(held.map(wholeDocument));
-    const unprobed = await unprobedMembers(this.#ledger, document, this.#askUnits);
-    if (unprobed.length > 0 && !options.force)
-      return this.#refused(unprobed.map((text) => wholeDocument(`${text}, and add --force`)));
-    const weakened = weakenedBy(this.#ledger.outlets, current, document).map(
-      (node) =>
-        `${node} has passed its test with more outlets in a level, or with longer times, and might now run on ` +
-        `after its "off". If a test had failed before, it cannot be fenced until the next. ` +
-        `Repeat leasehold fence test ${node} --really after this change`,
-    );
-    if (weakened.length > 0 && !options.force)
-      return this.#refused(weakened.map((text) => wholeDocument(`${text}, which needs --force`)));
+    const forcible = await forcibleIn(this.#ledger, document, this.#askUnits);
+    if (forcible.refusals.length > 0 && !options.force)
+      return this.#refusedUnforced(forcible.refusals.map(wholeDocument), await check(true));
     const conflicts = await this.#conflicts(document);
     if (conflicts.problems.length > 0) return this.#refused(conflicts.problems.map(wholeDocument));
-    const warnings = [...verdict.warnings, ...conflicts.warnings, ...unprobed, ...weakened];
+    const warnings = [...verdict.warnings, ...conflicts.warnings, ...forcible.warnings];
     if (options.dryRun || changes.length === 0) {
       // The changes are relative to `revision`, even if a newer one was committed during the check.
       return { ok: true, problems: [], changes, warnings, revision };
@@ -227,6 +229,17 @@ export class DocumentOperations {
     if (restart !== undefined && document.timing.ttl < (current?.timing.ttl ?? 0))
       return this.#refused([wholeDocument(`${restart.note}; shorten the TTL afterwards`)]);
     return this.#configure(onBehalfOf(this.#proposer, options), { changes, warnings }, command);
+  }
+
+  /** Adds all else that `--force` would overrule. */
+  async #refusedUnforced(problems: readonly Problem[], forced: ApplyVerdict): Promise<ApplyReply> {
+    if (!forced.ok) return this.#refused(problems);
+    const { refusals } = await forcibleIn(this.#ledger, forced.document, this.#askUnits);
+    const further = [...refusals, ...describeExcused(this.#ledger, forced.document)];
+    return this.#refused([
+      ...problems,
+      ...further.filter((each) => !problems.some(({ text }) => text === each)).map(wholeDocument),
+    ]);
   }
 
   async #conflicts(document: ClusterDocument): Promise<ReturnType<typeof describeConflicts>> {
@@ -243,7 +256,7 @@ export class DocumentOperations {
     file: string,
     current: ClusterDocument | null,
     facts: Ledger["cards"],
-    { force = false, restored }: ChangeOptions,
+    { force = false, restored }: Pick<ChangeOptions, "force" | "restored">,
   ): Promise<ApplyVerdict> {
     const interfaces = new Map(facts);
     const running = this.#running();

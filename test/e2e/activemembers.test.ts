@@ -67,6 +67,10 @@ test("X3: it keeps its group from the others after a crash, until an operator sw
   await shows(/^\s*app +(alpha|beta) +running/m);
   await assert.rejects(order("apply", "-f", file), /gamma is silent.*also at boot, and add --force/);
   assert.match(await order("apply", "-f", file, "--dry-run", "--force"), /gamma is silent.*also at boot/);
+  // One --force would overrule both.
+  const guest = disk.replace("{unit: none.service}", '{command: [sh, -c, "docker run app; true"]}');
+  writeFileSync(file, (await order("config")).replace(/^groups:\n/m, `$&${guest}`));
+  await assert.rejects(order("apply", "-f", file), /docker run.*--force.*gamma is silent/s);
 });
 
 test("X3: an operator ends the report of a member whose agent cannot tell that it has stopped", async (t) => {
