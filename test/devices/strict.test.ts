@@ -86,6 +86,16 @@ test("virsh: a transient domain is refused before a shot deletes it", async () =
   assert.match(await answerOf(device, "vm"), /transient.*virsh define/);
 });
 
+test("virsh: a domain that cannot start is reported in libvirt's words", async () => {
+  const bin = mkdtempSync(join(folder, "bin-"));
+  const virsh = `#!/bin/sh\ncase $1 in domstate) echo 'shut off (destroyed)';; dominfo) echo 'Managed save: no';;
+    start) echo 'error: Cannot access storage file';; esac\n`;
+  writeFileSync(join(bin, "virsh"), virsh, { mode: 0o700 });
+  const device = libvirtHost(`PATH=${bin}:/bin`);
+  assert.equal(await device.command("vm", "on", LONG_MS), false);
+  assert.match(device.trouble()!, /Cannot access storage file/);
+});
+
 test("R8: virsh: a sleeping domain is destroyed, and a migrated one gives no proof", async () => {
   const bin = mkdtempSync(join(folder, "bin-"));
   const state = fileWith("pmsuspended (unknown)\n");

@@ -72,7 +72,7 @@ def virsh(agent):
     """The agent reads every answer as off that it does not know as on."""
 
     def ask(conn, options, command):
-        sudo = options["--sudo-path"] + " " if "--use-sudo" in options else ""
+        sudo = options["--sudo-path"] + " -n " if "--use-sudo" in options else ""
         conn.sendline("LC_ALL=C %svirsh %s" % (sudo, command % agent.get_name_or_uuid(options)))
         conn.log_expect(options["--command-prompt"], int(options["--shell-timeout"]))
         lines = [re.sub(r"\x1b\[[?\d;]*\w", "", line).strip() for line in conn.before.splitlines()]
@@ -83,7 +83,9 @@ def virsh(agent):
         states = r"(running|idle|blocked|paused|in shutdown|crashed|pmsuspended|no state|shut off) \((.*)\)"
         found = next(filter(None, (re.fullmatch(states, line) for line in lines)), None)
         if found is None:
-            refuse("virsh names no state of the domain: " + " ".join(lines))
+            is_root = options.get("--username") == "root" or "--use-sudo" in options
+            hint = "" if is_root else "; this user may see only its own domains without options: {use_sudo: true}"
+            refuse("virsh names no state of the domain: " + " ".join(lines) + hint)
         facts = [" ".join(line.split()) for line in ask(conn, options, "dominfo %s")]
         if "Id: %s" % options["--plug"].lstrip("0") in facts and "Name: %s" % options["--plug"] not in facts:
             refuse("the outlet is the domain's Id, which ends with a shot; write its name")
@@ -107,7 +109,14 @@ def virsh(agent):
             options["--ssh-options"] += " " + agent.all_opt["ssh_options"]["default"]
         return plain(options)
 
+    def switch(conn, options):
+        send(conn, options)
+        errors = re.findall(r"(?:error|sudo): [^\r\n]*", conn.before)
+        if errors and status(conn, options) != options["--action"]:
+            refuse("virsh: " + " ".join(errors))
+
     plain, agent.fence_login = agent.fence_login, login
+    send, agent.set_power_status = agent.set_power_status, switch
     agent.get_power_status = status
 
 
