@@ -44,6 +44,16 @@ function scripted(script: string, fields = "", metadata = METADATA) {
   };
 }
 
+test("a query that gives way to a shot may remove its lock", async () => {
+  const { device, notes } = scripted(`mkdir $notes.lock || exit 1
+    trap 'rmdir $notes.lock; exit 1' TERM
+    case $input in *status*) (echo asking >$notes; exec sleep 60) & wait;; esac`);
+  const query = device.inspect("1", LONG_MS);
+  await until("the query", LONG_MS, 10, () => notes() || null);
+  assert.ok(await device.command("1", "off", LONG_MS), device.trouble() ?? "");
+  assert.equal((await query).status, null);
+});
+
 test("options arrive on standard input only, and a flag that is false is left out", async () => {
   const { device, notes } = scripted(
     'echo "$# $(env | grep -c s3cret) $input" >$notes',

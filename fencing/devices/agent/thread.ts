@@ -3,6 +3,7 @@
  * reload, a running older daemon loads it.
  */
 import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { parentPort } from "node:worker_threads";
 import { messageOf } from "../../../errors.ts";
@@ -11,7 +12,11 @@ import type { Job, Ran, ToThread } from "./run.ts";
 const CHARACTERS_MAX = 262_144;
 /** How long output may follow the exit. A process that has left the group can keep the pipes open. */
 const DRAIN_MS = 200;
+/** A query that gives way to a shot has this long to remove its lock. The shot waits meanwhile. */
+const TIDY_MS = 250;
 const running = new Map<number, () => void>();
+/** The queries that are giving way, each with its program. */
+const ending = new Map<Promise<unknown>, string>();
 
 function run(id: number, { program, args, input, environment, until }: Job): Promise<Ran> {
   return new Promise((resolve, reject) => {
@@ -32,7 +37,13 @@ function run(id: number, { program, args, input, environment, until }: Job): Pro
         if (output[name].length < CHARACTERS_MAX) output[name] += text;
       });
     child.stdin.on("error", () => {}).end(input); // An agent need not read its input.
-    running.set(id, () => endGroup(pid));
+    running.set(id, () => {
+      endGroup(pid, "SIGTERM");
+      const ended: Promise<unknown> = once(child, "exit", { signal: AbortSignal.timeout(TIDY_MS) })
+        .catch(() => endGroup(pid))
+        .then(() => ending.delete(ended));
+      ending.set(ended, program);
+    });
     child.on("exit", () => {
       running.delete(id);
       endGroup(pid);
@@ -42,9 +53,16 @@ function run(id: number, { program, args, input, environment, until }: Job): Pro
   });
 }
 
-function endGroup(pid: number): void {
+async function runInTurn(id: number, job: Job): Promise<Ran> {
+  running.set(id, () => running.delete(id));
+  await Promise.all([...ending].flatMap(([ended, program]) => (program === job.program ? ended : [])));
+  if (!running.delete(id)) throw new Error("it was ended before it could start");
+  return run(id, job);
+}
+
+function endGroup(pid: number, signal = "SIGKILL"): void {
   try {
-    process.kill(-pid, "SIGKILL");
+    process.kill(-pid, signal);
   } catch {
     // The group is empty.
   }
@@ -52,7 +70,7 @@ function endGroup(pid: number): void {
 
 parentPort?.on("message", async ({ id, job }: ToThread) => {
   if (job === null) return running.get(id)?.();
-  const ran = await run(id, job).catch(
+  const ran = await runInTurn(id, job).catch(
     (error: unknown): Ran => ({ code: null, stdout: "", stderr: messageOf(error) }),
   );
   parentPort?.postMessage({ id, ran });
