@@ -17,6 +17,7 @@ import {
   isShell,
   shellStepsIn,
   textsOfCommands,
+  unfolded,
 } from "../../services/agents/delegation/texts.ts";
 import {
   comesBack,
@@ -82,6 +83,7 @@ export async function commandsWithUnits(document: ClusterDocument, unitStates: A
       // Nothing follows the `exec` of a program.
       const steps = run
         .filter(isShell)
+        .map(unfolded)
         .flatMap((text) =>
           certainStepsOf(text.replace(/((?:^|[;\n])\s*exec +[a-z/"$][^;\n]*)[\s\S]*/, "$1")),
         );
