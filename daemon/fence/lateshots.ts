@@ -49,6 +49,28 @@ export async function awaitLateShot(switching: Switching, fired: Fired): Promise
   } while (parts.now() < end);
 }
 
+/** No withdrawal reaches a shot whose daemon has ended, and agents send no "on" to an outlet that is on (F9). */
+export async function awaitRecordedShot({
+  parts,
+  node,
+  levels,
+  report,
+  requireLatest,
+}: Switching): Promise<void> {
+  const lasts = parts.replica.ledger.shots.get(node)?.lasts ?? 0;
+  const end = parts.now() + lasts;
+  for (let looks = 0; parts.replica.ledger.shots.has(node) && parts.now() < end; looks++) {
+    requireLatest?.();
+    const read = await Promise.all(
+      levels.map((level) => Promise.all(level.map((each) => inspectHere(parts, each)))),
+    );
+    if (read.some((level) => level.every(({ status }) => status === "off"))) return;
+    if (looks === 0)
+      report("wanted", `a shot at ${node} may still act; watching for up to ${Math.ceil(lasts / 1000)} s`);
+    await sleep(POLL_MS);
+  }
+}
+
 /**
  * Call it before an operator's shot, and await its result after the takeover. No reading shows a second "off" land.
  * The cluster may be firing at a silent node, and a site's agent may send its shot to an outlet that is off (F9).

@@ -12,7 +12,7 @@ import { onBehalfOf, type Proposer } from "../operations/proposal.ts";
 import type { NodeParts } from "../parts.ts";
 import { canSpare } from "./clearance.ts";
 import { readJournal } from "./journal.ts";
-import { watchSecondShot } from "./lateshots.ts";
+import { awaitRecordedShot, watchSecondShot } from "./lateshots.ts";
 import type { Switching } from "./operator.ts";
 import { INSPECT, inspectHere, isHeard, namesOf } from "./outlets.ts";
 import { testByReading, testBySwitching } from "./outlettest.ts";
@@ -52,6 +52,7 @@ const ACTIONS: Record<FenceRequest["action"], (switching: Switching) => Promise<
     return `${node} may still run: ${describeUntested(node, away)}. The outlets stay off ${until}`;
   },
   async on(switching) {
+    await awaitRecordedShot(switching);
     await switchOn(switching);
     return `${switching.node} has power`;
   },

@@ -43,12 +43,15 @@ export function watchLaterOrders(
   about: Pick<Switching, "parts" | "node">,
   overruled?: AbortSignal,
 ): () => void {
-  const shotOf = () => about.parts.replica.ledger.shots.get(about.node);
-  const [confirmed, recorded] = [confirmationOf(about)?.index, shotOf()?.index];
+  const confirmed = confirmationOf(about)?.index;
+  // A successor's shot inherits the wish, so only one that appears anew is a later order's.
+  let wasWished = true;
   return () => {
     overruled?.throwIfAborted();
-    if (overruled !== undefined && shotOf()?.staysOff === true && shotOf()?.index !== recorded)
+    const isWished = about.parts.replica.ledger.shots.get(about.node)?.staysOff === true;
+    if (overruled !== undefined && isWished && !wasWished)
       throw new Error("a later --off has overruled the order");
+    wasWished = isWished;
     if ((confirmationOf(about)?.index ?? confirmed) !== confirmed)
       throw new Error(
         `${about.node} was confirmed as off meanwhile, and gets no power; ` +

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import type { Cluster } from "../lab/cluster.ts";
 import { revise } from "../lab/macmoves.ts";
-import { inside, run, until } from "../lab/shell.ts";
+import { inside, run, sleep, until } from "../lab/shell.ts";
 import { DELAY_MS, raise, WAIT_MS } from "./shots.ts";
 
 test("F9: a boot ends an --off, and an order that waits ends with --on, online, or the loss of a voter", async (t) => {
@@ -37,6 +37,18 @@ test("F9: a boot ends an --off, and an order that waits ends with --on, online, 
   assert.doesNotMatch(await typed("alpha", "status"), /stays off/);
 });
 
+test("F9: --on does not take the successor's shot for a later --off", async (t) => {
+  const { cluster, logged, typed, slowDown } = await raise(t, { device: "lab", patient: true, hard: true });
+  await slowDown("10s");
+  await cluster.order("alpha", ["move", "web", "gamma"]);
+  const since = Date.now();
+  const off = typed("alpha", "fence gamma --off --reason mistake");
+  await logged(/^power off of gamma is asked/, since);
+  assert.match(await typed("beta", "fence gamma --on"), /^0 /);
+  await off;
+  await cluster.settled(WAIT_MS);
+});
+
 test("F9: --on waits for an order that has been sent", async (t) => {
   const { cluster, logged, typed, slowDown, thrown } = await raise(t, { device: "lab", patient: true });
   await slowDown("60s");
@@ -48,6 +60,26 @@ test("F9: --on waits for an order that has been sent", async (t) => {
   assert.match(await typed("beta", "fence gamma --on"), /^0 .*acts first/s);
   assert.match(await off, /^0 .*gets its power back/s);
   assert.deepEqual(thrown(), ["gamma off", "gamma on"]);
+  await cluster.settled(WAIT_MS);
+});
+
+test("F9: --on waits for a shot whose daemon has crashed", async (t) => {
+  const { cluster, logged, typed, slowDown, thrown } = await raise(t, { device: "lab", patient: true });
+  await slowDown("30s");
+  await cluster.rack.behave({ type: "obeys", delay: 3 * DELAY_MS });
+  const since = Date.now();
+  const off = typed("alpha", "fence gamma --off --reason mistake");
+  await logged(/^power off of gamma is asked/, since);
+  await sleep(DELAY_MS / 2);
+  await cluster.rack.behave({ type: "obeys", delay: 0 });
+  await cluster.kill("alpha");
+  await off;
+  assert.match(await typed("beta", "fence gamma --on"), /^0 /);
+  assert.deepEqual(
+    thrown().filter((each) => each.startsWith("gamma")),
+    ["gamma off", "gamma on"],
+  );
+  await cluster.start("alpha");
   await cluster.settled(WAIT_MS);
 });
 
