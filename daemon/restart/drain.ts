@@ -70,8 +70,9 @@ const TOGETHER_MS: Millis = 3000;
 /** Whether the holders of services that would lose their majority with `self` are shutting down too. Pure. */
 export function dependentsOf(ledger: Ledger, self: NodeId): "none" | "serving" | "leaving" {
   const voters = ledger.document?.nodes.filter(({ voter }) => voter).map(({ name }) => name) ?? [];
-  // A pair's node goes on alone after the farewell.
-  if (voters.length < 3 || !voters.includes(self)) return "none";
+  // With arbitration, a pair's node goes on alone after the farewell.
+  if ((voters.length === 2 && ledger.document?.arbitration !== undefined) || !voters.includes(self))
+    return "none";
   const stateOf = (node: NodeId) => {
     const session = node === self ? null : currentSession(ledger, node);
     return session?.suspect !== null ? "none" : session.ready?.leaving ? "leaving" : "serving";

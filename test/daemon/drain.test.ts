@@ -124,4 +124,10 @@ test("the last needed voter stays for a holder of services that is shutting down
   }
   assert.deepEqual(seen, ["none", "serving", "leaving"]);
   assert.equal(dependentsOf(withServices, alpha), "none", "not for itself");
+  const pair = {
+    ...withServices.document,
+    nodes: ledger.document!.nodes.filter(({ name }) => name !== beta),
+  };
+  assert.equal(dependentsOf({ ...ledger, document: pair }, gamma), "leaving");
+  assert.equal(dependentsOf({ ...ledger, document: { ...pair, arbitration: {} as never } }, gamma), "none");
 });
