@@ -6,7 +6,7 @@
  *   to the guard      run WORDS         in hex: the number of variables, the variables, and the command
  *                     until TIME        the answer to `now`
  *   from the guard    now TIME          its clock, in milliseconds
- *                     started PID
+ *                     started PID [TAG]
  *                     confined PID      the guard cannot leave its cgroup
  *                     container ID PID  this client has Docker run that container
  *                     unguarded PROGRAM a client waits for work that the guard cannot end
@@ -27,6 +27,7 @@ import type { Duplex } from "node:stream";
 import { fileURLToPath } from "node:url";
 import { cgroupMount, emptyCgroup, removeCgroup } from "../../services/agents/cgroup.ts";
 import { commandAsTyped, ignoresHangup, inheritedDescriptors, variablesWith } from "./inherited.ts";
+import { endUnguarded } from "./lastresort.ts";
 import { LINUX_GUARD } from "./linuxguard.ts";
 import { Deadline, outlastUnit } from "./scope.ts";
 
@@ -166,6 +167,7 @@ async function attend(
   killed.addEventListener("abort", kill);
   guard.once("exit", kill);
   let pid = 0;
+  let tag: string | undefined;
   const deadline: Deadline = new Deadline().on("later", () => order(`until ${deadline.at}`));
   const hear = (line: string): void => {
     const [type, ...rest] = line.split(" ");
@@ -177,7 +179,7 @@ async function attend(
     if (type === "exited") onLeftovers(rest);
     if (type === "survivors") onSurvivors(rest.join(", "));
     if (type === "started") {
-      pid = Number(rest[0]);
+      [pid, tag] = [Number(rest[0]), rest[1]];
       onStarted(
         (signal, isForced) => signals.writable && signals.write(`${signal} ${pid} ${Number(isForced)}\n`),
       );
@@ -192,15 +194,6 @@ async function attend(
     .on("error", () => {});
   signals.resume();
   await new Promise((resolve) => guard.once("close", resolve));
-  if (outcome.end === null && pid > 0 && guard.exitCode !== 0) killGroup(pid);
+  if (outcome.end === null && pid > 0 && guard.exitCode !== 0) await endUnguarded(pid, tag, onSurvivors);
   return outcome;
-}
-
-/** The last resort after every process of the guard was killed. */
-function killGroup(pid: number): void {
-  try {
-    process.kill(-pid, "SIGKILL");
-  } catch {
-    // The group has gone.
-  }
 }

@@ -206,7 +206,7 @@ if (!$job) {
   take_tag();
   # With a terminal, the job stays in the shell's process group, as every other command of a pipeline does.
   syscall($setsid) if !$terminal;
-  report('started', $$);
+  report('started', $$, $limit);
   close($orders);
   sysread($gate, my $go, 1) && now() < $deadline or kill('KILL', $$);
   %ENV = map { split(/=/, $_, 2) } splice(@words, 0, shift(@words));

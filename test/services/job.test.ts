@@ -130,6 +130,16 @@ for (const [machine, before] of Object.entries(MACHINES)) {
     assert.equal(await exit, 1);
     assert.deepEqual(aliveAtRelease.get(name), []);
   });
+
+  test(`G13: so is a job that loses both processes of its guard${where}`, options, async () => {
+    const name = `bereft-${machine}`;
+    const { guard, exit } = await spread(name, before);
+    const relay = parentOf(guard);
+    process.kill(relay, "SIGSTOP");
+    for (const pid of [guard, relay]) process.kill(pid, "SIGKILL");
+    assert.equal(await exit, 1);
+    assert.deepEqual(aliveAtRelease.get(name), []);
+  });
 }
 
 test("G13: a daemon that a job leaves in a container is gone before the release", {
