@@ -16,6 +16,7 @@ import {
   hasLogin,
   NoTrials,
   nameOfAgent,
+  presentDigestOf,
   readingIn,
   untrustedAgentOf,
 } from "../../fencing/devices/agent.ts";
@@ -164,6 +165,41 @@ export async function whyUntried(document: ClusterDocument | null, outlet: Outle
   }
 }
 
+/** The versions of agents that this node has exposed. */
+const liars = new Set<string | undefined>();
+export const LYING_VERSION = "fence-lying-version";
+
+/** The version of this node's agent for the outlet, if that has lied; or null. */
+export async function lyingVersionOf(
+  document: ClusterDocument | null,
+  outlet: Outlet,
+): Promise<string | null> {
+  const spec = deviceOf(document, outlet);
+  if (spec === undefined || liars.size === 0) return null;
+  const version = await presentDigestOf(spec);
+  return version !== undefined && liars.has(version) ? version : null;
+}
+
+/** Throws if the agent is mended only here. Those nodes would void the test's result at their next trial. */
+export async function requireMendedOn(
+  peers: readonly NodeId[],
+  { replica, calls }: NodeParts,
+  outlet: Outlet,
+): Promise<void> {
+  const spec = deviceOf(replica.ledger.document, outlet);
+  const agent = untrustedAgentOf(spec);
+  if (spec === undefined || agent === null) return;
+  const versions = await Promise.all(
+    peers.map((peer) => calls?.ask(peer, LYING_VERSION, outlet).catch(() => null)),
+  );
+  const behind = peers.filter((_, i) => versions[i] && versions[i] !== digestOfAgent(spec));
+  if (behind.length > 0)
+    throw new Error(
+      `on ${behind.join(" and ")}, ${agent} is still the version that has read a running machine as off; ` +
+        "correct it there too. Nothing was switched",
+    );
+}
+
 /**
  * Puts every outlet of such an agent in doubt, and returns why; or null. An agent of a local device needs no network,
  * so its "off" is a lie only if the outlet `isOn` afterwards. Throws if this node cannot ask.
@@ -178,18 +214,20 @@ export async function exposeLiar(
   const spec = deviceOf(document, outlet);
   const agent = untrustedAgentOf(spec);
   if (spec === undefined || agent === null) return null;
+  const isExposed = liars.has(digestOfAgent(spec)) && fencing.findings.of(node, outlet) === "wrong";
+  if (isExposed && trials.outages === QUICK_OUTAGES) return fencing.findings.describe(node, outlet, "wrong");
   const saysOff =
     (trials.outages === QUICK_OUTAGES && (await readWrongly(spec, outlet.outlet, "on")) === "off") ||
     (await readsAsOffInAny(trials, spec, outlet.outlet));
   if (!saysOff) return null;
-  if (!(await trials.isOn())) {
-    withWrongLogin.delete(loginOf(spec, "on"));
-    return null;
-  }
+  // The agent may get mended in a file that it loads.
+  withWrongLogin.delete(loginOf(spec, "on"));
+  if (!(await trials.isOn())) return null;
+  liars.add(digestOfAgent(spec));
   fencing.findings.lies.set(
     agent,
     `${describeAgent(nameOfAgent(agent))} has read a machine as off when it could not reach its device, ` +
-      "or was turned away; let it exit with 1 then",
+      "or was turned away; let it exit with 1 then, on every node",
   );
   await Promise.all(
     (document?.nodes ?? []).map(({ name, power = [] }) => {

@@ -4,9 +4,9 @@ import { heardOf } from "../../consensus/sessions/liveness.ts";
 import { ALL_OUTAGES } from "../../fencing/devices/agent/outages.ts";
 import { canSpare } from "./clearance.ts";
 import { watchSecondShot } from "./lateshots.ts";
-import { exposeLiar, ownLoginAdvice } from "./liars.ts";
+import { exposeLiar, ownLoginAdvice, requireMendedOn } from "./liars.ts";
 import { type Switching, within } from "./operator.ts";
-import { describeOutlet, inspectFrom, isHeard, shootersAt } from "./outlets.ts";
+import { describeOutlet, inspectFrom, isHeard, namesOf, shootersAt } from "./outlets.ts";
 import { awaitTakeover, switchOff, switchOn } from "./switching.ts";
 
 /** A server can take many minutes to boot. */
@@ -130,6 +130,11 @@ async function refuseLiars(switching: Switching): Promise<void> {
   switching.setIdle?.(true);
   try {
     for (const outlet of levels.flat()) {
+      await requireMendedOn(
+        namesOf(parts).filter((each) => isHeard(parts, each)),
+        parts,
+        outlet,
+      );
       let hasEnded = false;
       const trials = exposeLiar(parts, node, outlet, {
         outages: ALL_OUTAGES,

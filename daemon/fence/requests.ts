@@ -13,6 +13,7 @@ import type { NodeParts } from "../parts.ts";
 import { canSpare } from "./clearance.ts";
 import { readJournal } from "./journal.ts";
 import { awaitRecordedShot, watchSecondShot } from "./lateshots.ts";
+import { LYING_VERSION, lyingVersionOf } from "./liars.ts";
 import type { Switching } from "./operator.ts";
 import { INSPECT, inspectHere, isHeard, namesOf } from "./outlets.ts";
 import { testByReading, testBySwitching } from "./outlettest.ts";
@@ -78,6 +79,7 @@ export class FenceRequests {
     this.#parts = parts;
     const { calls, fencing, replica, self } = parts;
     calls?.serve(INSPECT, (_from, outlet) => inspectHere(parts, outlet as Outlet));
+    calls?.serve(LYING_VERSION, (_from, outlet) => lyingVersionOf(replica.ledger.document, outlet as Outlet));
     calls?.serve(JOURNAL, () => readJournal(fencing.journal, self, fencing.underWay));
     calls?.serve(WITHDRAW, (_from, body) => {
       const { node, by } = body as { node: NodeId; by: string };

@@ -46,6 +46,12 @@ const filesOf = (spec: RemoteDeviceSpec): string =>
 export const digestOfAgent = (spec: FenceDeviceSpec): string | undefined =>
   spec.type === "lab" ? undefined : versions.get(filesOf(spec));
 
+/** The same, as the files are now. */
+export async function presentDigestOf(spec: RemoteDeviceSpec): Promise<string | undefined> {
+  const deadline = { signal: AbortSignal.timeout(spec.timeout), left: () => spec.timeout };
+  return versionOf(spec, await metadataOf(await findAgent(presetOf(spec).agent), deadline));
+}
+
 /** The agent of a device, if the table does not answer for it (R8). Until its first request, its name decides. */
 export function untrustedAgentOf(spec: FenceDeviceSpec | undefined): string | null {
   if (spec === undefined || spec.type === "lab" || spec.type === "wti") return null;

@@ -20,7 +20,8 @@ import { nodeId } from "../../consensus/core/types.ts";
 import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { Findings } from "../../daemon/fence/findings.ts";
-import { mayHideFailedLogin } from "../../daemon/fence/liars.ts";
+import { exposeLiar, lyingVersionOf, mayHideFailedLogin, requireMendedOn } from "../../daemon/fence/liars.ts";
+import { QUICK_OUTAGES } from "../../fencing/devices/agent/outages.ts";
 import { filesForTrials, readingIn } from "../../fencing/devices/agent.ts";
 import { makeInviterCertificate, newAuthority } from "../../identity/authority.ts";
 import { program } from "../lab/documents.ts";
@@ -52,6 +53,25 @@ test("a query that gives way to a shot may remove its lock", async () => {
   await until("the query", LONG_MS, 10, () => notes() || null);
   assert.ok(await device.command("1", "off", LONG_MS), device.trouble() ?? "");
   assert.equal((await query).status, null);
+});
+
+test("R8: a test is refused while a peer has the version of the agent that has lied", async () => {
+  const { device, spec } = scripted("echo Status: OFF; exit 2");
+  const [peer, outlet] = [nodeId("beta"), { device: spec.name, outlet: "1" }];
+  const document = { devices: [spec], nodes: [] } as unknown as ClusterDocument;
+  const parts = {
+    replica: { ledger: { document } },
+    fencing: { findings: new Findings({ document: () => document }) },
+  };
+  const beside = (version: string | null) =>
+    requireMendedOn([peer], { ...parts, calls: { ask: async () => version } } as never, outlet);
+  await exposeLiar(parts as never, peer, outlet, { outages: QUICK_OUTAGES, isOn: async () => true });
+  const lying = await lyingVersionOf(document, outlet);
+  await beside(lying); // It may be mended in a file that it loads.
+  appendFileSync(spec.agent!, "# mended\n");
+  assert.equal(await lyingVersionOf(document, outlet), null);
+  await answerOf(device, "1");
+  await assert.rejects(beside(lying), /on beta, .* is still the version/);
 });
 
 test("options arrive on standard input only, and a flag that is false is left out", async () => {
