@@ -168,7 +168,12 @@ export async function runDisks(options: {
     const devices = new Map<string, { usual: string; second: string; clone: string }>();
     for (const node of names)
       devices.set(node, { usual: await attach("disk"), second: await attach("disk"), clone });
-    const link: Scene["link"] = (node, to) => shell(node, `ln -sfn ${devices.get(node)![to]} links/data`);
+    const link: Scene["link"] = (node, to) => {
+      // A node that sees the clone is unfit (X10).
+      const view =
+        to === "clone" ? `umount ${clone}` : `[ ! -b ${clone} ] || mount --bind /dev/null ${clone}`;
+      return shell(node, `${view}; ln -sfn ${devices.get(node)![to]} links/data`);
+    };
     const path: Scene["path"] = (node, which) => devices.get(node)![which];
     await lab.afterEveryBoot(async (name) => {
       await shell(name, "mount -t tmpfs links links");

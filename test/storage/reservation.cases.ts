@@ -321,6 +321,15 @@ test("X11: an external log is reserved with its file system", { skip: isContaine
   }
 });
 
+test("X11: a disk is reserved although its link leads to a copy", { skip: isContainer }, async (t) => {
+  const device = await newDisk("bypassed");
+  await sh("cp bypassed.img preferred.img");
+  await sh(`ln -s ${await attach("preferred.img")} bypass`);
+  t.after(() => runner.reserveDisks([]));
+  await runner.reserveDisks([{ ...(await reservationOf("bypassed", device)), name: `${folder}/bypass` }]);
+  await untilFree(device, false);
+});
+
 test("X11: a copy is free again once it has another UUID", async (t) => {
   const device = await newDisk("original");
   await sh(`cp original.img former.img; ln -s ${device} original-link`);

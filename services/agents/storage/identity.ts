@@ -11,8 +11,8 @@ import type { Resource, ResourceSpec } from "../../port.ts";
 import type { Operation, RunProgram } from "../resources/agent.ts";
 import { DiskChoices } from "../resources/diskchoices.ts";
 import { type Disk, isNameOfContent, type Source } from "./disks.ts";
-import { USUAL_TYPES } from "./keeperscript.ts";
-import { namesIn } from "./kernelfiles.ts";
+import { BY_ORDER, FIXED_LINK, USUAL_TYPES } from "./keeperscript.ts";
+import { namesIn, realPathOf } from "./kernelfiles.ts";
 import { devicesWithin, extentOf, extentOfFile, extentOfMedium, mediumOf } from "./media.ts";
 import { copyOf } from "./signatures.ts";
 
@@ -30,8 +30,6 @@ for type in ${USUAL_TYPES}; do
   case $? in 0) exit 0 ;; 2 | 8) ;; *) exit 1 ;; esac
 done`;
 
-/** The kernel gives these names in the order in which it finds the disks. */
-const BY_ORDER = /^\/dev\/(sd|x?vd|nvme)\w+$/;
 const WITHOUT_DISK = /^(fuse(\.|$)|9p$|virtiofs$|overlay$|tmpfs$)/;
 
 /** Null if there is nothing to read, as with DRBD on a secondary. */
@@ -66,6 +64,13 @@ export function isSurelyNoneOf(disks: readonly DiskIdentity[], found: DiskIdenti
   return disks.length > 0 && disks.every((each) => isAnother(each, found) && isSurelyAnother(each));
 }
 
+function mayMeanCopy(name: string, { number }: Disk): boolean {
+  if (isNameOfContent(name) || BY_ORDER.test(name)) return true;
+  const isOfVolume =
+    /^\/dev\/[^/]+\/[^/]+$/.test(name) && mediumOf(extentOf(number)).startsWith("mapped LVM-");
+  return (realPathOf(name) ?? name) !== name && !FIXED_LINK.test(name) && !isOfVolume;
+}
+
 /** Why the name may lead to a snapshot, with the remedy; or null. `sought` is what it should mean. */
 export async function ambiguityOf(
   name: string,
@@ -74,7 +79,7 @@ export async function ambiguityOf(
   sought: readonly DiskIdentity[],
 ): Promise<string | null> {
   const hasIds = [found, ...sought].every(({ medium }) => isWorldwide(medium));
-  if (hasIds || found.fileSystem === "" || !(isNameOfContent(name) || BY_ORDER.test(name))) return null;
+  if (hasIds || found.fileSystem === "" || !mayMeanCopy(name, disk)) return null;
   const copy = await copyOf(disk.number, found.fileSystem);
   if (copy === null) return null;
   const [one, other] = copy.paths;
