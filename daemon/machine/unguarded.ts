@@ -17,7 +17,6 @@ import {
   isShell,
   shellStepsIn,
   textsOfCommands,
-  unfolded,
 } from "../../services/agents/delegation/texts.ts";
 import {
   comesBack,
@@ -83,7 +82,6 @@ export async function commandsWithUnits(document: ClusterDocument, unitStates: A
       // Nothing follows the `exec` of a program.
       const steps = run
         .filter(isShell)
-        .map(unfolded)
         .flatMap((text) =>
           certainStepsOf(text.replace(/((?:^|[;\n])\s*exec +[a-z/"$][^;\n]*)[\s\S]*/, "$1")),
         );

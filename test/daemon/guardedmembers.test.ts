@@ -65,11 +65,6 @@ test("G14: a node is unfit for a command that begins by starting a disabled serv
   assert.equal(await count("systemctl start db", { type: "oneshot" }), 0);
   assert.equal(await count("systemctl restart db", { file: "enabled" }), 0);
   assert.equal(await count("systemctl restart db", {}, "{unit: db.service}, "), 0);
-  assert.equal(await count("S=db; systemctl start $S"), 1);
-  assert.equal(await count("S=db; S=$1; systemctl start $S"), 0);
-  assert.equal(await count("log() { echo; }\\nlog; systemctl start db"), 1);
-  assert.equal(await count("end() { exit; }\\nend; systemctl start db"), 0);
-  assert.equal(await count("fix() { systemctl start db; }\\napp"), 0);
   assert.equal(await count("exec app; systemctl start db"), 0);
   const stopped = { file: "static", active: "inactive" };
   assert.equal(await count("systemctl start db", stopped, "{filesystem: /dev/sdb, at: /srv/d}, "), 1);

@@ -104,18 +104,6 @@ export const shellStepsIn = async (commands: Commands): Promise<string[]> =>
 const CASE_BRANCH =
   /(?<=(?:\bin|;;)\s+)\(?([\w"'| -]+)\)(?:\bcase\s.*\sin\b[\s\S]*?\besac\b|[\s\S])*?(?=;;|\besac\b)/g;
 const FUNCTION = /^(?:function +)?(\w+) *\(\)\s*\{(?:.*\} *$|[\s\S]*?^\})/gm;
-
-/** Leaves out the functions that cannot end the script or set a variable, and fills its constants in. Pure. */
-export function unfolded(script: string): string {
-  const text = script
-    .replace(COMMENTS, "")
-    .replace(FUNCTION, (whole) => (/\b(exit|exec)\b|\w=/.test(whole) ? whole : ""));
-  return text.replace(/\$(?:(\w+)|\{(\w+)\})/g, (use, bare?: string, braced?: string) => {
-    const values = [...text.matchAll(new RegExp(String.raw`\b${bare ?? braced}=([^\s;]*)`, "g"))];
-    return (values.length === 1 && /^(["']?)([\w@./-]+)\1$/.exec(values[0]![1]!)?.[2]) || use;
-  });
-}
-
 const OF_STARTS = /start|reload|graceful$/;
 
 /** Leaves out the branches that only a start takes, and the functions that only those call. Pure. */
