@@ -60,6 +60,8 @@ interface ChangeOptions {
 const REMEMBERED_MS = 10_000;
 
 const wholeDocument = (text: string): Problem => ({ line: 0, field: "", text });
+const problemsOf = ({ problems }: Extract<ApplyVerdict, { ok: false }>): Problem[] =>
+  problems.map(({ line, ...rest }) => ({ line: line ?? 0, ...rest }));
 const isOfGroups = ({ field }: Problem): boolean => field.startsWith("groups");
 
 export class DocumentOperations {
@@ -124,7 +126,8 @@ export class DocumentOperations {
     const advice = forced.ok
       ? [wholeDocument(`${file} has allowed that; add --force to allow it again`)]
       : [];
-    return { ...reply, problems: [...reply.problems, ...advice] };
+    const others = reply.problems.filter((each) => !isOfGroups(each));
+    return { ...reply, problems: [...reply.problems.filter(isOfGroups), ...advice, ...others] };
   }
 
   async document(revision: number, hideValues?: boolean): Promise<GetDocumentReply> {
@@ -196,7 +199,7 @@ export class DocumentOperations {
       });
     const verdict = await check(options.force);
     if (!verdict.ok) {
-      const problems = verdict.problems.map(({ line, ...rest }) => ({ line: line ?? 0, ...rest }));
+      const problems = problemsOf(verdict);
       return options.force || !problems.every(isOfGroups)
         ? this.#refused(problems)
         : this.#refusedUnforced(problems, await check(true));
@@ -233,7 +236,8 @@ export class DocumentOperations {
 
   /** Adds all else that `--force` would overrule. */
   async #refusedUnforced(problems: readonly Problem[], forced: ApplyVerdict): Promise<ApplyReply> {
-    if (!forced.ok) return this.#refused(problems);
+    // The list would be incomplete, so what needs --force is left for the next try.
+    if (!forced.ok) return this.#refused(problemsOf(forced));
     const { refusals } = await forcibleIn(this.#ledger, forced.document, this.#askUnits);
     const further = [...refusals, ...describeExcused(this.#ledger, forced.document)];
     return this.#refused([

@@ -71,6 +71,9 @@ test("X3: it keeps its group from the others after a crash, until an operator sw
   const guest = disk.replace("{unit: none.service}", '{command: [sh, -c, "docker run app; true"]}');
   writeFileSync(file, (await order("config")).replace(/^groups:\n/m, `$&${guest}`));
   await assert.rejects(order("apply", "-f", file), /docker run.*--force.*gamma is silent/s);
+  const faulty = "  - {name: other, members: [{command: [docker, run, --restart, always, app]}]}\n";
+  writeFileSync(file, (await order("config")).replace(/^groups:\n/m, `$&${guest}${faulty}`));
+  await assert.rejects(order("apply", "-f", file), ({ message }: Error) => !message.includes("--force"));
 });
 
 test("X3: an operator ends the report of a member whose agent cannot tell that it has stopped", async (t) => {
