@@ -259,6 +259,8 @@ test("X10: a UUID that a snapshot has too is ambiguous, and a path is not", asyn
   const snapshot = await attach("snapshot.img");
   assert.match((await ambiguity()) ?? "", new RegExp(`may mean .*${snapshot}\\b`));
   assert.equal(await ambiguity(memberOn("twin.data", device)), undefined);
+  const byOrder = (await sh(`cp -a ${snapshot} rbd0; echo $PWD/rbd0`)).trim();
+  assert.match((await ambiguity(memberOn("twin.data", byOrder))) ?? "", /one is a copy/);
   const link = (await sh(`ln -s ${snapshot} turned; echo $PWD/turned`)).trim();
   assert.match((await ambiguity(memberOn("twin.data", link))) ?? "", /one is a copy/);
 });

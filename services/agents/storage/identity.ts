@@ -10,9 +10,9 @@ import {
 import type { Resource, ResourceSpec } from "../../port.ts";
 import type { Operation, RunProgram } from "../resources/agent.ts";
 import { DiskChoices } from "../resources/diskchoices.ts";
-import { type Disk, isNameOfContent, type Source } from "./disks.ts";
-import { BY_ORDER, FIXED_LINK, USUAL_TYPES } from "./keeperscript.ts";
-import { namesIn, realPathOf } from "./kernelfiles.ts";
+import type { Disk, Source } from "./disks.ts";
+import { FIXED_NAME, USUAL_TYPES } from "./keeperscript.ts";
+import { namesIn } from "./kernelfiles.ts";
 import { devicesWithin, extentOf, extentOfFile, extentOfMedium, mediumOf } from "./media.ts";
 import { copyOf } from "./signatures.ts";
 
@@ -65,10 +65,9 @@ export function isSurelyNoneOf(disks: readonly DiskIdentity[], found: DiskIdenti
 }
 
 function mayMeanCopy(name: string, { number }: Disk): boolean {
-  if (isNameOfContent(name) || BY_ORDER.test(name)) return true;
   const isOfVolume =
     /^\/dev\/[^/]+\/[^/]+$/.test(name) && mediumOf(extentOf(number)).startsWith("mapped LVM-");
-  return (realPathOf(name) ?? name) !== name && !FIXED_LINK.test(name) && !isOfVolume;
+  return !FIXED_NAME.test(name) && !isOfVolume;
 }
 
 /** Why the name may lead to a snapshot, with the remedy; or null. `sought` is what it should mean. */

@@ -4,10 +4,8 @@ import { PERL_CGROUPS, PERL_CLOCK, SYSTEM_CALLS } from "../perl.ts";
 export const TITLE = "leasehold-disk";
 /** If blkid finds several signatures, as when a file holds an image of ZFS, the first of these counts. */
 export const USUAL_TYPES = "ext4 ext3 ext2 xfs btrfs";
-/** The kernel gives these names in the order in which it finds the disks. */
-export const BY_ORDER = /^\/dev\/(sd|x?vd|nvme)\w+$/;
-/** No copy takes one of these links over. Any other may be turned to one (X10). */
-export const FIXED_LINK = /^\/dev\/(disk\/by-(id|path)|mapper|md|drbd|rbd|zvol)\//;
+/** No copy takes these names over. Any other may go by content, by the order of discovery, or by a link (X10). */
+export const FIXED_NAME = /^\/dev\/((disk\/by-(id|path)|mapper|md|rbd|zvol)\/|drbd|loop\d)/;
 const BLKFLSBUF = process.arch === "ppc64" ? 0x20001261 : 0x1261;
 /** Has a socket for each UUID. packaging/udev/94-leasehold.rules calls at all of them. */
 const SOCKETS = "/run/leasehold-disks";
@@ -197,8 +195,7 @@ sub devices_with { said('blkid', '-c', '/dev/null', '-o', 'device', '-t', $_[0])
 # Without an id, a device with the UUID may be a clone, so it counts only if the name may mean it, or leads to none.
 sub search {
   return $tag && !-e $name ? said('findfs', $tag) : '' if !$may_search;
-  my $may_mean_copy = $tag || $name =~ ${BY_ORDER} || -l $name && $name !~ ${FIXED_LINK};
-  return '' if $wwid || $name =~ /drbd/ || %wanted && $type ne 'btrfs' && !$may_mean_copy;
+  return '' if $wwid || $name =~ /drbd/ || %wanted && $type ne 'btrfs' && $name =~ ${FIXED_NAME};
   return undef if $is_unsure;
   return devices_with("UUID=$uuid") // ($is_unsure ? undef : join "\n", "/dev/disk/by-uuid/$uuid", @found);
 }
