@@ -24,6 +24,8 @@ const { runProgram } = await import("./program.ts");
 // The reader of a pipe may leave early, as `head` does. Other programs then die of SIGPIPE, without a word.
 for (const stream of [process.stdout, process.stderr])
   stream.on("error", (error: NodeJS.ErrnoException) => {
+    // A job must end in order, and its lease be released, also when the terminal is gone.
+    if (runsJob(typed)) return;
     if (error.code !== "EPIPE") throw error;
     process.exit(128 + constants.signals.SIGPIPE);
   });

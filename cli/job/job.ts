@@ -6,7 +6,7 @@
  *   to the guard      run WORDS         in hex: the number of variables, the variables, and the command
  *                     until TIME        the answer to `now`
  *   from the guard    now TIME          its clock, in milliseconds
- *                     started PID [TAG]
+ *                     started PID [LIMIT SLACK]
  *                     confined PID      the guard cannot leave its cgroup
  *                     container ID PID  this client has Docker run that container
  *                     unguarded PROGRAM a client waits for work that the guard cannot end
@@ -27,7 +27,7 @@ import type { Duplex } from "node:stream";
 import { fileURLToPath } from "node:url";
 import { cgroupMount, emptyCgroup, removeCgroup } from "../../services/agents/cgroup.ts";
 import { commandAsTyped, ignoresHangup, inheritedDescriptors, variablesWith } from "./inherited.ts";
-import { endUnguarded } from "./lastresort.ts";
+import { endUnguarded, type Tag } from "./lastresort.ts";
 import { LINUX_GUARD } from "./linuxguard.ts";
 import { Deadline, outlastUnit } from "./scope.ts";
 
@@ -167,7 +167,7 @@ async function attend(
   killed.addEventListener("abort", kill);
   guard.once("exit", kill);
   let pid = 0;
-  let tag: string | undefined;
+  let tag: Tag | undefined;
   const deadline: Deadline = new Deadline().on("later", () => order(`until ${deadline.at}`));
   const hear = (line: string): void => {
     const [type, ...rest] = line.split(" ");
@@ -179,7 +179,9 @@ async function attend(
     if (type === "exited") onLeftovers(rest);
     if (type === "survivors") onSurvivors(rest.join(", "));
     if (type === "started") {
-      [pid, tag] = [Number(rest[0]), rest[1]];
+      const [started, limit, slack] = rest;
+      pid = Number(started);
+      if (limit && slack) tag = { limit, slack, variables };
       onStarted(
         (signal, isForced) => signals.writable && signals.write(`${signal} ${pid} ${Number(isForced)}\n`),
       );

@@ -5,10 +5,23 @@ import { setTimeout as sleep } from "node:timers/promises";
 const PAUSE_MS = 20;
 const QUIET_LOOKS = 100;
 
-/** `tag` is the job's soft limit of the resident set. Without one, only the command's process group is known. */
+/** Each form outlasts something that erases another. */
+export interface Tag {
+  readonly limit: string;
+  readonly slack: string;
+  readonly variables: Readonly<Record<string, string>>;
+}
+
+function hasTag(pid: number, { limit, slack, variables }: Tag): boolean {
+  if (read(pid, "limits").includes(` ${limit} `) || read(pid, "timerslack_ns") === `${slack}\n`) return true;
+  const [own, sought] = [read(pid, "environ").split("\0"), Object.entries(variables)];
+  return sought.length > 0 && sought.every((each) => own.includes(each.join("=")));
+}
+
+/** Without a tag, only the command's process group is known. */
 export async function endUnguarded(
   command: number,
-  tag: string | undefined,
+  tag: Tag | undefined,
   onSurvivors: (pids: string) => void,
 ): Promise<void> {
   let left = tag === undefined ? [] : processesWith(tag);
@@ -22,7 +35,7 @@ export async function endUnguarded(
 }
 
 /** With their descendants, because a login or an inner job replaces the tag. */
-function processesWith(tag: string): number[] {
+function processesWith(tag: Tag): number[] {
   const living = readdirSync("/proc")
     .map(Number)
     .filter(Boolean)
@@ -31,9 +44,7 @@ function processesWith(tag: string): number[] {
       if (/^State:\s+Z.*^Threads:\s+1$/ms.test(status)) return [];
       return { pid, parent: Number(/^PPid:\s+(\d+)/m.exec(status)?.[1]) };
     });
-  const found = new Set(
-    living.map(({ pid }) => pid).filter((pid) => read(pid, "limits").includes(` ${tag} `)),
-  );
+  const found = new Set(living.map(({ pid }) => pid).filter((pid) => hasTag(pid, tag)));
   for (const each of found) for (const { pid, parent } of living) if (parent === each) found.add(pid);
   return [...found];
 }

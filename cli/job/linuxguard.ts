@@ -140,6 +140,7 @@ $SIG{$_} = sub { $got{$_[0]} = 1 } for @CAUGHT;
 $SIG{CHLD} = sub {};
 $guard = fork() // exit 1;
 if ($guard) {
+  $SIG{$_} = 'IGNORE' for qw(TSTP TTIN TTOU);
   leave_streams();
   my $is_open = 1;
   until (waitpid($guard, $WNOHANG)) {
@@ -206,7 +207,7 @@ if (!$job) {
   take_tag();
   # With a terminal, the job stays in the shell's process group, as every other command of a pipeline does.
   syscall($setsid) if !$terminal;
-  report('started', $$, $limit);
+  report('started', $$, $limit, $slack);
   close($orders);
   sysread($gate, my $go, 1) && now() < $deadline or kill('KILL', $$);
   %ENV = map { split(/=/, $_, 2) } splice(@words, 0, shift(@words));

@@ -142,6 +142,18 @@ for (const [machine, before] of Object.entries(MACHINES)) {
   });
 }
 
+test("a lease is released although the terminal is gone", async () => {
+  const job = `trap '' HUP; (setsid ${WORKER} &); until [ -e ${top}/closed ]; do sleep 0.1; done`;
+  writeFileSync(`${top}/hangup`, job);
+  const line = `setsid -w ${top}/leasehold lease hangup -- sh ${top}/hangup`;
+  const terminal = spawn("script", ["-qc", line, "/dev/null"], { stdio: ["pipe", "ignore", "ignore"] });
+  await until("the job runs", () => alive("hangup").length === 1);
+  terminal.kill("SIGKILL");
+  await once(terminal, "exit");
+  writeFileSync(`${top}/closed`, "");
+  await until("the release", () => aliveAtRelease.has("hangup"));
+});
+
 test("G13: a daemon that a job leaves in a container is gone before the release", {
   skip: !isRoot && "needs root",
 }, async () => {
