@@ -24,8 +24,8 @@ export interface ListenersOptions {
   readonly onRefused: (reason: Refusal, from: string, why: string) => void;
 }
 
-/** Limits on Unix-socket connections after and before the HTTP/2 preface. */
-const LOCAL = { openMax: 256, silentMax: 64 } as const;
+/** Limits on Unix-socket connections after and before the HTTP/2 preface. The shares act well before (K6). */
+const LOCAL = { openMax: 4096, silentMax: 64 } as const;
 /**
  * Limits per TCP address, until the certificate is verified. A handshake blocks the loop for milliseconds, so few
  * begin in one turn.
