@@ -32,7 +32,7 @@ const REPEAT_MS: Millis = 3_600_000;
 
 type Answer = Awaited<ReturnType<typeof readingIn>>;
 
-/** By `loginOf`. Many wrong logins could lock this node out. */
+/** By `loginOf`. Many wrong logins could lock this node out, so only a test or a missing proof causes one. */
 const withWrongLogin = new Map<string, Answer>();
 const loginOf = (spec: RemoteDeviceSpec, state: "on" | "off"): string =>
   JSON.stringify([digestOfAgent(spec), spec, state]);
@@ -52,7 +52,6 @@ export async function tryIn(trial: Trial, spec: RemoteDeviceSpec, outlet: string
   return read;
 }
 
-/** The pauses are random, because all nodes make their trials after the same revision. */
 const BUSY = { tries: 3, pause: 500 } as const;
 
 /** Null only if the wrong login fails twice, and the right one reads `state` in between with the same files. */
@@ -67,7 +66,7 @@ async function tryLogin(
   if (first !== null) return first;
   for (let tries = 1; (await readingIn({ outage: null, files }, spec, outlet)) !== state; tries++) {
     if (tries === BUSY.tries) return state;
-    await sleep(BUSY.pause * (tries + Math.random()));
+    await sleep(BUSY.pause * tries);
   }
   return wrongly();
 }
@@ -103,19 +102,23 @@ async function readsAsOffInAny(
   return false;
 }
 
-/** The answer with a wrong login about an outlet that reads as `state`. One about an outlet that is on says more. */
-async function readWrongly(spec: RemoteDeviceSpec, outlet: string, state: "on" | "off"): Promise<Answer> {
-  if (!hasLogin(spec)) return state;
-  const key = loginOf(spec, withWrongLogin.has(loginOf(spec, "on")) ? "on" : state);
-  if (!withWrongLogin.has(key)) withWrongLogin.set(key, await tryLogin("own", spec, outlet, state));
+/** A device may only have been busy. */
+const LOGIN_AGAIN_MS: Millis = 300_000;
+
+/** The answer with a wrong login about an outlet that reads as off. That of a test says more. */
+async function readWrongly(spec: RemoteDeviceSpec, outlet: string): Promise<Answer> {
+  if (!hasLogin(spec)) return "off";
+  if (withWrongLogin.get(loginOf(spec, "on")) === null) return null;
+  const key = loginOf(spec, "off");
+  if (!withWrongLogin.has(key)) {
+    withWrongLogin.set(key, await tryLogin("own", spec, outlet, "off"));
+    setTimeout(() => withWrongLogin.delete(key), LOGIN_AGAIN_MS).unref();
+  }
   return withWrongLogin.get(key) ?? null;
 }
 
-/** Whether a shot must begin with a query, as far as this node knows without a further trial. */
 export const needsFirstQuery = (spec: RemoteDeviceSpec): boolean =>
-  untrustedAgentOf(spec) !== null &&
-  !isLocal(spec) &&
-  (!hasLogin(spec) || withWrongLogin.get(loginOf(spec, "on")) !== null);
+  untrustedAgentOf(spec) !== null && !isLocal(spec);
 
 /** False if the agent of an outlet that reads as off is known to fail with a wrong login, or needs no network. */
 export async function mayHideFailedLogin(document: ClusterDocument | null, outlet: Outlet): Promise<boolean> {
@@ -127,7 +130,7 @@ export async function mayHideFailedLogin(document: ClusterDocument | null, outle
       (await readingIn({ outage: "unplugged", files: "own" }, spec, outlet.outlet).catch(() => null)) !==
       "off"
     );
-  return readWrongly(spec, outlet.outlet, "off").then(
+  return readWrongly(spec, outlet.outlet).then(
     (read) => read !== null,
     () => true,
   );
@@ -216,11 +219,7 @@ export async function exposeLiar(
   if (spec === undefined || agent === null) return null;
   const isExposed = liars.has(digestOfAgent(spec)) && fencing.findings.of(node, outlet) === "wrong";
   if (isExposed && trials.outages === QUICK_OUTAGES) return fencing.findings.describe(node, outlet, "wrong");
-  const saysOff =
-    (trials.outages === QUICK_OUTAGES && (await readWrongly(spec, outlet.outlet, "on")) === "off") ||
-    (await readsAsOffInAny(trials, spec, outlet.outlet));
-  if (!saysOff) return null;
-  // The agent may get mended in a file that it loads.
+  if (!(await readsAsOffInAny(trials, spec, outlet.outlet))) return null;
   withWrongLogin.delete(loginOf(spec, "on"));
   if (!(await trials.isOn())) return null;
   liars.add(digestOfAgent(spec));

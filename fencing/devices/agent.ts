@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import { type FenceDeviceSpec, ONLY_OUTLET, type RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import { KNOWN_AGENTS } from "./agent/known.ts";
 import { type Metadata, metadataOf } from "./agent/metadata.ts";
-import { launchIn, patienceIn, SET_UP, specIn, TIDY_MS, type Trial, WRONG_LOGIN } from "./agent/outages.ts";
+import { falsified, launchIn, patienceIn, SET_UP, specIn, TIDY_MS, type Trial } from "./agent/outages.ts";
 import { isYes, objectionsTo, plugOf, presetOf, settingsOf } from "./agent/parameters.ts";
 import { siteProgramsOf, versionOf } from "./agent/programs.ts";
 import { findAgent, type Launch, type Ran, runAgent } from "./agent/run.ts";
@@ -205,7 +205,8 @@ async function inputOf(spec: RemoteDeviceSpec, metadata: Metadata, trial?: Trial
     const parameter = metadata.parameters.get(name);
     // Many agents only look whether a flag is there: ssl_insecure=0 would switch verification off.
     if (parameter?.type === "boolean" && !isYes(value) && !isYes(parameter.default ?? "")) continue;
-    const text = !secret ? value : trial?.outage === "unauthorised" ? WRONG_LOGIN : await readSecret(value);
+    const right = secret ? await readSecret(value) : value;
+    const text = secret && trial?.outage === "unauthorised" ? falsified(right) : right;
     if (secret) secrets.push(text);
     if (parameter?.current === "password" && metadata.parameters.has("ipmitool_path"))
       variables.IPMI_PASSWORD = text;

@@ -67,7 +67,7 @@ async function bmcs(t: TestContext, login: string, { isOneDevice = false, relays
     has: (name: string) => existsSync(join(folder, name)),
     doubtOwn: () => findings.note(beta, outletsOf(beta), "off"),
     touch: (name: string) => writeFileSync(join(folder, name), ""),
-    wrongLogins: () => readFileSync(join(folder, "logins"), "utf8").match(/trial/g)?.length ?? 0,
+    wrongLogins: () => readFileSync(join(folder, "logins"), "utf8").match(/secre1/g)?.length ?? 0,
   };
 }
 
@@ -193,7 +193,7 @@ test("R8: an unknown agent's off counts only while it reads another outlet as on
     'input=$(cat); [ "$input" != action=metadata ] || exec echo \'<resource-agent name="fence_site">',
     '<parameters><parameter name="plug"/><parameter name="password"/></parameters>',
     '<actions><action name="off"/><action name="status"/></actions></resource-agent>\'',
-    'case $input in *leasehold-trial*) exit 1;; esac; input=$(echo "$input" | grep ^plug=)',
+    'case $input in *secre1*) exit 1;; esac; input=$(echo "$input" | grep ^plug=)',
     `case $input in plug=beta*) ! grep -qs vanish ${answers} || rm "$0";; esac`,
     `for on in $(cat ${answers}); do case $input in plug=$on*) exit 0;; esac; done`,
     `[ $(readlink /proc/self/ns/net) = $(readlink /proc/${process.pid}/ns/net) ] ||`,

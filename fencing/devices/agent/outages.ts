@@ -53,8 +53,14 @@ const NOWHERE = "127.255.255.255";
 const ON_NETWORK = ["misaddressed", "unauthorised"] as const;
 export type Outage = keyof typeof OUTAGES | (typeof ON_NETWORK)[number];
 export const ALL_OUTAGES = [...Object.keys(OUTAGES), ...ON_NETWORK] as Outage[];
-/** As the user too, so that no real account is locked. */
-export const WRONG_LOGIN = "leasehold-trial";
+/** As the user, so that no real account is locked. */
+const WRONG_LOGIN = "leasehold-trial";
+
+/** Changes the last letter or digit. A secret of another form could fail in the agent, and never reach the device. */
+export function falsified(secret: string): string {
+  const other = secret.replace(/[a-z\d](?=[^a-z\d]*$)/i, (last) => (last === "1" ? "2" : "1"));
+  return other === secret ? WRONG_LOGIN : other;
+}
 
 export interface Trial {
   /** Null to see whether the agent works with these files at all. */
