@@ -39,6 +39,7 @@ import {
   reachedLately,
 } from "../fencing/pairstate.ts";
 import { historyOf, newestScore } from "../fencing/pingrounds.ts";
+import { type Shot, withoutUnreached } from "../fencing/policy.ts";
 import type { Turn } from "../fencing/shotorder.ts";
 import { certify, judgeActing } from "../fencing/solo.ts";
 import { asksSurrender, describeIpStack, LET_GO, onIpTraffic, ownIpReport } from "../fencing/surrender.ts";
@@ -394,6 +395,14 @@ export class PairDriver {
 
   readsAsOff(): void {
     onOwnOutletsOff(this.pair);
+  }
+
+  get shots(): readonly Shot[] {
+    return this.pair.shots;
+  }
+
+  passedTest(outlets: readonly Outlet[]): void {
+    this.pair.shots = withoutUnreached(this.pair.shots, outlets);
   }
 
   set outletsUnderTest(outlets: readonly Outlet[] | null) {

@@ -133,6 +133,13 @@ export class Replica {
   set outletsUnderTest(outlets: readonly Outlet[] | null) {
     this.pairDriver.outletsUnderTest = outlets;
   }
+  passedTest(outlets: readonly Outlet[]): void {
+    this.pairDriver.passedTest(outlets);
+  }
+  /** This process's shots at the peer of a pair, failed ones too (F4). */
+  get pairShots(): PairDriver["shots"] {
+    return this.pairDriver.shots;
+  }
   /** This node's own outlets have read as off during a split (R8). */
   readsAsOff(): void {
     this.pairDriver.readsAsOff();

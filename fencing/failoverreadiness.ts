@@ -22,7 +22,7 @@ export interface NodeFacts {
   readonly watchdog?: boolean;
   /** The nodes whose absence forbids a shot at it (F3). */
   readonly awayAndUntested?: readonly NodeId[];
-  /** The ledger has as many recent shots at it as are allowed (F4). */
+  /** This node knows of as many recent shots at it as are allowed (F4). */
   readonly hasNoShotLeft?: boolean;
   /** The paths to it, including a serial line, and how many are live. For this node: 0 of 0. */
   readonly paths: number;

@@ -19,7 +19,7 @@ import {
   type ReadinessFacts,
 } from "../../fencing/failoverreadiness.ts";
 import { pingFindings } from "../../fencing/pingrounds.ts";
-import { recentProofs, SHOT_LIMITS } from "../../fencing/policy.ts";
+import { recentProofs, SHOT_LIMITS, withRecorded } from "../../fencing/policy.ts";
 import { mustDieOnSilence, proofWarnings } from "../../fencing/proofstatus.ts";
 import { nestedMounts } from "../../services/nestedmounts.ts";
 import { describeFailure } from "../../services/placement/failures.ts";
@@ -127,7 +127,7 @@ function nodesOf(parts: NodeParts): NodeFacts[] {
         replica.ledger,
         name,
       ),
-      hasNoShotLeft: recentProofs(replica.ledger, name, parts.wallClock()).length >= SHOT_LIMITS.shots,
+      hasNoShotLeft: hasNoShotLeft(parts, name),
       paths: paths.length,
       livePaths: paths.filter((ms) => ms < suspectAfter).length,
     };
@@ -256,4 +256,13 @@ export function pairNow({ replica, now }: NodeParts): Pair | null {
     eligible: eligible.ok,
     eligibleReason: eligible.ok ? eligible.why : eligible.reason,
   };
+}
+
+function hasNoShotLeft({ replica, now, wallClock }: NodeParts, node: NodeFacts["name"]): boolean {
+  const own = replica.pairShots.filter(
+    ({ target, at }) => target === node && now() - at < SHOT_LIMITS.window,
+  );
+  return (
+    withRecorded(own, recentProofs(replica.ledger, node, wallClock()), now()).length >= SHOT_LIMITS.shots
+  );
 }
