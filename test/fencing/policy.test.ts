@@ -2,7 +2,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nodeId } from "../../consensus/core/types.ts";
 import { incarnation } from "../../consensus/ledger/types.ts";
-import { judgeShot, judgeStart, nextStep, type Shot, type ShotFacts } from "../../fencing/policy.ts";
+import {
+  judgeShot,
+  judgeStart,
+  nextStep,
+  type Shot,
+  type ShotFacts,
+  withoutUnreached,
+} from "../../fencing/policy.ts";
 import { allow, refuse } from "../../fencing/types.ts";
 
 const [A, B] = [nodeId("a"), nodeId("b")];
@@ -104,4 +111,13 @@ test("levels: one failed device fails its level, and the next one begins", () =>
 test("levels: no device at all is a failure, not a success", () => {
   assert.equal(nextStep(B, [], new Map()).type, "failed");
   assert.equal(nextStep(B, [{ level: 1, devices: [] }], new Map()).type, "failed");
+});
+
+test("F4: a passed test gives back only the shots that could not use its outlet", () => {
+  const outlet = { device: "pdu", outlet: "2" };
+  const barred = { target: B, at: 0, incarnation: incarnation(6), verifiedOff: false, unreached: [outlet] };
+  const mayFire = (shots: Shot[]) => judgeShot(facts({ shots }), 2000).ok;
+  const shots = [barred, barred, barred];
+  assert.equal(mayFire(withoutUnreached(shots, [{ ...outlet, outlet: "3" }])), false);
+  assert.equal(mayFire(withoutUnreached(shots, [outlet])), true);
 });
