@@ -37,10 +37,10 @@ const withWrongLogin = new Map<string, Answer>();
 const loginOf = (spec: RemoteDeviceSpec, state: "on" | "off"): string =>
   JSON.stringify([digestOfAgent(spec), spec, state]);
 
-/** For each version of an agent, the devices that it has read as on without a network. */
+/** For each version of an agent, the devices and outlets that it has read as on without a network. */
 const local = new Map<string | undefined, Set<string>>();
-const isLocal = (spec: RemoteDeviceSpec): boolean =>
-  local.get(digestOfAgent(spec))?.has(JSON.stringify(spec)) === true;
+const isLocal = (spec: RemoteDeviceSpec, outlet?: string): boolean =>
+  local.get(digestOfAgent(spec))?.has(JSON.stringify([spec, outlet ?? null])) === true;
 /** About any other device, such an answer may come from a cache. */
 const mayBeLocal = (spec: RemoteDeviceSpec): boolean => spec.address === undefined && !hasLogin(spec);
 
@@ -48,7 +48,10 @@ export async function tryIn(trial: Trial, spec: RemoteDeviceSpec, outlet: string
   const read = await readingIn(trial, spec, outlet);
   const digest = digestOfAgent(spec);
   if (read === "on" && trial.outage === "unplugged" && mayBeLocal(spec))
-    local.set(digest, new Set(local.get(digest)).add(JSON.stringify(spec)));
+    local.set(
+      digest,
+      new Set(local.get(digest)).add(JSON.stringify([spec, null])).add(JSON.stringify([spec, outlet])),
+    );
   return read;
 }
 
@@ -123,7 +126,7 @@ export const needsFirstQuery = (spec: RemoteDeviceSpec): boolean =>
 /** False if the agent of an outlet that reads as off is known to fail with a wrong login, or needs no network. */
 export async function mayHideFailedLogin(document: ClusterDocument | null, outlet: Outlet): Promise<boolean> {
   const spec = deviceOf(document, outlet);
-  if (spec === undefined) return false;
+  if (spec === undefined || isLocal(spec, outlet.outlet)) return false;
   // One agent may serve a relay and a BMC.
   if (mayBeLocal(spec) && local.has(digestOfAgent(spec)))
     return (
