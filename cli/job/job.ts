@@ -98,6 +98,7 @@ export function startJob(request: JobRequest): Job {
         await emptyCgroup(cgroup, KILL_MS);
         removeCgroup(cgroup);
       }
+      await outcome.lastResort;
       if (outcome.hasAnswered) return endOf(outcome, killed.signal);
       request.onWeakGuard("the job's guard needs /proc and the program perl (Debian: perl-base)");
     }
@@ -126,6 +127,8 @@ function cgroupsOfJob(): [cgroup: string, guards: string] {
 interface Outcome {
   hasAnswered: boolean;
   end: JobEnd | null;
+  /** The cgroup's kill must not wait for it, because only that ends another user's process. */
+  lastResort?: Promise<void>;
 }
 
 function endOf({ end }: Outcome, killed: AbortSignal): JobEnd {
@@ -196,6 +199,7 @@ async function attend(
     .on("error", () => {});
   signals.resume();
   await new Promise((resolve) => guard.once("close", resolve));
-  if (outcome.end === null && pid > 0 && guard.exitCode !== 0) await endUnguarded(pid, tag, onSurvivors);
+  if (outcome.end === null && pid > 0 && guard.exitCode !== 0)
+    outcome.lastResort = endUnguarded(pid, tag, onSurvivors);
   return outcome;
 }
