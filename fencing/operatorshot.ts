@@ -27,9 +27,9 @@ export const beforeShot = (facts: PairFacts): BeforeShot => ({
 });
 
 export function onOperatorShot(pair: Pair, shot: OperatorShot, facts: PairFacts, now: Millis): void {
-  const { incarnation, outlets, askedAt } = shot;
-  const { peer: node, contactAt } = facts;
-  if (phaseOf(pair, facts, now) !== "apart" || incarnation !== facts.peerIncarnation) return;
+  const { outlets, askedAt } = shot;
+  const { peer: node, peerIncarnation: incarnation, contactAt } = facts;
+  if (phaseOf(pair, facts, now) !== "apart") return;
   if ((facts.awayAndUntested?.() ?? []).length > 0) return;
   // Any other proof needs no bystander.
   if (pair.evidence !== null && pair.evidence.kind !== "fenced") return;
@@ -37,8 +37,8 @@ export function onOperatorShot(pair: Pair, shot: OperatorShot, facts: PairFacts,
   pair.attempts.push(...shot.attempts);
   pair.shown = { outlets, incarnation };
   pair.evidence = null;
-  // Contact after the query voids its answer (R1). The pair then reads the outlets in `shown` again.
-  if (contactAt !== null && contactAt > askedAt) return;
+  // Later contact or a new incarnation voids the answer (R1). The pair then reads the outlets in `shown` again.
+  if (incarnation !== shot.incarnation || (contactAt !== null && contactAt > askedAt)) return;
   for (const outlet of outlets) pair.results.set(keyOf(outlet), "verified-off");
   const description = `${describeOutlets(outlets)}: ${node} was read as off after an operator's order`;
   pair.evidence = { kind: "fenced", node, incarnation, at: now, description };

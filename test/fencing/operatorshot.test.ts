@@ -30,10 +30,11 @@ test("R8: an operator's shot lets only an eligible survivor go solo", () => {
   assert.equal(types(afterShot(split(), ({ pair }) => Object.assign(pair, { eligibility: null }))), "");
 });
 
-test("R1: contact after the query of an operator's shot, or a new incarnation, voids it", () => {
+test("R1: contact after the query of an operator's shot, or a new incarnation, calls for another query", () => {
   const [act] = afterShot(split(), (scene) => scene.set({ contactAt: scene.now }));
   assert.equal(act?.type === "power" && act.action, "status");
-  assert.equal(types(afterShot(split(), (scene) => scene.set({ peerIncarnation: incarnation(6) }))), "");
+  const [next] = afterShot(split(), (scene) => scene.set({ peerIncarnation: incarnation(6) }));
+  assert.equal(next?.type === "power" && next.action, "status");
 });
 
 test("F3: an operator's shot is no proof while a further node is away", () => {
