@@ -69,8 +69,11 @@ export async function testBySwitching(switching: Switching): Promise<string> {
     parts.replica.outletsUnderTest = level;
     try {
       await switchOff({ ...switching, objection: () => whyUnwanted(switching) }, [level]);
-      await awaitTakeover(switching);
-      await awaitSecondShot();
+      // The cluster neither uses nor believes such outlets, so a pair would wait in vain (F10).
+      if (!level.every((outlet) => parts.fencing.findings.of(node, outlet) === "wrong")) {
+        await awaitTakeover(switching);
+        await awaitSecondShot();
+      }
     } catch (error) {
       // One of two supplies may have gone off.
       await switchOn(switching).catch(({ message }: Error) => report("wanted", message));
@@ -97,6 +100,7 @@ export async function testBySwitching(switching: Switching): Promise<string> {
       REJOIN_MS,
       () =>
         parts.replica.arbitration.phase !== "alone" &&
+        parts.replica.leader !== null &&
         (!switching.isAttended() || whyHarmful(switching) === null),
     );
     if (bootOf(switching) === boot) {
