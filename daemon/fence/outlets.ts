@@ -59,8 +59,10 @@ export const shootersAt = (parts: NodeParts, node: NodeId): NodeId[] =>
     .map(({ name }) => name);
 
 /** A peer reads this node's own outlets. It is the peer that must reach them, and many hosts cannot reach their BMC. */
-const inspectOwn = (parts: NodeParts, outlet: Outlet): Promise<Inspection> =>
-  inspectFrom(parts, shootersAt(parts, parts.self)[0], outlet);
+function inspectOwn(parts: NodeParts, outlet: Outlet, turn: number): Promise<Inspection> {
+  const peers = shootersAt(parts, parts.self);
+  return inspectFrom(parts, peers[turn % peers.length], outlet);
+}
 
 export async function inspectFrom(
   parts: NodeParts,
@@ -83,11 +85,16 @@ export async function inspectFrom(
 }
 
 /** An outlet that cannot be this node's counts as one that fails: its proof would be false (R8). */
-export async function inspectOutlet(parts: NodeParts, node: NodeId, outlet: Outlet): Promise<Inspection> {
+export async function inspectOutlet(
+  parts: NodeParts,
+  node: NodeId,
+  outlet: Outlet,
+  turn = 0,
+): Promise<Inspection> {
   const running = (): unknown => isHeard(parts, node) && newestOf(parts.replica.liveness, node);
   const before = running();
   const { document } = parts.replica.ledger;
-  const read = await (node === parts.self ? inspectOwn : inspectHere)(parts, outlet);
+  const read = await (node === parts.self ? inspectOwn(parts, outlet, turn) : inspectHere(parts, outlet));
   if (read.status === null && !read.mayBeOff) return read;
   if (read.status !== null && namesOf(parts).some((name) => name !== node && name === read.label))
     return failed(`the device calls this outlet ${read.label}; correct the power of ${node}, or that name`);

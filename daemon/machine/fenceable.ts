@@ -7,6 +7,7 @@ import { access, constants, readdir, readFile, readlink, realpath } from "node:f
 import { basename } from "node:path";
 import { promisify } from "node:util";
 import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
+import { reliesOnShots } from "../../consensus/ledger/fencepolicy.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
 import { KNOWN_AGENTS } from "../../fencing/devices/agent/known.ts";
@@ -66,12 +67,11 @@ async function isSbdAgent(agent: string): Promise<boolean> {
 }
 
 /** The groups that this node must not get. */
-export function barredBy(faults: Faults, { nodes, groups }: ClusterDocument): Finding[] {
+export function barredBy(faults: Faults, document: ClusterDocument): Finding[] {
   const text = [...faults.values()].find((fault) => fault !== null);
   if (text === undefined || text === null) return [];
-  const isPair = nodes.filter(({ voter }) => voter).length === 2;
-  return groups
-    .filter(({ proofs }) => isPair || proofs === "hard")
+  return document.groups
+    .filter((group) => reliesOnShots(document, group))
     .map(({ name }) => ({ group: name, text }));
 }
 

@@ -30,6 +30,7 @@ import { encodeEnvelopes } from "../../proto/codec.ts";
 import { createHolder } from "../../services/holder.ts";
 import type { HandedOver } from "../../services/types.ts";
 import type { ApiThread } from "../api/thread.ts";
+import { readOutletsAfterBoot } from "../fence/bootreading.ts";
 import { inspectOutlet } from "../fence/outlets.ts";
 import { hearOutlets, reportOutlets } from "../fence/peeroutlets.ts";
 import { directPolling } from "../interfaces/engineside.ts";
@@ -176,6 +177,7 @@ export async function assemble(prepared: Prepared, takeover: Takeover | null): P
   void storage.store.failed.then((error) => parts.onPoisoned(error.message));
 
   const guard = await initializeHolder(deps, opened, takeHandover);
+  readOutletsAfterBoot(parts, loop, { runtime: file.runtime, bootId, incarnation: storage.incarnation });
   const watchers = await startWatchers(deps, opened, parts);
   const proposer = new Deferred(loop, (error) =>
     log.error(`the API had an internal error: ${error instanceof Error ? error.stack : String(error)}`),

@@ -66,6 +66,22 @@ test("F10: what was learnt about an outlet outlasts the daemons that learnt it",
   assert.notEqual((await cluster.status("beta"))?.groups[0]?.state, "running");
 });
 
+test("F11: a node that boots while its outlet is off starts nothing before the ledger knows that", async (t) => {
+  const nodes = ["alpha", "beta", "gamma", "delta"];
+  const scene = await raise(t, { device: "lab", hard: true, patient: true, nodes, founders: 3 });
+  const { cluster, logged } = scene;
+  await cluster.end("alpha");
+  await cluster.powerCut("alpha");
+  await cluster.powerCut("delta");
+  await revise(cluster, (text) => text.replace(/outlet: "?1\b"?/, "outlet: 4"), "beta");
+  const since = Date.now();
+  await cluster.powerOn("alpha");
+  await cluster.bring("alpha", "beta");
+  cluster.freeze("alpha");
+  const { msg } = await logged(/power off of alpha was asked/, since);
+  assert.match(msg, /not read as off.*has kept running/);
+});
+
 test("R8: a pair with swapped outlets keeps one node on, and switches the other on again", async (t) => {
   const { cluster, slowDown, holder, thrown, typed } = await raise(t, { pair: "switch" });
   await revise(cluster, (text) => text.replace(/outlet: "?([12])\b"?/g, (_, own) => `outlet: ${3 - own}`));
