@@ -243,7 +243,7 @@ test("X12: another disk at a member's place is not the member's", async () => {
   assert.deepEqual([await isNamed(other), await isNamed(own)], [false, true]);
 });
 
-test("X10: a UUID that a snapshot has too is ambiguous, and a path is not", async () => {
+test("X10: a UUID that a snapshot has too is ambiguous, and so is every name that goes by order", async () => {
   const device = await newDisk("twin");
   const member = memberOn("twin.data", `UUID=${(await sh(`blkid -p -s UUID -o value ${device}`)).trim()}`);
   const ambiguity = async (spec = member) =>
@@ -258,7 +258,7 @@ test("X10: a UUID that a snapshot has too is ambiguous, and a path is not", asyn
   await sh("cp twin.img snapshot.img");
   const snapshot = await attach("snapshot.img");
   assert.match((await ambiguity()) ?? "", new RegExp(`may mean .*${snapshot}\\b`));
-  assert.equal(await ambiguity(memberOn("twin.data", device)), undefined);
+  assert.match((await ambiguity(memberOn("twin.data", device))) ?? "", /one is a copy/);
   const byOrder = (await sh(`cp -a ${snapshot} rbd0; echo $PWD/rbd0`)).trim();
   assert.match((await ambiguity(memberOn("twin.data", byOrder))) ?? "", /one is a copy/);
   const link = (await sh(`ln -s ${snapshot} turned; echo $PWD/turned`)).trim();
