@@ -32,6 +32,8 @@ const GAVE_WAY = new Error("the device is busy with a shot");
 export function deviceOf(name: string, driver: Driver): InspectableDevice {
   let queue: Promise<unknown> = Promise.resolve();
   let trouble: string | null = null;
+  /** The newest failure that came in time. */
+  let refusal: { readonly text: string } | null = null;
   const inspections = new Set<AbortController>();
   const distrusted = new Set<string>();
 
@@ -49,7 +51,10 @@ export function deviceOf(name: string, driver: Driver): InspectableDevice {
     const { signal } = stop;
     const end = performance.now() + timeout;
     const advice = driver.advice === undefined ? "" : `; ${driver.advice}`;
-    const expire = (): void => stop.abort(new Error(`no answer within ${Math.round(timeout)} ms${advice}`));
+    // A refused login can take so long that the next request has no time left for the same answer.
+    let cause: string | null = null;
+    const expire = (): void =>
+      stop.abort(new Error(`no answer within ${Math.round(timeout)} ms${cause ?? advice}`));
     const timer = setTimeout(expire, timeout);
     const left = (): Millis => {
       const ms = end - performance.now();
@@ -57,13 +62,20 @@ export function deviceOf(name: string, driver: Driver): InspectableDevice {
       signal.throwIfAborted();
       return ms;
     };
-    const before = queue;
+    const [before, earlier] = [queue, refusal];
     const answer = new Promise<T>((resolve, reject) => {
       signal.addEventListener("abort", () => reject(signal.reason));
       before
-        .then(left)
+        .then(() => {
+          if (refusal !== earlier && refusal !== null)
+            cause = `, after a request that failed: ${refusal.text}`;
+          left();
+        })
         .then(() => work({ signal, left }))
-        .then(resolve, reject);
+        .then(resolve, (error: unknown) => {
+          if (!signal.aborted) refusal = { text: messageOf(error) };
+          reject(error);
+        });
     }).finally(() => clearTimeout(timer));
     queue = Promise.allSettled([before, answer]).then(() => {});
     return answer;
