@@ -114,7 +114,11 @@ async function readWrongly(spec: RemoteDeviceSpec, outlet: string): Promise<Answ
   if (withWrongLogin.get(loginOf(spec, "on")) === null) return null;
   const key = loginOf(spec, "off");
   if (!withWrongLogin.has(key)) {
-    withWrongLogin.set(key, await tryLogin("own", spec, outlet, "off"));
+    const read = await tryLogin("own", spec, outlet, "off");
+    withWrongLogin.set(key, read);
+    // `doctor` tells of it until a later trial says otherwise.
+    if (read === null) withWrongLogin.delete(loginOf(spec, "on"));
+    else withWrongLogin.set(loginOf(spec, "on"), "on");
     setTimeout(() => withWrongLogin.delete(key), LOGIN_AGAIN_MS).unref();
   }
   return withWrongLogin.get(key) ?? null;
@@ -147,9 +151,9 @@ export function ownLoginAdvice(document: ClusterDocument | null): string[] {
   });
   if (named.length === 0) return [];
   return [
-    `no trial has shown how the agent of ${named.join(", ")} reads a failed login. ` +
+    `no trial has shown how the agent of ${named.join(", ")} reads a failed login, or it says "off" then. ` +
       "An outlet that is off before the shot therefore needs `leasehold fence confirm`. " +
-      "To avoid that, let the agent log in at each call, with the device's password-file",
+      "To avoid that, let the agent log in at each call, with the device's password-file, and exit with 1 if refused",
   ];
 }
 

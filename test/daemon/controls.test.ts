@@ -1,4 +1,5 @@
 /** What must agree with the "off" of an agent that is in no table (R8). */
+
 import assert from "node:assert/strict";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -6,6 +7,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pino } from "pino";
+import { ownLoginAdvice } from "../../daemon/fence/liars.ts";
 import { createPower } from "../../daemon/fence/power.ts";
 import { until } from "../lab/shell.ts";
 import { alpha, beta, document, gamma } from "../ledger/world.ts";
@@ -13,13 +15,17 @@ import { alpha, beta, document, gamma } from "../ledger/world.ts";
 const order = { node: alpha, until: Number.MAX_SAFE_INTEGER } as const;
 const AS_ROOT = { skip: process.getuid?.() !== 0 && "only root can set a trial up" };
 
-function secretIn(folder: string): string {
-  writeFileSync(join(folder, "password"), "secret", { mode: 0o600 });
+function secretIn(folder: string, secret = "secret"): string {
+  writeFileSync(join(folder, "password"), secret, { mode: 0o600 });
   return join(folder, "password");
 }
 
 /** The daemon of beta, and a tested agent for one BMC of each node. `login` is shell code that may end the agent. */
-async function bmcs(t: TestContext, login: string, { isOneDevice = false, relays = "" } = {}) {
+async function bmcs(
+  t: TestContext,
+  login: string,
+  { isOneDevice = false, relays = "", secret = "secret" } = {},
+) {
   // A trial writes only to copies of the temporary folders.
   const folder = mkdtempSync(join("/var/cache", "leasehold-bmcs-"));
   t.after(() => rmSync(folder, { recursive: true }));
@@ -40,7 +46,7 @@ async function bmcs(t: TestContext, login: string, { isOneDevice = false, relays
   const device = {
     type: "agent",
     agent,
-    ...(relays === "" && { passwordFile: secretIn(folder) }),
+    ...(relays === "" && { passwordFile: secretIn(folder, secret) }),
     bound: 3000,
     timeout: 3000,
   } as const;
@@ -63,6 +69,7 @@ async function bmcs(t: TestContext, login: string, { isOneDevice = false, relays
   await findings.note(alpha, outletsOf(alpha), "proven");
   return {
     ask,
+    advice: () => ownLoginAdvice(revised).join(),
     controls: fencing.controls,
     has: (name: string) => existsSync(join(folder, name)),
     doubtOwn: () => findings.note(beta, outletsOf(beta), "off"),
@@ -123,6 +130,18 @@ for (const [cause, failure] of Object.entries({
     touch("alpha.rotated");
     assert.equal((await ask("status")).askedAt, null);
   });
+
+test(
+  "R8: a secret with fields is not spoilt for a trial, and doctor tells of a missing proof",
+  AS_ROOT,
+  async (t) => {
+    const login = "case $password in *:true?) ;; *) exit 1;; esac; [ ! -e $plug.rotated ] || off";
+    const { ask, touch, advice } = await bmcs(t, login, { secret: '{"pw":"secret","verify":true}' });
+    touch("alpha.rotated");
+    assert.equal((await ask("status")).askedAt, null);
+    assert.match(advice(), /bmc-alpha.*fence confirm/);
+  },
+);
 
 test("R8: only the outlets that an agent reads without a network need no login", AS_ROOT, async (t) => {
   for (const relays of ["alpha beta", "beta"]) {
