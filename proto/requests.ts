@@ -14,7 +14,14 @@ import type { leasehold } from "./generated/leasehold.js";
 import { keyCommandFromWire, keyCommandToWire } from "./keys.ts";
 import { mountsCommandFromWire, mountsToWire } from "./mounts.ts";
 import { sessionFromWire, sessionToWire } from "./session.ts";
-import { outletFromWire, outletToWire, shotFromWire, shotToWire } from "./shots.ts";
+import {
+  outletFromWire,
+  outletToWire,
+  readingFromWire,
+  readingToWire,
+  shotFromWire,
+  shotToWire,
+} from "./shots.ts";
 import {
   duration,
   enumeration,
@@ -45,6 +52,7 @@ const KINDS = [
   "shot-outlived",
   "may-switch-on",
   "outlet",
+  "reading",
   "free-disks",
   "mounts",
   "recover",
@@ -96,6 +104,8 @@ export function requestToWire(c: RequestCommand): leasehold.v1.LedgerCommand.$Pr
       return { freeDisks: { group: name(c.group, "a group's name"), session: sessionToWire(c.session) } };
     case "outlet":
       return { outlet: outletToWire(c) };
+    case "reading":
+      return { reading: readingToWire(c) };
     case "readmit":
       return { readmit: { node: name(c.node, "a node's name"), generation: c.generation, by: c.by } };
     case "cards":
@@ -196,6 +206,8 @@ export function requestFromWire(wire: leasehold.v1.LedgerCommand): RequestComman
     }
     case "outlet":
       return { type: "outlet", ...outletFromWire(body(wire.outlet)) };
+    case "reading":
+      return { type: "reading", ...readingFromWire(body(wire.reading)) };
     case "readmit": {
       const { node, generation, by } = body(wire.readmit);
       return { type: "readmit", node: nodeId(name(node, "a node's name")), generation, by };

@@ -1,7 +1,10 @@
 /** Shots on record, and what is known of outlets: wire <-> core types. */
+
 import { logIndex, type NodeId, nodeId } from "../consensus/core/types.ts";
 import type { Finding, OutletRecord, TestTerms } from "../consensus/ledger/outlets.ts";
+import type { Reading } from "../consensus/ledger/readings.ts";
 import type { ShotRecord } from "../consensus/ledger/shots.ts";
+import { incarnation } from "../consensus/ledger/types.ts";
 import type { leasehold } from "./generated/leasehold.js";
 import { duration, enumeration, fromUint64, name, toUint64 } from "./wire.ts";
 
@@ -77,4 +80,15 @@ export const outletFromWire = (wire: leasehold.v1.LedgerOutletRecord): OutletRec
     finding: findings.fromWire(finding),
     ...copyTest(wire.test),
   };
+};
+
+export const readingToWire = (reading: Reading): leasehold.v1.LedgerReading.$Properties => {
+  const { node, device, outlet, place, isOn } = reading;
+  return { node, device, outlet, place, isOn, incarnation: toUint64(reading.incarnation, "an incarnation") };
+};
+
+export const readingFromWire = (wire: leasehold.v1.LedgerReading): Reading => {
+  const { device, outlet, place, isOn } = wire;
+  const newest = incarnation(fromUint64(wire.incarnation, "an incarnation"));
+  return { node: nodeOf(wire.node), device, outlet, place, isOn, incarnation: newest };
 };

@@ -29,7 +29,14 @@ import { proofFromWire, proofToWire } from "./proofs.ts";
 import { interfaceFromWire, interfaceToWire } from "./requests.ts";
 import { copyKnownDisks, copyRounds } from "./rounds.ts";
 import { sessionFromWire, sessionToWire } from "./session.ts";
-import { outletFromWire, outletToWire, shotFromWire, shotToWire } from "./shots.ts";
+import {
+  outletFromWire,
+  outletToWire,
+  readingFromWire,
+  readingToWire,
+  shotFromWire,
+  shotToWire,
+} from "./shots.ts";
 import {
   duration,
   enumeration,
@@ -67,6 +74,9 @@ export function* recordsOf(ledger: Ledger): Generator<RecordToWire> {
   if (ledger.level >= CAUSES_FROM) yield* each(ledger.active, activeToWire);
   yield* each(ledger.shots, (entry) => ({ shot: shotToWire(...entry) }));
   yield* each(ledger.outlets, (record) => ({ outlet: outletToWire(record) }));
+  yield* each(ledger.readings, (record) => ({
+    reading: { ...readingToWire(record), bootId: record.bootId },
+  }));
   yield* each(ledger.mounts, (record) => ({ mounts: mountsToWire(record) }));
   yield* each(ledger.keys ?? [], (key) => ({ key: copyKeyRecord(key) }));
   yield* each(ledger.history, (decision) => ({ decision: decisionToWire(decision) }));
@@ -231,6 +241,11 @@ export function takeRecord(ledger: Ledger, wire: Wire): void {
     case "outlet":
       ledger.outlets = [...ledger.outlets, outletFromWire(body(wire.outlet))];
       return;
+    case "reading": {
+      const reading = body(wire.reading);
+      ledger.readings = [...ledger.readings, { ...readingFromWire(reading), bootId: reading.bootId }];
+      return;
+    }
     case "mounts":
       ledger.mounts = [...ledger.mounts, mountsRecordFromWire(body(wire.mounts))];
       return;

@@ -69,7 +69,6 @@ function inputsChanged(holder: Holder, now: Millis): boolean {
   record(inputs, view.active);
   record(inputs, view.mounts);
   record(inputs, holder.mounts);
-  record(inputs, holder.awaitsOutlets);
   record(inputs, probes ? view.expected : null);
   record(inputs, down ? view.cards : null);
   const { changed } = inputs;

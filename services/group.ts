@@ -10,7 +10,7 @@
 
 import type { Millis } from "../consensus/core/types.ts";
 import { type Cause, PHRASES } from "../consensus/ledger/causes.ts";
-import { impliesHardProofs, reliesOnShots } from "../consensus/ledger/fencepolicy.ts";
+import { impliesHardProofs } from "../consensus/ledger/fencepolicy.ts";
 import { addressesOf, type GroupSpec } from "../consensus/ledger/types.ts";
 import { isMacGated, optionsDiffer, withSetup } from "./addresssetup.ts";
 import { afterAnnouncement, announceAt } from "./announcements.ts";
@@ -195,10 +195,6 @@ function startMembers(local: LocalGroup, goal: Serve, context: GroupContext): Ho
   // Addresses need an open gate. A group without addresses relies on its service guards alone.
   const behindGate = addressesOf(goal.spec).length > 0;
   if (behindGate && !context.gateLive) return pauseChecks(local);
-  if (waitsForOutlets(local, goal.spec, context)) {
-    enter(local, "starting", "waiting for the first query of this machine's fence device", context.now);
-    return [];
-  }
   const actions: HolderAction[] = [];
   let below = true;
   let serviceBelow = true;
@@ -226,18 +222,6 @@ function startMembers(local: LocalGroup, goal: Serve, context: GroupContext): Ho
   if (below) actions.push(...arrived(local, context.now));
   return actions;
 }
-
-/** What runs already is adopted at once (F11). */
-const waitsForOutlets = (
-  { members }: LocalGroup,
-  spec: GroupSpec,
-  { awaitsOutlets, document, session }: GroupContext,
-): boolean =>
-  awaitsOutlets &&
-  document !== null &&
-  reliesOnShots(document, spec) &&
-  document.nodes.some(({ name, power }) => name === session?.node && power !== undefined) &&
-  members.every(({ resource }) => isGone(resource));
 
 /** All members are up. The group counts as running once each check has passed or has failed for good. */
 function arrived(local: LocalGroup, now: Millis): HolderAction[] {

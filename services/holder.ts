@@ -118,7 +118,6 @@ function contextFor(
     session: basis.session,
     gateLive: isLive(gating, now),
     guarded: isGuarded(gating),
-    awaitsOutlets: holder.awaitsOutlets,
     openings: gating.openings,
     managed: (ip) => gating.armed?.has(ip) === true,
     found: (ip) => holder.externalChanges.there.has(ip),
@@ -198,9 +197,6 @@ function applyEvent(holder: Holder, event: HolderEvent, now: Millis): HolderActi
       holder.answered = event.answered ?? holder.answered;
       holder.disks = event.disks ?? holder.disks;
       return takeForeign(holder, event.findings);
-    case "outlets":
-      holder.awaitsOutlets = !event.areRead;
-      return [];
     case "mounts":
       holder.mounts = event.mounts;
       return [];

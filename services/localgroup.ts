@@ -90,7 +90,6 @@ export interface GroupContext {
   readonly gateLive: boolean;
   /** The gate's tables are known to be in place. No service starts without them. */
   readonly guarded: boolean;
-  readonly awaitsOutlets: boolean;
   /** Counts the openings of the gate: each calls for a fresh announcement. */
   readonly openings: number;
   /** Whether the address is in the kernel's managed set. Only then may it be added. */

@@ -152,8 +152,6 @@ export interface Holder {
   kernelRefused: string | null;
   /** What the daemon found wrong with the machine (R15). */
   foreign: readonly Finding[];
-  /** This machine's outlets have not been queried since its boot (F11). */
-  awaitsOutlets: boolean;
   /** The keys of the groups whose resources have been probed (X3). */
   probed: ReadonlySet<string>;
   /** The rounds in which those probes were made (X9). */
@@ -205,7 +203,6 @@ export function createHolder(options: HolderOptions): Holder {
     predecessor: options.predecessor ?? null,
     kernelRefused: null,
     foreign: [],
-    awaitsOutlets: false,
     probed: new Set(),
     answered: [],
     disks: [],

@@ -156,8 +156,6 @@ export type HolderEvent =
       readonly answered?: readonly ProbeRound[];
       readonly disks?: readonly FoundDisk[];
     }
-  /** Whether this machine's outlets have been queried since its boot (F11). */
-  | { readonly type: "outlets"; readonly areRead: boolean }
   | { readonly type: "mounts"; readonly mounts: FoundMounts }
   /** The machine was suspended: the kernel's timers stood still while our clock went on (T1). */
   | { readonly type: "suspended"; readonly ms: Millis }

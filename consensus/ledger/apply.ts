@@ -19,6 +19,7 @@ import { cancelMove, forgive, move } from "./moves.ts";
 import { cards, changeKey, maintain, restart, standby, want } from "./operations.ts";
 import { recordOutlet } from "./outlets.ts";
 import { promise } from "./promises.ts";
+import { recordReading } from "./readings.ts";
 import { recover } from "./recovery.ts";
 import { type EntryPosition, refuse } from "./refuse.ts";
 import { clear, expire, open, ready, suspect } from "./sessions.ts";
@@ -57,6 +58,7 @@ export const createLedger = (epoch = 0): Ledger => ({
   watchdogs: new Map(),
   shots: new Map(),
   outlets: [],
+  readings: [],
   active: [],
   mounts: [],
   applied: logIndex(0),
@@ -200,6 +202,8 @@ function applyOne(ledger: Ledger, at: EntryPosition, command: Command): LedgerEv
       return recordMounts(ledger, command);
     case "free-disks":
       return freeDisks(ledger, at, command);
+    case "reading":
+      return recordReading(ledger, command);
     case "outlet":
       return recordOutlet(ledger, command);
     case "watchdog":

@@ -6,6 +6,7 @@ import type { FreeDisksCommand } from "./freedisks.ts";
 import type { GroupName, Incarnation, SessionId, Token } from "./ids.ts";
 import type { KeyCommand } from "./keys.ts";
 import type { OutletCommand } from "./outlets.ts";
+import type { ReadingCommand } from "./readings.ts";
 import type { ShotCommand } from "./shots.ts";
 import type { ClusterDocument, WatchdogSpec } from "./spec.ts";
 import type { MountsCommand } from "./ties.ts";
@@ -352,6 +353,7 @@ type Change =
   | FreeDisksCommand
   | MountsCommand
   | OutletCommand
+  | ReadingCommand
   /** Puts a level in force that every node supports. `by` is empty if the leader did so after a day. */
   | { readonly type: "raise-level"; readonly to: number; readonly by: string }
   /** A failed start or a service that kept failing on `node` no longer counts against it. */

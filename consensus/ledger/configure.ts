@@ -143,6 +143,7 @@ function reconcile(
   // A removed node falls silent by itself.
   for (const [node, shot] of ledger.shots)
     ledger.shots.set(node, withBystanders(shot, shot.bystanders?.filter((each) => nodes.has(each)) ?? []));
+  ledger.readings = ledger.readings.filter(({ node }) => nodes.has(node));
   ledger.outlets = carriedInto(ledger.outlets, ledger.document!).filter(({ node }) => nodes.has(node));
   forgetActive(ledger, ({ node, group }) => !nodes.has(node) || !ledger.leases.has(group));
   forgetMounts(ledger, ({ node }) => !nodes.has(node));

@@ -25,6 +25,7 @@ export const copyLedger = (ledger: Ledger, history: Decision[] = [...ledger.hist
   watchdogs: new Map(ledger.watchdogs),
   shots: new Map(ledger.shots),
   outlets: [...ledger.outlets],
+  readings: [...ledger.readings],
   active: [...ledger.active],
   mounts: [...ledger.mounts],
   applied: ledger.applied,

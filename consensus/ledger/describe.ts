@@ -9,6 +9,7 @@
 import { forDisplay } from "./display.ts";
 import { describeKeyChange } from "./keys.ts";
 import { describeFinding } from "./outlets.ts";
+import { describeReading } from "./readings.ts";
 import { describeShot } from "./shots.ts";
 import { describeMounts } from "./ties.ts";
 import type { GroupName, Ledger, LedgerEvent, Proof, StopKind } from "./types.ts";
@@ -146,6 +147,8 @@ export function describe(event: LedgerEvent, ledger: Ledger): string {
       return describeMounts(event);
     case "disks-freed":
       return `The disks of ${event.group} are free on ${event.node} for work by hand.`;
+    case "outlet-read":
+      return describeReading(event);
     case "outlet-found":
       return describeFinding(event);
     case "watchdog-recorded":

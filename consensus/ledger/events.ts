@@ -6,6 +6,7 @@ import type { FreeDisksEvent } from "./freedisks.ts";
 import type { GroupName, Incarnation, SessionId, Token } from "./ids.ts";
 import type { KeyEvent } from "./keys.ts";
 import type { OutletEvent } from "./outlets.ts";
+import type { ReadingEvent } from "./readings.ts";
 import type { ShotEvent } from "./shots.ts";
 import type { MountsEvent } from "./ties.ts";
 
@@ -173,6 +174,7 @@ export type LedgerEvent =
   | FreeDisksEvent
   | MountsEvent
   | OutletEvent
+  | ReadingEvent
   | { readonly type: "readmitted"; readonly node: NodeId; readonly generation: string; readonly by: string }
   | { readonly type: "level-raised"; readonly level: number; readonly by: string }
   | { readonly type: "standby"; readonly node: NodeId; readonly on: boolean; readonly by: string }

@@ -1,6 +1,6 @@
 /** What the document says about hard proofs, watchdogs and self-fencing. */
 import { footprintOf } from "./footprints.ts";
-import type { ClusterDocument, GroupSpec, MemberSpec } from "./spec.ts";
+import type { ClusterDocument, MemberSpec } from "./spec.ts";
 
 /** From this level on, an orphaned group can be claimed, and the fields of this file exist. */
 export const FENCE_POLICY_FROM = 3;
@@ -28,10 +28,6 @@ export const hasFencePolicy = ({ fencePolicy, nodes, groups }: ClusterDocument):
   fencePolicy !== undefined ||
   nodes.some(({ watchdog }) => watchdog !== undefined) ||
   groups.some(({ proofs }) => proofs !== undefined);
-
-/** Whether a false "off" could give the group a second holder. */
-export const reliesOnShots = ({ nodes }: ClusterDocument, { proofs }: GroupSpec): boolean =>
-  proofs === "hard" || nodes.filter(({ voter }) => voter).length === 2;
 
 /** Whether a machine is switched on again after a shot. */
 export const switchesOn = (document: ClusterDocument | null): boolean =>

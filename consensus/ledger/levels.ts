@@ -48,6 +48,7 @@ export function levelNeeded(command: Command): number {
     case "shot-outlived":
     case "may-switch-on":
     case "outlet":
+    case "reading":
       return SHOTS_FROM;
     case "free-disks":
       return ROUNDS_FROM;

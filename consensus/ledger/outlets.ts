@@ -21,10 +21,13 @@ export const isDoubt = (verdict: Verdict | null): verdict is Doubt =>
 /** The outlet of what a node says about itself. That record replaces no other. */
 export const WHOLE_DEVICE = "";
 
-export interface OutletRecord extends Outlet {
+export interface PlacedOutlet extends Outlet {
   readonly node: NodeId;
   /** The device's address, and on a second line its other settings. Its name and its times are left out. */
   readonly place: string;
+}
+
+export interface OutletRecord extends PlacedOutlet {
   readonly finding: Finding;
   readonly test?: TestTerms;
 }
@@ -52,15 +55,21 @@ const RECORDS_MAX = 256;
 /** The device of a record that a later one has taken the place of. It counts only for its own settings. */
 const SETTLED = "";
 
-export function recordOf(
+export function placed(
   document: ClusterDocument | null,
   node: NodeId,
   { device, outlet }: Outlet,
-  finding: Finding,
-): OutletRecord {
+): PlacedOutlet {
   const spec = document?.devices?.find(({ name }) => name === device);
-  return { node, device, outlet, place: spec === undefined ? device : placeOf(spec), finding };
+  return { node, device, outlet, place: spec === undefined ? device : placeOf(spec) };
 }
+
+export const recordOf = (
+  document: ClusterDocument | null,
+  node: NodeId,
+  outlet: Outlet,
+  finding: Finding,
+): OutletRecord => ({ ...placed(document, node, outlet), finding });
 
 const deviceOf = (document: ClusterDocument | null, { device }: Outlet): FenceDeviceSpec | undefined =>
   document?.devices?.find(({ name }) => name === device);
@@ -110,10 +119,10 @@ const addressOf = ({ place }: OutletRecord): string | undefined => place.split("
 /** Many devices take several spellings for one outlet. */
 export const plainOutlet = (outlet: string): string => outlet.toLowerCase().replace(/^0+(?=\d)/, "");
 
-export const isSameOutlet = (a: OutletRecord, b: OutletRecord): boolean =>
+export const isSameOutlet = (a: PlacedOutlet, b: PlacedOutlet): boolean =>
   a.node === b.node && a.outlet === b.outlet && a.place === b.place;
 
-const outletsOf = (document: ClusterDocument | null, node: NodeId): OutletRecord[] =>
+export const outletsOf = (document: ClusterDocument | null, node: NodeId): OutletRecord[] =>
   (document?.nodes.find(({ name }) => name === node)?.power ?? [])
     .flat()
     .map((outlet) => recordOf(document, node, outlet, "on"));

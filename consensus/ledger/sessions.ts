@@ -63,6 +63,9 @@ export function open(ledger: Ledger, at: EntryPosition, command: CommandOf<"open
     return refuse(command, "store-contradicted", `${id.node}: ${describeContradiction(against)}.`);
   if (generation !== "") recordStart(ledger, at, id.node, start);
   putSession(ledger, { id, bootId: command.bootId, openedAt: at.index, ready: null, suspect: null });
+  ledger.readings = ledger.readings.filter(
+    ({ node, bootId }) => node !== id.node || bootId === command.bootId,
+  );
   // A report of interfaces is valid for one incarnation, across all its sessions.
   if (before?.id.incarnation !== id.incarnation) ledger.cards.delete(id.node);
   return [{ type: "opened", session: id }, ...closeSuperseded(ledger, id.node)];

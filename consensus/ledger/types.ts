@@ -20,6 +20,7 @@ import type { DecidedEvent } from "./events.ts";
 import type { GroupName, Incarnation, SessionId, Token } from "./ids.ts";
 import type { KeyRecord } from "./keys.ts";
 import type { OutletRecord } from "./outlets.ts";
+import type { ReadingRecord } from "./readings.ts";
 import type { ShotRecord } from "./shots.ts";
 import type { ClusterDocument, ProofKind, WatchdogSpec } from "./spec.ts";
 import type { MountsRecord } from "./ties.ts";
@@ -149,6 +150,8 @@ export interface Ledger {
   readonly shots: Map<NodeId, ShotRecord>;
   /** What is known of outlets (F10). The list is replaced, never changed. */
   outlets: readonly OutletRecord[];
+  /** Of each node's newest boot (F11). The list is replaced, never changed. */
+  readings: readonly ReadingRecord[];
   /** In snapshots from level 4 on (X3). The list is replaced, never changed. */
   active: readonly ActiveRecord[];
   /** The disks that no member names, by node (X12). The list is replaced, never changed. */

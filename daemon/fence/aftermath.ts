@@ -117,7 +117,10 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
     }
     await checkOwnOutlets(parts);
     await noteOutlivedShots(parts);
-    if (now() < replica.validUntil && replica.leader !== null) void parts.fencing.findings.record();
+    if (now() < replica.validUntil && replica.leader !== null) {
+      void parts.fencing.findings.record();
+      void parts.fencing.readings.record();
+    }
     // A late shot of the last boot can still end the majority.
     if (now() < replica.validUntil) recallAt = now() + COMMIT_PATIENCE_MS;
     // A pair fires without a majority, and an "on" would spoil that shot's reading.

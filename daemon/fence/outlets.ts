@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeId } from "../../consensus/core/types.ts";
 import { ONLY_OUTLET } from "../../consensus/ledger/devices.ts";
-import { isDoubt } from "../../consensus/ledger/outlets.ts";
+import { isDoubt, placed } from "../../consensus/ledger/outlets.ts";
 import type { Outlet } from "../../consensus/ledger/types.ts";
 import { heardOf, newestOf } from "../../consensus/sessions/liveness.ts";
 import { messageOf } from "../../errors.ts";
@@ -17,6 +17,7 @@ import { exposeLiar } from "./liars.ts";
 
 export const INSPECT = "fence-inspect";
 const RELAY_MS = 2000;
+const REVISION_PAUSE_MS = 20;
 
 export const describeOutlet = ({ device, outlet }: Outlet): string =>
   outlet === ONLY_OUTLET ? device : `${device} (${outlet})`;
@@ -50,6 +51,18 @@ export async function inspectHere(parts: NodeParts, outlet: Outlet): Promise<Ins
   return openDeviceOf(parts.replica.ledger.document!, spec).inspect(outlet.outlet, spec.timeout);
 }
 
+/** An answer by other settings than the asker's would count for those. An earlier release sends none. */
+export async function inspectForPeer(
+  parts: NodeParts,
+  asked: Outlet & { place?: string },
+): Promise<Inspection> {
+  for (const end = parts.now() + RELAY_MS / 2; parts.now() < end; await sleep(REVISION_PAUSE_MS)) {
+    const { place } = placed(parts.replica.ledger.document, parts.self, asked);
+    if (place === (asked.place ?? place)) return inspectHere(parts, asked);
+  }
+  return { status: null, trouble: "it has applied another revision", gaveWay: true };
+}
+
 /** The peers that may have to switch `node` off. */
 export const shootersAt = (parts: NodeParts, node: NodeId): NodeId[] =>
   (parts.replica.ledger.document?.nodes ?? [])
@@ -75,7 +88,7 @@ export async function inspectFrom(
     const read = (await calls.ask(
       peer,
       INSPECT,
-      outlet,
+      placed(parts.replica.ledger.document, parts.self, outlet),
       (specOf(parts, outlet)?.timeout ?? 0) + RELAY_MS,
     )) as Inspection;
     return read.status === null ? { ...read, trouble: `from ${peer}: ${read.trouble}` } : read;
@@ -94,10 +107,12 @@ export async function inspectOutlet(
   const running = (): unknown => isHeard(parts, node) && newestOf(parts.replica.liveness, node);
   const before = running();
   const { document } = parts.replica.ledger;
+  const answer = parts.fencing.readings.expect(node, outlet);
   const read = await (node === parts.self ? inspectOwn(parts, outlet, turn) : inspectHere(parts, outlet));
   if (read.status === null && !read.mayBeOff) return read;
   if (read.status !== null && namesOf(parts).some((name) => name !== node && name === read.label))
     return failed(`the device calls this outlet ${read.label}; correct the power of ${node}, or that name`);
+  answer(read.status ?? "off", before !== false && before === running());
   const { findings } = parts.fencing;
   const isOn = async (): Promise<boolean> => (await inspectHere(parts, outlet)).status === "on";
   // A node that cannot ask says so in `--really`, and the warning about the agent stands until then.
@@ -151,6 +166,7 @@ export const untriedWarnings = ({ fencing: { findings } }: NodeParts): string[] 
         (hasChanged
           ? `On this node, ${agent} is not the file that was tested; all nodes need the same. `
           : `Leasehold does not know when ${agent} reads a machine as off. `) +
+        `If ${node} goes off by itself, a takeover may need a confirmation. ` +
         `Prove that ${describeOutlet(outlet)} switches ${node} off: leasehold fence test ${node} --really`,
     ),
 ];

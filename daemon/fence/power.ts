@@ -13,12 +13,14 @@ import { messageOf } from "../../errors.ts";
 import { nameOfAgent } from "../../fencing/devices/agent.ts";
 import { openDeviceOf } from "../../fencing/devices/open.ts";
 import { carryOut, type PowerOrder, type PowerOutcome } from "../../fencing/edges/executor.ts";
+import { keyOf } from "../../fencing/pair.ts";
 import { includes } from "../../fencing/policy.ts";
 import type { FenceDevice } from "../../fencing/port.ts";
 import { bootId } from "../../services/agents/storage/kernelfiles.ts";
 import { Controls, LATE_MS } from "./controls.ts";
 import { Findings, type FindingsDeps } from "./findings.ts";
 import { keyOfOrder, readingsOff } from "./journal.ts";
+import { describeUnread, Readings } from "./readings.ts";
 
 export interface PowerDeps extends FindingsDeps {
   /** The file in which every shot is written down, and synced, before it is fired. */
@@ -42,9 +44,21 @@ interface OffReading {
   readonly at: Millis;
 }
 
+/** One order's use of the devices. */
+interface Use {
+  readonly node: NodeId;
+  readonly isTest: boolean;
+  readonly isOfOperator: boolean;
+  /** Gets why each device has failed, or is not believed (F10). */
+  readonly doubts: Map<string, string>;
+  /** Gets the outlets whose "off" only lacks an earlier "on" (F11). */
+  readonly unread: Outlet[];
+}
+
 export interface Power {
   readonly journal: string;
   readonly findings: Findings;
+  readonly readings: Readings;
   readonly controls: Pick<Controls, "noteOff">;
   /** Nodes for which no device answered the newest order, with what the devices reported. */
   readonly unanswered: ReadonlyMap<NodeId, { readonly devices: string; readonly at: Millis }>;
@@ -79,8 +93,8 @@ export function createPower(deps: PowerDeps): Power {
   const offSince = new Map<NodeId, OffReading[]>();
   // Any heartbeat that this daemon receives is later than an earlier daemon's reading.
   const recalled = readingsOff(journal).then(
-    (readings) => {
-      for (const { node, ...reading } of readings) {
+    (earlier) => {
+      for (const { node, ...reading } of earlier) {
         const others = offSince.get(node as NodeId) ?? [];
         offSince.set(node as NodeId, [...others, { ...reading, at: Number.NEGATIVE_INFINITY }]);
       }
@@ -128,56 +142,84 @@ export function createPower(deps: PowerDeps): Power {
     return outlets;
   };
   const controls = new Controls(deps, findings);
-  /** The devices as they may be used for one node. `doubts` gets why each has failed, or is not believed (F10). */
-  const against = (node: NodeId, isTest: boolean, doubts: Map<string, string>) => (name: string) => {
-    const known = device(name);
-    if (known === null) return null;
-    const others = (document()?.nodes ?? []).map((each) => each.name).filter((other) => other !== node);
-    const { command, status } = known.device.sparing(others);
-    const doubted = (outlet: string, ...kinds: Doubt[]): boolean => {
-      const found = findings.of(node, { device: name, outlet });
-      const doubt = isTest ? undefined : kinds.find((kind) => kind === found);
-      if (doubt !== undefined) doubts.set(name, findings.describe(node, { device: name, outlet }, doubt));
-      return doubt !== undefined;
-    };
-    let overdue = false;
-    const wary: FenceDevice = {
-      name,
-      // A wrong outlet may feed another machine.
-      async command(outlet, action, timeout) {
-        if (action === "off" && doubted(outlet, "wrong")) return false;
-        const end = now() + timeout - TIMER_SLACK_MS;
-        controls.noteCommand(action, { device: name, outlet });
-        const isAccepted = await command(outlet, action, timeout);
-        overdue = !isAccepted && now() >= end;
-        // The queries that follow would replace the reason.
-        const trouble = isAccepted ? null : known.device.trouble();
-        if (trouble) doubts.set(name, trouble);
-        return isAccepted;
-      },
-      async status(outlet, timeout) {
-        const askedAt = now();
-        const read = doubted(outlet, "wrong") ? null : await status(outlet, timeout);
-        const reading = { node, outlet: { device: name, outlet }, read, took: now() - askedAt, isTest };
-        const distrust = await controls.objectionTo(reading, known);
-        if (distrust !== null) {
-          doubts.set(name, `it has read ${node} as off, and that proves nothing, because ${distrust}`);
-          return null;
-        }
-        // The advice about a silent device would mislead.
-        if (read === "on" && overdue)
-          doubts.set(
-            name,
-            `it still reads as on, and has not carried the command out within ${known.timeout} ms`,
-          );
-        return read === "off" && doubted(outlet, "off", "wrong", "unheeded") ? null : read;
-      },
-    };
-    return { ...known, device: wary };
+  const readings = new Readings(deps);
+  /** By outlet. A silent device uses up the shot's window, and would do so at each try. */
+  const askedInVain = new Set<string>();
+  /** Queries an outlet before a shot, if nobody has since its node's boot (F11). */
+  const readFirst = async (node: NodeId, outlet: Outlet): Promise<void> => {
+    const [known, key] = [device(outlet.device)!, keyOf(outlet)];
+    if (!readings.lacks(node, outlet) || readings.of(node, outlet) !== null || askedInVain.has(key)) return;
+    const answer = readings.expect(node, outlet);
+    const read = await known.device.status(outlet.outlet, known.timeout);
+    if (read === null) askedInVain.add(key);
+    answer(read);
   };
+  /** The devices as they may be used for one node. */
+  const against =
+    ({ node, isTest, isOfOperator, doubts, unread }: Use) =>
+    (name: string) => {
+      const [known, asked] = [device(name), document()];
+      if (known === null) return null;
+      const others = (document()?.nodes ?? []).map((each) => each.name).filter((other) => other !== node);
+      const { command, status } = known.device.sparing(others);
+      const doubted = (outlet: string, ...kinds: Doubt[]): boolean => {
+        const found = findings.of(node, { device: name, outlet });
+        const doubt = isTest ? undefined : kinds.find((kind) => kind === found);
+        if (doubt !== undefined) doubts.set(name, findings.describe(node, { device: name, outlet }, doubt));
+        return doubt !== undefined;
+      };
+      let overdue = false;
+      const wary: FenceDevice = {
+        name,
+        // A wrong outlet may feed another machine.
+        async command(outlet, action, timeout) {
+          if (action === "off" && doubted(outlet, "wrong")) return false;
+          if (action === "off") askedInVain.delete(keyOf({ device: name, outlet }));
+          // The machine would be off without a proof.
+          if (action === "off" && !isOfOperator && readings.lacks(node, { device: name, outlet })) {
+            doubts.set(name, known.device.trouble() ?? describeUnread(node));
+            return false;
+          }
+          const end = now() + timeout - TIMER_SLACK_MS;
+          controls.noteCommand(action, { device: name, outlet });
+          const isAccepted = await command(outlet, action, timeout);
+          overdue = !isAccepted && now() >= end;
+          // The queries that follow would replace the reason.
+          const trouble = isAccepted ? null : known.device.trouble();
+          if (trouble) doubts.set(name, trouble);
+          return isAccepted;
+        },
+        async status(outlet, timeout) {
+          const askedAt = now();
+          const answer = readings.expect(node, { device: name, outlet }, asked);
+          const read = doubted(outlet, "wrong") ? null : await status(outlet, timeout);
+          answer(read);
+          const reading = { node, outlet: { device: name, outlet }, read, took: now() - askedAt, isTest };
+          const distrust = await controls.objectionTo(reading, known);
+          if (distrust !== null) {
+            doubts.set(name, `it has read ${node} as off, and that proves nothing, because ${distrust}`);
+            return null;
+          }
+          // The advice about a silent device would mislead.
+          if (read === "on" && overdue)
+            doubts.set(
+              name,
+              `it still reads as on, and has not carried the command out within ${known.timeout} ms`,
+            );
+          if (read !== "off" || isTest) return read;
+          if (doubted(outlet, "off", "wrong", "unheeded")) return null;
+          if (!readings.lacks(node, reading.outlet, asked)) return read;
+          unread.push(reading.outlet);
+          doubts.set(name, `it reads as off, but ${describeUnread(node)}`);
+          return null;
+        },
+      };
+      return { ...known, device: wary };
+    };
   return {
     journal,
     findings,
+    readings,
     controls,
     unanswered,
     readAsOff,
@@ -193,6 +235,7 @@ export function createPower(deps: PowerDeps): Power {
       if (action === "on" && cause === undefined) await controls.awaitLanding(order.outlets);
       if (action === "off") {
         const known = order.outlets.filter((each) => device(each.device) !== null);
+        await Promise.all(known.map((outlet) => readFirst(node, outlet)));
         await Promise.all(known.map((outlet) => controls.prepare(node, outlet, device(outlet.device)!)));
         if (now() > order.until) return { attempts: [], askedAt: null, trouble: "" };
       }
@@ -225,6 +268,7 @@ export function createPower(deps: PowerDeps): Power {
       const level = action === "status" ? "debug" : "warn";
       log[level]({ node, action, ...cause }, `power ${action} of ${node} is asked of ${where}`);
       const doubts = new Map<string, string>();
+      const unread: Outlet[] = [];
       const troubleOf = (attempts: readonly FenceAttempt[] = []): string =>
         [...new Set(attempts.filter(({ accepted }) => !accepted).map((each) => each.device))]
           .map(
@@ -240,7 +284,13 @@ export function createPower(deps: PowerDeps): Power {
       if (action === "off") shots.underWay += 1;
       const { attempts, askedAt } = await carryOut(
         {
-          device: against(node, order.isTest === true, doubts),
+          device: against({
+            node,
+            isTest: order.isTest === true,
+            isOfOperator: cause !== undefined,
+            doubts,
+            unread,
+          }),
           now,
           sleep,
           journal: async (line: { readonly outcome?: readonly FenceAttempt[]; readonly off?: boolean }) => {
@@ -263,7 +313,8 @@ export function createPower(deps: PowerDeps): Power {
         readAsOff.set(node, { node, incarnation, attempts });
       const before = readingsOf(node);
       const isNew = !before.some((each) => isDeepStrictEqual(each.outlets, outlets));
-      if (action !== "on" && askedAt !== null && incarnation !== undefined && isNew)
+      const isOff = askedAt !== null || outlets.every((each) => includes(unread, each));
+      if (action !== "on" && isOff && incarnation !== undefined && isNew)
         offSince.set(node, [...before, { incarnation, targetBoot, outlets, at: now() }]);
       const trouble = troubleOf(attempts);
       if (attempts.some(({ accepted }) => accepted)) unanswered.delete(node);

@@ -15,7 +15,7 @@ import { readJournal } from "./journal.ts";
 import { awaitRecordedShot, watchSecondShot } from "./lateshots.ts";
 import { LYING_VERSION, lyingVersionOf } from "./liars.ts";
 import type { Switching } from "./operator.ts";
-import { INSPECT, inspectHere, isHeard, namesOf } from "./outlets.ts";
+import { INSPECT, inspectForPeer, isHeard, namesOf } from "./outlets.ts";
 import { testByReading, testBySwitching } from "./outlettest.ts";
 import {
   awaitTakeover,
@@ -78,7 +78,7 @@ export class FenceRequests {
     this.#proposer = proposer;
     this.#parts = parts;
     const { calls, fencing, replica, self } = parts;
-    calls?.serve(INSPECT, (_from, outlet) => inspectHere(parts, outlet as Outlet));
+    calls?.serve(INSPECT, (_from, outlet) => inspectForPeer(parts, outlet as Outlet));
     calls?.serve(LYING_VERSION, (_from, outlet) => lyingVersionOf(replica.ledger.document, outlet as Outlet));
     calls?.serve(JOURNAL, () => readJournal(fencing.journal, self, fencing.underWay));
     calls?.serve(WITHDRAW, (_from, body) => {

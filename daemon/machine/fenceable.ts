@@ -7,7 +7,6 @@ import { access, constants, readdir, readFile, readlink, realpath } from "node:f
 import { basename } from "node:path";
 import { promisify } from "node:util";
 import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
-import { reliesOnShots } from "../../consensus/ledger/fencepolicy.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
 import { KNOWN_AGENTS } from "../../fencing/devices/agent/known.ts";
@@ -67,11 +66,12 @@ async function isSbdAgent(agent: string): Promise<boolean> {
 }
 
 /** The groups that this node must not get. */
-export function barredBy(faults: Faults, document: ClusterDocument): Finding[] {
+export function barredBy(faults: Faults, { nodes, groups }: ClusterDocument): Finding[] {
   const text = [...faults.values()].find((fault) => fault !== null);
   if (text === undefined || text === null) return [];
-  return document.groups
-    .filter((group) => reliesOnShots(document, group))
+  const isPair = nodes.filter(({ voter }) => voter).length === 2;
+  return groups
+    .filter(({ proofs }) => isPair || proofs === "hard")
     .map(({ name }) => ({ group: name, text }));
 }
 

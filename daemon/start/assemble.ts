@@ -30,7 +30,7 @@ import { encodeEnvelopes } from "../../proto/codec.ts";
 import { createHolder } from "../../services/holder.ts";
 import type { HandedOver } from "../../services/types.ts";
 import type { ApiThread } from "../api/thread.ts";
-import { readOutletsAfterBoot } from "../fence/bootreading.ts";
+import { firstQueries } from "../fence/firstqueries.ts";
 import { inspectOutlet } from "../fence/outlets.ts";
 import { hearOutlets, reportOutlets } from "../fence/peeroutlets.ts";
 import { directPolling } from "../interfaces/engineside.ts";
@@ -177,7 +177,6 @@ export async function assemble(prepared: Prepared, takeover: Takeover | null): P
   void storage.store.failed.then((error) => parts.onPoisoned(error.message));
 
   const guard = await initializeHolder(deps, opened, takeHandover);
-  readOutletsAfterBoot(parts, loop, { runtime: file.runtime, bootId, incarnation: storage.incarnation });
   const watchers = await startWatchers(deps, opened, parts);
   const proposer = new Deferred(loop, (error) =>
     log.error(`the API had an internal error: ${error instanceof Error ? error.stack : String(error)}`),
@@ -507,9 +506,20 @@ async function startWatchers(deps: StartDeps, opened: Opened, parts: NodeParts) 
   const stopCounters = shareCounters(parts);
   const onChange = (listener: () => void) => loop.onChange(listener);
   const stopActive = shareActiveMembers(parts, onChange);
+  const stopQueries = onChange(firstQueries(parts, opened.storage.incarnation));
   const stopPeers = opened.paths.stop;
   const stopRemoval = reportRemoval(file.node, replica, onChange, streams, log);
-  return { watch, unaddressed, stopPolling, foreign, stopCounters, stopActive, stopPeers, stopRemoval };
+  return {
+    watch,
+    unaddressed,
+    stopPolling,
+    foreign,
+    stopCounters,
+    stopActive,
+    stopQueries,
+    stopPeers,
+    stopRemoval,
+  };
 }
 
 function startPolling({ file, log }: StartDeps, opened: Opened): () => void {
@@ -556,6 +566,7 @@ function partsToClose(
     front: {
       close: async () => {
         watchers.foreign.close();
+        watchers.stopQueries();
         deviceWatch.close();
         await api.close();
       },

@@ -3738,8 +3738,9 @@ export const leasehold = $root.leasehold = (() => {
              * @property {leasehold.v1.LedgerOutletRecord.$Properties|null} [outlet] LedgerCommand outlet
              * @property {leasehold.v1.LedgerCommand.FreeDisks.$Properties|null} [freeDisks] LedgerCommand freeDisks
              * @property {leasehold.v1.LedgerMounts.$Properties|null} [mounts] LedgerCommand mounts
+             * @property {leasehold.v1.LedgerReading.$Properties|null} [reading] LedgerCommand reading
              * @property {string} [askedWith] LedgerCommand askedWith
-             * @property {"configure"|"open"|"ready"|"suspect"|"clear"|"expire"|"claim"|"grant"|"release"|"adopt"|"report"|"move"|"cancelMove"|"forgive"|"standby"|"want"|"maintain"|"restart"|"cards"|"acquire"|"yield"|"lapse"|"proveStop"|"recover"|"certify"|"readmit"|"promise"|"raiseLevel"|"key"|"watchdog"|"shot"|"shotOutlived"|"maySwitchOn"|"outlet"|"freeDisks"|"mounts"} [body] LedgerCommand body
+             * @property {"configure"|"open"|"ready"|"suspect"|"clear"|"expire"|"claim"|"grant"|"release"|"adopt"|"report"|"move"|"cancelMove"|"forgive"|"standby"|"want"|"maintain"|"restart"|"cards"|"acquire"|"yield"|"lapse"|"proveStop"|"recover"|"certify"|"readmit"|"promise"|"raiseLevel"|"key"|"watchdog"|"shot"|"shotOutlived"|"maySwitchOn"|"outlet"|"freeDisks"|"mounts"|"reading"} [body] LedgerCommand body
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -3790,10 +3791,11 @@ export const leasehold = $root.leasehold = (() => {
              *   outlet?: leasehold.v1.LedgerOutletRecord.$Shape|null;
              *   freeDisks?: leasehold.v1.LedgerCommand.FreeDisks.$Shape|null;
              *   mounts?: leasehold.v1.LedgerMounts.$Shape|null;
+             *   reading?: leasehold.v1.LedgerReading.$Shape|null;
              *   askedWith?: string;
              *   $unknowns?: Array.<Uint8Array>;
              * } & (
-             *   ({ body?: undefined; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "configure"; configure: leasehold.v1.LedgerCommand.Configure.$Shape; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "open"; configure?: null; open: leasehold.v1.LedgerCommand.Open.$Shape; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "ready"; configure?: null; open?: null; ready: leasehold.v1.LedgerCommand.Ready.$Shape; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "suspect"; configure?: null; open?: null; ready?: null; suspect: leasehold.v1.LedgerCommand.Suspect.$Shape; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "clear"; configure?: null; open?: null; ready?: null; suspect?: null; clear: leasehold.v1.LedgerCommand.Clear.$Shape; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "expire"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire: leasehold.v1.LedgerCommand.Expire.$Shape; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "claim"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim: leasehold.v1.LedgerCommand.Claim.$Shape; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "grant"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant: leasehold.v1.LedgerCommand.Grant.$Shape; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "release"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release: leasehold.v1.LedgerCommand.Release.$Shape; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "adopt"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt: leasehold.v1.LedgerCommand.Adopt.$Shape; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "report"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report: leasehold.v1.LedgerCommand.Report.$Shape; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "move"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move: leasehold.v1.LedgerCommand.Move.$Shape; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "cancelMove"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove: leasehold.v1.LedgerCommand.CancelMove.$Shape; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "forgive"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive: leasehold.v1.LedgerCommand.Forgive.$Shape; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "standby"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby: leasehold.v1.LedgerCommand.Standby.$Shape; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "want"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want: leasehold.v1.LedgerCommand.Want.$Shape; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "maintain"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain: leasehold.v1.LedgerCommand.Maintain.$Shape; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "restart"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart: leasehold.v1.LedgerCommand.Restart.$Shape; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "cards"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards: leasehold.v1.LedgerCommand.Cards.$Shape; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "acquire"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire: leasehold.v1.LedgerCommand.Acquire.$Shape; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "yield"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield": leasehold.v1.LedgerCommand.Yield.$Shape; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "lapse"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse: leasehold.v1.LedgerCommand.Lapse.$Shape; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "proveStop"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop: leasehold.v1.LedgerCommand.ProveStop.$Shape; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "recover"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover: leasehold.v1.LedgerCommand.Recover.$Shape; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "certify"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify: leasehold.v1.LedgerCommand.Certify.$Shape; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "readmit"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit: leasehold.v1.LedgerCommand.Readmit.$Shape; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "promise"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise: leasehold.v1.LedgerCommand.Promise.$Shape; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "raiseLevel"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel: leasehold.v1.LedgerCommand.RaiseLevel.$Shape; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "key"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key: leasehold.v1.LedgerKeyChange.$Shape; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "watchdog"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog: leasehold.v1.LedgerWatchdogCommand.$Shape; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "shot"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot: leasehold.v1.LedgerShot.$Shape; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "shotOutlived"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived: leasehold.v1.LedgerCommand.ShotOutlived.$Shape; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "maySwitchOn"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn: string; outlet?: null; freeDisks?: null; mounts?: null }|{ body?: "outlet"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet: leasehold.v1.LedgerOutletRecord.$Shape; freeDisks?: null; mounts?: null }|{ body?: "freeDisks"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks: leasehold.v1.LedgerCommand.FreeDisks.$Shape; mounts?: null }|{ body?: "mounts"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts: leasehold.v1.LedgerMounts.$Shape })
+             *   ({ body?: undefined; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "configure"; configure: leasehold.v1.LedgerCommand.Configure.$Shape; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "open"; configure?: null; open: leasehold.v1.LedgerCommand.Open.$Shape; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "ready"; configure?: null; open?: null; ready: leasehold.v1.LedgerCommand.Ready.$Shape; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "suspect"; configure?: null; open?: null; ready?: null; suspect: leasehold.v1.LedgerCommand.Suspect.$Shape; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "clear"; configure?: null; open?: null; ready?: null; suspect?: null; clear: leasehold.v1.LedgerCommand.Clear.$Shape; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "expire"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire: leasehold.v1.LedgerCommand.Expire.$Shape; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "claim"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim: leasehold.v1.LedgerCommand.Claim.$Shape; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "grant"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant: leasehold.v1.LedgerCommand.Grant.$Shape; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "release"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release: leasehold.v1.LedgerCommand.Release.$Shape; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "adopt"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt: leasehold.v1.LedgerCommand.Adopt.$Shape; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "report"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report: leasehold.v1.LedgerCommand.Report.$Shape; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "move"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move: leasehold.v1.LedgerCommand.Move.$Shape; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "cancelMove"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove: leasehold.v1.LedgerCommand.CancelMove.$Shape; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "forgive"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive: leasehold.v1.LedgerCommand.Forgive.$Shape; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "standby"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby: leasehold.v1.LedgerCommand.Standby.$Shape; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "want"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want: leasehold.v1.LedgerCommand.Want.$Shape; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "maintain"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain: leasehold.v1.LedgerCommand.Maintain.$Shape; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "restart"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart: leasehold.v1.LedgerCommand.Restart.$Shape; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "cards"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards: leasehold.v1.LedgerCommand.Cards.$Shape; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "acquire"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire: leasehold.v1.LedgerCommand.Acquire.$Shape; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "yield"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield": leasehold.v1.LedgerCommand.Yield.$Shape; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "lapse"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse: leasehold.v1.LedgerCommand.Lapse.$Shape; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "proveStop"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop: leasehold.v1.LedgerCommand.ProveStop.$Shape; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "recover"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover: leasehold.v1.LedgerCommand.Recover.$Shape; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "certify"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify: leasehold.v1.LedgerCommand.Certify.$Shape; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "readmit"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit: leasehold.v1.LedgerCommand.Readmit.$Shape; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "promise"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise: leasehold.v1.LedgerCommand.Promise.$Shape; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "raiseLevel"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel: leasehold.v1.LedgerCommand.RaiseLevel.$Shape; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "key"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key: leasehold.v1.LedgerKeyChange.$Shape; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "watchdog"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog: leasehold.v1.LedgerWatchdogCommand.$Shape; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "shot"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot: leasehold.v1.LedgerShot.$Shape; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "shotOutlived"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived: leasehold.v1.LedgerCommand.ShotOutlived.$Shape; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "maySwitchOn"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn: string; outlet?: null; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "outlet"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet: leasehold.v1.LedgerOutletRecord.$Shape; freeDisks?: null; mounts?: null; reading?: null }|{ body?: "freeDisks"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks: leasehold.v1.LedgerCommand.FreeDisks.$Shape; mounts?: null; reading?: null }|{ body?: "mounts"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts: leasehold.v1.LedgerMounts.$Shape; reading?: null }|{ body?: "reading"; configure?: null; open?: null; ready?: null; suspect?: null; clear?: null; expire?: null; claim?: null; grant?: null; release?: null; adopt?: null; report?: null; move?: null; cancelMove?: null; forgive?: null; standby?: null; want?: null; maintain?: null; restart?: null; cards?: null; acquire?: null; "yield"?: null; lapse?: null; proveStop?: null; recover?: null; certify?: null; readmit?: null; promise?: null; raiseLevel?: null; key?: null; watchdog?: null; shot?: null; shotOutlived?: null; maySwitchOn?: null; outlet?: null; freeDisks?: null; mounts?: null; reading: leasehold.v1.LedgerReading.$Shape })
              * )} leasehold.v1.LedgerCommand.$Shape
              */
 
@@ -4101,6 +4103,14 @@ export const leasehold = $root.leasehold = (() => {
             LedgerCommand.prototype.mounts = null;
 
             /**
+             * LedgerCommand reading.
+             * @member {leasehold.v1.LedgerReading|null} reading
+             * @memberof leasehold.v1.LedgerCommand
+             * @instance
+             */
+            LedgerCommand.prototype.reading = null;
+
+            /**
              * LedgerCommand askedWith.
              * @member {string} askedWith
              * @memberof leasehold.v1.LedgerCommand
@@ -4113,12 +4123,12 @@ export const leasehold = $root.leasehold = (() => {
 
             /**
              * LedgerCommand body.
-             * @member {"configure"|"open"|"ready"|"suspect"|"clear"|"expire"|"claim"|"grant"|"release"|"adopt"|"report"|"move"|"cancelMove"|"forgive"|"standby"|"want"|"maintain"|"restart"|"cards"|"acquire"|"yield"|"lapse"|"proveStop"|"recover"|"certify"|"readmit"|"promise"|"raiseLevel"|"key"|"watchdog"|"shot"|"shotOutlived"|"maySwitchOn"|"outlet"|"freeDisks"|"mounts"|undefined} body
+             * @member {"configure"|"open"|"ready"|"suspect"|"clear"|"expire"|"claim"|"grant"|"release"|"adopt"|"report"|"move"|"cancelMove"|"forgive"|"standby"|"want"|"maintain"|"restart"|"cards"|"acquire"|"yield"|"lapse"|"proveStop"|"recover"|"certify"|"readmit"|"promise"|"raiseLevel"|"key"|"watchdog"|"shot"|"shotOutlived"|"maySwitchOn"|"outlet"|"freeDisks"|"mounts"|"reading"|undefined} body
              * @memberof leasehold.v1.LedgerCommand
              * @instance
              */
             $Object.defineProperty(LedgerCommand.prototype, "body", {
-                get: $util.oneOfGetter($oneOfFields = ["configure", "open", "ready", "suspect", "clear", "expire", "claim", "grant", "release", "adopt", "report", "move", "cancelMove", "forgive", "standby", "want", "maintain", "restart", "cards", "acquire", "yield", "lapse", "proveStop", "recover", "certify", "readmit", "promise", "raiseLevel", "key", "watchdog", "shot", "shotOutlived", "maySwitchOn", "outlet", "freeDisks", "mounts"]),
+                get: $util.oneOfGetter($oneOfFields = ["configure", "open", "ready", "suspect", "clear", "expire", "claim", "grant", "release", "adopt", "report", "move", "cancelMove", "forgive", "standby", "want", "maintain", "restart", "cards", "acquire", "yield", "lapse", "proveStop", "recover", "certify", "readmit", "promise", "raiseLevel", "key", "watchdog", "shot", "shotOutlived", "maySwitchOn", "outlet", "freeDisks", "mounts", "reading"]),
                 set: $oneOfSetter($oneOfFields)
             });
 
@@ -4228,6 +4238,8 @@ export const leasehold = $root.leasehold = (() => {
                     $root.leasehold.v1.LedgerMounts.encode(message.mounts, writer.uint32(/* id 65, wireType 2 =*/522).fork(), _depth + 1).ldelim();
                 if (message.askedWith != null && $Object.hasOwnProperty.call(message, "askedWith") && message.askedWith !== "")
                     writer.uint32(/* id 66, wireType 2 =*/530).string(message.askedWith);
+                if (message.reading != null && $Object.hasOwnProperty.call(message, "reading"))
+                    $root.leasehold.v1.LedgerReading.encode(message.reading, writer.uint32(/* id 67, wireType 2 =*/538).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -4524,6 +4536,13 @@ export const leasehold = $root.leasehold = (() => {
                             message.body = "mounts";
                             continue;
                         }
+                    case 67: {
+                            if (wireType !== 2)
+                                break;
+                            message.reading = $root.leasehold.v1.LedgerReading.decode(reader, reader.size(), $undefined, _depth + 1, message.reading);
+                            message.body = "reading";
+                            continue;
+                        }
                     case 66: {
                             if (wireType !== 2)
                                 break;
@@ -4745,6 +4764,11 @@ export const leasehold = $root.leasehold = (() => {
                         throw $TypeError(".leasehold.v1.LedgerCommand.mounts: object expected");
                     message.mounts = $root.leasehold.v1.LedgerMounts.fromObject(object.mounts, _depth + 1);
                 }
+                if (object.reading != null) {
+                    if (!$util.isObject(object.reading))
+                        throw $TypeError(".leasehold.v1.LedgerCommand.reading: object expected");
+                    message.reading = $root.leasehold.v1.LedgerReading.fromObject(object.reading, _depth + 1);
+                }
                 if (object.askedWith != null)
                     if (typeof object.askedWith !== "string" || object.askedWith.length)
                         message.askedWith = $String(object.askedWith);
@@ -4952,6 +4976,11 @@ export const leasehold = $root.leasehold = (() => {
                 }
                 if (message.askedWith != null && $Object.hasOwnProperty.call(message, "askedWith"))
                     object.askedWith = message.askedWith;
+                if (message.reading != null && $Object.hasOwnProperty.call(message, "reading")) {
+                    object.reading = $root.leasehold.v1.LedgerReading.toObject(message.reading, options, _depth + 1);
+                    if (options.oneofs)
+                        object.body = "reading";
+                }
                 return object;
             };
 
@@ -18549,6 +18578,390 @@ export const leasehold = $root.leasehold = (() => {
             return values;
         })();
 
+        v1.LedgerReading = (function() {
+
+            /**
+             * Properties of a LedgerReading.
+             * @typedef {Object} leasehold.v1.LedgerReading.$Properties
+             * @property {string} [node] LedgerReading node
+             * @property {string} [device] LedgerReading device
+             * @property {string} [outlet] LedgerReading outlet
+             * @property {string} [place] LedgerReading place
+             * @property {boolean} [isOn] LedgerReading isOn
+             * @property {Long} [incarnation] LedgerReading incarnation
+             * @property {string} [bootId] LedgerReading bootId
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a LedgerReading.
+             * @memberof leasehold.v1
+             * @interface ILedgerReading
+             * @augments leasehold.v1.LedgerReading.$Properties
+             * @deprecated Use leasehold.v1.LedgerReading.$Properties instead.
+             */
+
+            /**
+             * Shape of a LedgerReading.
+             * @typedef {leasehold.v1.LedgerReading.$Properties} leasehold.v1.LedgerReading.$Shape
+             */
+
+            /**
+             * Constructs a new LedgerReading.
+             * @memberof leasehold.v1
+             * @classdesc Represents a LedgerReading.
+             * @constructor
+             * @param {leasehold.v1.LedgerReading.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const LedgerReading = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * LedgerReading node.
+             * @member {string} node
+             * @memberof leasehold.v1.LedgerReading
+             * @instance
+             */
+            LedgerReading.prototype.node = "";
+
+            /**
+             * LedgerReading device.
+             * @member {string} device
+             * @memberof leasehold.v1.LedgerReading
+             * @instance
+             */
+            LedgerReading.prototype.device = "";
+
+            /**
+             * LedgerReading outlet.
+             * @member {string} outlet
+             * @memberof leasehold.v1.LedgerReading
+             * @instance
+             */
+            LedgerReading.prototype.outlet = "";
+
+            /**
+             * LedgerReading place.
+             * @member {string} place
+             * @memberof leasehold.v1.LedgerReading
+             * @instance
+             */
+            LedgerReading.prototype.place = "";
+
+            /**
+             * LedgerReading isOn.
+             * @member {boolean} isOn
+             * @memberof leasehold.v1.LedgerReading
+             * @instance
+             */
+            LedgerReading.prototype.isOn = false;
+
+            /**
+             * LedgerReading incarnation.
+             * @member {Long} incarnation
+             * @memberof leasehold.v1.LedgerReading
+             * @instance
+             */
+            LedgerReading.prototype.incarnation = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+            /**
+             * LedgerReading bootId.
+             * @member {string} bootId
+             * @memberof leasehold.v1.LedgerReading
+             * @instance
+             */
+            LedgerReading.prototype.bootId = "";
+
+            /**
+             * Creates a new LedgerReading instance using the specified properties.
+             * @function create
+             * @memberof leasehold.v1.LedgerReading
+             * @static
+             * @param {leasehold.v1.LedgerReading.$Properties=} [properties] Properties to set
+             * @returns {leasehold.v1.LedgerReading} LedgerReading instance
+             * @type {{
+             *   (properties: leasehold.v1.LedgerReading.$Shape): leasehold.v1.LedgerReading & leasehold.v1.LedgerReading.$Shape;
+             *   (properties?: leasehold.v1.LedgerReading.$Properties): leasehold.v1.LedgerReading;
+             * }}
+             */
+            LedgerReading.create = function(properties) {
+                return new LedgerReading(properties);
+            };
+
+            /**
+             * Encodes the specified LedgerReading message. Does not implicitly {@link leasehold.v1.LedgerReading.verify|verify} messages.
+             * @function encode
+             * @memberof leasehold.v1.LedgerReading
+             * @static
+             * @param {leasehold.v1.LedgerReading.$Properties} message LedgerReading message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            LedgerReading.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.node != null && $Object.hasOwnProperty.call(message, "node") && message.node !== "")
+                    writer.uint32(/* id 1, wireType 2 =*/10).string(message.node);
+                if (message.device != null && $Object.hasOwnProperty.call(message, "device") && message.device !== "")
+                    writer.uint32(/* id 2, wireType 2 =*/18).string(message.device);
+                if (message.outlet != null && $Object.hasOwnProperty.call(message, "outlet") && message.outlet !== "")
+                    writer.uint32(/* id 3, wireType 2 =*/26).string(message.outlet);
+                if (message.place != null && $Object.hasOwnProperty.call(message, "place") && message.place !== "")
+                    writer.uint32(/* id 4, wireType 2 =*/34).string(message.place);
+                if (message.isOn != null && $Object.hasOwnProperty.call(message, "isOn") && message.isOn !== false)
+                    writer.uint32(/* id 5, wireType 0 =*/40).bool(message.isOn);
+                if (message.incarnation != null && $Object.hasOwnProperty.call(message, "incarnation") && (typeof message.incarnation === "object" ? message.incarnation.low || message.incarnation.high : message.incarnation !== 0))
+                    writer.uint32(/* id 6, wireType 0 =*/48).uint64(message.incarnation);
+                if (message.bootId != null && $Object.hasOwnProperty.call(message, "bootId") && message.bootId !== "")
+                    writer.uint32(/* id 7, wireType 2 =*/58).string(message.bootId);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a LedgerReading message from the specified reader or buffer.
+             * @function decode
+             * @memberof leasehold.v1.LedgerReading
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {leasehold.v1.LedgerReading & leasehold.v1.LedgerReading.$Shape} LedgerReading
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            LedgerReading.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.leasehold.v1.LedgerReading();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.node = value;
+                            else
+                                delete message.node;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.device = value;
+                            else
+                                delete message.device;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.outlet = value;
+                            else
+                                delete message.outlet;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.place = value;
+                            else
+                                delete message.place;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.isOn = value;
+                            else
+                                delete message.isOn;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.incarnation = value;
+                            else
+                                delete message.incarnation;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.bootId = value;
+                            else
+                                delete message.bootId;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Creates a LedgerReading message from a plain object. Also converts values to their respective internal types.
+             * @function fromObject
+             * @memberof leasehold.v1.LedgerReading
+             * @static
+             * @param {Object.<string,*>} object Plain object
+             * @returns {leasehold.v1.LedgerReading} LedgerReading
+             */
+            LedgerReading.fromObject = function (object, _depth) {
+                if (object instanceof $root.leasehold.v1.LedgerReading)
+                    return object;
+                if (!$util.isObject(object))
+                    throw $TypeError(".leasehold.v1.LedgerReading: object expected");
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let message = new $root.leasehold.v1.LedgerReading();
+                if (object.node != null)
+                    if (typeof object.node !== "string" || object.node.length)
+                        message.node = $String(object.node);
+                if (object.device != null)
+                    if (typeof object.device !== "string" || object.device.length)
+                        message.device = $String(object.device);
+                if (object.outlet != null)
+                    if (typeof object.outlet !== "string" || object.outlet.length)
+                        message.outlet = $String(object.outlet);
+                if (object.place != null)
+                    if (typeof object.place !== "string" || object.place.length)
+                        message.place = $String(object.place);
+                if (object.isOn != null)
+                    if (object.isOn)
+                        message.isOn = $Boolean(object.isOn);
+                if (object.incarnation != null)
+                    if (typeof object.incarnation === "object" ? object.incarnation.low || object.incarnation.high : $Number(object.incarnation) !== 0)
+                        if ($util.Long)
+                            message.incarnation = $util.Long.fromValue(object.incarnation, true);
+                        else if (typeof object.incarnation === "string")
+                            message.incarnation = $parseInt(object.incarnation, 10);
+                        else if (typeof object.incarnation === "number")
+                            message.incarnation = object.incarnation;
+                        else if (typeof object.incarnation === "object")
+                            message.incarnation = new $util.LongBits(object.incarnation.low >>> 0, object.incarnation.high >>> 0).toNumber(true);
+                if (object.bootId != null)
+                    if (typeof object.bootId !== "string" || object.bootId.length)
+                        message.bootId = $String(object.bootId);
+                return message;
+            };
+
+            /**
+             * Creates a plain object from a LedgerReading message. Also converts values to other types if specified.
+             * @function toObject
+             * @memberof leasehold.v1.LedgerReading
+             * @static
+             * @param {leasehold.v1.LedgerReading} message LedgerReading
+             * @param {$protobuf.IConversionOptions} [options] Conversion options
+             * @returns {Object.<string,*>} Plain object
+             */
+            LedgerReading.toObject = function (message, options, _depth) {
+                if (!options)
+                    options = {};
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let object = {};
+                if (options.defaults) {
+                    object.node = "";
+                    object.device = "";
+                    object.outlet = "";
+                    object.place = "";
+                    object.isOn = false;
+                    if ($util.Long) {
+                        let long = new $util.Long(0, 0, true);
+                        object.incarnation = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                    } else
+                        object.incarnation = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                    object.bootId = "";
+                }
+                if (message.node != null && $Object.hasOwnProperty.call(message, "node"))
+                    object.node = message.node;
+                if (message.device != null && $Object.hasOwnProperty.call(message, "device"))
+                    object.device = message.device;
+                if (message.outlet != null && $Object.hasOwnProperty.call(message, "outlet"))
+                    object.outlet = message.outlet;
+                if (message.place != null && $Object.hasOwnProperty.call(message, "place"))
+                    object.place = message.place;
+                if (message.isOn != null && $Object.hasOwnProperty.call(message, "isOn"))
+                    object.isOn = message.isOn;
+                if (message.incarnation != null && $Object.hasOwnProperty.call(message, "incarnation"))
+                    if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                        object.incarnation = typeof message.incarnation === "number" ? $BigInt(message.incarnation) : $util.Long.fromBits(message.incarnation.low >>> 0, message.incarnation.high >>> 0, true).toBigInt();
+                    else if (typeof message.incarnation === "number")
+                        object.incarnation = options.longs === $String ? $String(message.incarnation) : message.incarnation;
+                    else
+                        object.incarnation = options.longs === $String ? $util.Long.prototype.toString.call(message.incarnation) : options.longs === $Number ? new $util.LongBits(message.incarnation.low >>> 0, message.incarnation.high >>> 0).toNumber(true) : message.incarnation;
+                if (message.bootId != null && $Object.hasOwnProperty.call(message, "bootId"))
+                    object.bootId = message.bootId;
+                return object;
+            };
+
+            /**
+             * Converts this LedgerReading to JSON.
+             * @function toJSON
+             * @memberof leasehold.v1.LedgerReading
+             * @instance
+             * @returns {Object.<string,*>} JSON object
+             */
+            LedgerReading.prototype.toJSON = function() {
+                return LedgerReading.toObject(this, $protobuf.util.toJSONOptions);
+            };
+
+            return LedgerReading;
+        })();
+
         v1.LedgerOutletRecord = (function() {
 
             /**
@@ -26809,7 +27222,8 @@ export const leasehold = $root.leasehold = (() => {
              * @property {leasehold.v1.LedgerShot.$Properties|null} [shot] LedgerStateRecord shot
              * @property {leasehold.v1.LedgerOutletRecord.$Properties|null} [outlet] LedgerStateRecord outlet
              * @property {leasehold.v1.LedgerMounts.$Properties|null} [mounts] LedgerStateRecord mounts
-             * @property {"revision"|"timing"|"standby"|"stopped"|"maintained"|"cards"|"appLease"|"restart"|"session"|"ended"|"lease"|"decision"|"retired"|"store"|"end"|"stop"|"key"|"watchdog"|"active"|"shot"|"outlet"|"mounts"} [body] LedgerStateRecord body
+             * @property {leasehold.v1.LedgerReading.$Properties|null} [reading] LedgerStateRecord reading
+             * @property {"revision"|"timing"|"standby"|"stopped"|"maintained"|"cards"|"appLease"|"restart"|"session"|"ended"|"lease"|"decision"|"retired"|"store"|"end"|"stop"|"key"|"watchdog"|"active"|"shot"|"outlet"|"mounts"|"reading"} [body] LedgerStateRecord body
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -26846,9 +27260,10 @@ export const leasehold = $root.leasehold = (() => {
              *   shot?: leasehold.v1.LedgerShot.$Shape|null;
              *   outlet?: leasehold.v1.LedgerOutletRecord.$Shape|null;
              *   mounts?: leasehold.v1.LedgerMounts.$Shape|null;
+             *   reading?: leasehold.v1.LedgerReading.$Shape|null;
              *   $unknowns?: Array.<Uint8Array>;
              * } & (
-             *   ({ body?: undefined; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "revision"; revision: leasehold.v1.LedgerStateRecord.Revision.$Shape; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "timing"; revision?: null; timing: leasehold.v1.LedgerStateRecord.Timing.$Shape; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "standby"; revision?: null; timing?: null; standby: leasehold.v1.LedgerStateRecord.NodeWord.$Shape; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "stopped"; revision?: null; timing?: null; standby?: null; stopped: leasehold.v1.LedgerStateRecord.GroupWord.$Shape; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "maintained"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained: leasehold.v1.LedgerStateRecord.GroupWord.$Shape; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "cards"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards: leasehold.v1.LedgerStateRecord.NodeCards.$Shape; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "appLease"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease: leasehold.v1.LedgerStateRecord.AppLease.$Shape; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "restart"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart: leasehold.v1.LedgerStateRecord.NodeRestart.$Shape; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "session"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session: leasehold.v1.LedgerStateRecord.SessionState.$Shape; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "ended"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended: leasehold.v1.LedgerSession.$Shape; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "lease"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease: leasehold.v1.LedgerStateRecord.LeaseState.$Shape; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "decision"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision: leasehold.v1.LedgerStateRecord.Decision.$Shape; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "retired"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired: string; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "store"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store: leasehold.v1.LedgerStateRecord.NodeStore.$Shape; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "end"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end: Long; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "stop"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop: leasehold.v1.LedgerStateRecord.Stop.$Shape; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "key"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key: leasehold.v1.LedgerKey.$Shape; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "watchdog"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog: leasehold.v1.LedgerWatchdogRecord.$Shape; active?: null; shot?: null; outlet?: null; mounts?: null }|{ body?: "active"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active: leasehold.v1.LedgerStateRecord.ActiveMember.$Shape; shot?: null; outlet?: null; mounts?: null }|{ body?: "shot"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot: leasehold.v1.LedgerShot.$Shape; outlet?: null; mounts?: null }|{ body?: "outlet"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet: leasehold.v1.LedgerOutletRecord.$Shape; mounts?: null }|{ body?: "mounts"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts: leasehold.v1.LedgerMounts.$Shape })
+             *   ({ body?: undefined; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null; reading?: null }|{ body?: "revision"; revision: leasehold.v1.LedgerStateRecord.Revision.$Shape; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null; reading?: null }|{ body?: "timing"; revision?: null; timing: leasehold.v1.LedgerStateRecord.Timing.$Shape; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null; reading?: null }|{ body?: "standby"; revision?: null; timing?: null; standby: leasehold.v1.LedgerStateRecord.NodeWord.$Shape; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null; reading?: null }|{ body?: "stopped"; revision?: null; timing?: null; standby?: null; stopped: leasehold.v1.LedgerStateRecord.GroupWord.$Shape; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null; reading?: null }|{ body?: "maintained"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained: leasehold.v1.LedgerStateRecord.GroupWord.$Shape; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null; reading?: null }|{ body?: "cards"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards: leasehold.v1.LedgerStateRecord.NodeCards.$Shape; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null; reading?: null }|{ body?: "appLease"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease: leasehold.v1.LedgerStateRecord.AppLease.$Shape; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null; reading?: null }|{ body?: "restart"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart: leasehold.v1.LedgerStateRecord.NodeRestart.$Shape; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null; reading?: null }|{ body?: "session"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session: leasehold.v1.LedgerStateRecord.SessionState.$Shape; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null; reading?: null }|{ body?: "ended"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended: leasehold.v1.LedgerSession.$Shape; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null; reading?: null }|{ body?: "lease"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease: leasehold.v1.LedgerStateRecord.LeaseState.$Shape; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null; reading?: null }|{ body?: "decision"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision: leasehold.v1.LedgerStateRecord.Decision.$Shape; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null; reading?: null }|{ body?: "retired"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired: string; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null; reading?: null }|{ body?: "store"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store: leasehold.v1.LedgerStateRecord.NodeStore.$Shape; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null; reading?: null }|{ body?: "end"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end: Long; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null; reading?: null }|{ body?: "stop"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop: leasehold.v1.LedgerStateRecord.Stop.$Shape; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null; reading?: null }|{ body?: "key"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key: leasehold.v1.LedgerKey.$Shape; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null; reading?: null }|{ body?: "watchdog"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog: leasehold.v1.LedgerWatchdogRecord.$Shape; active?: null; shot?: null; outlet?: null; mounts?: null; reading?: null }|{ body?: "active"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active: leasehold.v1.LedgerStateRecord.ActiveMember.$Shape; shot?: null; outlet?: null; mounts?: null; reading?: null }|{ body?: "shot"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot: leasehold.v1.LedgerShot.$Shape; outlet?: null; mounts?: null; reading?: null }|{ body?: "outlet"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet: leasehold.v1.LedgerOutletRecord.$Shape; mounts?: null; reading?: null }|{ body?: "mounts"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts: leasehold.v1.LedgerMounts.$Shape; reading?: null }|{ body?: "reading"; revision?: null; timing?: null; standby?: null; stopped?: null; maintained?: null; cards?: null; appLease?: null; restart?: null; session?: null; ended?: null; lease?: null; decision?: null; retired?: null; store?: null; end?: null; stop?: null; key?: null; watchdog?: null; active?: null; shot?: null; outlet?: null; mounts?: null; reading: leasehold.v1.LedgerReading.$Shape })
              * )} leasehold.v1.LedgerStateRecord.$Shape
              */
 
@@ -27043,17 +27458,25 @@ export const leasehold = $root.leasehold = (() => {
              */
             LedgerStateRecord.prototype.mounts = null;
 
+            /**
+             * LedgerStateRecord reading.
+             * @member {leasehold.v1.LedgerReading|null} reading
+             * @memberof leasehold.v1.LedgerStateRecord
+             * @instance
+             */
+            LedgerStateRecord.prototype.reading = null;
+
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
 
             /**
              * LedgerStateRecord body.
-             * @member {"revision"|"timing"|"standby"|"stopped"|"maintained"|"cards"|"appLease"|"restart"|"session"|"ended"|"lease"|"decision"|"retired"|"store"|"end"|"stop"|"key"|"watchdog"|"active"|"shot"|"outlet"|"mounts"|undefined} body
+             * @member {"revision"|"timing"|"standby"|"stopped"|"maintained"|"cards"|"appLease"|"restart"|"session"|"ended"|"lease"|"decision"|"retired"|"store"|"end"|"stop"|"key"|"watchdog"|"active"|"shot"|"outlet"|"mounts"|"reading"|undefined} body
              * @memberof leasehold.v1.LedgerStateRecord
              * @instance
              */
             $Object.defineProperty(LedgerStateRecord.prototype, "body", {
-                get: $util.oneOfGetter($oneOfFields = ["revision", "timing", "standby", "stopped", "maintained", "cards", "appLease", "restart", "session", "ended", "lease", "decision", "retired", "store", "end", "stop", "key", "watchdog", "active", "shot", "outlet", "mounts"]),
+                get: $util.oneOfGetter($oneOfFields = ["revision", "timing", "standby", "stopped", "maintained", "cards", "appLease", "restart", "session", "ended", "lease", "decision", "retired", "store", "end", "stop", "key", "watchdog", "active", "shot", "outlet", "mounts", "reading"]),
                 set: $oneOfSetter($oneOfFields)
             });
 
@@ -27133,6 +27556,8 @@ export const leasehold = $root.leasehold = (() => {
                     $root.leasehold.v1.LedgerOutletRecord.encode(message.outlet, writer.uint32(/* id 61, wireType 2 =*/490).fork(), _depth + 1).ldelim();
                 if (message.mounts != null && $Object.hasOwnProperty.call(message, "mounts"))
                     $root.leasehold.v1.LedgerMounts.encode(message.mounts, writer.uint32(/* id 62, wireType 2 =*/498).fork(), _depth + 1).ldelim();
+                if (message.reading != null && $Object.hasOwnProperty.call(message, "reading"))
+                    $root.leasehold.v1.LedgerReading.encode(message.reading, writer.uint32(/* id 63, wireType 2 =*/506).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -27331,6 +27756,13 @@ export const leasehold = $root.leasehold = (() => {
                             message.body = "mounts";
                             continue;
                         }
+                    case 63: {
+                            if (wireType !== 2)
+                                break;
+                            message.reading = $root.leasehold.v1.LedgerReading.decode(reader, reader.size(), $undefined, _depth + 1, message.reading);
+                            message.body = "reading";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -27477,6 +27909,11 @@ export const leasehold = $root.leasehold = (() => {
                         throw $TypeError(".leasehold.v1.LedgerStateRecord.mounts: object expected");
                     message.mounts = $root.leasehold.v1.LedgerMounts.fromObject(object.mounts, _depth + 1);
                 }
+                if (object.reading != null) {
+                    if (!$util.isObject(object.reading))
+                        throw $TypeError(".leasehold.v1.LedgerStateRecord.reading: object expected");
+                    message.reading = $root.leasehold.v1.LedgerReading.fromObject(object.reading, _depth + 1);
+                }
                 return message;
             };
 
@@ -27611,6 +28048,11 @@ export const leasehold = $root.leasehold = (() => {
                     object.mounts = $root.leasehold.v1.LedgerMounts.toObject(message.mounts, options, _depth + 1);
                     if (options.oneofs)
                         object.body = "mounts";
+                }
+                if (message.reading != null && $Object.hasOwnProperty.call(message, "reading")) {
+                    object.reading = $root.leasehold.v1.LedgerReading.toObject(message.reading, options, _depth + 1);
+                    if (options.oneofs)
+                        object.body = "reading";
                 }
                 return object;
             };

@@ -9,6 +9,7 @@ import type { ClusterDocument, GroupSpec } from "../../consensus/ledger/types.ts
 import { groupName, incarnation } from "../../consensus/ledger/types.ts";
 import { createReplica } from "../../consensus/replica.ts";
 import { Findings } from "../../daemon/fence/findings.ts";
+import { Readings } from "../../daemon/fence/readings.ts";
 import { EventLoop } from "../../daemon/loop.ts";
 import { Deferred } from "../../daemon/operations/deferred.ts";
 import type { NodeParts } from "../../daemon/parts.ts";
@@ -134,6 +135,7 @@ function open(
       perform: () => {},
       journal: "",
       unanswered: new Map(),
+      readings: new Readings({ document: () => null }),
       findings: new Findings({ document: () => null }),
       controls: { noteOff: () => {} },
       keepOff: () => {},

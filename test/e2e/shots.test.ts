@@ -66,20 +66,33 @@ test("F10: what was learnt about an outlet outlasts the daemons that learnt it",
   assert.notEqual((await cluster.status("beta"))?.groups[0]?.state, "running");
 });
 
-test("F11: a node that boots while its outlet is off starts nothing before the ledger knows that", async (t) => {
+test("F11: an outlet that no query has found on is no proof, and one that is on at the shot is", async (t) => {
   const nodes = ["alpha", "beta", "gamma", "delta"];
   const scene = await raise(t, { device: "lab", hard: true, patient: true, nodes, founders: 3 });
-  const { cluster, logged } = scene;
-  await cluster.end("alpha");
-  await cluster.powerCut("alpha");
+  const { cluster, logged, thrown } = scene;
   await cluster.powerCut("delta");
-  await revise(cluster, (text) => text.replace(/outlet: "?1\b"?/, "outlet: 4"), "beta");
-  const since = Date.now();
-  await cluster.powerOn("alpha");
-  await cluster.bring("alpha", "beta");
-  cluster.freeze("alpha");
-  const { msg } = await logged(/power off of alpha was asked/, since);
-  assert.match(msg, /not read as off.*has kept running/);
+  const hangUnread = async (node: string, change: () => Promise<unknown>): Promise<number> => {
+    await cluster.rack.behave({ type: "dead" });
+    await change();
+    await cluster.bring(node, "gamma");
+    const since = Date.now();
+    cluster.freeze(node);
+    await cluster.rack.behave({ type: "obeys", delay: 0 });
+    return since;
+  };
+  const first = await hangUnread("beta", async () => {
+    await cluster.end("beta");
+    await cluster.powerCut("beta");
+    await cluster.powerOn("beta");
+  });
+  await logged(/^web: granted token/, first);
+  await cluster.settled(WAIT_MS);
+  const second = await hangUnread("alpha", () =>
+    revise(cluster, (text) => text.replace(/outlet: "?1\b"?/, "outlet: 4")),
+  );
+  const { msg } = await logged(/power off of alpha was asked/, second);
+  assert.match(msg, /not read as off.*(since alpha booted|has kept running)/);
+  assert.deepEqual(thrown(), ["beta off", "beta on"]);
 });
 
 test("R8: a pair with swapped outlets keeps one node on, and switches the other on again", async (t) => {

@@ -11,12 +11,8 @@ import { inside, ip, run, sleep, until } from "./shell.ts";
 const WITHIN_MS = 60_000;
 
 /** Applies the document in force with a change. Throws if it is refused. */
-export async function revise(
-  cluster: Cluster,
-  change: (document: string) => string,
-  via = cluster.names[0]!,
-): Promise<void> {
-  const file = join(cluster.lab.folder, "revised.yaml");
+export async function revise(cluster: Cluster, change: (document: string) => string): Promise<void> {
+  const [via, file] = [cluster.names[0]!, join(cluster.lab.folder, "revised.yaml")];
   writeFileSync(file, change(await cluster.order(via, ["config"])));
   await cluster.order(via, ["apply", "-f", file]);
 }

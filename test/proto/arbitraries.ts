@@ -130,6 +130,15 @@ export const commands: {
     seen: fc.array(text),
     unseen: fc.array(text),
   }),
+  reading: record({
+    type: fc.constant("reading"),
+    node: anyNode,
+    device: text,
+    outlet: text,
+    place: text,
+    isOn: fc.boolean(),
+    incarnation: integer.map(incarnation),
+  }),
   outlet: record({
     type: fc.constant("outlet"),
     node: anyNode,

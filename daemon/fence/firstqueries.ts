@@ -1,0 +1,34 @@
+/** A node has its outlets queried as soon as they lack a reading, because a loss of power would have no proof (F11). */
+import { setTimeout as sleep } from "node:timers/promises";
+import { currentSession, nodeSpecOf } from "../../consensus/ledger/query.ts";
+import { SHOTS_FROM } from "../../consensus/ledger/shots.ts";
+import type { Outlet } from "../../consensus/ledger/types.ts";
+import type { NodeParts } from "../parts.ts";
+import { inspectOutlet } from "./outlets.ts";
+
+const PAUSE_MS = 500;
+/** One peer may lack a route, or a device be busy. The routine queries follow. */
+const TRIES = 3;
+
+/** Call the result after each change of the ledger. */
+export function firstQueries(parts: NodeParts, incarnation: number): () => void {
+  const { replica, self, fencing } = parts;
+  let occasion = "";
+  const query = async (outlet: Outlet, begunFor: string): Promise<void> => {
+    for (let turn = 0; turn < TRIES; turn++) {
+      if (occasion !== begunFor || fencing.readings.of(self, outlet) !== null) return;
+      await inspectOutlet(parts, self, outlet, turn);
+      await sleep(PAUSE_MS * (1 + Math.random()), undefined, { ref: false });
+    }
+  };
+  return () => {
+    const { ledger } = replica;
+    if (ledger.document?.devices === undefined || ledger.level < SHOTS_FROM) return;
+    const session = currentSession(ledger, self);
+    const present = `${ledger.revision} ${session?.openedAt}`;
+    if (session?.id.incarnation !== incarnation || present === occasion) return;
+    occasion = present;
+    const outlets = nodeSpecOf(ledger, self)?.power?.flat() ?? [];
+    setImmediate(() => void Promise.allSettled(outlets.map((outlet) => query(outlet, present))));
+  };
+}

@@ -1,0 +1,66 @@
+/** The readings since each node's boot: the ledger's, and this node's that are not in it yet (F11). */
+import type { NodeId } from "../../consensus/core/types.ts";
+import { isSameOutlet, placed } from "../../consensus/ledger/outlets.ts";
+import { isCurrent, needsReading, newestIncarnation, type Reading } from "../../consensus/ledger/readings.ts";
+import { SHOTS_FROM } from "../../consensus/ledger/shots.ts";
+import type { Outlet } from "../../consensus/ledger/types.ts";
+import type { FindingsDeps } from "./findings.ts";
+
+type Status = "on" | "off" | null;
+
+export class Readings {
+  readonly #deps: FindingsDeps;
+  #unrecorded: readonly Reading[] = [];
+
+  constructor(deps: FindingsDeps) {
+    this.#deps = deps;
+  }
+
+  /** "on" if it has read so since the node's boot, and null if no query has been answered. */
+  of(node: NodeId, outlet: Outlet, document = this.#deps.document()): Status {
+    const ledger = this.#deps.ledger?.();
+    if (ledger === undefined) return null;
+    const asked = placed(document, node, outlet);
+    const own = this.#unrecorded.filter((each) => isCurrent(ledger, each));
+    const known = [...ledger.readings, ...own].filter((each) => isSameOutlet(each, asked));
+    if (known.length === 0) return null;
+    return known.some(({ isOn }) => isOn) ? "on" : "off";
+  }
+
+  /** Whether the outlet's "off" would prove nothing. */
+  lacks(node: NodeId, outlet: Outlet, document = this.#deps.document()): boolean {
+    const ledger = this.#deps.ledger?.();
+    return ledger !== undefined && this.of(node, outlet, document) !== "on" && needsReading(ledger, node);
+  }
+
+  /** Call it before a query, and its result with the answer. That counts on this node at once. */
+  expect(
+    node: NodeId,
+    outlet: Outlet,
+    document = this.#deps.document(),
+  ): (status: Status, isRunning?: boolean) => void {
+    const ledger = this.#deps.ledger?.();
+    const incarnation = ledger && newestIncarnation(ledger, node);
+    if (ledger === undefined || incarnation === undefined || ledger.level < SHOTS_FROM) return () => {};
+    const asked = { ...placed(document, node, outlet), incarnation };
+    return (status, isRunning = false) => {
+      const known = this.of(node, outlet, document);
+      // Whoever wants a silent machine back switches its outlet on, also one that does not feed it.
+      const isNews = known === null ? status !== null : known === "off" && status === "on" && isRunning;
+      if (!isNews) return;
+      this.#unrecorded = [...this.#unrecorded, { ...asked, isOn: status === "on" }];
+      void this.record();
+    };
+  }
+
+  /** Proposes the readings that the ledger lacks, such as those of a split. */
+  async record(): Promise<void> {
+    const sent = this.#unrecorded;
+    if (sent.length > 0 && (await this.#deps.commit?.(sent.map((each) => ({ type: "reading", ...each })))))
+      this.#unrecorded = this.#unrecorded.filter((each) => !sent.includes(each));
+  }
+}
+
+export const describeUnread = (node: NodeId): string =>
+  `it has not been found on with these settings since ${node} booted, so it may not feed that machine. ` +
+  `If you have seen that ${node} is off: leasehold fence confirm ${node}`;

@@ -1,0 +1,87 @@
+/** When an outlet's "off" lacks the "on" that must come before it (F11). */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Readings } from "../../daemon/fence/readings.ts";
+import { alpha, document, readyWorld, session } from "./world.ts";
+
+const outlet = { device: "pdu", outlet: "1" };
+
+function cluster(voters = 3) {
+  const fedBy = (socket: string) =>
+    document({
+      nodes: document().nodes.map((node, i) => ({
+        ...node,
+        voter: i < voters,
+        power: [[{ ...outlet, outlet: `${i + 1}` }]],
+      })),
+      devices: [{ name: "pdu", type: "lab", socket, timeout: 1000, bound: 1000 }],
+    });
+  const world = readyWorld(fedBy("/run/a"));
+  for (const to of [2, 3, 4]) world.entry({ type: "raise-level", to, by: "" });
+  const daemon = (commits = true) =>
+    new Readings({
+      document: () => world.ledger.document,
+      ledger: () => world.ledger,
+      commit: async (commands) => commits && world.entry(...commands).length > 0,
+    });
+  const ask = () => daemon().expect(alpha, outlet);
+  return {
+    world,
+    daemon,
+    ask,
+    lacks: () => daemon().lacks(alpha, outlet),
+    revise: (socket: string) => world.configure(fedBy(socket)),
+  };
+}
+
+test("F11: a reading outlasts daemons and sessions, and ends with its node's boot", () => {
+  const { world, ask, lacks } = cluster();
+  assert.equal(lacks(), true);
+  ask()("on");
+  world.open(session("alpha", 2), "boot-alpha-1");
+  world.expire(session("alpha", 2));
+  ask()("off");
+  assert.equal(lacks(), false);
+  world.open(session("alpha", 3));
+  assert.equal(lacks(), true);
+});
+
+test("F11: an answer counts for neither a later boot nor later settings", () => {
+  const { world, ask, lacks, revise } = cluster();
+  const beforeBoot = ask();
+  world.open(session("alpha", 2));
+  beforeBoot("on");
+  assert.equal(lacks(), true);
+  const beforeRevision = ask();
+  revise("/run/b");
+  beforeRevision("on");
+  assert.equal(lacks(), true);
+});
+
+test("F11: the rollback of a mistaken revision brings the reading back", () => {
+  const { ask, lacks, revise } = cluster();
+  ask()("on");
+  revise("/run/b");
+  ask()("off");
+  assert.equal(lacks(), true);
+  revise("/run/a");
+  assert.equal(lacks(), false);
+});
+
+test("F11: an outlet that is switched on for a silent node shows nothing", () => {
+  const { ask, lacks } = cluster();
+  ask()("off");
+  ask()("on");
+  assert.equal(lacks(), true);
+  ask()("on", true);
+  assert.equal(lacks(), false);
+});
+
+test("F11: a pair needs the reading only of a peer that has a group, and no commit of it", () => {
+  const { world, daemon, lacks } = cluster(2);
+  assert.equal(lacks(), false);
+  world.give(session("alpha"));
+  const survivor = daemon(false);
+  survivor.expect(alpha, outlet)("on");
+  assert.deepEqual([lacks(), survivor.lacks(alpha, outlet)], [true, false]);
+});
