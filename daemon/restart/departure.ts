@@ -55,6 +55,7 @@ export interface DepartureDeps {
   readonly proposer: Proposer;
   readonly selfFence?: Pick<SelfFence, "suspend" | "resume">;
   readonly tryConnections: () => Promise<Connections>;
+  readonly isKeyRevoked?: (() => boolean) | undefined;
   /** The nodes that an operator's request is switching off and on from here. */
   readonly switching: ReadonlyMap<NodeId, string>;
   readonly log: Pick<Logger, "info">;
@@ -225,7 +226,7 @@ const leadsOthers = ({ role, configurations }: Replica): boolean =>
 
 /** `commit` is null if the cluster commits nothing. */
 function measure(
-  { file, replica, holder, loop, log }: DepartureDeps,
+  { isKeyRevoked, file, replica, holder, loop, log }: DepartureDeps,
   { loading, rehearsal, listing }: ReadyProcess & { readonly listing: Listing },
   commit: Millis | null,
   {
@@ -264,6 +265,7 @@ function measure(
     gap,
     apiClosed: expectedWithoutApi(gap, opensAhead),
     commits: commit !== null,
+    isKeyRevoked: isKeyRevoked?.() === true,
     serves: replica.validUntil > now,
     configurations,
     alive,

@@ -42,6 +42,8 @@ export const describeHeldBack = (self: string, group: string): string =>
   "also before `systemctl restart`, and start the group only after you have stopped that member";
 
 function causeOf(facts: RestartFacts): string {
+  if (facts.isKeyRevoked)
+    return `${facts.self} runs with a revoked key; renew that, and run \`systemctl restart leaseholdd\``;
   if (isWalledIn(facts)) return `${describeBlocked(facts.blocked)}; check the firewall and the clocks`;
   if (facts.commits)
     return "the cluster commits too slowly; check the disks of all nodes, and the paths between them";

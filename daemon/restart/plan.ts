@@ -45,6 +45,7 @@ export interface RestartFacts extends Connections {
   readonly apiClosed: Millis;
   /** The cluster commits entries. Otherwise the next process could adopt nothing. */
   readonly commits: boolean;
+  readonly isKeyRevoked?: boolean;
   /** This node may serve now, if only in jeopardy. */
   readonly serves: boolean;
   readonly configurations: readonly Configuration[];

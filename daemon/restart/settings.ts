@@ -1,9 +1,11 @@
 /** Compares the next process's files with what the running daemon uses. A difference would cut the node off. */
+
 import { createHash, X509Certificate } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer, isIPv6 } from "node:net";
 import { join } from "node:path";
+import { isSuperseded } from "../../admission/serials.ts";
 import type { Ports } from "../../configuration/cluster.ts";
 import type { NodeFile } from "../../configuration/node.ts";
 import { LeaseholdError } from "../../errors.ts";
@@ -22,6 +24,8 @@ export interface Settings {
   readonly held?: readonly string[];
   /** It runs a service, whose guard the next process must replace. */
   readonly guardsServices?: boolean;
+  /** This node's certificates with a lesser serial number are revoked (K4). */
+  readonly leastSerial?: string | undefined;
 }
 
 type Keys = Pick<Identity, "tls" | "heartbeatKeys">;
@@ -76,6 +80,11 @@ export async function checkSettings(
   if (running === undefined) return;
   const difference = differenceOf(settingsOf(file, keys), running, file.secrets);
   if (difference !== null) throw new LeaseholdError("refused", difference);
+  if (keys !== null && isSuperseded(new X509Certificate(keys.tls.cert).serialNumber, running.leastSerial))
+    throw new LeaseholdError(
+      "refused",
+      `${join(file.secrets, "node.crt")} is revoked, as one from a backup may be. Run \`leasehold keys renew\` first`,
+    );
   const { ports, document } = file.cluster;
   const changed = (["peer", "heartbeat", "api"] as const).filter((use) => ports[use] !== running.ports[use]);
   for (const address of document.nodes.find(({ name }) => name === file.node)?.addresses ?? [])

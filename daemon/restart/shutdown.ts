@@ -1,8 +1,10 @@
 /** Ends a daemon: it either stops and releases its groups, or hands them to its next incarnation (G4). */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger } from "pino";
 import { interfaceFor } from "../../configuration/interfaces.ts";
 import type { NodeFile } from "../../configuration/node.ts";
+import { leastSerialOf } from "../../consensus/ledger/keys.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
 import type { Store } from "../../consensus/store/port.ts";
@@ -140,7 +142,14 @@ function settingsInUse({ file, replica, document, keys }: Shutdown): Settings {
     .slice(0, HELD_MAX)
     .filter((ip) => interfaceFor(file.cards, ip) !== null);
   const interfaces = file.cards.map(({ name }) => name);
-  return { ...settingsOf(file, worksWithOthers ? keys() : null), interfaces, held, guardsServices };
+  const leastSerial = leastSerialOf(replica.ledger.keys ?? [], replica.self);
+  return {
+    ...settingsOf(file, worksWithOthers ? keys() : null),
+    interfaces,
+    held,
+    guardsServices,
+    leastSerial,
+  };
 }
 
 async function shutDown(parts: Shutdown, why: string): Promise<void> {

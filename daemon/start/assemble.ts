@@ -233,7 +233,7 @@ export async function assemble(prepared: Prepared, takeover: Takeover | null): P
 /** Requests come from this node's API and from other nodes as calls, and from older releases through the log. */
 function openRestarts(
   { file, loop, log, inherited }: StartDeps,
-  { replica, holder, fencing, selfFence }: NodeParts & Required<Pick<RestartDeps, "selfFence">>,
+  { replica, holder, fencing, selfFence, isKeyRevoked }: NodeParts & Required<Pick<RestartDeps, "selfFence">>,
   { streams, calls }: Transports,
   proposer: Deferred,
   manager: ServiceManager,
@@ -253,6 +253,7 @@ function openRestarts(
       onOutcome,
       selfFence,
       tryConnections,
+      isKeyRevoked,
       advise,
       switching: fencing.requested,
     },

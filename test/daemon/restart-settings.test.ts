@@ -1,12 +1,15 @@
 /** Changes of a node's files that its next process refuses while the previous one still runs. */
 import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { test } from "node:test";
 import { DEFAULT_PORTS } from "../../configuration/cluster.ts";
 import type { NodeFile } from "../../configuration/node.ts";
+import { nodeId } from "../../consensus/core/types.ts";
 import { checkSettings, differenceOf, type Settings } from "../../daemon/restart/settings.ts";
+import { makeNodeCertificate, newAuthority } from "../../identity/authority.ts";
 
 const withKeys = (authority: string, ...heartbeat: string[]): Settings => ({
   cluster: "lab",
@@ -39,4 +42,20 @@ test("a lone node may change its ports, but not to one that is in use", async (t
   await assert.rejects(check({ peer: (tcp.address() as AddressInfo).port }), /in use. Correct `ports.peer`/);
   await assert.rejects(check({ heartbeat: udp.address().port }), /in use. Correct `ports.heartbeat`/);
   await check({ peer: 0, heartbeat: 0 });
+});
+
+test("K4: a certificate that the running daemon knows as revoked is refused", async () => {
+  const authority = await newAuthority();
+  const { certificate: cert, key } = await makeNodeCertificate(authority, nodeId("alpha"), ["127.0.0.1"]);
+  const keys = { tls: { ca: authority.certificate, cert, key }, heartbeatKeys: [] };
+  const cluster = { document: { cluster: "lab", nodes: [] }, ports: DEFAULT_PORTS };
+  const check = (leastSerial: string): Promise<void> =>
+    checkSettings({ node: "alpha", secrets: "/s", cluster } as unknown as NodeFile, keys, {
+      ...withKeys(""),
+      keys: null,
+      leastSerial,
+    });
+  const { serialNumber } = new X509Certificate(cert);
+  await check(serialNumber);
+  await assert.rejects(check("F".repeat(serialNumber.length)), /node.crt is revoked.*keys renew/);
 });
