@@ -269,6 +269,7 @@ export function createPower(deps: PowerDeps): Power {
       log[level]({ node, action, ...cause }, `power ${action} of ${node} is asked of ${where}`);
       const doubts = new Map<string, string>();
       const unread: Outlet[] = [];
+      const isUnreadOff = (): boolean => outlets.every((each) => includes(unread, each));
       const troubleOf = (attempts: readonly FenceAttempt[] = []): string =>
         [...new Set(attempts.filter(({ accepted }) => !accepted).map((each) => each.device))]
           .map(
@@ -299,7 +300,7 @@ export function createPower(deps: PowerDeps): Power {
             await write(deps, {
               ...line,
               ...cause,
-              ...(line.off && { incarnation, targetBoot, outlets }),
+              ...((line.off || isUnreadOff()) && { incarnation, targetBoot, outlets }),
               ...(action === "off" && doubted.length > 0 && { doubted }),
               trouble: troubleOf(line.outcome) || undefined,
             });
@@ -313,7 +314,7 @@ export function createPower(deps: PowerDeps): Power {
         readAsOff.set(node, { node, incarnation, attempts });
       const before = readingsOf(node);
       const isNew = !before.some((each) => isDeepStrictEqual(each.outlets, outlets));
-      const isOff = askedAt !== null || outlets.every((each) => includes(unread, each));
+      const isOff = askedAt !== null || isUnreadOff();
       if (action !== "on" && isOff && incarnation !== undefined && isNew)
         offSince.set(node, [...before, { incarnation, targetBoot, outlets, at: now() }]);
       const trouble = troubleOf(attempts);
