@@ -33,6 +33,7 @@ def unreached(said):
                % (old.group(1), option, old.group(2)))
     for pattern, cause in [
         ("host key|identification has changed", "the device's SSH key has changed; check it, and correct root's known_hosts"),
+        ("unprotected private key|bad permissions", "ssh ignores identity_file, because others may read it; chmod 600 it"),
         ("certificate", "the device's certificate is not trusted, or is for another name; install its authority on "
                         "every node, or set options: {ssl_insecure: true}"),
         ("connection refused|couldn't connect|could not connect",
