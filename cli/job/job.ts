@@ -132,7 +132,10 @@ interface Outcome {
 }
 
 function endOf({ end }: Outcome, killed: AbortSignal): JobEnd {
-  if (end === null && !killed.aborted) throw new Error("the job's guard has ended; the command is stopped");
+  if (end === null && !killed.aborted)
+    throw new Error(
+      "the job's guard has ended; the command is stopped, but check for processes that it has left",
+    );
   return end ?? KILLED;
 }
 
