@@ -27,13 +27,14 @@ export function checkLabel(label: string | undefined, spared: readonly string[])
 /** An answer that counts as "off" only after a command. */
 export class UnconfirmedOff extends Error {}
 
+const RECENT_MS: Millis = 120_000;
 const GAVE_WAY = new Error("the device is busy with a shot");
 
 export function deviceOf(name: string, driver: Driver): InspectableDevice {
   let queue: Promise<unknown> = Promise.resolve();
   let trouble: string | null = null;
-  /** The newest failure that came in time. */
-  let refusal: { readonly text: string } | null = null;
+  /** The newest failure that came in time, unless a success has followed. */
+  let refusal: { readonly text: string; readonly at: Millis } | null = null;
   const inspections = new Set<AbortController>();
   const distrusted = new Set<string>();
 
@@ -43,6 +44,15 @@ export function deviceOf(name: string, driver: Driver): InspectableDevice {
     return state;
   }
 
+  /** A refusal can take so long that a request which has waited gets no time for the same answer. */
+  function advice(): string {
+    const recent = refusal !== null && performance.now() < refusal.at + RECENT_MS ? refusal.text : null;
+    const earlier = recent === null ? "" : ` (an earlier request to this device has failed: ${recent})`;
+    return driver.advice === undefined
+      ? earlier
+      : `${earlier}; ${recent === null ? "" : "otherwise "}${driver.advice}`;
+  }
+
   function request<T>(
     timeout: Millis,
     work: (deadline: Deadline) => Promise<T>,
@@ -50,11 +60,7 @@ export function deviceOf(name: string, driver: Driver): InspectableDevice {
   ): Promise<T> {
     const { signal } = stop;
     const end = performance.now() + timeout;
-    const advice = driver.advice === undefined ? "" : `; ${driver.advice}`;
-    // A refused login can take so long that the next request has no time left for the same answer.
-    let cause: string | null = null;
-    const expire = (): void =>
-      stop.abort(new Error(`no answer within ${Math.round(timeout)} ms${cause ?? advice}`));
+    const expire = (): void => stop.abort(new Error(`no answer within ${Math.round(timeout)} ms${advice()}`));
     const timer = setTimeout(expire, timeout);
     const left = (): Millis => {
       const ms = end - performance.now();
@@ -62,18 +68,18 @@ export function deviceOf(name: string, driver: Driver): InspectableDevice {
       signal.throwIfAborted();
       return ms;
     };
-    const [before, earlier] = [queue, refusal];
+    const before = queue;
     const answer = new Promise<T>((resolve, reject) => {
       signal.addEventListener("abort", () => reject(signal.reason));
       before
-        .then(() => {
-          if (refusal !== earlier && refusal !== null)
-            cause = `, after a request that failed: ${refusal.text}`;
-          left();
-        })
+        .then(left)
         .then(() => work({ signal, left }))
-        .then(resolve, (error: unknown) => {
-          if (!signal.aborted) refusal = { text: messageOf(error) };
+        .then((result) => {
+          refusal = null;
+          resolve(result);
+        })
+        .catch((error: unknown) => {
+          if (!signal.aborted) refusal = { text: messageOf(error), at: performance.now() };
           reject(error);
         });
     }).finally(() => clearTimeout(timer));

@@ -3,12 +3,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { deviceOf } from "../../fencing/devices/driver.ts";
 
-test("a query that runs out of time behind a refused one names that refusal, and a later one does not", async () => {
-  let calls = 0;
-  const read = () =>
-    new Promise<never>((_, reject) => calls++ === 0 && reject(new Error("it refuses the login")));
-  const device = deviceOf("pdu", { read, switch: read, advice: "check its power" });
-  const [, second] = await Promise.all([device.inspect("1", 60_000), device.inspect("2", 200)]);
-  assert.match(JSON.stringify(second), /no answer.*refuses the login/);
-  assert.match(JSON.stringify(await device.inspect("2", 10)), /no answer.*check its power/);
+test("a query that runs out of time names the device's last refusal, until a request succeeds", async () => {
+  const read = (outlet: string) =>
+    new Promise<never>((_, reject) => outlet === "refused" && reject(new Error("it refuses the login")));
+  const device = deviceOf("pdu", { read, switch: async () => {}, advice: "check its power" });
+  const silence = async () => JSON.stringify(await device.inspect("silent", 10));
+  await device.inspect("refused", 60_000);
+  for (const text of [await silence(), await silence()]) assert.match(text, /no answer.*refuses the login/);
+  await device.command("1", "on", 60_000);
+  assert.match(await silence(), /no answer within 10 ms; check its power/);
 });
