@@ -24,7 +24,7 @@ import {
   type Survivor,
 } from "./solo.ts";
 import { NO_SPLITS, type Splits } from "./splits.ts";
-import type { Evidence, Verdict } from "./types.ts";
+import { type Evidence, refuse, type Verdict } from "./types.ts";
 
 export interface Underway {
   readonly id: number;
@@ -167,7 +167,11 @@ export function phaseOf(pair: Pair, facts: PairFacts, now: Millis): PairPhase {
  * count, because this node may have been cut off since. Several rounds tolerate a lost ping.
  */
 export const pingQuorumOf = (pair: Pair, facts: PairFacts): Verdict =>
-  judgePingQuorum(targetsOf(pair, facts), pingQuorumSince(pair, facts));
+  facts.heard === null && facts.arbitration.targets.length > 0
+    ? refuse(
+        `this daemon has never heard ${facts.peer}: switch that on, or see leasehold recover --help if it is lost`,
+      )
+    : judgePingQuorum(targetsOf(pair, facts), pingQuorumSince(pair, facts));
 
 const pingQuorumSince = (pair: Pair, facts: PairFacts): Millis =>
   Math.max(facts.heard?.at ?? Number.POSITIVE_INFINITY, newestRounds(pair, facts));
