@@ -5,7 +5,6 @@ import { isSameOutlet, outletsOf, type PlacedOutlet } from "./outlets.ts";
 import { currentSession } from "./query.ts";
 import { refuse } from "./refuse.ts";
 import { SHOTS_FROM } from "./shots.ts";
-import { knownTies } from "./ties.ts";
 import type { Incarnation, Ledger, LedgerEvent } from "./types.ts";
 
 export interface Reading extends PlacedOutlet {
@@ -25,15 +24,9 @@ export type ReadingEvent = { readonly type: "outlet-read" } & Reading;
 export const newestIncarnation = (ledger: Ledger, node: NodeId): Incarnation | undefined =>
   (currentSession(ledger, node)?.id ?? ledger.ended.get(node))?.incarnation;
 
-/** A pair needs a proof to go on at all, also about a peer that has only just booted and has nothing. */
-export function needsReading(ledger: Ledger, node: NodeId): boolean {
-  if (ledger.level < SHOTS_FROM || newestIncarnation(ledger, node) === undefined) return false;
-  return (
-    ledger.document?.nodes.filter(({ voter }) => voter).length !== 2 ||
-    [...ledger.leases.values()].some(({ state, holder }) => state !== "vacant" && holder?.node === node) ||
-    [...ledger.active, ...knownTies(ledger)].some((each) => each.node === node)
-  );
-}
+/** Also of a peer that holds nothing, which may go solo. A node that has never joined cannot. */
+export const needsReading = (ledger: Ledger, node: NodeId): boolean =>
+  ledger.level >= SHOTS_FROM && newestIncarnation(ledger, node) !== undefined;
 
 /** Whether the reading is still about an outlet of the document, and about its node's present boot. */
 export const isCurrent = (ledger: Ledger, reading: Reading): boolean =>

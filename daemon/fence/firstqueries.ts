@@ -4,7 +4,7 @@ import { currentSession, nodeSpecOf } from "../../consensus/ledger/query.ts";
 import { SHOTS_FROM } from "../../consensus/ledger/shots.ts";
 import type { Outlet } from "../../consensus/ledger/types.ts";
 import type { NodeParts } from "../parts.ts";
-import { inspectOutlet } from "./outlets.ts";
+import { inspectOutlet, shootersAt } from "./outlets.ts";
 
 const PAUSE_MS = 500;
 /** One peer may lack a route, or a device be busy. The routine queries follow. */
@@ -15,7 +15,9 @@ export function firstQueries(parts: NodeParts, incarnation: number): () => void 
   const { replica, self, fencing } = parts;
   let occasion = "";
   const query = async (outlet: Outlet, begunFor: string): Promise<void> => {
-    for (let turn = 0; turn < TRIES; turn++) {
+    // A query would wait behind a shot that is on its way, so the peer that has fired comes last.
+    const first = shootersAt(parts, self).indexOf(replica.ledger.shots.get(self)?.by ?? self) + 1;
+    for (let turn = first; turn < first + TRIES; turn++) {
       if (occasion !== begunFor || fencing.readings.of(self, outlet) !== null) return;
       await inspectOutlet(parts, self, outlet, turn);
       await sleep(PAUSE_MS * (1 + Math.random()), undefined, { ref: false });

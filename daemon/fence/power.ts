@@ -53,6 +53,8 @@ interface Use {
   readonly doubts: Map<string, string>;
   /** Gets the outlets whose "off" only lacks an earlier "on" (F11). */
   readonly unread: Outlet[];
+  /** Those that had it when the order began. A machine may boot while the device is busy with its shot. */
+  readonly wereRead: readonly Outlet[];
 }
 
 export interface Power {
@@ -156,7 +158,7 @@ export function createPower(deps: PowerDeps): Power {
   };
   /** The devices as they may be used for one node. */
   const against =
-    ({ node, isTest, isOfOperator, doubts, unread }: Use) =>
+    ({ node, isTest, isOfOperator, doubts, unread, wereRead }: Use) =>
     (name: string) => {
       const [known, asked] = [device(name), document()];
       if (known === null) return null;
@@ -208,7 +210,7 @@ export function createPower(deps: PowerDeps): Power {
             );
           if (read !== "off" || isTest) return read;
           if (doubted(outlet, "off", "wrong", "unheeded")) return null;
-          if (!readings.lacks(node, reading.outlet, asked)) return read;
+          if (includes(wereRead, reading.outlet) || !readings.lacks(node, reading.outlet, asked)) return read;
           unread.push(reading.outlet);
           doubts.set(name, `it reads as off, but ${describeUnread(node)}`);
           return null;
@@ -291,6 +293,7 @@ export function createPower(deps: PowerDeps): Power {
             isOfOperator: cause !== undefined,
             doubts,
             unread,
+            wereRead: outlets.filter((each) => !readings.lacks(node, each)),
           }),
           now,
           sleep,

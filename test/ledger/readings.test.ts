@@ -77,10 +77,8 @@ test("F11: an outlet that is switched on for a silent node shows nothing", () =>
   assert.equal(lacks(), false);
 });
 
-test("F11: a pair needs the reading only of a peer that has a group, and no commit of it", () => {
-  const { world, daemon, lacks } = cluster(2);
-  assert.equal(lacks(), false);
-  world.give(session("alpha"));
+test("F11: a pair needs the reading also of a peer without groups, but no commit of it", () => {
+  const { daemon, lacks } = cluster(2);
   const survivor = daemon(false);
   survivor.expect(alpha, outlet)("on");
   assert.deepEqual([lacks(), survivor.lacks(alpha, outlet)], [true, false]);
