@@ -1,4 +1,5 @@
 /** `leasehold lease NAME -- CMD`: a command that lives no longer than its lease. */
+
 import { constants } from "node:os";
 import { isatty } from "node:tty";
 import { connectLeases, type Lease } from "../client/leases.ts";
@@ -12,6 +13,7 @@ import {
 } from "./job/container.ts";
 import { ignoresHangup } from "./job/inherited.ts";
 import { startJob } from "./job/job.ts";
+import { securePodman } from "./job/podman.ts";
 import { stopOfUnit } from "./job/scope.ts";
 import { ABSENCE_MS, lookAtLease } from "./leasewatch.ts";
 import { EXIT } from "./output.ts";
@@ -200,6 +202,7 @@ export async function supervise(
       expectContainers();
       void secure(containers!, id, client).then(warn);
     },
+    onPodman: (id, monitor) => void securePodman(containers!, id, monitor).then(warn),
     onUnguarded: (program) => warn(describeGuest(program)),
     onLeftovers: (names) => {
       leftovers = names;

@@ -50,8 +50,12 @@ sub look_at_client {
   my ($pid, $program, $is_last) = @_;
   my (undef, @words) = split(/\0/, get("/proc/$pid/cmdline"));
   if ($program eq 'conmon') {
-    my ($id) = "@words " =~ /-c ([\da-f]{64}) .* --rm / or return;
-    $of_podman{$id} = 1 if $is_last && may_order($pid);
+    my ($id) = "@words " =~ /-c ([\da-f]{64}) / or return;
+    if ("@words " =~ / --rm /) { $of_podman{$id} = 1 if $is_last && may_order($pid) }
+    # The monitor of an exec has another's container. One without a session of its own is about to fork and exit.
+    elsif ("@words " !~ / --exec-process-spec / && (status_of($pid))[3] == $pid && !$client_since{$id}++) {
+      report('podman', $id, $pid);
+    }
     return;
   }
   return if $program eq 'podman' && ("@words" =~ s/(^| )(run|start|exec) .*//sr) !~ /(^| )(-[rcH]|--(remote|url|conn))/

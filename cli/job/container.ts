@@ -15,7 +15,12 @@ import {
 import { containerOf } from "../../services/agents/unguarded.ts";
 
 const ENGINES = ["docker", "nerdctl", "podman"];
-const ASK_MS = 10_000;
+export const ASK_MS = 10_000;
+export const POLICY = "--format={{.HostConfig.RestartPolicy.Name}}";
+export const POLICY_REMOVED =
+  "a container of the job would start again without the lease, so its restart policy was removed";
+/** Podman's other restarts are made by a process of the job. */
+export const AT_BOOT = /^(--restart=)?(always|unless-stopped)\b/;
 /** These change neither the user nor the engine. */
 const WRAPS = /(^|\/)(timeout|nice|ionice|chronic|nohup|time)$/;
 const OF_WRAPPER = /^[-\dA-Z]/;
@@ -43,12 +48,19 @@ export function containersOfJob(command: readonly string[], earlier: number): Jo
     ? command.findIndex((word) => !WRAPS.test(word) && !OF_WRAPPER.test(word))
     : 0;
   const run = plainRunOf(command.slice(first));
-  if (run === null || detaches(run.options)) return hasEngine ? containers : null;
-  if (run.options.some((option) => /^--restart=(?!no$)/.test(option)))
+  const isAwaited = run !== null && !detaches(run.options);
+  const ofPodman = /(^|\/)podman$/.test(command[first] ?? "")
+    ? plainRunOf(["docker", ...command.slice(first + 1)])
+    : null;
+  if (
+    (isAwaited && run.options.some((option) => /^--restart=(?!no$)/.test(option))) ||
+    ofPodman?.options.some((option) => AT_BOOT.test(option))
+  )
     throw new LeaseholdError(
       "invalid-argument",
       "the container would start again without the lease; remove --restart",
     );
+  if (!isAwaited) return hasEngine ? containers : null;
   return {
     command: command.toSpliced(first + run.at, 0, `--label=${LABEL}`),
     ofGuard: { ...containers.ofGuard, ENGINE: command[first] },
@@ -83,10 +95,9 @@ export async function killContainers(containers: JobContainers, ids: readonly st
 export async function secure(containers: JobContainers, id: string, client: string): Promise<string | null> {
   const ask = (...words: string[]) => askDocker(containers, [...words, id]);
   try {
-    if (/^(no)?\s*$/.test((await ask("inspect", "--format={{.HostConfig.RestartPolicy.Name}}")).stdout))
-      return null;
+    if (/^(no)?\s*$/.test((await ask("inspect", POLICY)).stdout)) return null;
     await ask("update", "--restart=no");
-    return "a container of the job would start again without the lease, so its restart policy was removed";
+    return POLICY_REMOVED;
   } catch {
     // The container has just ended, or is another engine's.
     await sleep(1000, undefined, { ref: false });

@@ -249,6 +249,19 @@ function engineFor(name: string) {
   };
 }
 
+test(
+  "G13: a job's container of Podman does not keep a policy that would start it at boot",
+  ON_X64,
+  async () => {
+    const typed = ["lease", "box", "--", "podman", "run", "-d", "--restart", "always", "db"];
+    await assert.rejects(promisify(execFile)(`${top}/leasehold`, typed), /remove --restart/);
+    const { before, client } = engineFor("policy");
+    const script = client("conmon", `run -c ${ID} x`).replace("| a/link", "| setsid -w a/link");
+    const { said } = lease("policy", script, before);
+    await until("its policy", () => /restart policy was removed/.test(said()));
+  },
+);
+
 for (const [name, program, words] of [
   ["script", "docker", "run --rm -v /d:/d -edebug db psql -d shop"],
   ["compose", "docker-compose", "run --no-deps -T db -d shop"],
