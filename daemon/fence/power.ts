@@ -48,7 +48,8 @@ interface OffReading {
 interface Use {
   readonly node: NodeId;
   readonly isTest: boolean;
-  readonly isOfOperator: boolean;
+  /** The level would be off without a proof, so it is only queried (F11). */
+  readonly isBarred: boolean;
   /** Gets why each device has failed, or is not believed (F10). */
   readonly doubts: Map<string, string>;
   /** Gets the outlets whose "off" only lacks an earlier "on" (F11). */
@@ -145,7 +146,7 @@ export function createPower(deps: PowerDeps): Power {
   };
   const controls = new Controls(deps, findings);
   const readings = new Readings(deps);
-  /** By outlet. A silent device uses up the shot's window, and would do so at each try. */
+  /** By outlet. A silent device uses up the window of an operator's shot, and would do so at each try. */
   const askedInVain = new Set<string>();
   /** Queries an outlet before a shot, if nobody has since its node's boot (F11). */
   const readFirst = async (node: NodeId, outlet: Outlet): Promise<void> => {
@@ -158,7 +159,7 @@ export function createPower(deps: PowerDeps): Power {
   };
   /** The devices as they may be used for one node. */
   const against =
-    ({ node, isTest, isOfOperator, doubts, unread, wereRead }: Use) =>
+    ({ node, isTest, isBarred, doubts, unread, wereRead }: Use) =>
     (name: string) => {
       const [known, asked] = [device(name), document()];
       if (known === null) return null;
@@ -177,8 +178,7 @@ export function createPower(deps: PowerDeps): Power {
         async command(outlet, action, timeout) {
           if (action === "off" && doubted(outlet, "wrong")) return false;
           if (action === "off") askedInVain.delete(keyOf({ device: name, outlet }));
-          // The machine would be off without a proof.
-          if (action === "off" && !isOfOperator && readings.lacks(node, { device: name, outlet })) {
+          if (isBarred) {
             doubts.set(name, known.device.trouble() ?? describeUnread(node));
             return false;
           }
@@ -235,10 +235,12 @@ export function createPower(deps: PowerDeps): Power {
       const { node, action } = order;
       await recalled;
       if (action === "on" && cause === undefined) await controls.awaitLanding(order.outlets);
-      if (action === "off") {
-        const known = order.outlets.filter((each) => device(each.device) !== null);
-        await Promise.all(known.map((outlet) => readFirst(node, outlet)));
-        await Promise.all(known.map((outlet) => controls.prepare(node, outlet, device(outlet.device)!)));
+      // A revision may drop a device during the queries.
+      const targets = () => order.outlets.filter((each) => action === "off" && device(each.device) !== null);
+      await Promise.all(targets().map((outlet) => readFirst(node, outlet)));
+      const isBarred = cause === undefined && targets().some((outlet) => readings.lacks(node, outlet));
+      if (action === "off" && !isBarred) {
+        await Promise.all(targets().map((outlet) => controls.prepare(node, outlet, device(outlet.device)!)));
         if (now() > order.until) return { attempts: [], askedAt: null, trouble: "" };
       }
       noteIfRanOn(node);
@@ -290,7 +292,7 @@ export function createPower(deps: PowerDeps): Power {
           device: against({
             node,
             isTest: order.isTest === true,
-            isOfOperator: cause !== undefined,
+            isBarred,
             doubts,
             unread,
             wereRead: outlets.filter((each) => !readings.lacks(node, each)),
@@ -309,7 +311,8 @@ export function createPower(deps: PowerDeps): Power {
             });
           },
         },
-        { ...order, outlets },
+        // Queries need no window, and the next level must not wait for another.
+        { ...order, outlets, ...(isBarred && { until: Number.MAX_SAFE_INTEGER }) },
       );
       underWay.splice(underWay.indexOf(key), 1);
       if (action === "off") [shots.underWay, shots.endedAt] = [shots.underWay - 1, now()];

@@ -1,8 +1,11 @@
 /** When an outlet's "off" lacks the "on" that must come before it (F11). */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { pino } from "pino";
+import { createPower } from "../../daemon/fence/power.ts";
 import { Readings } from "../../daemon/fence/readings.ts";
-import { alpha, document, readyWorld, session } from "./world.ts";
+import { alpha, document, readyWorld, session } from "../ledger/world.ts";
 
 const outlet = { device: "pdu", outlet: "1" };
 
@@ -16,7 +19,7 @@ function cluster(voters = 3) {
       })),
       devices: [{ name: "pdu", type: "lab", socket, timeout: 1000, bound: 1000 }],
     });
-  const world = readyWorld(fedBy("/run/a"));
+  const world = readyWorld(fedBy("/nonexistent/a"));
   for (const to of [2, 3, 4]) world.entry({ type: "raise-level", to, by: "" });
   const daemon = (commits = true) =>
     new Readings({
@@ -53,7 +56,7 @@ test("F11: an answer counts for neither a later boot nor later settings", () => 
   beforeBoot("on");
   assert.equal(lacks(), true);
   const beforeRevision = ask();
-  revise("/run/b");
+  revise("/nonexistent/b");
   beforeRevision("on");
   assert.equal(lacks(), true);
 });
@@ -61,10 +64,10 @@ test("F11: an answer counts for neither a later boot nor later settings", () => 
 test("F11: the rollback of a mistaken revision brings the reading back", () => {
   const { ask, lacks, revise } = cluster();
   ask()("on");
-  revise("/run/b");
+  revise("/nonexistent/b");
   ask()("off");
   assert.equal(lacks(), true);
-  revise("/run/a");
+  revise("/nonexistent/a");
   assert.equal(lacks(), false);
 });
 
@@ -82,4 +85,20 @@ test("F11: a pair needs the reading also of a peer without groups, but no commit
   const survivor = daemon(false);
   survivor.expect(alpha, outlet)("on");
   assert.deepEqual([lacks(), survivor.lacks(alpha, outlet)], [true, false]);
+});
+
+test("F11: a level whose first query fails is a failed level, although that has outlasted the window", async () => {
+  const { ledger } = cluster(2).world;
+  const deps = { journal: "/dev/null", log: pino({ enabled: false }), wallClock: () => 0 };
+  const { power } = createPower({
+    ...deps,
+    now: () => performance.now(),
+    document: () => ledger.document,
+    ledger: () => ledger,
+  });
+  const { attempts } = await power({ node: alpha, action: "off", outlets: [outlet], until: 0 });
+  assert.deepEqual(
+    attempts.map(({ action, accepted }) => `${action} ${accepted}`),
+    ["off false", "status false"],
+  );
 });
