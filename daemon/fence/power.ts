@@ -145,10 +145,14 @@ export function createPower(deps: PowerDeps): Power {
     return outlets;
   };
   const controls = new Controls(deps, findings);
-  const readings = new Readings(deps);
+  const readings = new Readings({
+    ...deps,
+    recallsOff: (node, newest) =>
+      offSince.get(node)?.some(({ incarnation }) => incarnation === newest) === true,
+  });
   /** By outlet. A silent device uses up the window of an operator's shot, and would do so at each try. */
   const askedInVain = new Set<string>();
-  /** Queries an outlet before a shot, if nobody has since its node's boot (F11). */
+  /** Queries an outlet before it is switched, if nobody has since its node's boot (F11). */
   const readFirst = async (node: NodeId, outlet: Outlet): Promise<void> => {
     const [known, key] = [device(outlet.device)!, keyOf(outlet)];
     if (!readings.lacks(node, outlet) || readings.of(node, outlet) !== null || askedInVain.has(key)) return;
@@ -177,7 +181,8 @@ export function createPower(deps: PowerDeps): Power {
         // A wrong outlet may feed another machine.
         async command(outlet, action, timeout) {
           if (action === "off" && doubted(outlet, "wrong")) return false;
-          if (action === "off") askedInVain.delete(keyOf({ device: name, outlet }));
+          if (action === "on") await readFirst(node, { device: name, outlet });
+          askedInVain.delete(keyOf({ device: name, outlet }));
           if (isBarred) {
             doubts.set(name, known.device.trouble() ?? describeUnread(node));
             return false;

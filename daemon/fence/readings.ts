@@ -3,16 +3,21 @@ import type { NodeId } from "../../consensus/core/types.ts";
 import { isSameOutlet, placed } from "../../consensus/ledger/outlets.ts";
 import { isCurrent, needsReading, newestIncarnation, type Reading } from "../../consensus/ledger/readings.ts";
 import { SHOTS_FROM } from "../../consensus/ledger/shots.ts";
-import type { Outlet } from "../../consensus/ledger/types.ts";
+import type { Incarnation, Outlet } from "../../consensus/ledger/types.ts";
 import type { FindingsDeps } from "./findings.ts";
 
 type Status = "on" | "off" | null;
 
+interface ReadingsDeps extends FindingsDeps {
+  /** Whether this node's journal has an "off" of that incarnation. A split pair commits none. */
+  readonly recallsOff?: (node: NodeId, incarnation: Incarnation) => boolean;
+}
+
 export class Readings {
-  readonly #deps: FindingsDeps;
+  readonly #deps: ReadingsDeps;
   #unrecorded: readonly Reading[] = [];
 
-  constructor(deps: FindingsDeps) {
+  constructor(deps: ReadingsDeps) {
     this.#deps = deps;
   }
 
@@ -46,11 +51,20 @@ export class Readings {
     return (status, isRunning = false) => {
       const known = this.of(node, outlet, document);
       // Whoever wants a silent machine back switches its outlet on, also one that does not feed it.
-      const isNews = known === null ? status !== null : known === "off" && status === "on" && isRunning;
-      if (!isNews) return;
+      const counts = status === "on" ? isRunning || !this.#wasOff(node, incarnation) : known === null;
+      if (status === null || known === "on" || !counts) return;
       this.#unrecorded = [...this.#unrecorded, { ...asked, isOn: status === "on" }];
       void this.record();
     };
+  }
+
+  /** Of any outlet, because a revision may give the same one another name. */
+  #wasOff(node: NodeId, incarnation: Incarnation): boolean {
+    const own = this.#unrecorded.filter((each) => each.incarnation === incarnation);
+    return (
+      [...(this.#deps.ledger?.().readings ?? []), ...own].some((each) => each.node === node && !each.isOn) ||
+      this.#deps.recallsOff?.(node, incarnation) === true
+    );
   }
 
   /** Proposes the readings that the ledger lacks, such as those of a split. */
@@ -62,5 +76,5 @@ export class Readings {
 }
 
 export const describeUnread = (node: NodeId): string =>
-  `it has not been found on with these settings since ${node} booted, so it may not feed that machine. ` +
+  `no query with these settings has shown since ${node} booted that the outlet may feed it. ` +
   `If you have seen that ${node} is off: leasehold fence confirm ${node}`;

@@ -72,10 +72,13 @@ test("F11: the rollback of a mistaken revision brings the reading back", () => {
 });
 
 test("F11: an outlet that is switched on for a silent node shows nothing", () => {
-  const { ask, lacks } = cluster();
+  const { ask, lacks, revise } = cluster();
   ask()("off");
   ask()("on");
   assert.equal(lacks(), true);
+  revise("/nonexistent/b");
+  ask()("on");
+  assert.equal(lacks(), true, "also under other settings");
   ask()("on", true);
   assert.equal(lacks(), false);
 });
