@@ -153,7 +153,8 @@ export function ownLoginAdvice(document: ClusterDocument | null): string[] {
   return [
     `no trial has shown how the agent of ${named.join(", ")} reads a failed login, or it says "off" then. ` +
       "An outlet that is off before the shot therefore needs `leasehold fence confirm`. " +
-      "To avoid that, let the agent log in at each call, with the device's password-file, and exit with 1 if refused",
+      "To avoid that, let the agent log in at each call, " +
+      "with a password-file that has only the password, and exit with 1 if refused",
   ];
 }
 

@@ -9,6 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { pino } from "pino";
 import { ownLoginAdvice } from "../../daemon/fence/liars.ts";
 import { createPower } from "../../daemon/fence/power.ts";
+import { falsified } from "../../fencing/devices/agent/outages.ts";
 import { until } from "../lab/shell.ts";
 import { alpha, beta, document, gamma } from "../ledger/world.ts";
 
@@ -142,6 +143,13 @@ test(
     assert.match(advice(), /bmc-alpha.*fence confirm/);
   },
 );
+
+test("R8: a password with a blank or an equals sign gets its trial", AS_ROOT, async (t) => {
+  for (const secret of ["correct horse", "k7=Qz9x"]) assert.notEqual(falsified(secret), secret);
+  const { ask, touch } = await bmcs(t, "[ $password = k7=Qz9x ] || exit 1", { secret: "k7=Qz9x" });
+  touch("alpha.off");
+  assert.notEqual((await ask("status")).askedAt, null);
+});
 
 test("R8: only the outlets that an agent reads without a network need no login", AS_ROOT, async (t) => {
   for (const relays of ["alpha beta", "beta"]) {

@@ -56,12 +56,15 @@ export const ALL_OUTAGES = [...Object.keys(OUTAGES), ...ON_NETWORK] as Outage[];
 /** As the user, so that no real account is locked. */
 const WRONG_LOGIN = "leasehold-trial";
 
+/** JSON, XML, a list of settings, or a URL. */
+const WITH_FIELDS = /^[{[].*".*[}\]]$|^<\w.*>$|^\w+=.*[\s;&,]\w+=|^\w+:\/\//;
+
 /**
  * Changes the last letter or digit. A secret of another form could fail in the agent, and never reach the device. So
  * could any change to one with several fields, whose trial is left to the wrong user.
  */
 export function falsified(secret: string): string {
-  if (/^[{[<]|\s|=[^=]|:\/\//.test(secret)) return secret;
+  if (WITH_FIELDS.test(secret)) return secret;
   const other = secret.replace(/[a-z\d](?=[^a-z\d]*$)/i, (last) => (last === "1" ? "2" : "1"));
   return other === secret ? WRONG_LOGIN : other;
 }
