@@ -401,7 +401,7 @@ export class PairDriver {
     return this.pair.shots;
   }
 
-  passedTest(outlets: readonly Outlet[]): void {
+  outletsWork(outlets: readonly Outlet[]): void {
     this.pair.shots = withoutUnreached(this.pair.shots, outlets);
   }
 

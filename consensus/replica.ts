@@ -133,8 +133,8 @@ export class Replica {
   set outletsUnderTest(outlets: readonly Outlet[] | null) {
     this.pairDriver.outletsUnderTest = outlets;
   }
-  passedTest(outlets: readonly Outlet[]): void {
-    this.pairDriver.passedTest(outlets);
+  outletsWork(outlets: readonly Outlet[]): void {
+    this.pairDriver.outletsWork(outlets);
   }
   /** This process's shots at the peer of a pair, failed ones too (F4). */
   get pairShots(): PairDriver["shots"] {

@@ -29,7 +29,7 @@ export const isRepaired = (
   read: readonly FenceAttempt[],
 ): boolean => read.some((each) => each.status === "on" && includes(unreached, each));
 
-/** Nor does it once that outlet has passed a test. The doubt that the test ends has barred it (F4). */
+/** The same for a passed test, and for a query after the split (F4). */
 export const withoutUnreached = (shots: readonly Shot[], proven: readonly Outlet[]): Shot[] =>
   shots.filter(({ unreached = [] }) => !unreached.some((each) => includes(proven, each)));
 

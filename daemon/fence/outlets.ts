@@ -123,8 +123,10 @@ export async function inspectOutlet(
     return { status: null, trouble: findings.describe(node, outlet, "wrong"), gaveWay: false, isWrong: true };
   }
   if (findings.of(node, outlet) === "unheeded") return failed(findings.describe(node, outlet, "unheeded"));
-  if (read.status === "on") void findings.note(node, [outlet], "on", document);
-  else if (before === running() && (await keepsRunning(parts, node))) {
+  if (read.status === "on") {
+    void findings.note(node, [outlet], "on", document);
+    if (before !== false && node !== parts.self) parts.replica.outletsWork([outlet]);
+  } else if (before === running() && (await keepsRunning(parts, node))) {
     await findings.note(node, [outlet], "off", document);
     // One of two supplies may be back, and another node may have recorded that meanwhile.
     if (findings.of(node, outlet) === "off" && (await isOn()))
@@ -147,7 +149,9 @@ export const outletsNow = ({ devices, fencing }: NodeParts): DeviceFacts[] =>
         trouble: fencing.findings.describe(node, { device: name, outlet }, found),
         isDoubted: true,
       };
-    return facts.isDoubted ? answer : facts;
+    const known = facts.isDoubted ? answer : facts;
+    // An answer from before the node's boot allows no proof (F11).
+    return fencing.readings.lacks(node, { device: name, outlet }) ? { ...known, answeredAt: null } : known;
   });
 
 /** For `status` and `doctor`. An agent that is not in the table may read a running machine as off. */

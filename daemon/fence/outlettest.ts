@@ -117,7 +117,7 @@ export async function testBySwitching(switching: Switching): Promise<string> {
           "ignores. Set HandlePowerKey=ignore in its logind.conf. The outlet is not used until this test has passed",
       );
     }
-    parts.replica.passedTest(level);
+    parts.replica.outletsWork(level);
     if (!(await parts.fencing.findings.note(node, level, "proven", document)))
       report("wanted", "the cluster cannot record this result yet, so a restart of this daemon forgets it");
   }

@@ -3,8 +3,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { pino } from "pino";
+import { Findings } from "../../daemon/fence/findings.ts";
+import { outletsNow } from "../../daemon/fence/outlets.ts";
 import { createPower } from "../../daemon/fence/power.ts";
 import { Readings } from "../../daemon/fence/readings.ts";
+import type { NodeParts } from "../../daemon/parts.ts";
 import { alpha, document, readyWorld, session } from "../ledger/world.ts";
 
 const outlet = { device: "pdu", outlet: "1" };
@@ -104,4 +107,15 @@ test("F11: a level whose first query fails is a failed level, although that has 
     attempts.map(({ action, accepted }) => `${action} ${accepted}`),
     ["off false", "status false"],
   );
+});
+
+test("F11: the verdict takes no answer from before a node's boot", () => {
+  const { world, daemon, ask } = cluster();
+  const devices = () => [{ name: "pdu", node: alpha, outlet: "1", level: 1, answeredAt: 5 }];
+  const fencing = { readings: daemon(), findings: new Findings({ document: () => world.ledger.document }) };
+  const answeredAt = () => outletsNow({ devices, fencing } as unknown as NodeParts)[0]?.answeredAt;
+  ask()("on");
+  assert.equal(answeredAt(), 5);
+  world.open(session("alpha", 2));
+  assert.equal(answeredAt(), null);
 });
