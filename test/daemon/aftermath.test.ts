@@ -72,7 +72,12 @@ async function rack(t: TestContext) {
           heard: { receivedAt: Number.MAX_SAFE_INTEGER, newest: { incarnation: state.heard } },
           unproven: null,
         };
-  const replica = { ledger, timing: { suspectAfter: 1 }, liveness: { peers: { get: recordOf } } };
+  const replica = {
+    ledger,
+    outletsWork() {},
+    timing: { suspectAfter: 1 },
+    liveness: { peers: { get: recordOf } },
+  };
   const boot = () => {
     const journal = join(folder, "fencing.jsonl");
     const fencing = createPower({
