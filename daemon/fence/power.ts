@@ -108,6 +108,14 @@ export function createPower(deps: PowerDeps): Power {
   const shots = { underWay: 0, endedAt: Number.NEGATIVE_INFINITY };
   const keptOff = new Map<NodeId, () => boolean>();
   const isKeptOff = (node: NodeId): boolean => keptOff.get(node)?.() === true;
+  const staysOff = (node: NodeId): boolean => {
+    const ledger = deps.ledger?.();
+    const shot = ledger?.shots.get(node);
+    // A pair's own shots have no record that a confirmation could mark.
+    const isWished =
+      shot === undefined ? ledger !== undefined && isConfirmedOff(ledger, node) : shot.staysOff;
+    return isWished || isKeptOff(node);
+  };
   const device = (name: string) => {
     const spec = document()?.devices?.find((each) => each.name === name);
     return spec === undefined ? null : { device: openDeviceOf(document()!, spec), timeout: spec.timeout };
@@ -181,8 +189,13 @@ export function createPower(deps: PowerDeps): Power {
         // A wrong outlet may feed another machine.
         async command(outlet, action, timeout) {
           if (action === "off" && doubted(outlet, "wrong")) return false;
+          const wasWished = staysOff(node);
           if (action === "on") await readFirst(node, { device: name, outlet });
           askedInVain.delete(keyOf({ device: name, outlet }));
+          if (!wasWished && staysOff(node)) {
+            doubts.set(name, `an operator has said meanwhile that ${node} stays off`);
+            return false;
+          }
           if (isBarred) {
             doubts.set(name, known.device.trouble() ?? describeUnread(node));
             return false;
@@ -256,13 +269,7 @@ export function createPower(deps: PowerDeps): Power {
         action === "on" && cause === undefined && findings.of(node, outlet) === "off";
       const outlets = order.outlets.filter((outlet) => !isLeftOff(outlet));
       if (outlets.length === 0) return { attempts: [], askedAt: null, trouble: "" };
-      const ledger = deps.ledger?.();
-      const shot = ledger?.shots.get(node);
-      // A pair's own shots have no record that a confirmation could mark.
-      const isWished =
-        shot === undefined ? ledger !== undefined && isConfirmedOff(ledger, node) : shot.staysOff;
-      const staysOff = isWished || isKeptOff(node);
-      if (action === "on" && cause === undefined && staysOff) {
+      if (action === "on" && cause === undefined && staysOff(node)) {
         log.info({ node }, `${node} is not switched on again, because an operator has switched it off`);
         return { attempts: [], askedAt: null, trouble: "" };
       }

@@ -93,15 +93,19 @@ test("F11: a pair needs the reading also of a peer without groups, but no commit
   assert.deepEqual([lacks(), survivor.lacks(alpha, outlet)], [true, false]);
 });
 
-test("F11: a level whose first query fails is a failed level, although that has outlasted the window", async () => {
+function powerOfPair() {
   const { ledger } = cluster(2).world;
   const deps = { journal: "/dev/null", log: pino({ enabled: false }), wallClock: () => 0 };
-  const { power } = createPower({
+  return createPower({
     ...deps,
     now: () => performance.now(),
     document: () => ledger.document,
     ledger: () => ledger,
   });
+}
+
+test("F11: a level whose first query fails is a failed level, although that has outlasted the window", async () => {
+  const { power } = powerOfPair();
   const { attempts } = await power({ node: alpha, action: "off", outlets: [outlet], until: 0 });
   assert.deepEqual(
     attempts.map(({ action, accepted }) => `${action} ${accepted}`),
@@ -118,4 +122,11 @@ test("F11: the verdict takes no answer from before a node's boot", () => {
   assert.equal(answeredAt(), 5);
   world.open(session("alpha", 2));
   assert.equal(answeredAt(), null);
+});
+
+test("F9: a wish that comes during the query before an on keeps the machine off", async (t) => {
+  const { power, readings, keepOff } = powerOfPair();
+  t.mock.method(readings, "expect", () => () => keepOff(alpha, () => true));
+  const { trouble } = await power({ node: alpha, action: "on", outlets: [outlet], until: 0 });
+  assert.match(trouble, /alpha stays off/);
 });
