@@ -173,8 +173,12 @@ export const pingQuorumOf = (pair: Pair, facts: PairFacts): Verdict =>
       )
     : judgePingQuorum(targetsOf(pair, facts), pingQuorumSince(pair, facts));
 
-const pingQuorumSince = (pair: Pair, facts: PairFacts): Millis =>
-  Math.max(facts.heard?.at ?? Number.POSITIVE_INFINITY, newestRounds(pair, facts));
+function pingQuorumSince(pair: Pair, facts: PairFacts): Millis {
+  const heardAt = facts.heard?.at ?? Number.POSITIVE_INFINITY;
+  // A deaf peer is heard until the shot, and each heartbeat would void the round that is under way.
+  const deafSince = facts.heard?.hearsUs === false && pair.evidence === null ? pair.apartSince : null;
+  return Math.max(Math.min(heardAt, deafSince ?? heardAt), newestRounds(pair, facts));
+}
 
 const newestRounds = ({ pings }: Pair, { arbitration }: PairFacts): Millis =>
   (pings.rounds.at(-arbitration.rounds)?.at ?? Number.NEGATIVE_INFINITY) - 1;

@@ -4,7 +4,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { Cluster } from "../lab/cluster.ts";
-import { oneWay } from "../lab/faults.ts";
+import { deaf } from "../lab/faults.ts";
 import { reloadAndRead } from "../lab/reloads.ts";
 import { until } from "../lab/shell.ts";
 
@@ -102,9 +102,10 @@ test("H6: a peer that loses power during the gap is fenced by the next process, 
 });
 
 test("H6: a peer that goes deaf during the gap is fenced too", async () => {
-  // On a busy machine, the fault takes a second to set. After a shorter gap, beta could have the first turn.
+  // On a busy machine, the fault takes a second to set.
   const { ended } = await beginSlowReload(3000);
-  await cluster.lab.faults(oneWay("alpha", "beta"));
+  // With ping quorum, beta would rightly fire whenever alpha's next process starts too late for its turn.
+  await cluster.lab.mute(deaf("beta"));
   await ended;
   await until("alpha to go solo", SETTLED_MS, 100, async () =>
     (await cluster.status("alpha"))?.pair?.phase === "alone" ? true : null,

@@ -224,3 +224,16 @@ test("R8: a reading in a later split is no proof while a further node is silent 
   const cases = [{}, { bystanders: () => [silent] }, { awayAndUntested: () => [silent.node] }];
   assert.deepEqual(cases.map(goesSolo), [true, false, false]);
 });
+
+test("the heartbeats of a deaf peer do not hold up the shot, but going solo needs pings after the last", () => {
+  const holder = side(b, b).pinged();
+  holder.now += 1;
+  assert.equal(holder.heard({ hearsUs: false }).shoots(), undefined, "those pings predate the split");
+  holder.now += 1;
+  // A round with a dead target outlasts a heartbeat.
+  holder.pinged().now += 1;
+  const shot = holder.heard({ hearsUs: false }).shoots();
+  holder.now += 1;
+  assert.deepEqual(holder.answer(shot, "off").consider(), []);
+  assert.equal(holder.pinged().consider()[0]?.type, "solo");
+});

@@ -17,6 +17,8 @@ export interface Drop {
 export interface Mute {
   readonly node: NodeName;
   readonly net: Net;
+  /** The node's own frames still pass. */
+  readonly sends?: boolean;
 }
 
 /** The rule set of these faults, whole: loading it replaces whatever was there. */
@@ -29,7 +31,7 @@ function faultRules(plan: LabPlan, drops: readonly Drop[], mutes: readonly Mute[
       return `    iifname "${from}" oifname "${to}" ${chance}drop`;
     }),
   );
-  const ports = mutes.map(({ node, net }) => nodeOf(plan, node).cards[net].port);
+  const portOf = ({ node, net }: Mute): string => nodeOf(plan, node).cards[net].port;
   return [
     "table bridge faults",
     "delete table bridge faults",
@@ -41,11 +43,11 @@ function faultRules(plan: LabPlan, drops: readonly Drop[], mutes: readonly Mute[
     // Also what goes to the switch's own addresses, and comes from them.
     "  chain ingress {",
     "    type filter hook prerouting priority -300; policy accept;",
-    ...ports.map((port) => `    iifname "${port}" drop`),
+    ...mutes.filter(({ sends }) => !sends).map((mute) => `    iifname "${portOf(mute)}" drop`),
     "  }",
     "  chain egress {",
     "    type filter hook postrouting priority 0; policy accept;",
-    ...ports.map((port) => `    oifname "${port}" drop`),
+    ...mutes.map((mute) => `    oifname "${portOf(mute)}" drop`),
     "  }",
     "}",
     "",
@@ -65,6 +67,9 @@ export function partition(plan: LabPlan, node: NodeName): Drop[] {
 export function oneWay(from: NodeName, to: NodeName): Drop[] {
   return [{ from, to, nets: NETS, percent: 100 }];
 }
+
+/** Nothing reaches the node, not even from the ping targets. */
+export const deaf = (node: NodeName): Mute[] => NETS.map((net) => ({ node, net, sends: true }));
 
 /** Every frame between nodes is lost with this chance, each way. */
 export function loss(plan: LabPlan, percent: number): Drop[] {
