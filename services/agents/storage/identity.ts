@@ -86,7 +86,7 @@ export async function ambiguityOf(
     ? `${other} cannot be read, so ${one} may be a copy of it; repair or detach it`
     : `${name} may mean ${one} or ${other}, and one is a copy of the other; ` +
       "detach the copy, give it another UUID and label on the holder";
-  return `${fault}, or name the disk by its serial number, as /dev/disk/by-id/virtio-… or scsi-…`;
+  return `${fault}, or name the disk by an id of its own, as /dev/disk/by-id/wwn-… or virtio-…`;
 }
 
 /** Throws unless `source` is the disk that the round before this start has looked for. */
