@@ -160,10 +160,12 @@ export function createPower(deps: PowerDeps): Power {
   });
   /** By outlet. A silent device uses up the window of an operator's shot, and would do so at each try. */
   const askedInVain = new Set<string>();
+  const isUnasked = (node: NodeId, outlet: Outlet): boolean =>
+    readings.lacks(node, outlet) && readings.of(node, outlet) === null;
   /** Queries an outlet before it is switched, if nobody has since its node's boot (F11). */
   const readFirst = async (node: NodeId, outlet: Outlet): Promise<void> => {
     const [known, key] = [device(outlet.device)!, keyOf(outlet)];
-    if (!readings.lacks(node, outlet) || readings.of(node, outlet) !== null || askedInVain.has(key)) return;
+    if (!isUnasked(node, outlet) || askedInVain.has(key)) return;
     const answer = readings.expect(node, outlet);
     const read = await known.device.status(outlet.outlet, known.timeout);
     if (read === null) askedInVain.add(key);
@@ -196,7 +198,8 @@ export function createPower(deps: PowerDeps): Power {
             doubts.set(name, `an operator has said meanwhile that ${node} stays off`);
             return false;
           }
-          if (isBarred) {
+          // After a blind "on", a spare outlet would read as on too.
+          if (isBarred || (action === "on" && isUnasked(node, { device: name, outlet }))) {
             doubts.set(name, known.device.trouble() ?? describeUnread(node));
             return false;
           }

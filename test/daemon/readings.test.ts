@@ -8,6 +8,7 @@ import { outletsNow } from "../../daemon/fence/outlets.ts";
 import { createPower } from "../../daemon/fence/power.ts";
 import { Readings } from "../../daemon/fence/readings.ts";
 import type { NodeParts } from "../../daemon/parts.ts";
+import { openDeviceOf } from "../../fencing/devices/open.ts";
 import { alpha, document, readyWorld, session } from "../ledger/world.ts";
 
 const outlet = { device: "pdu", outlet: "1" };
@@ -96,12 +97,13 @@ test("F11: a pair needs the reading also of a peer without groups, but no commit
 function powerOfPair() {
   const { ledger } = cluster(2).world;
   const deps = { journal: "/dev/null", log: pino({ enabled: false }), wallClock: () => 0 };
-  return createPower({
+  const power = createPower({
     ...deps,
     now: () => performance.now(),
     document: () => ledger.document,
     ledger: () => ledger,
   });
+  return { ...power, device: openDeviceOf(ledger.document!, ledger.document!.devices![0]!) };
 }
 
 test("F11: a level whose first query fails is a failed level, although that has outlasted the window", async () => {
@@ -111,6 +113,18 @@ test("F11: a level whose first query fails is a failed level, although that has 
     attempts.map(({ action, accepted }) => `${action} ${accepted}`),
     ["off false", "status false"],
   );
+});
+
+test("F11: an outlet that has answered no query is not switched on", async (t) => {
+  const { power, device } = powerOfPair();
+  const command = t.mock.fn(async () => true);
+  t.mock.method(device, "sparing", () => ({ ...device, command }));
+  const on = () => power({ node: alpha, action: "on", outlets: [outlet], until: 0 });
+  await on();
+  assert.equal(command.mock.callCount(), 0);
+  t.mock.method(device, "status", async () => "off");
+  await on();
+  assert.equal(command.mock.callCount(), 1);
 });
 
 test("F11: the verdict takes no answer from before a node's boot", () => {
