@@ -64,14 +64,15 @@ async function tryLogin(
   outlet: string,
   state: "on" | "off",
 ): Promise<Answer> {
-  const wrongly = () => readingIn({ outage: "unauthorised", files }, spec, outlet);
-  const first = await wrongly();
+  const wrongly = (word: "first" | "last") =>
+    readingIn({ outage: "unauthorised", files, word }, spec, outlet);
+  const first = await wrongly("first");
   if (first !== null) return first;
   for (let tries = 1; (await readingIn({ outage: null, files }, spec, outlet)) !== state; tries++) {
     if (tries === BUSY.tries) return state;
     await sleep(BUSY.pause * tries);
   }
-  return wrongly();
+  return wrongly("last");
 }
 
 export interface Trials {
@@ -154,7 +155,7 @@ export function ownLoginAdvice(document: ClusterDocument | null): string[] {
     `no trial has shown how the agent of ${named.join(", ")} reads a failed login, or it says "off" then. ` +
       "An outlet that is off before the shot therefore needs `leasehold fence confirm`. " +
       "To avoid that, let the agent log in at each call, " +
-      "with a password-file that has only the password, and exit with 1 if refused",
+      "with a password-file that has only the password, in one word, and exit with 1 if refused",
   ];
 }
 

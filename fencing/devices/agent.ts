@@ -206,7 +206,7 @@ async function inputOf(spec: RemoteDeviceSpec, metadata: Metadata, trial?: Trial
     // Many agents only look whether a flag is there: ssl_insecure=0 would switch verification off.
     if (parameter?.type === "boolean" && !isYes(value) && !isYes(parameter.default ?? "")) continue;
     const right = secret ? await readSecret(value) : value;
-    const text = secret && trial?.outage === "unauthorised" ? falsified(right) : right;
+    const text = secret && trial?.outage === "unauthorised" ? falsified(right, trial.word) : right;
     if (secret) secrets.push(text);
     if (parameter?.current === "password" && metadata.parameters.has("ipmitool_path"))
       variables.IPMI_PASSWORD = text;

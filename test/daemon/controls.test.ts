@@ -144,6 +144,19 @@ test(
   },
 );
 
+test("R8: either word of a secret may be the password", AS_ROOT, async (t) => {
+  for (const [secret, password, scheme] of [
+    ["right http", "$1", "$2"],
+    ["http right", "$2", "$1"],
+  ] as const) {
+    const login = `set -- $password; [ ${scheme} = http ] || exit 1
+      [ ${password} = right ] || off`;
+    const { ask, touch } = await bmcs(t, login, { secret });
+    touch("alpha.off");
+    assert.equal((await ask("status")).askedAt, null, secret);
+  }
+});
+
 test("R8: a password with a blank or an equals sign gets its trial", AS_ROOT, async (t) => {
   for (const secret of ["correct horse", "k7=Qz9x"]) assert.notEqual(falsified(secret), secret);
   const { ask, touch } = await bmcs(t, "[ $password = k7=Qz9x ] || exit 1", { secret: "k7=Qz9x" });

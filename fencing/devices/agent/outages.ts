@@ -59,20 +59,26 @@ const WRONG_LOGIN = "leasehold-trial";
 /** JSON, XML, a list of settings, or a URL. */
 const WITH_FIELDS = /^[{[].*".*[}\]]$|^<\w.*>$|^\w+=.*[\s;&,]\w+=|^\w+:\/\//;
 
+const WORD = /[^\s:,;|]+/g;
+
 /**
- * Changes the last letter or digit. A secret of another form could fail in the agent, and never reach the device. So
- * could any change to one with several fields, whose trial is left to the wrong user.
+ * Changes the last letter or digit of a word. A secret of another form could fail in the agent, and never reach the
+ * device. Either of two words may be the password. With more fields, the trial is left to the wrong user.
  */
-export function falsified(secret: string): string {
-  if (WITH_FIELDS.test(secret)) return secret;
-  const other = secret.replace(/[a-z\d](?=[^a-z\d]*$)/i, (last) => (last === "1" ? "2" : "1"));
-  return other === secret ? WRONG_LOGIN : other;
+export function falsified(secret: string, word: Trial["word"] = "last"): string {
+  const words = [...secret.matchAll(WORD)];
+  if (WITH_FIELDS.test(secret) || words.length > 2) return secret;
+  const end = word === "first" ? (words[1]?.index ?? secret.length) : secret.length;
+  const head = secret.slice(0, end).replace(/[a-z\d](?=[^a-z\d]*$)/i, (last) => (last === "1" ? "2" : "1"));
+  return (secret.startsWith(head) ? WRONG_LOGIN : head) + secret.slice(end);
 }
 
 export interface Trial {
   /** Null to see whether the agent works with these files at all. */
   readonly outage: Outage | null;
   readonly files: keyof typeof FILES;
+  /** Which word of the secret is wrong, if `unauthorised`. */
+  readonly word?: "first" | "last";
 }
 
 export function specIn({ outage }: Trial, spec: RemoteDeviceSpec): RemoteDeviceSpec {
