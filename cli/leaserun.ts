@@ -202,7 +202,7 @@ export async function supervise(
       expectContainers();
       void secure(containers!, id, client).then(warn);
     },
-    onPodman: (id, monitor) => void securePodman(containers!, id, monitor).then(warn),
+    onPodman: (...found) => void securePodman(containers!, ...found).then(warn),
     onUnguarded: (program) => warn(describeGuest(program)),
     onLeftovers: (names) => {
       leftovers = names;

@@ -46,18 +46,21 @@ sub may_order {
 }
 # When each client was first seen, or 0 once it is dealt with.
 my %client_since;
+my (@new_podmans, $awaits_podman);
 sub look_at_client {
   my ($pid, $program, $is_last) = @_;
   my (undef, @words) = split(/\0/, get("/proc/$pid/cmdline"));
   if ($program eq 'conmon') {
     my ($id) = "@words " =~ /-c ([\da-f]{64}) / or return;
+    # The monitor of an exec has another's container.
+    return if "@words " =~ / --exec-process-spec /;
+    $user_of_podman{$id} //= user_of($pid);
     if ("@words " =~ / --rm /) { $of_podman{$id} = 1 if $is_last && may_order($pid) }
-    # The monitor of an exec has another's container. One without a session of its own is about to fork and exit.
-    elsif ("@words " !~ / --exec-process-spec / && (status_of($pid))[3] == $pid && !$client_since{$id}++) {
-      report('podman', $id, $pid);
-    }
+    # One without a session of its own is about to fork and exit.
+    elsif ((status_of($pid))[3] == $pid && !$client_since{$id}++) { push(@new_podmans, [$id, $pid]) }
     return;
   }
+  $awaits_podman = 1 if $program eq 'podman' && awaited_by($program, @words);
   return if $program eq 'podman' && ("@words" =~ s/(^| )(run|start|exec) .*//sr) !~ /(^| )(-[rcH]|--(remote|url|conn))/
     && join('', map { get("$_/containers/containers.conf") } '/etc', "$ENV{HOME}/.config") !~ /^\s*remote\s*=\s*t/m
     && get("/proc/$pid/environ") !~ /(^|\0)CONTAINER_(HOST|CONNECTION)=/;
@@ -84,6 +87,7 @@ sub look_at_client {
 # A job with very many processes must not delay its kill.
 sub look_at_clients {
   my ($until, $is_last) = @_;
+  $awaits_podman = 0;
   my @pids = $ENV{LABEL} ? ($$) : ();
   for (my $i = 0; $i < @pids && ($i < 100 || now() < $until); $i++) {
     my $pid = $pids[$i];
@@ -91,5 +95,10 @@ sub look_at_clients {
     look_at_client($pid, "$1", $is_last) if $names =~ /^(docker(-compose)?|nerdctl|podman(-remote)?|conmon)$/m;
     opendir(my $threads, "/proc/$pid/task") or next;
     push(@pids, map { split(' ', get("/proc/$pid/task/$_/children")) } grep { /\d/ } readdir($threads));
+  }
+  for my $found (splice(@new_podmans)) {
+    my ($id, $monitor) = @$found;
+    $is_awaited{$id} = $awaits_podman if user_of($monitor) eq $>;
+    report('podman', $id, $monitor, $awaits_podman);
   }
 }`;

@@ -39,9 +39,10 @@ export function containersOfJob(command: readonly string[], earlier: number): Jo
   const folders = [...PATH.split(":"), ...CLIENT_FOLDERS];
   const hasEngine = ENGINES.some((engine) => folders.some((folder) => existsSync(join(folder, engine))));
   const LABEL = `job-guard=${randomUUID()}`;
+  const BEGAN = new Date(performance.timeOrigin).toISOString();
   const containers = {
     command,
-    ofGuard: { ...kept, ENGINE_PATH: folders.join(":"), LABEL, EARLIER: String(earlier) },
+    ofGuard: { ...kept, ENGINE_PATH: folders.join(":"), LABEL, EARLIER: String(earlier), BEGAN },
   };
   // The command itself dies with its guard, before any last look. Its container therefore gets a label.
   const first = WRAPS.test(command[0] ?? "")
@@ -107,7 +108,7 @@ export async function secure(containers: JobContainers, id: string, client: stri
 
 /** For the guard. The tables have the ids of the job's containers. */
 export const PERL_CONTAINER = String.raw`
-my (%of_docker, %of_podman);
+my (%of_docker, %of_podman, %user_of_podman, %is_awaited);
 sub has_containers { return $ENV{ENGINE} || %of_docker }
 sub processes_of_docker {
   %of_docker && opendir(my $folder, '/proc') or return;
@@ -131,6 +132,11 @@ sub end_containers {
   my ($engine, @which) = @_;
   my @filters = map { "--filter=$_" } @which, map { "status=$_" } qw(created running paused);
   my @ids = ask_engine($engine, 'ps', '-aq', @filters);
+  # A restart ends the client, whether by hand or by a policy. These orders await that start, or cancel it.
+  if (!@ids && !$? && (my @exited = ask_engine($engine, 'ps', '-aq', map { "--filter=$_" } @which))) {
+    ask_engine($engine, @$_, @exited) for ['update', '--restart=no'], ['stop', '-t', '0'];
+    @ids = ask_engine($engine, 'ps', '-aq', @filters);
+  }
   # A container can outlive its engine, and an engine that hangs may yet start one.
   return !$? || $? >> 8 && !has_young_container() if !@ids;
   ask_engine($engine, 'kill', @ids);
@@ -145,6 +151,28 @@ sub has_containers_left {
   kill('KILL', keys %processes);
   my $is_left = %of_docker && !end_containers('docker', map { "id=$_" } keys %of_docker);
   return $is_left || $ENV{ENGINE} && !end_containers($ENV{ENGINE}, "label=$ENV{LABEL}");
+}
+sub user_of { return (get("/proc/$_[0]/status") =~ /^Uid:\s+(\d+)/m)[0] }
+# After a restart by hand, a container of Podman has a conmon outside the job.
+sub end_restarted_podmans {
+  my $end = now() + 30000;
+  for (my $calm_looks = 0; %user_of_podman && $calm_looks++ < 2 && now() < $end; select(undef, undef, undef, 0.02)) {
+    opendir(my $folder, '/proc') or return;
+    for my $pid (grep { /^\d+$/ && get("/proc/$_/comm") =~ /^(podman|conmon)$/ } readdir($folder)) {
+      my ($words, $user) = (get("/proc/$pid/cmdline"), user_of($pid));
+      my $is_ours = $words =~ /\0-c\0([\da-f]{64})\0/ && ($user_of_podman{$1} // -1) == $user;
+      my $may_restart = $words =~ /\0restart\0/ && $words !~ /\0(run|exec|-c)\0/;
+      $calm_looks = 0 if $is_ours ? kill('KILL', children_of($pid)) : $may_restart;
+    }
+  }
+}
+# As securePodman, which cannot act while leasehold stands still.
+sub secure_podmans {
+  my @which = map { "--filter=id=$_" } keys %is_awaited or return;
+  my @list = (qw(podman ps -aq --no-trunc), @which, map { "--filter=restart-policy=$_" } qw(always unless-stopped));
+  my @ids = ask_engine(@list) or return;
+  my %is_older = map { $_ => 1 } ask_engine(@list, "--filter=until=$ENV{BEGAN}");
+  ask_engine('podman', 'update', '--restart=no', $_) for grep { $is_awaited{$_} || !$is_older{$_} } @ids;
 }
 # The kill has also ended the process that would have removed them, and their names would stay taken.
 sub remove_podmans {

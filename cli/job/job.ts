@@ -9,7 +9,7 @@
  *                     started PID [LIMIT SLACK]
  *                     confined PID      the guard cannot leave its cgroup
  *                     container ID PID  this client has Docker run that container
- *                     podman ID PID     this conmon of the job watches that container
+ *                     podman ID PID 0|1 this conmon of the job watches that container; 1 if a client waits
  *                     unguarded PROGRAM a client waits for work that the guard cannot end
  *                     exited NAME...    the command has exited, and these processes run on
  *                     survivors PID...  processes that SIGKILL has not ended; none for a container
@@ -48,7 +48,7 @@ export interface JobRequest {
   /** A kill of this process's unit would take the guard along. */
   onConfined(): void;
   onContainer?(id: string, client: string): void;
-  onPodman?(id: string, monitor: string): void;
+  onPodman?(id: string, monitor: string, isAwaited: boolean): void;
   onUnguarded?(program: string): void;
 }
 
@@ -182,9 +182,9 @@ async function attend(
     const [type, ...rest] = line.split(" ");
     outcome.hasAnswered = true;
     if (type === "now") deadline.extend(Math.floor(Number(rest[0]) + timeLeft()));
-    if (type === "confined") void outlastUnit(rest[0]!, deadline, onConfined);
+    if (type === "confined") void outlastUnit(rest[0]!, () => tag?.limit, deadline, onConfined);
     if (type === "container") onContainer?.(rest[0]!, rest[1]!);
-    if (type === "podman") onPodman?.(rest[0]!, rest[1]!);
+    if (type === "podman") onPodman?.(rest[0]!, rest[1]!, rest[2] === "1");
     if (type === "unguarded") onUnguarded?.(rest[0]!);
     if (type === "exited") onLeftovers(rest);
     if (type === "survivors") onSurvivors(rest.join(", "));

@@ -99,10 +99,20 @@ sub find_orphans {
   return scalar(@orphans);
 }
 my ($job, $code);
+# It only keeps a user's namespaces. Without it, all Podman of that user fails after a kill.
+sub is_pause_of_podman {
+  return (get("/proc/$_[0]/cmdline") eq "catatonit\0-P\0" || get("/proc/$_[0]/comm") eq "podman pause\n")
+    && (status_of($_[0]))[1] == $$ && get("/proc/$_[0]/status") =~ /^NSpid:\s+\d+$/m && !children_of($_[0]);
+}
+sub has_only_pauses {
+  my @children = children_of($$);
+  is_pause_of_podman($_) or return 0 for @children;
+  return @children > 0;
+}
 # Returns whether a child is left.
 sub reap {
   while ((my $pid = waitpid(-1, $WNOHANG)) >= 0) {
-    return 1 if $pid == 0;
+    return !has_only_pauses() if $pid == 0;
     $code //= $? & 127 ? 128 + ($? & 127) : $? >> 8 if $pid == $job;
   }
   return 0;
@@ -117,7 +127,7 @@ sub end_job {
   while ($is_left) {
     select(undef, undef, undef, $has_reported ? 0.2 : 0.001);
     kill_cgroup($cgroup) if $cgroup;
-    my @left = descendants();
+    my @left = grep { !is_pause_of_podman($_->{pid}) } descendants();
     # A process that forks cannot outrun a signal to its group. A session that the job has made holds nothing else.
     kill('KILL', $_->{pid}, $_->{session} == $our_session ? () : -$_->{group}) for @left;
     @left = map { $_->{pid} } grep { $_->{state} ne 'Z' } @left;
@@ -131,6 +141,8 @@ sub end_job {
     report('survivors') if $tries == 3;
     sleep(1) if $tries > 1;
   }
+  end_restarted_podmans();
+  secure_podmans();
   remove_podmans();
 }
 

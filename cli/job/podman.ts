@@ -27,11 +27,19 @@ export async function securePodman(
   containers: JobContainers,
   id: string,
   monitor: string,
+  isAwaited: boolean,
 ): Promise<string | null> {
   const which = `the job's container ${id.slice(0, 12)}`;
   try {
     const ask = engineOf(monitor, containers);
     if (!AT_BOOT.test((await ask("inspect", POLICY, id)).stdout)) return null;
+    const madeAt = Number((await ask("inspect", "--format={{.Created.UnixMilli}}", id)).stdout);
+    // It is the machine's, as when a backup stops and starts a server.
+    if (!isAwaited && madeAt < performance.timeOrigin)
+      return (
+        `the container ${id.slice(0, 12)} ends with this job, and starts at boot without the lease. ` +
+        "If it is to stay, start it by its unit, or with: systemd-run -p KillMode=process podman start NAME"
+      );
     if (await ask("update", "--restart=no", id).catch(() => null)) return POLICY_REMOVED;
     // Podman can change it from 5.1 on. To remove the container would lose its files.
     await ask("stop", "--time=0", id);

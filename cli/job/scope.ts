@@ -1,17 +1,21 @@
 /** Has systemd's help where a kill or a freeze of this process's unit would take the job's guard along (G13). */
+
 import { execFile, spawn } from "node:child_process";
 import { EventEmitter } from "node:events";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import type { Socket } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { cgroupMount } from "../../services/agents/cgroup.ts";
+import { cgroupMount, PODMAN_PAUSE } from "../../services/agents/cgroup.ts";
 import { CLOCK_CALL, PERL_CGROUPS, PERL_CLOCK } from "../../services/agents/perl.ts";
 
 const LOOK_MS = 250;
 const METHOD =
   "org.freedesktop.systemd1 /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager StartTransientUnit";
-/** It kills the scope at the guard's deadline, or when its input ends with this process. An empty line dismisses it. */
+/**
+ * It kills the scope at the guard's deadline, or when its input ends with this process. An empty line dismisses it.
+ * With a TAG, it kills only the processes that have it.
+ */
 const SENTINEL = String.raw`
 my ($clock_gettime, $input, $deadline) = (${CLOCK_CALL}, '', 0);
 ${PERL_CLOCK}
@@ -23,7 +27,11 @@ while (1) {
   sysread(STDIN, $input, 65536, length $input) or last;
   while ($input =~ s/^(.*)\n//) { $1 eq '' ? exit : ($deadline = $1) }
 }
-kill_cgroup($ENV{SCOPE}), select(undef, undef, undef, 0.01) while is_populated($ENV{SCOPE})`;
+while (is_populated($ENV{SCOPE})) {
+  if (!$ENV{TAG}) { kill_cgroup($ENV{SCOPE}) }
+  else { kill('KILL', grep { get("/proc/$_/limits") =~ / $ENV{TAG} / } processes($ENV{SCOPE})) or last }
+  select(undef, undef, undef, 0.01);
+}`;
 
 /** The guard's deadline, on its clock. It emits "later". */
 export class Deadline extends EventEmitter {
@@ -77,11 +85,12 @@ function giveScope(pid: string, onFailure: () => void): void {
 }
 
 /** Returns the function that dismisses it. */
-function postSentinel(scope: string, deadline: Deadline, onFailure: () => void): () => void {
+function postSentinel(scope: string, tag: string, deadline: Deadline, onFailure: () => void): () => void {
   const env = {
     PATH: "/usr/bin:/bin",
     XDG_RUNTIME_DIR: `/run/user/${process.getuid?.()}`,
     SCOPE: join(cgroupMount(), scope),
+    TAG: tag,
     SENTINEL,
   };
   // Without a dollar sign, which systemd-run may expand.
@@ -101,27 +110,38 @@ function postSentinel(scope: string, deadline: Deadline, onFailure: () => void):
 
 /**
  * For a guard that may not move itself. A user's systemd may end at a logout, so that user's guard stays. Each scope
- * that the job makes there gets a sentinel beside it instead.
+ * that the job makes or enters there gets a sentinel beside it instead.
  */
-export async function outlastUnit(guard: string, deadline: Deadline, onFailure: () => void): Promise<void> {
+export async function outlastUnit(
+  guard: string,
+  tag: () => string | undefined,
+  deadline: Deadline,
+  onFailure: () => void,
+): Promise<void> {
   if (!existsSync("/run/systemd/system")) return;
   if (process.getuid?.() === 0) return giveScope(guard, onFailure);
   const sentinels = new Map<string, () => void>();
+  /** An orphan in a container is no descendant, so these stay for as long as their scope. */
+  const ofEntered = new Map<string, () => void>();
   for (; runs(guard); await sleep(LOOK_MS, undefined, { ref: false })) {
     const job = descendantsOf(guard);
     const cgroups = [...new Set(job.map(cgroupOf))];
     const scopes = cgroups.map(scopeOf);
     for (const [scope, dismiss] of sentinels)
       if (!scopes.includes(scope) && sentinels.delete(scope)) dismiss();
-    for (const cgroup of cgroups) {
+    for (const [scope, dismiss] of ofEntered)
+      if (!existsSync(join(cgroupMount(), scope)) && ofEntered.delete(scope)) dismiss();
+    for (const cgroup of cgroups.filter((each) => !PODMAN_PAUSE.test(each))) {
       const scope = scopeOf(cgroup);
       // A desktop's terminal has other programs, and so has a container that the job has only entered.
       if (scope === undefined || sentinels.has(scope) || scope === scopeOf(cgroupOf("self"))) continue;
       if (pidsIn(join(cgroupMount(), cgroup, "cgroup.procs")).every((pid) => job.includes(pid)))
-        sentinels.set(scope, postSentinel(scope, deadline, onFailure));
+        sentinels.set(scope, postSentinel(scope, "", deadline, onFailure));
+      else if (!ofEntered.has(scope) && tag() !== undefined)
+        ofEntered.set(scope, postSentinel(scope, tag()!, deadline, onFailure));
     }
   }
-  for (const dismiss of sentinels.values()) dismiss();
+  for (const dismiss of [...sentinels.values(), ...ofEntered.values()]) dismiss();
 }
 
 /** The signal by which systemd stops this process's unit, and the milliseconds until its kill; or its defaults. */

@@ -28,6 +28,7 @@ import { describeMountStep, jobFault, mountFault } from "../outliving/mounts.ts"
 import {
   describeCleanup,
   describeFalseParts,
+  describeRootlessPodman,
   sharedUnitFault,
   stopCommandFault,
 } from "../outliving/units.ts";
@@ -153,7 +154,8 @@ async function foreignUnits(document: ClusterDocument, sources: ForeignSources):
             : null) ??
           sharedUnitFault(document.groups, spec, unit, states) ??
           describeFalseParts(unit, state) ??
-          (spec.proofs === "hard" ? describeCleanup(spec, unit, state) : null);
+          (spec.proofs === "hard" ? describeCleanup(spec, unit, state) : null) ??
+          describeRootlessPodman(unit, state);
         if (fault !== null) found.push({ group, address: null, text: fault, advice: true });
       }
       for (const starter of await sources.starters(unit, state, ours.has(unit)))

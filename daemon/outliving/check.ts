@@ -18,6 +18,7 @@ import {
   type AskUnits,
   describeCleanup,
   describeFalseParts,
+  describeRootlessPodman,
   groupWithTwinOf,
   type PeerUnits,
   reliesOnGuard,
@@ -133,8 +134,10 @@ export async function withOutlivingChecks(
       if (misuse !== null) refuse(`${member.name}: ${misuse}`);
       if (saysAny) continue;
       const state = member.type === "unit" ? states.get(member.unit) : undefined;
-      const falsePart = state && describeFalseParts(workOf(member)!, state);
-      if (falsePart) warnings.push(`group ${group.name}: ${falsePart}`);
+      for (const describe of [describeFalseParts, describeRootlessPodman]) {
+        const advice = state && describe(workOf(member)!, state);
+        if (advice) warnings.push(`group ${group.name}: ${advice}`);
+      }
       const everywhere = isInForce || member.type !== "unit" ? [] : [states, ...peers.values()];
       const left = [...new Set(everywhere.flatMap((each) => each.get(workOf(member)!)?.leftUnits ?? []))];
       if (left.length > 0)

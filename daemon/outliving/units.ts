@@ -72,6 +72,17 @@ export function describeFalseParts(unit: string, { isUmbrella, onlyStops = [] }:
         `run: systemctl disable ${other}; systemctl add-wants ${unit} ${other}`;
 }
 
+/** Podman's pause process cannot leave a unit of the system, and dies with it. */
+export function describeRootlessPodman(unit: string, { user = "", starts = [] }: UnitState): string | null {
+  const text = starts.flat().join(" ");
+  if (/^(root|0)?$/.test(user) || !/\bpodman .*\b(run|start)\b/.test(text) || /podman unshare/.test(text))
+    return null;
+  return (
+    `after a kill of ${unit}, Podman may fail for ${user} until a reboot; run loginctl enable-linger ${user}, ` +
+    `and give the unit: ExecStartPre=+su - ${user} -s /bin/sh -c 'podman unshare true'`
+  );
+}
+
 /** A unit has one permit, so it runs for only one of the groups that name it or have it as a part (R15). */
 export function sharedUnitFault(
   groups: readonly GroupSpec[],

@@ -181,3 +181,6 @@ export function removeCgroup(path: string): void {
     // In use again, or gone already.
   }
 }
+
+/** Its one process only keeps a user's namespaces. Without it, all Podman of that user fails after a kill. */
+export const PODMAN_PAUSE = /\/podman-pause[-\w]*\.scope$/;

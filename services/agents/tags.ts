@@ -9,7 +9,7 @@ import { createHash } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, readlinkSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import type { Millis } from "../../consensus/core/types.ts";
-import { type Cgroups, cgroupMount, emptyCgroup, isPopulated, processesIn } from "./cgroup.ts";
+import { type Cgroups, cgroupMount, emptyCgroup, isPopulated, PODMAN_PAUSE, processesIn } from "./cgroup.ts";
 import { hasSystemd } from "./systemctl.ts";
 
 const DEFAULT_SLACK_NS = 50_000;
@@ -69,7 +69,7 @@ export function userSlice(): string {
 }
 
 function scopesBelow(cgroup: string): string[] {
-  if (cgroup.endsWith(".scope")) return [cgroup];
+  if (cgroup.endsWith(".scope")) return PODMAN_PAUSE.test(cgroup) ? [] : [cgroup];
   return attempt(() => readdirSync(cgroup, { withFileTypes: true }), []).flatMap((entry) =>
     entry.isDirectory() ? scopesBelow(join(cgroup, entry.name)) : [],
   );
@@ -115,6 +115,7 @@ export async function emptyMember(
 /** `scopesOf` for the service guard. It needs PERL_CGROUPS. */
 export const PERL_SCOPES = String.raw`sub scopes {
   my ($place, $tag) = @_;
+  return if $place =~ ${PODMAN_PAUSE};
   if ($place =~ /\.scope$/) {
     my @pids = processes($place);
     my $count = $place =~ /\/session-\w+\.scope$/ ? ${SAMPLE} : 1;

@@ -76,6 +76,7 @@ export interface UnitState {
   readonly parts: ReadonlyMap<string, UnitState>;
   /** It is a part that a timer, path or socket starts, so it comes and goes, and may fail. */
   readonly isOnDemand?: true;
+  readonly user?: string;
   readonly pidFiles?: readonly string[];
   /** Its server runs by its pid file although the unit is down, as certbot leaves nginx. */
   readonly strayPid?: number | undefined;
@@ -128,6 +129,7 @@ export const PROPERTIES = [
   "NRestarts",
   "PIDFile",
   "WorkingDirectory",
+  "User",
   ...["ExecStartPre", "ExecStart", "ExecStartPost", "ExecStop", "ExecStopPost"],
   ...["Wants", "Requires", "BindsTo", "Upholds", "OnSuccess", "ConsistsOf", "BoundBy", "PropagatesStopTo"],
 ];
@@ -328,6 +330,7 @@ export function stateOf(
     starts: commandsIn(output, "ExecStart"),
     stops: commandsIn(output, "ExecStop"),
     workingDirectory: value("WorkingDirectory").replace(/^[-!]/, "") || "/",
+    user: value("User"),
     pidFiles: pidFilesOf(value("Id") || unit, value("PIDFile")),
     wasRestarted: Number(value("NRestarts")) > 0,
     mainPid: Number(value("MainPID")),

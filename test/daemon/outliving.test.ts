@@ -41,6 +41,16 @@ test("G8: such a unit that is in force gets a warning, unless its group gives up
   assert.match(await said(EXPORT, "", "hard"), /^refused: /);
 });
 
+test("a unit with User= is told to start Podman's pause process outside itself", async () => {
+  const line = (key: string, words: string) =>
+    `${key}={ path=/x ; argv[]=${words} ; ignore_errors=no ; status=0/0 }\n`;
+  const start = line("ExecStart", "podman run --cgroups=split --replace --name db db");
+  assert.equal(await said(start), "");
+  const [, advised = ""] = (await said(`User=app\n${start}`)).split("ExecStartPre=+");
+  assert.match(advised, /^su - app /);
+  assert.equal(await said(`User=app\n${line("ExecStartPre", advised)}${start}`), "");
+});
+
 test("G14: a job that a unit's timer starts by a target must be a part or a member", () => {
   const state = { ...stateOf("a.service", "", "/", "", new Map()), furtherJobs: ["bill.service"] };
   const faultOf = (members: string) =>

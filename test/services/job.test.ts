@@ -8,6 +8,7 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   writeFileSync,
 } from "node:fs";
@@ -231,7 +232,12 @@ function engineFor(name: string) {
   const folder = mkdtempSync(`${top}/${name}-`);
   const engine = `#!/bin/sh
     case $* in
-    ps*id=${ID}*) [ ! -e ${folder}/made ] || echo ${ID};;
+    ps*until=*) [ ! -e ${folder}/older ] || echo ${ID};;
+    ps*id=${ID}*status=*) [ ! -e ${folder}/made ] || echo ${ID};;
+    ps*id=${ID}*) echo ${ID};;
+    stop*${ID}) rm ${folder}/queued;;
+    update*${ID}) touch ${folder}/updated;;
+    inspect*Created*) [ -e ${folder}/older ] && echo 0 || date +%s%3N;;
     kill*${ID} | rm*${ID}) rm ${folder}/made;;
     inspect*) echo always;;
     esac`;
@@ -240,12 +246,15 @@ function engineFor(name: string) {
   const heap = "syscall(9, 0xc000000000, 4096, 3, 0x32, -1, 0); syscall(0, 0, 0xc000000000, 4096)";
   for (const verb of ["run", "exec", "wait", "attach", "logs"])
     writeFileSync(`${folder}/${verb}`, `${heap}; open(F, ">made"); sleep 60`);
+  const client = (program: string, words: string, wrapper = ""): string =>
+    `cd ${folder}; mkdir a; cp /usr/bin/perl a/${program}; ln -s ${program} a/link
+    echo /containers/${ID}/wait | ${wrapper} a/link ${words}`;
   return {
+    folder,
     runs: (): boolean => existsSync(`${folder}/made`),
     before: ["env", `PATH=${folder}:${process.env.PATH}`],
-    client: (program: string, words: string): string =>
-      `cd ${folder}; mkdir a; cp /usr/bin/perl a/${program}; ln -s ${program} a/link
-      echo /containers/${ID}/wait | a/link ${words}`,
+    client,
+    monitor: client("conmon", `run -c ${ID} x`, "setsid -w"),
   };
 }
 
@@ -255,9 +264,8 @@ test(
   async () => {
     const typed = ["lease", "box", "--", "podman", "run", "-d", "--restart", "always", "db"];
     await assert.rejects(promisify(execFile)(`${top}/leasehold`, typed), /remove --restart/);
-    const { before, client } = engineFor("policy");
-    const script = client("conmon", `run -c ${ID} x`).replace("| a/link", "| setsid -w a/link");
-    const { said } = lease("policy", script, before);
+    const { before, monitor } = engineFor("policy");
+    const { said } = lease("policy", monitor, before);
     await until("its policy", () => /restart policy was removed/.test(said()));
   },
 );
@@ -285,6 +293,55 @@ test("G13: so does one that begins while leasehold stands still", ON_X64, async 
   await until("its container", runs);
   child.kill("SIGKILL");
   await until("its end", () => !runs());
+});
+
+test("G13: a restart that the engine has queued is cancelled before the release", ON_X64, async () => {
+  const { runs, before, client, folder } = engineFor("queued");
+  const { child } = lease("queued", client("docker", "run db"), before);
+  await until("its container", runs);
+  renameSync(`${folder}/made`, `${folder}/queued`);
+  child.kill("SIGKILL");
+  await until("its end", () => !existsSync(`${folder}/queued`));
+});
+
+test("G13: the guard takes Podman's policy off if leasehold stands still", ON_X64, async () => {
+  const { runs, before, monitor, folder } = engineFor("still");
+  const { child } = lease("still", `echo begun >&2; read line; ${monitor}`, before);
+  await once(child.stderr, "data");
+  child.kill("SIGSTOP");
+  child.stdin.write("\n");
+  await until("its container", runs);
+  child.kill("SIGKILL");
+  await until("its policy", () => existsSync(`${folder}/updated`));
+});
+
+test("G13: a container that Podman had before the job keeps its policy", ON_X64, async () => {
+  const { before, monitor, folder } = engineFor("older");
+  writeFileSync(`${folder}/older`, "");
+  const { child, said } = lease("older", monitor, before);
+  await until("the warning", () => /ends with this job, and starts at boot/.test(said()));
+  child.kill("SIGTERM");
+  await once(child, "exit");
+  assert.equal(existsSync(`${folder}/updated`), false);
+});
+
+test("G13: a container of Podman that was restarted by hand ends with the job", ON_X64, async () => {
+  const { runs, before, monitor, folder } = engineFor("byhand");
+  const { child } = lease("byhand", monitor, before);
+  await until("its container", runs);
+  const script = '$| = 1; fork or print("up"), sleep 60; wait; exit $?';
+  const outside = spawn(`${folder}/a/conmon`, ["-e", script, "--", "-c", ID]);
+  started.push(outside);
+  await once(outside.stdout, "data");
+  child.kill("SIGKILL");
+  assert.deepEqual(await once(outside, "exit"), [9, null]);
+});
+
+test("G13: the pause process of rootless Podman is no leftover", async () => {
+  const script = `perl -e '$0 = "podman pause"; fork and exit; sleep 20' </dev/null >/dev/null 2>&1`;
+  const { child, said } = lease("pause", script);
+  await once(child, "close");
+  assert.doesNotMatch(said(), /are killed/);
 });
 
 test("G13: a detached container stays, and leasehold warns of work that it cannot end", ON_X64, async () => {

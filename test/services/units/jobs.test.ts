@@ -55,4 +55,19 @@ test("G13: so does a user's job that has gone to a scope of that user's manager"
     await until(`the job's end after ${order}`, async () => !/apart|\/run-/.test(await cgroups()));
   }
   await machine.run(["systemctl", "kill", "-sKILL", "own-STOP"]);
+
+  // As after `podman exec`, the scope has another's process too.
+  const scope = `$(findmnt -fnt cgroup2 -o TARGET)$(sed -n s/^0:://p /proc/$(pgrep -nf "^[/a-z]*sleep 777")/cgroup)`;
+  const user = `runuser -u worker -- env XDG_RUNTIME_DIR=/run/user/${uid}`;
+  await machine.run(["systemd-run", "sh", "-c", `${user} systemd-run --user --scope --unit=box sleep 777`]);
+  await until("the container", async () => /box\.scope/.test(await cgroups()));
+  await machine.write("/run/job.mjs", LEASEHOLD.replace(/\["systemd-run.*/, '["sh", "-c", "sleep 778; :"];'));
+  await machine.run(["systemd-run", "--unit=enters", ...settings, process.execPath, "/run/job.mjs"]);
+  const sleepers = () => machine.run(["ps", "-u", "worker", "-o", "args"]);
+  await until("the job", async () => /^sleep 778/m.test(await sleepers()));
+  await machine.run(["sh", "-c", `pgrep -fx "sleep 778" >${scope}/cgroup.procs`]);
+  await until("its sentinel", async () => /\/run-.*\.scope/.test(await cgroups()));
+  await machine.tryRun(["systemctl", "kill", "-sKILL", "enters"]);
+  await until("the job's end", async () => !/^sleep 778/m.test(await sleepers()));
+  assert.match(await sleepers(), /sleep 777/);
 });
