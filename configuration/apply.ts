@@ -2,7 +2,7 @@
 
 import type { NodeId } from "../consensus/core/types.ts";
 import { macOf } from "../consensus/ledger/addressoptions.ts";
-import { whyCopied } from "../consensus/ledger/copiedoutlets.ts";
+import { describeSuppliesApart, whyCopied, withSuppliesApart } from "../consensus/ledger/copiedoutlets.ts";
 import { shapeOf } from "../consensus/ledger/resources.ts";
 import {
   addressesOf,
@@ -77,6 +77,12 @@ export function readFirstDocument(path: string): {
     const why = whyCopied(document, name);
     if (why !== null) throw new LeaseholdError("config-invalid", `${path}: fence device ${name} ${why}`);
   }
+  const [apart] = withSuppliesApart(document).map(describeSuppliesApart);
+  if (apart !== undefined)
+    throw new LeaseholdError(
+      "config-invalid",
+      `${path}: ${apart}. Otherwise add the second later, by apply --force`,
+    );
   return { document, source, warnings: reading.doubts.map((doubt) => describeProblem(path, doubt)) };
 }
 

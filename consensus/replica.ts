@@ -140,6 +140,10 @@ export class Replica {
   get pairShots(): PairDriver["shots"] {
     return this.pairDriver.shots;
   }
+  /** Those as a successor, with three or more voters. */
+  failedShotsAt(node: NodeId, now: Millis): number {
+    return this.shotDriver.failedShotsAt(node, now);
+  }
   /** This node's own outlets have read as off during a split (R8). */
   readsAsOff(): void {
     this.pairDriver.readsAsOff();

@@ -6,6 +6,7 @@ import {
   COMMIT_PATIENCE_MS,
   considerSuccession,
   createSuccession,
+  lastingFailures,
   onAnswer,
   type PowerAnswer,
   type SuccessionFacts,
@@ -112,6 +113,10 @@ export class ShotDriver {
     const session = heardOf(liveness, node)?.session;
     if (session === undefined || hasEnded(ledger, session)) return false;
     return heardByMajority(liveness, core.unplacedConfigurations, session, timing().suspectAfter, now);
+  }
+
+  failedShotsAt(node: NodeId, now: Millis): number {
+    return lastingFailures(this.succession, node, now);
   }
 
   /** The silent voters that a shot may have left off, once this node has long been without a majority (F9). */

@@ -55,6 +55,7 @@ export interface NodeParts {
   readonly dropCounters?: () => readonly { readonly where: string; readonly dropped: readonly Dropped[] }[];
   /** The fence devices, and when each last answered. Absent if there are none. */
   readonly devices?: () => readonly DeviceFacts[];
+  readonly hasPeerSpentShotsAt?: (node: NodeId) => boolean;
   readonly peerOutlets?: () => readonly PeerOutletFailure[];
   /** Reads the outlets of a node now. */
   readonly inspectDevices?: DeviceWatch["round"];

@@ -347,7 +347,7 @@ function withoutProof(
     return { dead, of: unconfirmed, why: `no fence device switches ${dead} off` };
   }
   if (nodes.some(({ name, hasNoShotLeft }) => name === dead && hasNoShotLeft)) {
-    const why = `${dead} was switched off three times in ten minutes, and gets no further shot yet`;
+    const why = `${dead} was shot at three times in ten minutes, and gets no further shot yet`;
     return { dead, of, why: `${why}; to allow one, run leasehold restart NODE for each other node` };
   }
   const levels = new Set(able.map(({ level }) => level));

@@ -256,6 +256,10 @@ export function considerPair(pair: Pair, facts: PairFacts, now: Millis): PairAct
       return acts;
     case "together":
       pair.met = true;
+      // A revision may have replaced an outlet that a shot could not reach (F4).
+      pair.shots = pair.shots.filter(({ unreached = [] }) =>
+        unreached.every((each) => includes(facts.levels.flat(), each)),
+      );
       pair.splits = whileTogether(pair.splits, facts, now);
       return [...acts, ...certifyAct(pair, facts, now), ...surrenderActs(pair, facts, now)];
     case "apart":

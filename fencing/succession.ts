@@ -360,6 +360,10 @@ function order(state: Succession, open: Case, what: Pick<Order, "action" | "outl
 const recentFailures = ({ failures }: Succession, now: Millis): Succession["failures"] =>
   failures.filter(({ at }) => now - at < SHOT_LIMITS.window);
 
+/** Those that no repair of a device gives back (F4). */
+export const lastingFailures = (state: Succession, node: NodeId, now: Millis): number =>
+  recentFailures(state, now).filter((each) => each.node === node && each.unreached.length === 0).length;
+
 /** Whether the node has had all its shots for now (F4). */
 function isExhausted(state: Succession, node: NodeId, facts: SuccessionFacts, now: Millis): boolean {
   const failed = recentFailures(state, now).filter((failure) => failure.node === node).length;

@@ -69,3 +69,27 @@ const describeShared = (node: string, other: { readonly node: string; readonly d
   other.node === node
     ? `has the same outlet as ${other.device}, so a shot would leave a supply of ${node} on; correct one`
     : `has the same outlet for ${node} as ${other.device} has for ${other.node}; correct one`;
+
+const OF_SWITCH = /(^|fence_)(apc|wti|cdu|eaton|emerson|eps|ipdu|lindypdu|netio|raritan|shelly|tripplite)/;
+
+/** The nodes with two outlets of power switches as alternatives. Those are mostly two supplies (R8). */
+export function withSuppliesApart(document: ClusterDocument | null): string[] {
+  if (document === null) return [];
+  const isOfSwitch = ({ device }: Outlet): boolean =>
+    document.devices?.some(
+      (spec) => spec.name === device && spec.type !== "lab" && OF_SWITCH.test(spec.agent ?? spec.type),
+    ) === true;
+  const keysOf = (level: readonly Outlet[]): string =>
+    level
+      .filter(isOfSwitch)
+      .map((each) => keyOf(document, each))
+      .sort()
+      .join();
+  return document.nodes.flatMap(({ name, power = [] }) =>
+    new Set(power.map(keysOf).filter(Boolean)).size > 1 ? name : [],
+  );
+}
+
+export const describeSuppliesApart = (node: string): string =>
+  `the power of ${node} has outlets of switches as alternatives, and a shot cuts only one. If they feed two ` +
+  `supplies, ${node} runs on after its "off"; write them as one level, power: [[{…}, {…}]]`;

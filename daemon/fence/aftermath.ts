@@ -1,4 +1,5 @@
 /** What follows a shot when its order has long ended: a target that runs on (F10), or that was left off (F9). */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { LogIndex } from "../../consensus/core/types.ts";
@@ -12,6 +13,7 @@ import { leftOff, unfinishedShots } from "./journal.ts";
 import { watchLeftTies } from "./leftties.ts";
 import { isHeard, keepsRunning } from "./outlets.ts";
 import { checkOwnOutlets } from "./ownoutlets.ts";
+import { reportSpentShots } from "./spentshots.ts";
 import { restoreSupplies } from "./supplies.ts";
 
 const LOOK_MS = 1000;
@@ -133,7 +135,9 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
     if (await recallByJournal(parts)) recallAt = Number.POSITIVE_INFINITY;
   };
   const tick = (): void => {
-    if (isBusy || replica.ledger.document?.devices === undefined) return;
+    if (replica.ledger.document?.devices === undefined) return;
+    reportSpentShots(parts);
+    if (isBusy) return;
     isBusy = true;
     look()
       .catch((error: Error) => parts.log.warn(`earlier shots could not be followed up: ${error.message}`))

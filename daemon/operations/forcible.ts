@@ -1,5 +1,7 @@
 /** What `--force` overrules beyond a document's text. It overrules all of it at once, so a refusal names all (X3). */
+
 import { activeFault } from "../../consensus/ledger/activemembers.ts";
+import { describeSuppliesApart, withSuppliesApart } from "../../consensus/ledger/copiedoutlets.ts";
 import { weakenedBy } from "../../consensus/ledger/outlets.ts";
 import { groupSpecOf } from "../../consensus/ledger/query.ts";
 import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
@@ -29,13 +31,17 @@ export async function forcibleIn(
       `after its "off". If a test had failed before, it cannot be fenced until the next. ` +
       `Repeat leasehold fence test ${node} --really after this change`,
   );
+  const apart = withSuppliesApart(next)
+    .filter((node) => !withSuppliesApart(ledger.document).includes(node))
+    .map(describeSuppliesApart);
   return {
     refusals: [
       ...new Set(active),
       ...unprobed.map((text) => `${text}, and add --force`),
       ...weakened.map((text) => `${text}, which needs --force`),
+      ...apart.map((text) => `${text}. If each alone cuts all its power, add --force`),
     ],
-    warnings: [...unprobed, ...weakened],
+    warnings: [...unprobed, ...weakened, ...apart],
   };
 }
 

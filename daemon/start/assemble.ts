@@ -33,6 +33,7 @@ import type { ApiThread } from "../api/thread.ts";
 import { firstQueries } from "../fence/firstqueries.ts";
 import { inspectOutlet } from "../fence/outlets.ts";
 import { hearOutlets, reportOutlets } from "../fence/peeroutlets.ts";
+import { hearSpentShots } from "../fence/spentshots.ts";
 import { directPolling } from "../interfaces/engineside.ts";
 import { watchUnaddressed } from "../interfaces/unaddressed.ts";
 import { keepRenewing } from "../keys/renewal.ts";
@@ -171,7 +172,12 @@ export async function assemble(prepared: Prepared, takeover: Takeover | null): P
   };
   const basic = nodeParts(deps, opened);
   const selfFence = openSelfFence(deps, replica, basic.holder);
-  const parts = { ...basic, selfFence, peerOutlets: hearOutlets(basic) };
+  const parts = {
+    ...basic,
+    selfFence,
+    peerOutlets: hearOutlets(basic),
+    hasPeerSpentShotsAt: hearSpentShots(basic),
+  };
   loop.connect(parts);
   // The store may fail while no write is pending. That must not stay hidden until the next failover.
   void storage.store.failed.then((error) => parts.onPoisoned(error.message));

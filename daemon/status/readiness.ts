@@ -19,7 +19,6 @@ import {
   type ReadinessFacts,
 } from "../../fencing/failoverreadiness.ts";
 import { pingFindings } from "../../fencing/pingrounds.ts";
-import { recentProofs, SHOT_LIMITS, withRecorded } from "../../fencing/policy.ts";
 import { mustDieOnSilence, proofWarnings } from "../../fencing/proofstatus.ts";
 import { nestedMounts } from "../../services/nestedmounts.ts";
 import { describeFailure } from "../../services/placement/failures.ts";
@@ -27,6 +26,7 @@ import { fitnessOf } from "../../services/placement/place.ts";
 import { leftActiveWarnings } from "../../services/placement/verdicts.ts";
 import { ownLoginAdvice } from "../fence/liars.ts";
 import { cablingAdvice, outletsNow, untriedWarnings } from "../fence/outlets.ts";
+import { hasSpentShotsAt } from "../fence/spentshots.ts";
 import { keptOffWarnings } from "../fence/unanswered.ts";
 import { tooOldWarnings } from "../operations/upgrade.ts";
 import type { NodeParts } from "../parts.ts";
@@ -127,7 +127,7 @@ function nodesOf(parts: NodeParts): NodeFacts[] {
         replica.ledger,
         name,
       ),
-      hasNoShotLeft: hasNoShotLeft(parts, name),
+      hasNoShotLeft: hasSpentShotsAt(parts, name) || parts.hasPeerSpentShotsAt?.(name) === true,
       paths: paths.length,
       livePaths: paths.filter((ms) => ms < suspectAfter).length,
     };
@@ -256,13 +256,4 @@ export function pairNow({ replica, now }: NodeParts): Pair | null {
     eligible: eligible.ok,
     eligibleReason: eligible.ok ? eligible.why : eligible.reason,
   };
-}
-
-function hasNoShotLeft({ replica, now, wallClock }: NodeParts, node: NodeFacts["name"]): boolean {
-  const own = replica.pairShots.filter(
-    ({ target, at }) => target === node && now() - at < SHOT_LIMITS.window,
-  );
-  return (
-    withRecorded(own, recentProofs(replica.ledger, node, wallClock()), now()).length >= SHOT_LIMITS.shots
-  );
 }

@@ -1,4 +1,5 @@
 /** What a node concludes from outlets that are off while their machine runs (F10). */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { pino } from "pino";
@@ -8,8 +9,10 @@ import type { ClusterDocument, Outlet } from "../../consensus/ledger/types.ts";
 import { Findings } from "../../daemon/fence/findings.ts";
 import { hearOutlets } from "../../daemon/fence/peeroutlets.ts";
 import { createPower } from "../../daemon/fence/power.ts";
+import { hearSpentShots, reportSpentShots } from "../../daemon/fence/spentshots.ts";
+import { forcibleIn } from "../../daemon/operations/forcible.ts";
 import type { NodeParts } from "../../daemon/parts.ts";
-import { alpha, document } from "../ledger/world.ts";
+import { alpha, beta, document } from "../ledger/world.ts";
 
 const [left, right] = [
   { device: "pdu", outlet: "1" },
@@ -124,4 +127,58 @@ test("a node asks a device itself when a peer first reports it as failing", () =
   const inspectDevices = (node: string) => asked.push(node);
   hearOutlets({ calls: { serve }, now: () => 0, inspectDevices } as unknown as NodeParts);
   assert.deepEqual(asked, [alpha]);
+});
+
+test("F4: a peer learns that a node has spent its shots, for as long as that holds", () => {
+  let [now, failed] = [0, 2];
+  let hear = (_: string, _body: unknown): void => {};
+  const parts = {
+    self: alpha,
+    now: () => now,
+    wallClock: () => 0,
+    calls: {
+      isAllowed: true,
+      serve: (_: string, handler: typeof hear) => {
+        hear = handler;
+      },
+      tell: (_: string, _name: string, body: unknown) => hear(alpha, body),
+    },
+    replica: {
+      ledger: { ...createLedger(), document: document() },
+      liveness: { peers: new Map([[beta, { heard: { receivedAt: 0 } }]]) },
+      timing: { suspectAfter: 1 },
+      pairShots: [],
+      failedShotsAt: () => failed,
+    },
+  } as unknown as NodeParts;
+  const isSpent = hearSpentShots(parts);
+  reportSpentShots(parts);
+  assert.equal(isSpent(beta), false);
+  failed = 3;
+  reportSpentShots(parts);
+  assert.equal(isSpent(beta), true);
+  now = 60_000;
+  assert.equal(isSpent(beta), false);
+});
+
+test("R8: two supplies without their inner brackets need --force, unless they are in force", async () => {
+  const devices = (["apc", "apc", "ipmi"] as const).map((type, i) => ({
+    name: `d${i}`,
+    type,
+    address: `192.0.2.${i}`,
+    timeout: 1,
+    bound: 1,
+  }));
+  const [a, b, bmc] = devices.map(({ name }) => ({ device: name, outlet: "1" })) as [Outlet, Outlet, Outlet];
+  const fedBy = (...power: Outlet[][]) =>
+    document({
+      devices,
+      groups: [],
+      nodes: document().nodes.map((node) => (node.name === alpha ? { ...node, power } : node)),
+    });
+  const refusal = async (next: ClusterDocument, current = fedBy([bmc])) =>
+    (await forcibleIn({ ...createLedger(), document: current }, next, async () => new Map())).refusals.join();
+  assert.match(await refusal(fedBy([a], [b])), /write them as one level/);
+  assert.equal(await refusal(fedBy([bmc], [a, b])), "");
+  assert.equal(await refusal(fedBy([a], [b]), fedBy([a], [b])), "");
 });

@@ -237,3 +237,11 @@ test("the heartbeats of a deaf peer do not hold up the shot, but going solo need
   assert.deepEqual(holder.answer(shot, "off").consider(), []);
   assert.equal(holder.pinged().consider()[0]?.type, "solo");
 });
+
+test("F4: a shot that has not reached its outlet stops counting when a revision replaces that", () => {
+  const scene = new Scene().lost();
+  scene.answer(scene.shoots(), null).heard().consider();
+  assert.equal(scene.pair.shots.length, 1);
+  scene.set({ levels: [[{ device: "left", outlet: "3" }]] }).consider();
+  assert.deepEqual(scene.pair.shots, []);
+});
