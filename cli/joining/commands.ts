@@ -15,6 +15,8 @@ const PORT = ["--port <port>", "the TCP port on which to wait (default: 7412)", 
 const POWER = [
   "--power <fields>",
   "two machines: what switches this one off, as type=ipmi,address=HOST,user=NAME,password-file=FILE",
+  // A second one then shows as repeated fields.
+  (text: string, earlier?: unknown): string => (typeof earlier === "string" ? `${earlier},${text}` : text),
 ] as const;
 
 const withMachineOptions = (command: Command): Command =>

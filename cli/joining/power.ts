@@ -46,6 +46,8 @@ export async function readPower(
   const needs = NEEDS.get(fields.type) ?? [];
   if (needs.length > 0 && fields.type !== "wti" && !existsSync("/usr/share/fence"))
     print("Warning: this device needs a fence agent on both machines: apt install fence-agents");
+  if (fields.type === "wti" || fields.type === "apc")
+    print(`The outlet must be the only supply of ${node}. Add a second to its power in the document.`);
   const own = needs.includes("outlet") ? "outlet" : "address";
   for (const field of needs) {
     const text = field === "outlet" ? `The outlet or virtual machine of ${node}` : `The device's ${field}`;
@@ -58,12 +60,19 @@ export async function readPower(
 
 function parseFields(flag: string): Record<string, string> {
   const pairs = flag.split(",").map((part) => {
-    const [, field, value] = /^\s*([A-Za-z-]+)=(.+?)\s*$/.exec(part) ?? [];
+    const [, field, value] = /^\s*([A-Za-z-]+|options\.[\w-]+)=(.+?)\s*$/.exec(part) ?? [];
     if (field === undefined || value === undefined) throw invalid(`expected FIELD=VALUE,... as in ${FLAGS}`);
     if (field === "password") throw invalid("every user can read arguments; give password-file=FILE");
+    if (field === "options") throw invalid("give each option as options.NAME=VALUE");
     if (field === "name") throw invalid("the device gets its name from its type; leave name= out");
     return [field, value];
   });
+  const twice = pairs.find(([field], i) => pairs.findIndex(([other]) => other === field) < i);
+  if (twice !== undefined)
+    throw invalid(
+      `${twice[0]} is given twice, and only one outlet would be switched off. For two supplies or devices, ` +
+        "create the pair with --no-power, and write its power into the document",
+    );
   return Object.fromEntries(pairs);
 }
 
@@ -78,6 +87,16 @@ function readPassword(file: string): string {
   const password = decoded.ok ? decoded.text.replace(/^\ufeff|[\r\n]+$/g, "") : "";
   if (password === "" || password.includes("\n")) throw invalid(`${file} must be text with one line`);
   return password;
+}
+
+function withOptions(fields: Power["fields"]): Record<string, unknown> {
+  const device: Record<string, unknown> & { options?: Power["fields"] } = {};
+  for (const [field, value] of Object.entries(fields)) {
+    const [, option] = field.split(".");
+    if (option === undefined) device[field] = value;
+    else device.options = { ...device.options, [option]: value };
+  }
+  return device;
 }
 
 /** The document's devices, each node's `power`, and the password files. Equal devices become one. */
@@ -96,7 +115,7 @@ export function wiringOf(nodes: readonly { readonly power: Power | null }[], sec
         throw invalid("both machines name the same device, with different passwords");
       fields["password-file"] = join(secrets, file);
     }
-    devices.set(key, { name, ...fields, port: port && Number(port) });
+    devices.set(key, { name, ...withOptions(fields), port: port && Number(port) });
     return [{ device: name, outlet }];
   });
   return { devices: [...devices.values()], outlets, passwords };

@@ -6,7 +6,9 @@ import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { type TestContext, test } from "node:test";
 import { createServer } from "node:tls";
+import { Command } from "commander";
 import { makeCode, parseCode } from "../../cli/joining/code.ts";
+import { addCreateAndJoin } from "../../cli/joining/commands.ts";
 import type { Conversation } from "../../cli/joining/conversation.ts";
 import type { Bundle } from "../../cli/joining/files.ts";
 import { showFile } from "../../cli/joining/files.ts";
@@ -184,12 +186,27 @@ test("each machine of a pair has its own BMC, and no password is in the document
   assert.doesNotMatch(document, /sesame/);
   const copied = await withBmc("right", 2, "10.0.9.1");
   assert.throws(() => documentOf(plan, [left, copied]), /would be invalid/);
+  const older = await withBmc("right", 2, "10.0.9.2,options.cipher=3");
+  assert.match(documentOf(plan, [left, older]), /options:\W+cipher: "?3/);
   const hasty = await withBmc("right", 2, "10.0.9.2,bound=5s");
   assert.throws(() => documentOf(plan, [left, hasty]), /below the device's timeout/);
   await assert.rejects(
     readPower("left", "password=sesame", {}, async () => ""),
     /password-file/,
   );
+});
+
+test("a second --power is refused, and not dropped", async () => {
+  const program = new Command();
+  addCreateAndJoin(program);
+  assert.equal(program.commands.length, 2);
+  for (const command of program.commands) {
+    command.parseOptions(["--power", "type=wti,outlet=1", "--power", "type=wti,outlet=5"]);
+    await assert.rejects(
+      readPower("left", command.opts().power, {}, async () => ""),
+      /given twice.*two supplies/,
+    );
+  }
 });
 
 test("a document with an agent's parameters is not shown at the new machine's prompt", ({ mock }) => {
