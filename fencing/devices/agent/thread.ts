@@ -18,7 +18,8 @@ const running = new Map<number, () => void>();
 /** The queries that are giving way, each with its program. */
 const ending = new Map<Promise<unknown>, string>();
 
-function run(id: number, { program, args, input, environment, until }: Job): Promise<Ran> {
+/** Version 0.5.0 sends no `args`. */
+function run(id: number, { program, args = [], input, environment, until }: Job): Promise<Ran> {
   return new Promise((resolve, reject) => {
     const seconds = Number(until - process.hrtime.bigint()) / 1e9;
     if (seconds < 0.001) throw new Error("its time was over before it could start");
