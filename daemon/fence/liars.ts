@@ -19,6 +19,7 @@ import {
   presentDigestOf,
   readingIn,
   untrustedAgentOf,
+  wordsOfLogin,
 } from "../../fencing/devices/agent.ts";
 import type { NodeParts } from "../parts.ts";
 
@@ -57,22 +58,23 @@ export async function tryIn(trial: Trial, spec: RemoteDeviceSpec, outlet: string
 
 const BUSY = { tries: 3, pause: 500 } as const;
 
-/** Null only if the wrong login fails twice, and the right one reads `state` in between with the same files. */
+/** Null only if each wrong login fails, and the right one reads `state` in between with the same files. */
 async function tryLogin(
   files: Trial["files"],
   spec: RemoteDeviceSpec,
   outlet: string,
   state: "on" | "off",
 ): Promise<Answer> {
-  const wrongly = (word: "first" | "last") =>
-    readingIn({ outage: "unauthorised", files, word }, spec, outlet);
-  const first = await wrongly("first");
-  if (first !== null) return first;
-  for (let tries = 1; (await readingIn({ outage: null, files }, spec, outlet)) !== state; tries++) {
-    if (tries === BUSY.tries) return state;
-    await sleep(BUSY.pause * tries);
+  const wrongly = (word: number) => readingIn({ outage: "unauthorised", files, word }, spec, outlet);
+  const words = Math.max(2, await wordsOfLogin(spec));
+  for (let word = 0; ; word++) {
+    const read = await wrongly(word);
+    if (read !== null || word === words - 1) return read;
+    for (let tries = 1; (await readingIn({ outage: null, files }, spec, outlet)) !== state; tries++) {
+      if (tries === BUSY.tries) return state;
+      await sleep(BUSY.pause * tries);
+    }
   }
-  return wrongly("last");
 }
 
 export interface Trials {
@@ -155,7 +157,7 @@ export function ownLoginAdvice(document: ClusterDocument | null): string[] {
     `no trial has shown how the agent of ${named.join(", ")} reads a failed login, or it says "off" then. ` +
       "An outlet that is off before the shot therefore needs `leasehold fence confirm`. " +
       "To avoid that, let the agent log in at each call, " +
-      "with a password-file that has only the password, in one word, and exit with 1 if refused",
+      "with a password-file that has only the password, and exit with 1 if refused",
   ];
 }
 

@@ -7,7 +7,16 @@ import { fileURLToPath } from "node:url";
 import { type FenceDeviceSpec, ONLY_OUTLET, type RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import { KNOWN_AGENTS } from "./agent/known.ts";
 import { type Metadata, metadataOf } from "./agent/metadata.ts";
-import { falsified, launchIn, patienceIn, SET_UP, specIn, TIDY_MS, type Trial } from "./agent/outages.ts";
+import {
+  falsified,
+  launchIn,
+  patienceIn,
+  placesToFalsify,
+  SET_UP,
+  specIn,
+  TIDY_MS,
+  type Trial,
+} from "./agent/outages.ts";
 import { isYes, objectionsTo, plugOf, presetOf, settingsOf } from "./agent/parameters.ts";
 import { siteProgramsOf, versionOf } from "./agent/programs.ts";
 import { findAgent, type Launch, type Ran, runAgent } from "./agent/run.ts";
@@ -94,6 +103,13 @@ export function agentDriver(spec: RemoteDeviceSpec): Driver {
 /** Whether a trial can give the agent a wrong one. With a wrong user alone, its own search for a password fails. */
 export const hasLogin = (spec: RemoteDeviceSpec): boolean =>
   (spec.passwordFile ?? spec.secretFiles) !== undefined;
+
+/** How many wrong logins it takes to change each word of each secret. */
+export async function wordsOfLogin({ passwordFile, secretFiles = {} }: RemoteDeviceSpec): Promise<number> {
+  const files = [passwordFile ?? [], Object.values(secretFiles)].flat();
+  const secrets = await Promise.all(files.map((file) => readSecret(file)));
+  return Math.max(0, ...secrets.map((secret) => placesToFalsify(secret).length));
+}
 
 /** This node lacks a right or a program that every trial needs. */
 export class NoTrials extends Error {}

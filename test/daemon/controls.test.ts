@@ -144,10 +144,11 @@ test(
   },
 );
 
-test("R8: either word of a secret may be the password", AS_ROOT, async (t) => {
+test("R8: each word of a secret may be the password", AS_ROOT, async (t) => {
   for (const [secret, password, scheme] of [
     ["right http", "$1", "$2"],
     ["http right", "$2", "$1"],
+    ["ht tp right", "$3", "$1$2"],
   ] as const) {
     const login = `set -- $password; [ ${scheme} = http ] || exit 1
       [ ${password} = right ] || off`;
@@ -158,7 +159,7 @@ test("R8: either word of a secret may be the password", AS_ROOT, async (t) => {
 });
 
 test("R8: a password with a blank or an equals sign gets its trial", AS_ROOT, async (t) => {
-  for (const secret of ["correct horse", "k7=Qz9x"]) assert.notEqual(falsified(secret), secret);
+  for (const secret of ["correct horse", "k7=Qz9x", "k7:Qz,9x"]) assert.notEqual(falsified(secret), secret);
   const { ask, touch } = await bmcs(t, "[ $password = k7=Qz9x ] || exit 1", { secret: "k7=Qz9x" });
   touch("alpha.off");
   assert.notEqual((await ask("status")).askedAt, null);

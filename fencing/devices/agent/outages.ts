@@ -59,18 +59,26 @@ const WRONG_LOGIN = "leasehold-trial";
 /** JSON, XML, a list of settings, or a URL. */
 const WITH_FIELDS = /^[{[].*".*[}\]]$|^<\w.*>$|^\w+=.*[\s;&,]\w+=|^\w+:\/\//;
 
-const WORD = /[^\s:,;|]+/g;
+/** Each costs a refused login. */
+const WORDS_MAX = 6;
+
+/** The last letter or digit of each word. Any of them may be the password. None if the secret has fields. */
+export function placesToFalsify(secret: string): number[] {
+  const places = [...secret.matchAll(/[a-z\d](?=[^a-z\d]*?([\s:,;|]|$))/gi)].map(({ index }) => index);
+  if (WITH_FIELDS.test(secret) || places.length > WORDS_MAX) return [];
+  return places.length === 0 ? [0] : places;
+}
 
 /**
- * Changes the last letter or digit of a word. A secret of another form could fail in the agent, and never reach the
- * device. Either of two words may be the password. With more fields, the trial is left to the wrong user.
+ * Changes one character. A secret of another form could fail in the agent, and never reach the device. So could any
+ * change to one with fields, whose trial is left to the wrong user.
  */
-export function falsified(secret: string, word: Trial["word"] = "last"): string {
-  const words = [...secret.matchAll(WORD)];
-  if (WITH_FIELDS.test(secret) || words.length > 2) return secret;
-  const end = word === "first" ? (words[1]?.index ?? secret.length) : secret.length;
-  const head = secret.slice(0, end).replace(/[a-z\d](?=[^a-z\d]*$)/i, (last) => (last === "1" ? "2" : "1"));
-  return (secret.startsWith(head) ? WRONG_LOGIN : head) + secret.slice(end);
+export function falsified(secret: string, word = 0): string {
+  const places = placesToFalsify(secret);
+  const at = places[word % places.length];
+  return at === undefined
+    ? secret
+    : secret.slice(0, at) + (secret[at] === "1" ? "2" : "1") + secret.slice(at + 1);
 }
 
 export interface Trial {
@@ -78,7 +86,7 @@ export interface Trial {
   readonly outage: Outage | null;
   readonly files: keyof typeof FILES;
   /** Which word of the secret is wrong, if `unauthorised`. */
-  readonly word?: "first" | "last";
+  readonly word?: number;
 }
 
 export function specIn({ outage }: Trial, spec: RemoteDeviceSpec): RemoteDeviceSpec {
