@@ -36,6 +36,7 @@ import type {
 import { longestWait } from "./sessions/arithmetic.ts";
 import {
   heardOf,
+  heardUsAt,
   hearsUs,
   lastEchoable,
   newestOf,
@@ -201,6 +202,7 @@ export class PairView {
               at: heard.receivedAt,
               incarnation: heard.newest.incarnation,
               hearsUs: hearsUs(heard, timing.suspectAfter, now),
+              heardUsAt: heardUsAt(heard),
               seq: heard.newest.seq,
               report: heard.newest.arbitration ?? null,
             },

@@ -316,8 +316,11 @@ function probeAct(
   const { targets, timeout } = arbitration;
   // Give up on a round without a result: the pinging side may have restarted.
   if (pair.probing !== null && now - pair.probing < 3 * timeout + timing.heartbeat) return [];
-  const silent =
-    phase === "apart" || (phase === "together" && heard !== null && now - heard.at > 2 * timing.heartbeat);
+  // The answers must be in when the first turn begins, also if the peer is only deaf.
+  const isLate =
+    heard !== null &&
+    (now - heard.at > 2 * timing.heartbeat || heard.at - (heard.heardUsAt ?? now) > 1.5 * timing.heartbeat);
+  const silent = phase === "apart" || (phase === "together" && isLate);
   const score = heard?.report?.reached.length ?? null;
   if (targets.length === 0 || now < nextRoundAt(pair.pings, arbitration, { silent, score })) return [];
   pair.probing = now;

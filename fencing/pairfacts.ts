@@ -37,6 +37,8 @@ export interface PairFacts {
     /** The sender's incarnation. */
     readonly incarnation: Incarnation;
     readonly hearsUs: boolean;
+    /** When the peer last heard this node, if it says so. */
+    readonly heardUsAt?: Millis | undefined;
     readonly seq: number;
     readonly report: ArbitrationReport | null;
   } | null;

@@ -176,7 +176,8 @@ export const pingQuorumOf = (pair: Pair, facts: PairFacts): Verdict =>
 function pingQuorumSince(pair: Pair, facts: PairFacts): Millis {
   const heardAt = facts.heard?.at ?? Number.POSITIVE_INFINITY;
   // A deaf peer is heard until the shot, and each heartbeat would void the round that is under way.
-  const deafSince = facts.heard?.hearsUs === false && pair.evidence === null ? pair.apartSince : null;
+  const isDeaf = facts.heard?.hearsUs === false && pair.evidence === null;
+  const deafSince = isDeaf ? (facts.heard.heardUsAt ?? pair.apartSince) : null;
   return Math.max(Math.min(heardAt, deafSince ?? heardAt), newestRounds(pair, facts));
 }
 

@@ -268,6 +268,9 @@ export function hearsUs(heard: Heard, suspectAfter: Millis, now: Millis): boolea
   return heard.ofUs !== null && heard.ofUs.age + (now - heard.receivedAt) < suspectAfter;
 }
 
+export const heardUsAt = ({ ofUs, receivedAt }: Heard): Millis | undefined =>
+  ofUs === null || ofUs.age >= NEVER_HEARD ? undefined : receivedAt - ofUs.age;
+
 export function heardOf(liveness: PeerLiveness, node: NodeId): Heard | null {
   return liveness.peers.get(node)?.heard ?? null;
 }

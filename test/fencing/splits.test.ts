@@ -4,7 +4,7 @@ import { test } from "node:test";
 import type { NodeId } from "../../consensus/core/types.ts";
 import { incarnation } from "../../consensus/ledger/types.ts";
 import { afterQuery, mayRepeat } from "../../fencing/overdue.ts";
-import { onStall } from "../../fencing/pair.ts";
+import { considerPair, onStall } from "../../fencing/pair.ts";
 import type { PairAct, PairFacts } from "../../fencing/pairfacts.ts";
 import { NO_SPLITS } from "../../fencing/splits.ts";
 import { fc } from "../property.ts";
@@ -244,4 +244,15 @@ test("F4: a shot that has not reached its outlet stops counting when a revision 
   assert.equal(scene.pair.shots.length, 1);
   scene.set({ levels: [[{ device: "left", outlet: "3" }]] }).consider();
   assert.deepEqual(scene.pair.shots, []);
+});
+
+test("a node pings while its peer is going deaf, so that a dead target does not cost it the first turn", () => {
+  const holder = side(b, b).pinged();
+  const heardUsAt = holder.now;
+  const hear = (hearsUs: boolean) =>
+    holder.set({ heard: { ...holder.heard({ hearsUs }).facts.heard!, heardUsAt } });
+  holder.now += 125;
+  assert.ok(considerPair(holder.pair, hear(true).facts, holder.now).some(({ type }) => type === "probe"));
+  holder.pinged().now += 15;
+  assert.equal(hear(false).shoots()?.type, "power");
 });
