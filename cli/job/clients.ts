@@ -60,7 +60,7 @@ sub look_at_client {
     elsif ((status_of($pid))[3] == $pid && !$client_since{$id}++) { push(@new_podmans, [$id, $pid]) }
     return;
   }
-  $awaits_podman = 1 if $program eq 'podman' && awaited_by($program, @words);
+  $awaits_podman = 1 if $program eq 'podman' && $words[0] ne 'exec' && awaited_by($program, @words);
   return if $program eq 'podman' && ("@words" =~ s/(^| )(run|start|exec) .*//sr) !~ /(^| )(-[rcH]|--(remote|url|conn))/
     && join('', map { get("$_/containers/containers.conf") } '/etc', "$ENV{HOME}/.config") !~ /^\s*remote\s*=\s*t/m
     && get("/proc/$pid/environ") !~ /(^|\0)CONTAINER_(HOST|CONNECTION)=/;

@@ -153,6 +153,7 @@ sub has_containers_left {
   return $is_left || $ENV{ENGINE} && !end_containers($ENV{ENGINE}, "label=$ENV{LABEL}");
 }
 sub user_of { return (get("/proc/$_[0]/status") =~ /^Uid:\s+(\d+)/m)[0] }
+my $first_cgroup = cgroup_of($$);
 # After a restart by hand, a container of Podman has a conmon outside the job.
 sub end_restarted_podmans {
   my $end = now() + 30000;
@@ -160,7 +161,10 @@ sub end_restarted_podmans {
     opendir(my $folder, '/proc') or return;
     for my $pid (grep { /^\d+$/ && get("/proc/$_/comm") =~ /^(podman|conmon)$/ } readdir($folder)) {
       my ($words, $user) = (get("/proc/$pid/cmdline"), user_of($pid));
-      my $is_ours = $words =~ /\0-c\0([\da-f]{64})\0/ && ($user_of_podman{$1} // -1) == $user;
+      my ($id) = $words =~ /\0-c\0([\da-f]{64})\0/;
+      # A job may hand a detached container over to a unit.
+      my $is_of_unit = !$is_awaited{$id} && cgroup_of($pid) =~ m{\.service/$} && cgroup_of($pid) ne $first_cgroup;
+      my $is_ours = ($user_of_podman{$id} // -1) == $user && !$is_of_unit;
       my $may_restart = $words =~ /\0restart\0/ && $words !~ /\0(run|exec|-c)\0/;
       $calm_looks = 0 if $is_ours ? kill('KILL', children_of($pid)) : $may_restart;
     }
