@@ -2,7 +2,6 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeId } from "../../consensus/core/types.ts";
-import { describeSuppliesApart, withSuppliesApart } from "../../consensus/ledger/copiedoutlets.ts";
 import { ONLY_OUTLET } from "../../consensus/ledger/devices.ts";
 import { isDoubt, placed } from "../../consensus/ledger/outlets.ts";
 import type { Outlet } from "../../consensus/ledger/types.ts";
@@ -156,12 +155,7 @@ export const outletsNow = ({ devices, fencing }: NodeParts): DeviceFacts[] =>
   });
 
 /** For `status` and `doctor`. An agent that is not in the table may read a running machine as off. */
-export const untriedWarnings = ({ replica, fencing: { findings } }: NodeParts): string[] => [
-  ...withSuppliesApart(replica.ledger.document)
-    .filter((node) => findings.unproven().some((name) => name === node))
-    .map(
-      (node) => `${describeSuppliesApart(node)}. Otherwise prove each: leasehold fence test ${node} --really`,
-    ),
+export const untriedWarnings = ({ fencing: { findings } }: NodeParts): string[] => [
   ...findings
     .failed()
     .map(

@@ -7,6 +7,7 @@ import type { Logger } from "pino";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import { switchesOn } from "../../consensus/ledger/fencepolicy.ts";
 import { type Doubt, isDoubt } from "../../consensus/ledger/outlets.ts";
+import { newestIncarnation } from "../../consensus/ledger/readings.ts";
 import { isConfirmedOff } from "../../consensus/ledger/shots.ts";
 import type { FenceAttempt, Incarnation, Outlet, StopRecord } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
@@ -48,6 +49,7 @@ interface OffReading {
 interface Use {
   readonly node: NodeId;
   readonly isTest: boolean;
+  readonly isOperators: boolean;
   /** The level would be off without a proof, so it is only queried (F11). */
   readonly isBarred: boolean;
   /** Gets why each device has failed, or is not believed (F10). */
@@ -171,9 +173,21 @@ export function createPower(deps: PowerDeps): Power {
     if (read === null) askedInVain.add(key);
     answer(read);
   };
+  /** After an "on", a spare outlet reads as on too. The next daemon must know, and a split pair commits nothing. */
+  const readBeforeOn = async (node: NodeId, outlet: Outlet, isOperators: boolean): Promise<void> => {
+    askedInVain.delete(keyOf(outlet));
+    await readFirst(node, outlet);
+    if (isOperators && isUnasked(node, outlet)) readings.expect(node, outlet)("off");
+    const ledger = deps.ledger?.();
+    if (ledger === undefined || readings.of(node, outlet) !== "off") return;
+    // Without a journal, this node fires no shot either.
+    await write(deps, { node, action: "status", incarnation: newestIncarnation(ledger, node) }).catch(
+      () => {},
+    );
+  };
   /** The devices as they may be used for one node. */
   const against =
-    ({ node, isTest, isBarred, doubts, unread, wereRead }: Use) =>
+    ({ node, isTest, isOperators, isBarred, doubts, unread, wereRead }: Use) =>
     (name: string) => {
       const [known, asked] = [device(name), document()];
       if (known === null) return null;
@@ -192,14 +206,13 @@ export function createPower(deps: PowerDeps): Power {
         async command(outlet, action, timeout) {
           if (action === "off" && doubted(outlet, "wrong")) return false;
           const wasWished = staysOff(node);
-          if (action === "on") await readFirst(node, { device: name, outlet });
+          if (action === "on") await readBeforeOn(node, { device: name, outlet }, isOperators);
           askedInVain.delete(keyOf({ device: name, outlet }));
           if (!wasWished && staysOff(node)) {
             doubts.set(name, `an operator has said meanwhile that ${node} stays off`);
             return false;
           }
-          // After a blind "on", a spare outlet would read as on too.
-          if (isBarred || (action === "on" && isUnasked(node, { device: name, outlet }))) {
+          if (isBarred || (action === "on" && !isOperators && isUnasked(node, { device: name, outlet }))) {
             doubts.set(name, known.device.trouble() ?? describeUnread(node));
             return false;
           }
@@ -307,6 +320,7 @@ export function createPower(deps: PowerDeps): Power {
           device: against({
             node,
             isTest: order.isTest === true,
+            isOperators: cause !== undefined,
             isBarred,
             doubts,
             unread,

@@ -1,6 +1,8 @@
 /** When an outlet's "off" lacks the "on" that must come before it (F11). */
 
 import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { test } from "node:test";
 import { pino } from "pino";
 import { Findings } from "../../daemon/fence/findings.ts";
@@ -94,9 +96,9 @@ test("F11: a pair needs the reading also of a peer without groups, but no commit
   assert.deepEqual([lacks(), survivor.lacks(alpha, outlet)], [true, false]);
 });
 
-function powerOfPair() {
+function powerOfPair(journal = "/dev/null") {
   const { ledger } = cluster(2).world;
-  const deps = { journal: "/dev/null", log: pino({ enabled: false }), wallClock: () => 0 };
+  const deps = { journal, log: pino({ enabled: false }), wallClock: () => 0 };
   const power = createPower({
     ...deps,
     now: () => performance.now(),
@@ -125,6 +127,28 @@ test("F11: an outlet that has answered no query is not switched on", async (t) =
   t.mock.method(device, "status", async () => "off");
   await on();
   assert.equal(command.mock.callCount(), 1);
+});
+
+test("F11: an operator may switch it on, and its next reading then shows nothing", async (t) => {
+  const { power, device, readings } = powerOfPair();
+  t.mock.method(device, "sparing", () => ({ ...device, command: async () => true }));
+  const { trouble } = await power(
+    { node: alpha, action: "on", outlets: [outlet], until: 0 },
+    { by: "root", reason: "" },
+  );
+  readings.expect(alpha, outlet)("on");
+  assert.deepEqual([trouble, readings.lacks(alpha, outlet)], ["", true]);
+});
+
+test("F11: the next daemon of a split pair recalls an outlet that was switched on unread", async (t) => {
+  const folder = mkdtempSync(`${tmpdir()}/readings-`);
+  t.after(() => rmSync(folder, { recursive: true }));
+  const order = { node: alpha, action: "on", outlets: [outlet], until: 0 } as const;
+  await powerOfPair(`${folder}/journal`).power(order, { by: "root", reason: "" });
+  const { power, readings } = powerOfPair(`${folder}/journal`);
+  await power({ ...order, outlets: [] });
+  readings.expect(alpha, outlet)("on");
+  assert.equal(readings.lacks(alpha, outlet), true);
 });
 
 test("F11: the verdict takes no answer from before a node's boot", () => {
