@@ -77,13 +77,12 @@ export function readFirstDocument(path: string): {
     const why = whyCopied(document, name);
     if (why !== null) throw new LeaseholdError("config-invalid", `${path}: fence device ${name} ${why}`);
   }
-  const [apart] = withSuppliesApart(document).map(describeSuppliesApart);
-  if (apart !== undefined)
-    throw new LeaseholdError(
-      "config-invalid",
-      `${path}: ${apart}. Otherwise add the second later, by apply --force`,
-    );
-  return { document, source, warnings: reading.doubts.map((doubt) => describeProblem(path, doubt)) };
+  const doubts = reading.doubts.map((doubt) => describeProblem(path, doubt));
+  return {
+    document,
+    source,
+    warnings: [...doubts, ...withSuppliesApart(document).map(describeSuppliesApart)],
+  };
 }
 
 /** Ports come from each node's bootstrap document. Nodes would lose each other during a live change. */

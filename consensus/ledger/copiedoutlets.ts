@@ -1,8 +1,8 @@
 /**
  * Finds an outlet that two entries for one device name, as after a copied line. This needs no agent, so it also covers
- * a cluster's first document, which passes no `apply`.
+ * a cluster's first document, which passes no `apply`. It finds two supplies in separate levels too.
  */
-import { isBmc } from "./devices.ts";
+import { isBmc, ONLY_OUTLET } from "./devices.ts";
 import { plainOutlet } from "./outlets.ts";
 import type { ClusterDocument, Outlet } from "./types.ts";
 
@@ -70,26 +70,46 @@ const describeShared = (node: string, other: { readonly node: string; readonly d
     ? `has the same outlet as ${other.device}, so a shot would leave a supply of ${node} on; correct one`
     : `has the same outlet for ${node} as ${other.device} has for ${other.node}; correct one`;
 
-const OF_SWITCH = /(^|fence_)(apc|wti|cdu|eaton|emerson|eps|ipdu|lindypdu|netio|raritan|shelly|tripplite)/;
+const OF_SWITCH =
+  /(^|fence_)(apc|wti|cdu|eaton|emerson|eps|ipdu|lindypdu|netio|powerman|raritan|shelly|tripplite)/;
 
-/** The nodes with two outlets of power switches as alternatives. Those are mostly two supplies (R8). */
-export function withSuppliesApart(document: ClusterDocument | null): string[] {
-  if (document === null) return [];
-  const isOfSwitch = ({ device }: Outlet): boolean =>
-    document.devices?.some(
-      (spec) => spec.name === device && spec.type !== "lab" && OF_SWITCH.test(spec.agent ?? spec.type),
-    ) === true;
-  const keysOf = (level: readonly Outlet[]): string =>
-    level
-      .filter(isOfSwitch)
-      .map((each) => keyOf(document, each))
-      .sort()
-      .join();
-  return document.nodes.flatMap(({ name, power = [] }) =>
-    new Set(power.map(keysOf).filter(Boolean)).size > 1 ? name : [],
-  );
+function agentOf({ devices }: ClusterDocument, { device }: Outlet): string {
+  const spec = devices?.find(({ name }) => name === device);
+  return spec === undefined || spec.type === "lab" ? "" : (spec.agent ?? spec.type);
 }
+
+const isOfSwitch = (document: ClusterDocument, outlet: Outlet): boolean =>
+  OF_SWITCH.test(agentOf(document, outlet));
+
+/** The outlets of the node's other levels that may feed its other supply: those of switches, or of the same agent. */
+export function otherSuppliesOf(document: ClusterDocument, node: string, outlet: Outlet): Outlet[] {
+  const { power = [] } = document.nodes.find(({ name }) => name === node) ?? {};
+  if (power.length < 2) return [];
+  const agent = agentOf(document, outlet);
+  const isAlike = (other: Outlet): boolean =>
+    isOfSwitch(document, outlet)
+      ? isOfSwitch(document, other)
+      : agent !== "" && agent === agentOf(document, other);
+  return power
+    .filter((level) => level.every((each) => keyOf(document, each) !== keyOf(document, outlet)))
+    .flat()
+    .filter(isAlike);
+}
+
+/** Whether it is one of two outlets of power switches that are alternatives. Those are mostly two supplies (R8). */
+export function mayBeOneSupply(document: ClusterDocument | null, node: string, outlet: Outlet): boolean {
+  if (document === null) return false;
+  const agent = agentOf(document, outlet);
+  const isSites = agent.includes("/") && !IS_STOCK.test(agent) && outlet.outlet !== ONLY_OUTLET;
+  return (isSites || isOfSwitch(document, outlet)) && otherSuppliesOf(document, node, outlet).length > 0;
+}
+
+export const withSuppliesApart = (document: ClusterDocument | null): string[] =>
+  (document?.nodes ?? [])
+    .filter(({ name, power = [] }) => power.flat().some((each) => mayBeOneSupply(document, name, each)))
+    .map(({ name }) => name);
 
 export const describeSuppliesApart = (node: string): string =>
   `the power of ${node} has outlets of switches as alternatives, and a shot cuts only one. If they feed two ` +
-  `supplies, ${node} runs on after its "off"; write them as one level, power: [[{…}, {…}]]`;
+  `supplies, ${node} runs on after its "off"; write them as one level, power: [[{…}, {…}]]. ` +
+  `Otherwise they give no proof before: leasehold fence test ${node} --really`;

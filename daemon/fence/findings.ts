@@ -1,5 +1,11 @@
 /** What is known of outlets: the ledger's records, and this node's findings that are not in it yet (F10). */
+
 import type { NodeId } from "../../consensus/core/types.ts";
+import {
+  describeSuppliesApart,
+  mayBeOneSupply,
+  otherSuppliesOf,
+} from "../../consensus/ledger/copiedoutlets.ts";
 import type { FenceDeviceSpec } from "../../consensus/ledger/devices.ts";
 import {
   type Doubt,
@@ -47,6 +53,7 @@ export class Findings {
   of(node: NodeId, outlet: Outlet): ReturnType<typeof findingOf> {
     const [records, document] = [this.#all(), this.#deps.document()];
     const found = findingOf(records, document, node, outlet);
+    if (found === null && mayBeOneSupply(document, node, outlet)) return "wrong";
     const hasRecords = (this.#deps.ledger?.().level ?? 0) >= SHOTS_FROM;
     return !isDoubt(found) && hasRecords && isYetToHeed(records, document, node, outlet.device)
       ? "unheeded"
@@ -69,13 +76,19 @@ export class Findings {
     // One of two supplies may be off. If all are, they do not feed the node, whatever they read later.
     const isOff = (outlet: Outlet): boolean => this.of(node, outlet) === "off";
     const { power = [] } = document()?.nodes.find(({ name }) => name === node) ?? {};
-    for (const outlet of power.filter((level) => level.every(isOff)).flat())
-      this.#add(recordOf(document(), node, outlet, "wrong"));
+    const idle = power.filter((level) => level.every(isOff)).flat();
+    for (const outlet of idle) this.#add(recordOf(document(), node, outlet, "wrong"));
+    // The node may have run on its other supply, and would outlive that outlet in the same way.
+    for (const outlet of [...idle, ...(finding === "wrong" ? outlets : [])])
+      for (const other of asked === null ? [] : otherSuppliesOf(asked, node, outlet))
+        if (this.of(node, other) === null) this.#add(recordOf(asked, node, other, "wrong"));
     return this.record();
   }
 
-  describe(node: NodeId, { device }: Outlet, doubt: Doubt): string {
-    const spec = this.#deps.document()?.devices?.find(({ name }) => name === device);
+  describe(node: NodeId, outlet: Outlet, doubt: Doubt): string {
+    const document = this.#deps.document();
+    if (this.#isUntestedSupply(node, outlet)) return describeSuppliesApart(node);
+    const spec = document?.devices?.find(({ name }) => name === outlet.device);
     const lie = doubt === "wrong" ? this.lies.get(untrustedAgentOf(spec) ?? "") : undefined;
     return lie === undefined
       ? describeDoubt(node, doubt)
@@ -138,9 +151,18 @@ export class Findings {
       devices.some(({ name, type }) => name === device && type !== "lab");
     return nodes
       .filter(({ name, power = [] }) =>
-        power.flat().some((each) => isReal(each) && this.of(name, each) === null),
+        power
+          .flat()
+          .some(
+            (each) => isReal(each) && (this.of(name, each) === null || this.#isUntestedSupply(name, each)),
+          ),
       )
       .map(({ name }) => name);
+  }
+
+  #isUntestedSupply(node: NodeId, outlet: Outlet): boolean {
+    const document = this.#deps.document();
+    return mayBeOneSupply(document, node, outlet) && findingOf(this.#all(), document, node, outlet) === null;
   }
 
   #add(found: OutletRecord): void {

@@ -161,24 +161,47 @@ test("F4: a peer learns that a node has spent its shots, for as long as that hol
   assert.equal(isSpent(beta), false);
 });
 
+const devices = (["apc", "apc", "ipmi"] as const).map((type, i) => ({
+  name: `d${i}`,
+  type,
+  address: `192.0.2.${i}`,
+  timeout: 1,
+  bound: 1,
+}));
+const [a, b, bmc] = devices.map(({ name }) => ({ device: name, outlet: "1" })) as [Outlet, Outlet, Outlet];
+const fedBy = (...power: Outlet[][]) =>
+  document({
+    devices,
+    groups: [],
+    nodes: document().nodes.map((node) => (node.name === alpha ? { ...node, power } : node)),
+  });
+
 test("R8: two supplies without their inner brackets need --force, unless they are in force", async () => {
-  const devices = (["apc", "apc", "ipmi"] as const).map((type, i) => ({
-    name: `d${i}`,
-    type,
-    address: `192.0.2.${i}`,
-    timeout: 1,
-    bound: 1,
-  }));
-  const [a, b, bmc] = devices.map(({ name }) => ({ device: name, outlet: "1" })) as [Outlet, Outlet, Outlet];
-  const fedBy = (...power: Outlet[][]) =>
-    document({
-      devices,
-      groups: [],
-      nodes: document().nodes.map((node) => (node.name === alpha ? { ...node, power } : node)),
-    });
   const refusal = async (next: ClusterDocument, current = fedBy([bmc])) =>
     (await forcibleIn({ ...createLedger(), document: current }, next, async () => new Map())).refusals.join();
   assert.match(await refusal(fedBy([a], [b])), /write them as one level/);
+  const own = devices.map((each) => ({ ...each, type: "agent" as const, agent: "/opt/pdu" }));
+  assert.match(await refusal({ ...fedBy([a], [b]), devices: own }), /write them as one level/);
   assert.equal(await refusal(fedBy([bmc], [a, b])), "");
   assert.equal(await refusal(fedBy([a], [b]), fedBy([a], [b])), "");
+});
+
+test("R8: outlets of switches that are alternatives give no proof before their test", async () => {
+  const findings = new Findings({ document: () => fedBy([a], [b], [bmc]) });
+  await findings.note(alpha, [a], "proven");
+  assert.deepEqual(
+    [a, b, bmc].map((each) => findings.of(alpha, each)),
+    ["proven", "wrong", null],
+  );
+  assert.match(findings.describe(alpha, b, "wrong"), /as one level/);
+});
+
+test("F10: a node that has outlived one supply gets no proof by the other, but by its BMC", async () => {
+  const unknown = devices.map((each) =>
+    each.type === "apc" ? { ...each, type: "agent" as const, agent: "fence_new" } : each,
+  );
+  const findings = new Findings({ document: () => ({ ...fedBy([a], [b], [bmc]), devices: unknown }) });
+  assert.equal(findings.of(alpha, b), null);
+  await findings.note(alpha, [a], "wrong");
+  assert.deepEqual([findings.of(alpha, b), findings.of(alpha, bmc)], ["wrong", null]);
 });
