@@ -22,7 +22,15 @@ import { guardEvidence, judgeRisk } from "./jeopardy.ts";
 import { isSuperseded, nextInquiry } from "./lostproof.ts";
 import { afterQuery, isQueryDue, mayRepeat } from "./overdue.ts";
 import type { PairAct, PairFacts, PairPhase } from "./pairfacts.ts";
-import { eligibleNow, judgeNow, type Pair, phaseOf, takeoverPingQuorum, type Underway } from "./pairstate.ts";
+import {
+  eligibleNow,
+  isMissedBy,
+  judgeNow,
+  type Pair,
+  phaseOf,
+  takeoverPingQuorum,
+  type Underway,
+} from "./pairstate.ts";
 import { afterRound, historyOf, newestScore, nextRoundAt } from "./pingrounds.ts";
 import {
   BMC_START,
@@ -318,8 +326,7 @@ function probeAct(
   if (pair.probing !== null && now - pair.probing < 3 * timeout + timing.heartbeat) return [];
   // The answers must be in when the first turn begins, also if the peer is only deaf.
   const isLate =
-    heard !== null &&
-    (now - heard.at > 2 * timing.heartbeat || heard.at - (heard.heardUsAt ?? now) > 1.5 * timing.heartbeat);
+    heard !== null && (now - heard.at > 2 * timing.heartbeat || isMissedBy(heard, timing.heartbeat));
   const silent = phase === "apart" || (phase === "together" && isLate);
   const score = heard?.report?.reached.length ?? null;
   if (targets.length === 0 || now < nextRoundAt(pair.pings, arbitration, { silent, score })) return [];

@@ -173,13 +173,22 @@ export const pingQuorumOf = (pair: Pair, facts: PairFacts): Verdict =>
       )
     : judgePingQuorum(targetsOf(pair, facts), pingQuorumSince(pair, facts));
 
-function pingQuorumSince(pair: Pair, facts: PairFacts): Millis {
-  const heardAt = facts.heard?.at ?? Number.POSITIVE_INFINITY;
-  // A deaf peer is heard until the shot, and each heartbeat would void the round that is under way.
-  const isDeaf = facts.heard?.hearsUs === false && pair.evidence === null;
-  const deafSince = isDeaf ? (facts.heard.heardUsAt ?? pair.apartSince) : null;
-  return Math.max(Math.min(heardAt, deafSince ?? heardAt), newestRounds(pair, facts));
+/** Whether the peer's newest heartbeat says that it has missed one of this node's. */
+export const isMissedBy = (
+  { at, heardUsAt = at }: NonNullable<PairFacts["heard"]>,
+  heartbeat: Millis,
+): boolean => at - heardUsAt > 1.5 * heartbeat;
+
+/** A deaf peer is heard until the shot, and each of its heartbeats would void the round that is under way. */
+function faultSince({ evidence, apartSince }: Pair, { heard, timing }: PairFacts): Millis {
+  if (heard === null) return Number.POSITIVE_INFINITY;
+  if (heard.hearsUs || evidence !== null) return heard.at;
+  if (heard.heardUsAt === undefined) return Math.min(heard.at, apartSince ?? heard.at);
+  return isMissedBy(heard, timing.heartbeat) ? heard.heardUsAt : heard.at;
 }
+
+const pingQuorumSince = (pair: Pair, facts: PairFacts): Millis =>
+  Math.max(faultSince(pair, facts), newestRounds(pair, facts));
 
 const newestRounds = ({ pings }: Pair, { arbitration }: PairFacts): Millis =>
   (pings.rounds.at(-arbitration.rounds)?.at ?? Number.NEGATIVE_INFINITY) - 1;

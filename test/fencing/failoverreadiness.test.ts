@@ -500,5 +500,5 @@ test("F4: a holder whose shots are used up is an obstacle", () => {
   const nodes = [node(alpha), node(beta, { hasNoShotLeft: true }), node(gamma)];
   const groups = [group(beta, [[gamma, ""]], { hard: true })];
   const { sentence } = failoverReadinessOf({ ...THREE, nodes, groups, devices: [switches(beta)] }, NOW);
-  assert.match(sentence, /^If beta fails, web stays down: beta was switched off three times/);
+  assert.match(sentence, /^If beta fails, web stays down: beta was shot at three times/);
 });

@@ -35,6 +35,8 @@ interface View {
   newest: number;
   /** When the newest heartbeat came of one that hears this incarnation; -Infinity: none did. */
   heardAt: number;
+  /** The same for a shot, or when a peer that has gone deaf last heard this process. */
+  mutualAt: number;
   /** Per target: when the newest probe that was answered had been sent. */
   readonly answered: Map<string, number>;
   farewellOf: number;
@@ -91,18 +93,19 @@ export function createPairRules(
   room.switches.lied = (target) => scene.stated.lied(`a device has read ${target} as off`);
 
   const viewOf = (process: Process): View => views.get(process)!;
-  const reached = (process: Process): number => {
-    const { answered, heardAt } = viewOf(process);
-    return [...answered.values()].filter((at) => at > heardAt).length;
-  };
+  const reached = (process: Process, since = viewOf(process).heardAt): number =>
+    [...viewOf(process).answered.values()].filter((at) => at > since).length;
 
   const shoots = (process: Process): void => {
     const { name, replica } = process;
-    const { heardAt } = viewOf(process);
+    const { heardAt, mutualAt } = viewOf(process);
     if (heardAt === Number.NEGATIVE_INFINITY)
       broken("wait for all", `${name} shoots ${other(name)}, which it has not heard since it started`);
-    if (reached(process) < needed)
-      broken("gate", `${name} shoots, and reaches ${reached(process)} targets; ${needed} are needed`);
+    if (reached(process, mutualAt) < needed)
+      broken(
+        "gate",
+        `${name} shoots, and reaches ${reached(process, mutualAt)} targets; ${needed} are needed`,
+      );
     if (replica.ledger.maintained.has(null))
       broken("maintenance", `${name} shoots while everything is under maintenance`);
   };
@@ -202,7 +205,11 @@ export function createPairRules(
       if (view.farewellOf !== incarnation) seen.farewells++;
       view.farewellOf = incarnation;
     }
-    if (isHeardBy(process, heartbeat)) view.heardAt = timeline.now;
+    if (!isHeardBy(process, heartbeat)) return;
+    view.heardAt = timeline.now;
+    const { age } = heartbeat.reports.find(({ node }) => node === process.name)!;
+    if (age <= process.replica.timing.heartbeat) view.mutualAt = timeline.now;
+    else if (age <= process.now()) view.mutualAt = process.machine.trueTime(process.now() - age);
   };
 
   return ofTheTwo(scene.names, {
@@ -212,6 +219,7 @@ export function createPairRules(
       views.set(process, {
         newest: before?.newest ?? 0,
         heardAt: before?.heardAt ?? Number.NEGATIVE_INFINITY,
+        mutualAt: before?.mutualAt ?? Number.NEGATIVE_INFINITY,
         contactAt: process.now(),
         told: false,
         asking: false,
