@@ -319,10 +319,10 @@ export function createPairRules(
     const { phase, pingQuorum, eligible } = process.replica.arbitration;
     if (!isOfTheTwo(process.replica.configurations.at(-1))) return;
     if (shownAt === null || timeline.now - shownAt < 3 * scene.ttl) return;
-    // The shot may have hit a third node that has lost its power, so the proof waits for that (F3).
-    const isLost = ({ name, machine }: Process): boolean =>
+    // The shot may have hit a third node that has fallen silent, so the proof waits for that (F3).
+    const isLost = ({ name, machine, alive }: Process): boolean =>
       !scene.names.includes(name) &&
-      !machine.powered &&
+      !(machine.powered && alive) &&
       process.replica.ledger.document!.nodes.some((node) => node.name === name);
     if ([...processes.values()].some(isLost)) {
       viewOf(process).shownAt = null;
