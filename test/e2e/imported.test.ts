@@ -1,6 +1,7 @@
 /** A pair that is set up only from heartbeat's files. The stories share it. */
+
 import assert from "node:assert/strict";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -8,6 +9,7 @@ import { Lab } from "../lab/lab.ts";
 import { type Rack, raiseRack } from "../lab/power/rack.ts";
 import { Prompts } from "../lab/prompts.ts";
 import { inside, run, tryRun, until } from "../lab/shell.ts";
+import { timingLines } from "../lab/times.ts";
 
 const built = (path: string): string => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 const NODES = ["left", "right"];
@@ -33,7 +35,9 @@ const old = (node: string, line: string, code = 0): Promise<string> =>
 function servedBy(node: string): Promise<unknown> {
   const get = String.raw`exec 3<>/dev/tcp/10.77.0.100/8080 && printf 'GET / HTTP/1.0\r\n\r\n' >&3 && cat <&3`;
   return until(`${node} serves`, PATIENCE_MS, 200, async () => {
-    const { stdout } = await tryRun(inside(lab.plan.clientNamespace, ["timeout", "2", "bash", "-c", get]));
+    const { stdout } = await tryRun(
+      inside(lab.plan.clientNamespace, ["timeout", "2", "bash", "--norc", "-c", get]),
+    );
     return stdout.includes(`"10.77.0.${NODES.indexOf(node) + 1}"`) || null;
   });
 }
@@ -72,6 +76,8 @@ test("on one of its nodes, a pair is imported without any option, and serves", a
   assert.ok(!report.includes(rack.password));
   for (const node of NODES) await run(["cp", "-a", `${out}/${node}/.`, lab.disk(node)]);
   for (const node of NODES) {
+    // The daemons of other labs can starve one of these for a second, and its peer would rightly switch it off.
+    appendFileSync(join(lab.disk(node), "cluster.yaml"), `${timingLines(true)}\n`);
     const daemon = [process.execPath, built("daemon/main.js"), "--config", join(lab.disk(node), "node.yaml")];
     await lab.machine(node).start(daemon, join(lab.disk(node), "daemon.log"));
   }

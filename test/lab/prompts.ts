@@ -41,7 +41,9 @@ export class Prompts {
     started.catch(() => {});
     const text = (): string => readFileSync(output, "utf8");
     const shows = async (pattern: RegExp): Promise<string> => {
-      await until(line, PATIENCE_MS, 50, () => pattern.exec(text()) ?? EXITED.exec(text())).catch(() => {});
+      const isOver = () => pattern.test(text()) || EXITED.test(text()) || !this.#lab.isOn(node) || null;
+      await until(line, PATIENCE_MS, 50, isOver).catch(() => {});
+      assert.ok(pattern.test(text()) || this.#lab.isOn(node), `${node} was switched off during: ${line}`);
       return pattern.exec(text())?.[0] ?? assert.fail(`${node}: ${line}\nlacks ${pattern}:\n${text()}`);
     };
     return {
