@@ -103,6 +103,10 @@ interface Case {
   /** The outlets of the newest shot whose devices have not answered at all. */
   unreached: readonly Outlet[];
   announced: Announcement | null;
+  /** When a device last accepted an off command. */
+  acceptedAt: Millis | null;
+  /** Another node's shot was on record before this one, so a reading may show either of them (F9). */
+  hasCrossed: boolean;
   /** As they were before the newest order, unless they have been heard since its query. */
   bystanders: readonly Bystander[];
   /** Those of them that are back with a new incarnation, while the outlets are read again. */
@@ -168,6 +172,8 @@ const caseOf = (target: Target, switched: readonly Outlet[], now: Millis): Case 
   refused: false,
   unreached: [],
   announced: null,
+  acceptedAt: null,
+  hasCrossed: false,
   bystanders: [],
   returned: [],
 });
@@ -238,9 +244,14 @@ function advance(state: Succession, open: Case, facts: SuccessionFacts, now: Mil
   const needed = targetOf(open, facts) !== undefined;
   const stops = facts.stops.filter((each) => each.node === node && each.incarnation >= incarnation);
   // After an operator's proof, the machine may be meant to stay off (F4).
-  const conclude = (): boolean => !stops.some(({ kind }) => kind === "operator") && switchOn();
+  const conclude = (): boolean => {
+    if (stops.some(({ kind }) => kind === "operator") || !switchOn()) return false;
+    if (stops.length > 0) open.notBefore = secondOffLandsBy(open, facts) ?? now;
+    return true;
+  };
   switch (step.type) {
     case "fire":
+      if (stops.length === 0 && isOffInVain(open, facts, now)) return switchOn();
       if (needed) {
         // It holds its fire a little longer, because nodes that were cut off together also return together.
         if (facts.mayStrayUnnoticed?.(node)) open.notBefore = Math.max(open.notBefore, now + TRY_AGAIN_MS); // F3
@@ -248,7 +259,8 @@ function advance(state: Succession, open: Case, facts: SuccessionFacts, now: Mil
         const isStuck = open.switched.length > 0 && now - facts.validUntil > COMMIT_PATIENCE_MS;
         return isStuck && facts.switchOn ? switchOn() : true;
       }
-      open.switched = open.switched.filter((outlet) => !isLeftToAnother(outlet, stops, facts.self));
+      if (secondOffLandsBy(open, facts) === null)
+        open.switched = open.switched.filter((outlet) => !isLeftToAnother(outlet, stops, facts.self));
       // A failed shot may have left a node that is back with one of its two supplies off.
       if (facts.hasSession(node)) return switchOn();
       // Another successor may still have to read it as off.
@@ -269,6 +281,19 @@ function advance(state: Succession, open: Case, facts: SuccessionFacts, now: Mil
       return step.tries > 0 || !(needed || facts.hasSession(node));
   }
 }
+
+const secondOffLandsBy = (
+  { hasCrossed, acceptedAt, target }: Case,
+  { shots }: SuccessionFacts,
+): Millis | null =>
+  hasCrossed && acceptedAt !== null ? acceptedAt + (shots?.reachOf(target.node) ?? 0) : null;
+
+/** Whether a shot may have landed that can give no proof, because another node is away too (F3). */
+const isOffInVain = ({ acceptedAt, target: { node } }: Case, facts: SuccessionFacts, now: Millis): boolean =>
+  facts.switchOn &&
+  acceptedAt !== null &&
+  now - acceptedAt > Math.max(COMMIT_PATIENCE_MS, facts.shots?.reachOf(node) ?? 0) &&
+  facts.mayStrayUnnoticed?.(node) === true;
 
 /** The earlier shot at the target that may have hit another machine. */
 function strayAt({ strays, retried }: Succession, target: Target, facts: SuccessionFacts): Stray | undefined {
@@ -312,6 +337,7 @@ function dueActs(state: Succession, open: Case, facts: SuccessionFacts, now: Mil
       const { announced } = open;
       if (announced !== null && isOnRecord(announced, shots, now))
         return ask("off", Math.min(until, announced.until));
+      open.hasCrossed ||= (shots.recordOf(target.node)?.by ?? facts.self) !== facts.self;
       open.announced = announce(announced, target.node, shots, now);
       return open.announced !== null && open.announced !== announced ? [open.announced.command] : [];
     }
@@ -388,7 +414,7 @@ export function onAnswer(state: Succession, answer: PowerAnswer, facts: Successi
   // No device was asked: the order was too late (T4), or the journal failed.
   if (step.type === "fire" && answer.attempts.length === 0) open.notBefore = now + PROPOSE_AGAIN_MS;
   else if (step.type === "fire") {
-    note(open, underway, answer);
+    note(open, underway, answer, now);
     const { askedAt } = answer;
     const target = targetOf(open, facts) ?? open.target;
     const { levels } = target;
@@ -431,10 +457,11 @@ function forgetRepaired(state: Succession, target: Target, { attempts }: PowerAn
   return state.failures.length < before;
 }
 
-function note(open: Case, { action, outlets }: Order, { attempts }: PowerAnswer): void {
+function note(open: Case, { action, outlets }: Order, { attempts }: PowerAnswer, now: Millis): void {
   open.attempts = [...open.attempts, ...attempts].slice(-ATTEMPTS_MAX);
   open.refused ||= attempts.some((each) => each.action === "off" && !each.accepted);
   if (action !== "off") return;
+  if (attempts.some((each) => each.action === "off" && each.accepted)) open.acceptedAt = now;
   open.unreached = [...open.unreached, ...unreachedBy(attempts)];
   open.switched = [...outlets, ...open.switched.filter((each) => !includes(outlets, each))];
 }

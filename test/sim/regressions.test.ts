@@ -15,6 +15,8 @@ const SEEDS: readonly (readonly [Profile, number])[] = [
   ["ordinary", 1522818621],
   ["threads", 110555820],
   ["beyond-rho", 116236407],
+  ["fenced", 60100014],
+  ["fenced", 60100110],
   ["two-nodes", 17],
   ["two-nodes", 49000047],
   ["two-nodes", 56200168],
