@@ -9,7 +9,6 @@ import { describeWait, nextShotAt } from "../fencing/nextshot.ts";
 import { type BeforeShot, beforeShot, type OperatorShot, onOperatorShot } from "../fencing/operatorshot.ts";
 import {
   considerPair,
-  judgeShotNow,
   onCertificate,
   onClockGap,
   onConfiguration,
@@ -19,11 +18,10 @@ import {
   onPings,
   onPowerReport,
   onStall,
-  turnOf,
-  whyShotsMayCross,
 } from "../fencing/pair.ts";
 import { findsSplit, handOverPair, PAIR_HANDOVER_FROM, type PairHandover } from "../fencing/pair-handover.ts";
 import type { PairAct, PairFacts, PairPhase } from "../fencing/pairfacts.ts";
+import { judgeShotNow, turnOf, whyShotsMayCross } from "../fencing/pairshots.ts";
 import {
   createPair,
   eligibleNow,

@@ -1,8 +1,8 @@
 /** When a node of a split pair fires next, and why not sooner. Only `status` uses this. */
 import type { Millis } from "../consensus/core/types.ts";
 import { repeatsFrom } from "./overdue.ts";
-import { judgeShotNow, turnFactsOf, turnOf } from "./pair.ts";
 import type { PairFacts } from "./pairfacts.ts";
+import { judgeShotNow, turnFactsOf, turnOf } from "./pairshots.ts";
 import type { Pair } from "./pairstate.ts";
 import { SHOT_LIMITS } from "./policy.ts";
 import { lengthOf, mustMakeWay } from "./shotorder.ts";

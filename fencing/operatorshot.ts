@@ -3,9 +3,9 @@ import type { Millis } from "../consensus/core/types.ts";
 import type { FenceAttempt, Incarnation, Outlet } from "../consensus/ledger/types.ts";
 import type { Bystander } from "./bystanders.ts";
 import { describeOutlets } from "./evidence.ts";
-import { keyOf } from "./pair.ts";
 import type { PairFacts } from "./pairfacts.ts";
 import { type Pair, phaseOf } from "./pairstate.ts";
+import { keyOf } from "./policy.ts";
 
 /** What this node knew immediately before the order (F3). */
 export interface BeforeShot {

@@ -207,3 +207,5 @@ export const withBmcs = (
         ...levels.flat().filter((each) => each.outlet === ONLY_OUTLET && !includes(switched, each)),
       ]
     : switched;
+
+export const keyOf = ({ device, outlet }: Outlet): string => JSON.stringify([device, outlet]);

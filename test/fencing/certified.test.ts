@@ -1,9 +1,11 @@
 /** How a node of a pair gets and loses its eligibility certificate (R7). */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, term } from "../../consensus/core/types.ts";
 import { incarnation } from "../../consensus/ledger/types.ts";
-import { judgeShotNow, onCertificate, onClockGap, onStall } from "../../fencing/pair.ts";
+import { onCertificate, onClockGap, onStall } from "../../fencing/pair.ts";
+import { judgeShotNow } from "../../fencing/pairshots.ts";
 import { eligibleNow } from "../../fencing/pairstate.ts";
 import { a, Scene } from "./scene.ts";
 

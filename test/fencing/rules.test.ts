@@ -26,11 +26,12 @@ type Room =
   | "surrender"
   | "jeopardy"
   | "pair"
+  | "pairshots"
   | "pairstate"
   | "shotorder"
   | "ipstack";
 const testsOf = (file: Room): readonly string[] =>
-  file === "pair" || file === "pairstate" ? ["pair", "certified"] : [file];
+  ["pair", "pairshots", "pairstate"].includes(file) ? ["pair", "certified"] : [file];
 
 const SWITCHES: readonly Switch<Room>[] = [
   off("R1", "evidence", "evidence.incarnation !== newestKnown", "false"),
@@ -110,11 +111,11 @@ const SWITCHES: readonly Switch<Room>[] = [
   off("risk: without devices", "pair", "now - pair.stoodStillUntil", "Number.POSITIVE_INFINITY"),
   off("risk: without devices", "pair", 'pair.evidence?.kind === "guard"', "false"),
   off("R7, R3", "pair", "if (!judged.ok)\n        return;\n    pair.eligibility", "    pair.eligibility"),
-  off("R11: out of its turn", "pair", "if (!turn.mine)", "if (false)"),
+  off("R11: out of its turn", "pairshots", "if (!turn.mine)", "if (false)"),
   off("R12", "pairstate", "if (!isPair(placed.configuration) || !voters.includes(self))", "if (false)"),
-  off("an uncertified node", "pair", "if (!eligible.ok)", "if (false)"),
+  off("an uncertified node", "pairshots", "if (!eligible.ok)", "if (false)"),
   off("an isolated", "pairstate", "Number.NEGATIVE_INFINITY) - 1", "0) * 0 - 1"),
-  off("wait for all", "pair", "if (facts.maintained)", "if (false)"),
+  off("wait for all", "pairshots", "if (facts.maintained)", "if (false)"),
   off("a confirmation", "pair", "heard !== null && now - heard.at < timing.suspectAfter", "false"),
   off("one round", "pair", "report.round === pair.comparison.peersRound", "false"),
   off(

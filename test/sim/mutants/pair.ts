@@ -2,6 +2,7 @@
 import { edit, type Mutant, mutantOfTwo as mutant, mutantOfTwoIn as mutantIn } from "./mutant.ts";
 
 const PAIR = "fencing/pair";
+const SHOTS = "fencing/pairshots";
 const SOLO = "fencing/solo";
 const EVIDENCE = "fencing/evidence";
 const LATE_CONTACT = "facts.contactAt !== null && facts.contactAt > askedAt";
@@ -18,7 +19,7 @@ export const PAIR_MUTANTS: readonly Mutant[] = [
     "two R1 a farewell counts whatever came after it",
     edit(EVIDENCE, "if (contactAt !== null && contactAt > saidAt)", "if (false)"),
     edit(
-      PAIR,
+      SHOTS,
       "heard?.report?.farewell === true ? heard.at : null",
       "heard?.report != null ? heard.at : null",
     ),
@@ -117,7 +118,7 @@ export const PAIR_MUTANTS: readonly Mutant[] = [
     "two R10a a holder lets go at once",
     edit("fencing/ipstack", "quiet + suspectAfter + rounds * timeout", "0"),
   ),
-  mutantIn(["dawn"], "two R11 shots are fired out of turn", edit(PAIR, "if (!turn.mine)", "if (false)")),
+  mutantIn(["dawn"], "two R11 shots are fired out of turn", edit(SHOTS, "if (!turn.mine)", "if (false)")),
   mutantIn(
     ["dawn"],
     "two R11 a turn is as long as its window",
@@ -132,7 +133,7 @@ export const PAIR_MUTANTS: readonly Mutant[] = [
     "two ping quorum: an isolated node shoots",
     edit("fencing/arbitration", "return reached >= needed", "return true"),
   ),
-  mutantIn(["laidUp"], "two maintenance: a node is shot", edit(PAIR, "if (facts.maintained)", "if (false)")),
+  mutantIn(["laidUp"], "two maintenance: a node is shot", edit(SHOTS, "if (facts.maintained)", "if (false)")),
   mutant(
     "two N10 a holder serves on by soft proofs",
     edit("fencing/jeopardy", "!HARD_PROOFS.includes(kind)", "false"),
