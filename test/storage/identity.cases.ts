@@ -1,10 +1,12 @@
 /** Which disk a device is, on loop devices. test/e2e/shareddisk.test.ts runs this in a mount namespace. */
+
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { existsSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import { test } from "node:test";
 import { cgroupMount } from "../../services/agents/cgroup.ts";
+import { ambiguityOf } from "../../services/agents/storage/identity.ts";
 import { listMounts } from "../../services/agents/storage/mounts.ts";
 import { diskOf, NamedMounts } from "../../services/agents/storage/namedmounts.ts";
 import { canReach, pathOf } from "../../services/agents/storage/signatures.ts";
@@ -263,6 +265,16 @@ test("X10: a UUID that a snapshot has too is ambiguous, and so is every name tha
   assert.match((await ambiguity(memberOn("twin.data", byOrder))) ?? "", /one is a copy/);
   const link = (await sh(`ln -s ${snapshot} turned; echo $PWD/turned`)).trim();
   assert.match((await ambiguity(memberOn("twin.data", link))) ?? "", /one is a copy/);
+  const { found } = await runner.survey(memberOn("twin.data", device), { sought: [], isKnown: false });
+  const disk = { path: device, number: (await sh(`stat -c %Hr:%Lr ${device}`)).trim() };
+  const bySlot = [
+    "by-path/pci-0000:00:05.0",
+    "by-id/ata-QEMU_HARDDISK_QM00003",
+    "by-id/scsi-0QEMU_drive-scsi1",
+  ];
+  for (const name of [...bySlot, "by-id/scsi-SATA_QEMU_HARDDISK_QM00003"])
+    assert.match((await ambiguityOf(`/dev/disk/${name}`, disk, found!, [])) ?? "", /one is a copy/, name);
+  assert.equal(await ambiguityOf("/dev/disk/by-id/wwn-0x5000c500a1b2c3d4", disk, found!, []), null);
 });
 
 test("X10: so is the UUID of a Btrfs, and a start does not mount either", { skip: noBtrfs }, async () => {
