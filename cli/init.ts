@@ -10,7 +10,9 @@ async function check(path: string, force: boolean) {
   const { readFirstDocument } = await import("../configuration/apply.ts");
   const { describeProblem, invalid } = await import("../configuration/yaml.ts");
   const { withOutlivingChecks } = await import("../daemon/outliving/check.ts");
-  const { document, warnings, source } = readFirstDocument(path);
+  const { describeSuppliesApart, withSuppliesApart } = await import("../fencing/devices/supplies.ts");
+  const { document, warnings: doubts, source } = readFirstDocument(path);
+  const warnings = [...doubts, ...withSuppliesApart(document).map(describeSuppliesApart)];
   const verdict = await withOutlivingChecks({ ok: true, document, warnings, changes: [] }, source, null);
   if (verdict.ok) return verdict;
   if (!force) throw invalid(path, verdict.problems);

@@ -2,7 +2,7 @@
 
 import type { NodeId } from "../consensus/core/types.ts";
 import { macOf } from "../consensus/ledger/addressoptions.ts";
-import { describeSuppliesApart, whyCopied, withSuppliesApart } from "../consensus/ledger/copiedoutlets.ts";
+import { whyCopied } from "../consensus/ledger/copiedoutlets.ts";
 import { shapeOf } from "../consensus/ledger/resources.ts";
 import {
   addressesOf,
@@ -77,12 +77,7 @@ export function readFirstDocument(path: string): {
     const why = whyCopied(document, name);
     if (why !== null) throw new LeaseholdError("config-invalid", `${path}: fence device ${name} ${why}`);
   }
-  const doubts = reading.doubts.map((doubt) => describeProblem(path, doubt));
-  return {
-    document,
-    source,
-    warnings: [...doubts, ...withSuppliesApart(document).map(describeSuppliesApart)],
-  };
+  return { document, source, warnings: reading.doubts.map((doubt) => describeProblem(path, doubt)) };
 }
 
 /** Ports come from each node's bootstrap document. Nodes would lose each other during a live change. */

@@ -58,11 +58,12 @@ export const shotFromWire = (wire: leasehold.v1.LedgerShot): [NodeId, ShotRecord
 function copyTest(test: TestTerms | null | undefined) {
   if (test === null || test === undefined) return {};
   const [settle, reach] = [duration(test.settle, "settle"), duration(test.reach, "the time of a shot")];
-  const trials = {
+  const optional = {
+    ...(test.alternatives && { alternatives: test.alternatives }),
     ...(test.patience && { patience: duration(test.patience, "the timeout of a trial") }),
     ...(test.digest && { digest: test.digest }),
   };
-  return { test: { outlets: test.outlets, settle, reach, hadFailed: test.hadFailed, ...trials } };
+  return { test: { outlets: test.outlets, settle, reach, hadFailed: test.hadFailed, ...optional } };
 }
 
 export const outletToWire = (record: OutletRecord): leasehold.v1.LedgerOutletRecord.$Properties => {

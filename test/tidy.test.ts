@@ -61,6 +61,8 @@ const ROOMS: readonly {
     may: ["core", "ledger", "guard", "kernel", "standby"],
   },
   { name: "placement", files: /^services\/placement\//, pure: true, may: ["core", "ledger", "consensus"] },
+  // `init` warns of these in a first document.
+  { name: "supplies", files: /^fencing\/devices\/supplies\.ts$/, pure: false, may: ["ledger", "edges"] },
   {
     name: "edges",
     files: /^fencing\/(edges|devices)\//,
@@ -128,7 +130,7 @@ const ROOMS: readonly {
     name: "cli",
     files: /^cli\//,
     pure: false,
-    may: ["api", "client", "configuration", "identity", "sightings", "guarding", "outliving"],
+    may: ["api", "client", "configuration", "identity", "sightings", "guarding", "outliving", "supplies"],
   },
   { name: "examples", files: /^examples\//, pure: false, may: ["client"] },
   { name: "daemon", files: /^daemon\//, pure: false, may: ["*"] },

@@ -1,8 +1,8 @@
 /**
  * Finds an outlet that two entries for one device name, as after a copied line. This needs no agent, so it also covers
- * a cluster's first document, which passes no `apply`. It finds two supplies in separate levels too.
+ * a cluster's first document, which passes no `apply`.
  */
-import { isBmc, ONLY_OUTLET } from "./devices.ts";
+import { isBmc } from "./devices.ts";
 import { plainOutlet } from "./outlets.ts";
 import type { ClusterDocument, Outlet } from "./types.ts";
 
@@ -22,7 +22,7 @@ const hostOf = (address: string): string =>
   URL.canParse(`x://[${address}]`) ? new URL(`x://[${address}]`).hostname : address.toLowerCase();
 
 /** What an outlet has in common with itself under another entry for its device. */
-function keyOf({ devices = [] }: ClusterDocument, { device, outlet }: Outlet): string {
+export function physicalKeyOf({ devices = [] }: ClusterDocument, { device, outlet }: Outlet): string {
   const spec = devices.find(({ name }) => name === device);
   if (spec === undefined || spec.type === "lab") return `${device}\n${outlet}`;
   const { type, agent = "", user, options = {} } = spec;
@@ -51,7 +51,9 @@ function keyOf({ devices = [] }: ClusterDocument, { device, outlet }: Outlet): s
 /** Why the device's "off" would be a false proof, as a phrase after its name; or null. */
 export function whyCopied(document: ClusterDocument, device: string): string | null {
   const all = document.nodes.flatMap(({ name: node, power = [] }) =>
-    power.flatMap((level) => level.map((each) => ({ node, level, ...each, key: keyOf(document, each) }))),
+    power.flatMap((level) =>
+      level.map((each) => ({ node, level, ...each, key: physicalKeyOf(document, each) })),
+    ),
   );
   for (const own of all.filter((each) => each.device === device)) {
     const other = all.find(
@@ -69,47 +71,3 @@ const describeShared = (node: string, other: { readonly node: string; readonly d
   other.node === node
     ? `has the same outlet as ${other.device}, so a shot would leave a supply of ${node} on; correct one`
     : `has the same outlet for ${node} as ${other.device} has for ${other.node}; correct one`;
-
-const OF_SWITCH =
-  /(^|fence_)(apc|wti|cdu|eaton|emerson|eps|ipdu|lindypdu|netio|powerman|raritan|shelly|tripplite)/;
-
-function agentOf({ devices }: ClusterDocument, { device }: Outlet): string {
-  const spec = devices?.find(({ name }) => name === device);
-  return spec === undefined || spec.type === "lab" ? "" : (spec.agent ?? spec.type);
-}
-
-const isOfSwitch = (document: ClusterDocument, outlet: Outlet): boolean =>
-  OF_SWITCH.test(agentOf(document, outlet));
-
-/** The outlets of the node's other levels that may feed its other supply: those of switches, or of the same agent. */
-export function otherSuppliesOf(document: ClusterDocument, node: string, outlet: Outlet): Outlet[] {
-  const { power = [] } = document.nodes.find(({ name }) => name === node) ?? {};
-  if (power.length < 2) return [];
-  const agent = agentOf(document, outlet);
-  const isAlike = (other: Outlet): boolean =>
-    isOfSwitch(document, outlet)
-      ? isOfSwitch(document, other)
-      : agent !== "" && agent === agentOf(document, other);
-  return power
-    .filter((level) => level.every((each) => keyOf(document, each) !== keyOf(document, outlet)))
-    .flat()
-    .filter(isAlike);
-}
-
-/** Whether it is one of two outlets of power switches that are alternatives. Those are mostly two supplies (R8). */
-export function mayBeOneSupply(document: ClusterDocument | null, node: string, outlet: Outlet): boolean {
-  if (document === null) return false;
-  const agent = agentOf(document, outlet);
-  const isSites = agent.includes("/") && !IS_STOCK.test(agent) && outlet.outlet !== ONLY_OUTLET;
-  return (isSites || isOfSwitch(document, outlet)) && otherSuppliesOf(document, node, outlet).length > 0;
-}
-
-export const withSuppliesApart = (document: ClusterDocument | null): string[] =>
-  (document?.nodes ?? [])
-    .filter(({ name, power = [] }) => power.flat().some((each) => mayBeOneSupply(document, name, each)))
-    .map(({ name }) => name);
-
-export const describeSuppliesApart = (node: string): string =>
-  `the power of ${node} has outlets of switches as alternatives, and a shot cuts only one. If they feed two ` +
-  `supplies, ${node} runs on after its "off"; write them as one level, power: [[{…}, {…}]]. ` +
-  `Otherwise they give no proof before: leasehold fence test ${node} --really`;

@@ -36,6 +36,8 @@ export interface OutletRecord extends PlacedOutlet {
 export interface TestTerms {
   /** How many outlets its level had. Each has a record of its own. */
   readonly outlets: number;
+  /** How many outlets of other levels might have kept the node running. A further one may be a new supply. */
+  readonly alternatives?: number;
   readonly settle: Millis;
   /** How late the device was allowed to act. */
   readonly reach: Millis;
@@ -85,14 +87,14 @@ export function proofsOf(
   document: ClusterDocument | null,
   node: NodeId,
   level: readonly Outlet[],
-  trialsOf: (spec: FenceDeviceSpec) => Pick<TestTerms, "patience" | "digest"> = () => ({}),
+  termsOf: (spec: FenceDeviceSpec, outlet: Outlet) => Partial<TestTerms> = () => ({}),
 ): OutletRecord[] {
   return level.map((outlet) => {
     const spec = deviceOf(document, outlet);
-    const trials = spec && trialsOf(spec);
+    const more = spec && termsOf(spec, outlet);
     return {
       ...recordOf(document, node, outlet, "proven"),
-      test: { outlets: level.length, ...timesOf(document, outlet), hadFailed: false, ...trials },
+      test: { outlets: level.length, ...timesOf(document, outlet), hadFailed: false, ...more },
     };
   });
 }

@@ -1,11 +1,6 @@
 /** What is known of outlets: the ledger's records, and this node's findings that are not in it yet (F10). */
 
 import type { NodeId } from "../../consensus/core/types.ts";
-import {
-  describeSuppliesApart,
-  mayBeOneSupply,
-  otherSuppliesOf,
-} from "../../consensus/ledger/copiedoutlets.ts";
 import type { FenceDeviceSpec } from "../../consensus/ledger/devices.ts";
 import {
   type Doubt,
@@ -25,6 +20,7 @@ import { SHOTS_FROM } from "../../consensus/ledger/shots.ts";
 import type { ClusterDocument, Command, Ledger, Outlet } from "../../consensus/ledger/types.ts";
 import { describeAgent } from "../../fencing/devices/agent/known.ts";
 import { digestOfAgent, nameOfAgent, untrustedAgentOf } from "../../fencing/devices/agent.ts";
+import { describeSuppliesApart, suppliesBeside } from "../../fencing/devices/supplies.ts";
 
 export interface FindingsDeps {
   readonly document: () => ClusterDocument | null;
@@ -53,7 +49,7 @@ export class Findings {
   of(node: NodeId, outlet: Outlet): ReturnType<typeof findingOf> {
     const [records, document] = [this.#all(), this.#deps.document()];
     const found = findingOf(records, document, node, outlet);
-    if (found === null && mayBeOneSupply(document, node, outlet)) return "wrong";
+    if (this.#isUntestedSupply(node, outlet)) return "wrong";
     const hasRecords = (this.#deps.ledger?.().level ?? 0) >= SHOTS_FROM;
     return !isDoubt(found) && hasRecords && isYetToHeed(records, document, node, outlet.device)
       ? "unheeded"
@@ -71,7 +67,11 @@ export class Findings {
     asked = this.#deps.document(),
   ): Promise<boolean> {
     const { document } = this.#deps;
-    if (finding === "proven") for (const proof of proofsOf(asked, node, outlets, trialsOf)) this.#add(proof);
+    const termsOf = (spec: FenceDeviceSpec, outlet: Outlet) => {
+      const alternatives = suppliesBeside(asked, node, outlet).length;
+      return { ...trialsOf(spec), ...(alternatives > 0 && { alternatives }) };
+    };
+    if (finding === "proven") for (const proof of proofsOf(asked, node, outlets, termsOf)) this.#add(proof);
     else for (const outlet of outlets) this.#add(recordOf(asked, node, outlet, finding));
     // One of two supplies may be off. If all are, they do not feed the node, whatever they read later.
     const isOff = (outlet: Outlet): boolean => this.of(node, outlet) === "off";
@@ -80,8 +80,8 @@ export class Findings {
     for (const outlet of idle) this.#add(recordOf(document(), node, outlet, "wrong"));
     // The node may have run on its other supply, and would outlive that outlet in the same way.
     for (const outlet of [...idle, ...(finding === "wrong" ? outlets : [])])
-      for (const other of asked === null ? [] : otherSuppliesOf(asked, node, outlet))
-        if (this.of(node, other) === null) this.#add(recordOf(asked, node, other, "wrong"));
+      for (const other of suppliesBeside(asked, node, outlet))
+        if (this.#isUntestedSupply(node, other)) this.#add(recordOf(asked, node, other, "wrong"));
     return this.record();
   }
 
@@ -162,7 +162,11 @@ export class Findings {
 
   #isUntestedSupply(node: NodeId, outlet: Outlet): boolean {
     const document = this.#deps.document();
-    return mayBeOneSupply(document, node, outlet) && findingOf(this.#all(), document, node, outlet) === null;
+    const alternatives = suppliesBeside(document, node, outlet).length;
+    if (alternatives === 0) return false;
+    const found = findingOf(this.#all(), document, node, outlet);
+    const test = testOf(this.#all(), document, recordOf(document, node, outlet, "on"));
+    return found === null || (found === "proven" && (test?.alternatives ?? 0) < alternatives);
   }
 
   #add(found: OutletRecord): void {

@@ -1,10 +1,10 @@
 /** What `--force` overrules beyond a document's text. It overrules all of it at once, so a refusal names all (X3). */
 
 import { activeFault } from "../../consensus/ledger/activemembers.ts";
-import { describeSuppliesApart, withSuppliesApart } from "../../consensus/ledger/copiedoutlets.ts";
 import { weakenedBy } from "../../consensus/ledger/outlets.ts";
 import { groupSpecOf } from "../../consensus/ledger/query.ts";
 import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
+import { describeSuppliesApart, withSuppliesApart } from "../../fencing/devices/supplies.ts";
 import { reliesOnGuard } from "../outliving/units.ts";
 import type { AskUnits } from "./peerunits.ts";
 import { unprobedMembers } from "./unprobed.ts";
@@ -31,9 +31,7 @@ export async function forcibleIn(
       `after its "off". If a test had failed before, it cannot be fenced until the next. ` +
       `Repeat leasehold fence test ${node} --really after this change`,
   );
-  const apart = withSuppliesApart(next)
-    .filter((node) => !withSuppliesApart(ledger.document).includes(node))
-    .map(describeSuppliesApart);
+  const apart = withSuppliesApart(next, ledger.document).map(describeSuppliesApart);
   return {
     refusals: [
       ...new Set(active),

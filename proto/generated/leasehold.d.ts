@@ -6572,6 +6572,9 @@ export namespace leasehold {
                 /** Test digest. */
                 digest: string;
 
+                /** Test alternatives. */
+                alternatives: number;
+
                 /**
                  * Creates a new Test instance using the specified properties.
                  * @param [properties] Properties to set
@@ -6642,6 +6645,9 @@ export namespace leasehold {
 
                     /** Test digest */
                     digest?: string;
+
+                    /** Test alternatives */
+                    alternatives?: number;
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

@@ -19346,6 +19346,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {boolean} [hadFailed] Test hadFailed
                  * @property {number} [patience] Test patience
                  * @property {string} [digest] Test digest
+                 * @property {number} [alternatives] Test alternatives
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
 
@@ -19426,6 +19427,14 @@ export const leasehold = $root.leasehold = (() => {
                 Test.prototype.digest = "";
 
                 /**
+                 * Test alternatives.
+                 * @member {number} alternatives
+                 * @memberof leasehold.v1.LedgerOutletRecord.Test
+                 * @instance
+                 */
+                Test.prototype.alternatives = 0;
+
+                /**
                  * Creates a new Test instance using the specified properties.
                  * @function create
                  * @memberof leasehold.v1.LedgerOutletRecord.Test
@@ -19469,6 +19478,8 @@ export const leasehold = $root.leasehold = (() => {
                         writer.uint32(/* id 5, wireType 1 =*/41).double(message.patience);
                     if (message.digest != null && $Object.hasOwnProperty.call(message, "digest") && message.digest !== "")
                         writer.uint32(/* id 6, wireType 2 =*/50).string(message.digest);
+                    if (message.alternatives != null && $Object.hasOwnProperty.call(message, "alternatives") && message.alternatives !== 0)
+                        writer.uint32(/* id 7, wireType 0 =*/56).uint32(message.alternatives);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -19567,6 +19578,15 @@ export const leasehold = $root.leasehold = (() => {
                                     delete message.digest;
                                 continue;
                             }
+                        case 7: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.uint32())
+                                    message.alternatives = value;
+                                else
+                                    delete message.alternatives;
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -19620,6 +19640,9 @@ export const leasehold = $root.leasehold = (() => {
                     if (object.digest != null)
                         if (typeof object.digest !== "string" || object.digest.length)
                             message.digest = $String(object.digest);
+                    if (object.alternatives != null)
+                        if ($Number(object.alternatives) !== 0)
+                            message.alternatives = object.alternatives >>> 0;
                     return message;
                 };
 
@@ -19647,6 +19670,7 @@ export const leasehold = $root.leasehold = (() => {
                         object.hadFailed = false;
                         object.patience = 0;
                         object.digest = "";
+                        object.alternatives = 0;
                     }
                     if (message.outlets != null && $Object.hasOwnProperty.call(message, "outlets"))
                         object.outlets = message.outlets;
@@ -19660,6 +19684,8 @@ export const leasehold = $root.leasehold = (() => {
                         object.patience = options.json && !$isFinite(message.patience) ? $String(message.patience) : message.patience;
                     if (message.digest != null && $Object.hasOwnProperty.call(message, "digest"))
                         object.digest = message.digest;
+                    if (message.alternatives != null && $Object.hasOwnProperty.call(message, "alternatives"))
+                        object.alternatives = message.alternatives;
                     return object;
                 };
 

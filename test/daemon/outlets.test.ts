@@ -196,12 +196,30 @@ test("R8: outlets of switches that are alternatives give no proof before their t
   assert.match(findings.describe(alpha, b, "wrong"), /as one level/);
 });
 
-test("F10: a node that has outlived one supply gets no proof by the other, but by its BMC", async () => {
-  const unknown = devices.map((each) =>
-    each.type === "apc" ? { ...each, type: "agent" as const, agent: "fence_new" } : each,
-  );
-  const findings = new Findings({ document: () => ({ ...fedBy([a], [b], [bmc]), devices: unknown }) });
-  assert.equal(findings.of(alpha, b), null);
+test("R8: nor do unknown agents, or a level that is a part of another", () => {
+  const [own, other] = devices.map((each) => ({ ...each, type: "agent" as const, agent: "fence_new" }));
+  for (const supplied of [
+    { ...fedBy([a], [b]), devices: [own!, other!] },
+    { ...fedBy([a], [b]), devices: [devices[0]!, other!] },
+    fedBy([a, b], [a]),
+  ])
+    assert.equal(new Findings({ document: () => supplied }).of(alpha, a), "wrong");
+});
+
+test("F10: a node that has outlived one supply gets no proof by the other alone, but by its BMC", async () => {
+  let current = fedBy([a], [b], [bmc]);
+  const findings = new Findings({ document: () => current });
   await findings.note(alpha, [a], "wrong");
+  current = fedBy([b], [bmc]);
   assert.deepEqual([findings.of(alpha, b), findings.of(alpha, bmc)], ["wrong", null]);
+});
+
+test("F10: a test from before a second supply does not count", async () => {
+  let current = fedBy([a]);
+  const findings = new Findings({ document: () => current });
+  await findings.note(alpha, [a], "proven");
+  current = fedBy([a], [b]);
+  assert.equal(findings.of(alpha, a), "wrong");
+  await findings.note(alpha, [a], "proven");
+  assert.equal(findings.of(alpha, a), "proven");
 });
