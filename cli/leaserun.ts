@@ -8,6 +8,7 @@ import {
   containersOfJob,
   describeGuest,
   describeGuestOfJob,
+  describeRestarted,
   killContainers,
   secure,
 } from "./job/container.ts";
@@ -203,6 +204,7 @@ export async function supervise(
       void secure(containers!, id, client).then(warn);
     },
     onPodman: (...found) => void securePodman(containers!, ...found).then(warn),
+    onRestarted: (id) => warn(describeRestarted(id)),
     onUnguarded: (program) => warn(describeGuest(program)),
     onLeftovers: (names) => {
       leftovers = names;

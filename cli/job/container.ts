@@ -71,6 +71,10 @@ export function containersOfJob(command: readonly string[], earlier: number): Jo
 export const describeGuest = (program: string): string =>
   `what ${program} runs here does not end with the lease; a plain "docker run" without -d does`;
 
+export const describeRestarted = (id: string): string =>
+  `the container ${id.slice(0, 12)} was started again from outside, and ends with the job that has run it. ` +
+  'If it is to stay, let the job only "podman create" it, and a unit start it';
+
 /** A warning about work of a server that the command line shows, or null. Only its call shows whether a `run` is. */
 export function describeGuestOfJob(command: readonly string[]): string | null {
   if (/(^|\/)systemd-run$/.test(command[0] ?? "") && !command.includes("--scope"))
@@ -153,18 +157,17 @@ sub has_containers_left {
   return $is_left || $ENV{ENGINE} && !end_containers($ENV{ENGINE}, "label=$ENV{LABEL}");
 }
 sub user_of { return (get("/proc/$_[0]/status") =~ /^Uid:\s+(\d+)/m)[0] }
-my $first_cgroup = cgroup_of($$);
-# After a restart by hand, a container of Podman has a conmon outside the job.
+# After a restart by hand, a container of Podman has a conmon outside the job. Cron may have done that, so a unit
+# excuses none.
 sub end_restarted_podmans {
-  my $end = now() + 30000;
+  my ($end, %is_told) = now() + 30000;
   for (my $calm_looks = 0; %user_of_podman && $calm_looks++ < 2 && now() < $end; select(undef, undef, undef, 0.02)) {
     opendir(my $folder, '/proc') or return;
     for my $pid (grep { /^\d+$/ && get("/proc/$_/comm") =~ /^(podman|conmon)$/ } readdir($folder)) {
       my ($words, $user) = (get("/proc/$pid/cmdline"), user_of($pid));
       my ($id) = $words =~ /\0-c\0([\da-f]{64})\0/;
-      # A job may hand a detached container over to a unit.
-      my $is_of_unit = !$is_awaited{$id} && cgroup_of($pid) =~ m{\.service/$} && cgroup_of($pid) ne $first_cgroup;
-      my $is_ours = ($user_of_podman{$id} // -1) == $user && !$is_of_unit;
+      my $is_ours = ($user_of_podman{$id} // -1) == $user;
+      report('restarted', $id) if $is_ours && !$is_told{$id}++;
       my $may_restart = $words =~ /\0restart\0/ && $words !~ /\0(run|exec|-c)\0/;
       $calm_looks = 0 if $is_ours ? kill('KILL', children_of($pid)) : $may_restart;
     }

@@ -49,6 +49,7 @@ export interface JobRequest {
   onConfined(): void;
   onContainer?(id: string, client: string): void;
   onPodman?(id: string, monitor: string, isAwaited: boolean): void;
+  onRestarted?(id: string): void;
   onUnguarded?(program: string): void;
 }
 
@@ -153,6 +154,7 @@ async function attend(
     onConfined,
     onContainer,
     onPodman,
+    onRestarted,
     onUnguarded,
   }: JobRequest,
   killed: AbortSignal,
@@ -185,6 +187,7 @@ async function attend(
     if (type === "confined") void outlastUnit(rest[0]!, () => tag?.limit, deadline, onConfined);
     if (type === "container") onContainer?.(rest[0]!, rest[1]!);
     if (type === "podman") onPodman?.(rest[0]!, rest[1]!, rest[2] === "1");
+    if (type === "restarted") onRestarted?.(rest[0]!);
     if (type === "unguarded") onUnguarded?.(rest[0]!);
     if (type === "exited") onLeftovers(rest);
     if (type === "survivors") onSurvivors(rest.join(", "));

@@ -327,14 +327,15 @@ test("G13: a container that Podman had before the job keeps its policy", ON_X64,
 
 test("G13: a container of Podman that was restarted by hand ends with the job", ON_X64, async () => {
   const { runs, before, monitor, folder } = engineFor("byhand");
-  const { child } = lease("byhand", monitor, before);
-  await until("its container", runs);
+  const { child, said } = lease("byhand", monitor, before);
+  await until("its container", () => runs() && /restart policy was removed/.test(said()));
   const script = '$| = 1; fork or print("up"), sleep 60; wait; exit $?';
   const outside = spawn(`${folder}/a/conmon`, ["-e", script, "--", "-c", ID]);
   started.push(outside);
   await once(outside.stdout, "data");
-  child.kill("SIGKILL");
+  child.kill("SIGTERM");
   assert.deepEqual(await once(outside, "exit"), [9, null]);
+  await until("the warning", () => /started again from outside/.test(said()));
 });
 
 test("G13: the pause process of rootless Podman is no leftover", async () => {
