@@ -86,6 +86,17 @@ test("virsh: a transient domain is refused before a shot deletes it", async () =
   assert.match(await answerOf(device, "vm"), /transient.*virsh define/);
 });
 
+test("virsh: a domain whose saved state was removed is not off, but can be switched on", async () => {
+  const bin = mkdtempSync(join(folder, "bin-"));
+  writeFileSync(join(bin, "state"), "shut off (saved)\n");
+  const virsh = `#!/bin/sh\ncase $1 in domstate) cat ${bin}/state;; dominfo) echo 'Managed save: no';;
+    start) echo 'running (booted)' >${bin}/state;; esac\n`;
+  writeFileSync(join(bin, "virsh"), virsh, { mode: 0o700 });
+  const device = libvirtHost(`PATH=${bin}:/bin`);
+  assert.match(await answerOf(device, "vm"), /boot it with virsh start/);
+  assert.ok(await device.command("vm", "on", LONG_MS), device.trouble() ?? "");
+});
+
 test("virsh: a domain that cannot start is reported in libvirt's words", async () => {
   const bin = mkdtempSync(join(folder, "bin-"));
   const virsh = `#!/bin/sh\ncase $1 in domstate) echo 'shut off (destroyed)';; dominfo) echo 'Managed save: no';;

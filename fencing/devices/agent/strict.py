@@ -96,8 +96,11 @@ def virsh(agent):
             return "on"
         if found.group(2) == "migrated":
             refuse("the domain has migrated, and runs on another host; name that host in the device")
-        if "Managed save: no" not in facts or found.group(2) in ("saved", "from snapshot"):
-            refuse("the domain may be saved, and would go on where it was; restore it, or use virsh managedsave-remove")
+        if "Managed save: no" not in facts:
+            refuse("the domain is saved, and would go on where it was; run virsh managedsave-remove, then virsh start")
+        # The reason stays until the next start, which is a boot.
+        if found.group(2) in ("saved", "from snapshot") and options["--action"] != "on":
+            refuse("the domain may be saved to a file, and would go on where it was; boot it with virsh start")
         # A restart of libvirt turns "saved" and "migrated" into "unknown". A migration that ends early is "failed".
         if found.group(2) not in ("destroyed", "shutdown", "crashed", "daemon") and options["--action"] != "on":
             refuse("libvirt does not know how the domain has stopped (%s), so it may be saved to a file or run on "
