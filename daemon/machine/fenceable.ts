@@ -2,9 +2,11 @@
  * What this machine must do so that its devices' "off" is true (R8). No device can see that the machine has
  * hibernated, or that nothing on it reads sbd's messages.
  */
+
 import { execFile } from "node:child_process";
 import { access, constants, readdir, readFile, readlink, realpath } from "node:fs/promises";
 import { basename } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
@@ -21,8 +23,8 @@ const SLEEP_STATES = "/sys/power/state";
 export interface Machine {
   /** Returns why the machine can still hibernate, or null. */
   barHibernation(): Promise<string | null>;
-  /** Whether sbd holds a watchdog and one of these disks. */
-  runsSbd(disks: readonly string[]): Promise<boolean>;
+  /** Whether sbd holds a watchdog and reads these slots on one of these disks. */
+  runsSbd(disks: readonly string[], slots: readonly string[]): Promise<boolean>;
   /** Whether systemd is about to stop that sbd. */
   isSbdDue(): Promise<boolean>;
 }
@@ -46,11 +48,12 @@ export async function faultsOf(
   const ofAll = await machine.barHibernation();
   for (const { name, agent = "", options } of own) {
     const disks = (options?.devices ?? "").split(",").map((disk) => disk.trim());
+    const slots = power.flat().flatMap(({ device, outlet }) => (device === name ? outlet : []));
     const lacksSbd =
-      options?.devices !== undefined && (await isSbdAgent(agent)) && !(await machine.runsSbd(disks));
+      options?.devices !== undefined && (await isSbdAgent(agent)) && !(await machine.runsSbd(disks, slots));
     const text =
-      `no sbd with a watchdog reads ${disks.join(" or ")} here, so ${name} would read this machine as off ` +
-      "while it runs; start sbd watch";
+      `no sbd with a watchdog reads the slot ${slots[0]} of ${disks.join(" or ")} here, so ${name} would read ` +
+      `this machine as off while it runs; start sbd watch, with -n ${slots[0]} unless that is the host name`;
     faults.set(name, ofAll ?? (lacksSbd ? text : null));
   }
   return faults;
@@ -86,6 +89,7 @@ export function thisMachine(states = SLEEP_STATES): Machine {
   };
   let failure: string | null = null;
   let sbds: readonly string[] = [];
+  const slotOf = slotReader();
   return {
     async barHibernation() {
       if (!(await canHibernate().catch(() => false))) return null;
@@ -98,14 +102,14 @@ export function thisMachine(states = SLEEP_STATES): Machine {
       );
       return failure;
     },
-    async runsSbd(disks) {
+    async runsSbd(disks, slots) {
       const wanted = await Promise.all(disks.map((disk) => realpath(disk).catch(() => disk)));
       const watches = async (): Promise<boolean> => {
-        const files = (await Promise.all(sbds.map(openFilesOf))).flat();
-        return (
-          files.some((file) => file.startsWith("/dev/watchdog")) &&
-          files.some((file) => wanted.includes(file))
-        );
+        const files = await Promise.all(sbds.map(openFilesOf));
+        if (!files.flat().some((file) => file.startsWith("/dev/watchdog"))) return false;
+        const readers = sbds.filter((_, i) => files[i]?.some((file) => wanted.includes(file)));
+        const read = await Promise.all(readers.map(slotOf));
+        return slots.every((slot) => read.includes(slot.toLowerCase()));
       };
       if (await watches()) return true;
       const found: string[] = [];
@@ -123,6 +127,28 @@ export function thisMachine(states = SLEEP_STATES): Machine {
     },
   };
 }
+
+/** sbd takes the slot of the host name, and makes a new one in silence. A reader's title has only its number. */
+export function slotReader(list = listSlots): (pid: string) => Promise<string | undefined> {
+  const byTitle = new Map<string, string>();
+  return async (pid) => {
+    const words = await readFile(`/proc/${pid}/cmdline`, "utf8").catch(() => "");
+    const [title = "", disk = "", slot] = /watcher: (.+) - slot: (\d+) [^\0]*/.exec(words) ?? [];
+    if (slot === undefined || byTitle.has(title)) return byTitle.get(title);
+    const [, name] = new RegExp(`^${slot}\\t(\\S+)`, "m").exec(await list(pid, disk).catch(() => "")) ?? [];
+    if (name !== undefined) byTitle.set(title, name.toLowerCase());
+    return byTitle.get(title);
+  };
+}
+
+/** A program that waits for a disk may outlast its kill. */
+const listSlots = (pid: string, disk: string): Promise<string> =>
+  Promise.race([
+    promisify(execFile)(`/proc/${pid}/exe`, ["-d", disk, "list"], { timeout: LOOK_MS }).then(
+      ({ stdout }) => stdout,
+    ),
+    sleep(LOOK_MS, "", { ref: false }),
+  ]);
 
 const isSbd = async (pid: string): Promise<boolean> =>
   (await readFile(`/proc/${pid}/comm`, "utf8").catch(() => "")) === "sbd\n";

@@ -1,6 +1,6 @@
 /** What a machine does so that its devices' "off" is true. */
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { createLedger } from "../../consensus/ledger/apply.ts";
@@ -11,6 +11,7 @@ import {
   barredBy,
   faultsOf,
   type Machine,
+  slotReader,
   thisMachine,
   watchFenceable,
 } from "../../daemon/machine/fenceable.ts";
@@ -104,7 +105,16 @@ test("R8: sbd gives no proof about a node that has never said that it runs one",
   assert.equal(findings.of(name, outlet), null);
 });
 
-test("R8: so it is with a copy of sbd's agent", async () => {
+test("R8: a node knows by name which slot its sbd reads", async (t) => {
+  const title = "sbd: watcher: /dev/x - slot: 1 - uuid: a7f61b5c";
+  const reader = spawn("sleep", ["60"], { argv0: title });
+  t.after(() => reader.kill());
+  const slotOf = slotReader(async () => "0\talpha\tclear\t\n1\talpha.example.org\tclear\t\n");
+  await until("its slot", LONG_MS, 5, async () => (await slotOf(`${reader.pid}`)) ?? null);
+  assert.equal(await slotOf(`${reader.pid}`), "alpha.example.org");
+});
+
+test("R8: a copy of sbd's agent needs a running sbd too", async () => {
   const copy = PAIR.replace("fence_sbd", fileWith(readFileSync("/usr/sbin/fence_sbd", "utf8")));
   assert.equal(await barred(copy, "alpha", { ...FIT, runsSbd: async () => false }), "web,db");
 });
