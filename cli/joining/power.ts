@@ -54,16 +54,20 @@ export async function readPower(
     fields[field] ??= await ask({ text, flags: FLAGS, usual: field === own ? undefined : peer[field] });
   }
   if (file !== undefined) return { fields, password: readPassword(file) };
-  if (needs.length === 0) return { fields, password: null };
+  if (needs.length === 0 || "options.identity_file" in fields) return { fields, password: null };
   return { fields, password: await ask({ text: "The device's password", flags: FLAGS, hidden: true }) };
 }
 
 function parseFields(flag: string): Record<string, string> {
-  const pairs = flag.split(",").map((part) => {
-    const [, field, value] = /^\s*([A-Za-z-]+|options\.[\w-]+)=(.+?)\s*$/.exec(part) ?? [];
-    if (field === undefined || value === undefined) throw invalid(`expected FIELD=VALUE,... as in ${FLAGS}`);
+  const pairs = flag.split(",").map((part, i) => {
+    const [, field, value] = /^\s*([A-Za-z-]+|(?:options|secret-files)\.[\w-]+)=(.+?)\s*$/.exec(part) ?? [];
+    if (field === undefined || value === undefined)
+      throw invalid(`part ${i + 1}: expected FIELD=VALUE,... as in ${FLAGS}`);
     if (field === "password") throw invalid("every user can read arguments; give password-file=FILE");
     if (field === "options") throw invalid("give each option as options.NAME=VALUE");
+    if (field === "secret-files") throw invalid("give each as secret-files.NAME=FILE");
+    if (field.startsWith("secret-files.") || field === "options.identity_file")
+      print(`Both machines need the file of ${field}. It is not copied.`);
     if (field === "name") throw invalid("the device gets its name from its type; leave name= out");
     return [field, value];
   });
@@ -90,11 +94,10 @@ function readPassword(file: string): string {
 }
 
 function withOptions(fields: Power["fields"]): Record<string, unknown> {
-  const device: Record<string, unknown> & { options?: Power["fields"] } = {};
-  for (const [field, value] of Object.entries(fields)) {
-    const [, option] = field.split(".");
-    if (option === undefined) device[field] = value;
-    else device.options = { ...device.options, [option]: value };
+  const device: Record<string, unknown> = {};
+  for (const [path, value] of Object.entries(fields)) {
+    const [field = path, name] = path.split(".");
+    device[field] = name === undefined ? value : { ...(device[field] as object), [name]: value };
   }
   return device;
 }

@@ -188,6 +188,10 @@ test("each machine of a pair has its own BMC, and no password is in the document
   assert.throws(() => documentOf(plan, [left, copied]), /would be invalid/);
   const older = await withBmc("right", 2, "10.0.9.2,options.cipher=3");
   assert.match(documentOf(plan, [left, older]), /options:\W+cipher: "?3/);
+  const secret = await withBmc("right", 2, "10.0.9.2,secret-files.hexadecimal_kg=/etc/kg");
+  assert.match(documentOf(plan, [left, secret]), /secret-files:\W+hexadecimal_kg: \/etc\/kg/);
+  const byKey = "type=virsh,address=10.0.9.9,user=root,outlet=a,options.identity_file=/etc/id";
+  assert.equal((await readPower("left", byKey, {}, async () => "asked")).password, null);
   const hasty = await withBmc("right", 2, "10.0.9.2,bound=5s");
   assert.throws(() => documentOf(plan, [left, hasty]), /below the device's timeout/);
   await assert.rejects(
