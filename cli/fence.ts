@@ -70,7 +70,10 @@ function addSwitching(program: Command, fence: Command): void {
     .option("--off", "switch it off, and leave it off")
     .option("--on", "switch it on")
     .option("--reboot", "switch it off, read that back, and switch it on")
-    .option("--force", "switch it off although a majority of the voters could then be off")
+    .option(
+      "--force",
+      "switch it off although a majority of the voters could then be off, or on without a record",
+    )
     .option("--reason <text>", "why, for the history; needed with --off and --reboot")
     .option("--json", "the result as one JSON object")
     .action(async (node: string, options: Options) => {

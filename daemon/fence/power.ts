@@ -20,7 +20,7 @@ import { bootId } from "../../services/agents/storage/kernelfiles.ts";
 import { Controls, LATE_MS } from "./controls.ts";
 import { Findings, type FindingsDeps } from "./findings.ts";
 import { keyOfOrder, readingsOff } from "./journal.ts";
-import { describeUnread, Readings } from "./readings.ts";
+import { describeUnread, describeUnrecorded, Readings } from "./readings.ts";
 
 export interface PowerDeps extends FindingsDeps {
   /** The file in which every shot is written down, and synced, before it is fired. */
@@ -49,6 +49,7 @@ interface Use {
   readonly node: NodeId;
   readonly isTest: boolean;
   readonly isOperators: boolean;
+  readonly isForced: boolean;
   /** The level would be off without a proof, so it is only queried (F11). */
   readonly isBarred: boolean;
   /** Gets why each device has failed, or is not believed (F10). */
@@ -78,7 +79,7 @@ export interface Power {
   shotAt(): Millis;
   /** Never rejects. An operator's order has a `cause`. `trouble` is empty unless a device failed. */
   power(
-    order: PowerOrder & { readonly isTest?: boolean },
+    order: PowerOrder & { readonly isTest?: boolean; readonly isForced?: boolean },
     cause?: { readonly by: string; readonly reason: string; readonly returns?: boolean },
   ): Promise<PowerOutcome & { readonly trouble: string }>;
   /** While `holds`, only an operator switches the node on. */
@@ -88,6 +89,7 @@ export interface Power {
 
 /** A timer may fire a little early by another clock. */
 const TIMER_SLACK_MS = 20;
+const RECORD_MS = 2000;
 
 export function createPower(deps: PowerDeps): Power {
   const { document, journal, log, now } = deps;
@@ -183,10 +185,12 @@ export function createPower(deps: PowerDeps): Power {
     await write(deps, { node, action: "status", incarnation: newestIncarnation(ledger, node) }).catch(
       () => {},
     );
+    if (readings.isOffUnknown(node, outlet, deps.self))
+      await Promise.race([readings.record(), sleep(RECORD_MS)]);
   };
   /** The devices as they may be used for one node. */
   const against =
-    ({ node, isTest, isOperators, isBarred, doubts, unread, wereRead }: Use) =>
+    ({ node, isTest, isOperators, isForced, isBarred, doubts, unread, wereRead }: Use) =>
     (name: string) => {
       const [known, asked] = [device(name), document()];
       if (known === null) return null;
@@ -213,6 +217,14 @@ export function createPower(deps: PowerDeps): Power {
           }
           if (isBarred || (action === "on" && !isOperators && isUnasked(node, { device: name, outlet }))) {
             doubts.set(name, known.device.trouble() ?? describeUnread(node));
+            return false;
+          }
+          if (
+            action === "on" &&
+            !isForced &&
+            readings.isOffUnknown(node, { device: name, outlet }, deps.self)
+          ) {
+            doubts.set(name, describeUnrecorded(node));
             return false;
           }
           const end = now() + timeout - TIMER_SLACK_MS;
@@ -320,6 +332,7 @@ export function createPower(deps: PowerDeps): Power {
             node,
             isTest: order.isTest === true,
             isOperators: cause !== undefined,
+            isForced: order.isForced === true,
             isBarred,
             doubts,
             unread,

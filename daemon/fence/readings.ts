@@ -67,6 +67,14 @@ export class Readings {
     );
   }
 
+  /** Whether a node that may fire would take the outlet's "on" for its first answer. In a pair, only the peer fires. */
+  isOffUnknown(node: NodeId, outlet: Outlet, self: NodeId | undefined): boolean {
+    const ledger = this.#deps.ledger?.();
+    const voters = (ledger?.document?.nodes ?? []).flatMap(({ name, voter }) => (voter ? name : []));
+    if (voters.length === 2 && voters.includes(node) && voters.includes(self ?? node)) return false;
+    return this.lacks(node, outlet) && !ledger?.readings.some((each) => each.node === node && !each.isOn);
+  }
+
   /** Proposes the readings that the ledger lacks, such as those of a split. */
   async record(): Promise<void> {
     const sent = this.#unrecorded;
@@ -78,3 +86,7 @@ export class Readings {
 export const describeUnread = (node: NodeId): string =>
   `no query with these settings has shown since ${node} booted that the outlet may feed it. ` +
   `If you have seen that ${node} is off: leasehold fence confirm ${node}`;
+
+export const describeUnrecorded = (node: NodeId): string =>
+  `it has not read as on since ${node} booted, and no majority can record that, so a spare outlet could become ` +
+  `a proof. If you have seen that ${node} is off: leasehold fence ${node} --on --force`;

@@ -96,8 +96,8 @@ test("F11: a pair needs the reading also of a peer without groups, but no commit
   assert.deepEqual([lacks(), survivor.lacks(alpha, outlet)], [true, false]);
 });
 
-function powerOfPair(journal = "/dev/null") {
-  const { ledger } = cluster(2).world;
+function powerOf(voters: number, journal = "/dev/null") {
+  const { ledger } = cluster(voters).world;
   const deps = { journal, log: pino({ enabled: false }), wallClock: () => 0 };
   const power = createPower({
     ...deps,
@@ -109,7 +109,7 @@ function powerOfPair(journal = "/dev/null") {
 }
 
 test("F11: a level whose first query fails is a failed level, although that has outlasted the window", async () => {
-  const { power } = powerOfPair();
+  const { power } = powerOf(2);
   const { attempts } = await power({ node: alpha, action: "off", outlets: [outlet], until: 0 });
   assert.deepEqual(
     attempts.map(({ action, accepted }) => `${action} ${accepted}`),
@@ -118,7 +118,7 @@ test("F11: a level whose first query fails is a failed level, although that has 
 });
 
 test("F11: an outlet that has answered no query is not switched on", async (t) => {
-  const { power, device } = powerOfPair();
+  const { power, device } = powerOf(2);
   const command = t.mock.fn(async () => true);
   t.mock.method(device, "sparing", () => ({ ...device, command }));
   const on = () => power({ node: alpha, action: "on", outlets: [outlet], until: 0 });
@@ -130,7 +130,7 @@ test("F11: an outlet that has answered no query is not switched on", async (t) =
 });
 
 test("F11: an operator may switch it on, and its next reading then shows nothing", async (t) => {
-  const { power, device, readings } = powerOfPair();
+  const { power, device, readings } = powerOf(2);
   t.mock.method(device, "sparing", () => ({ ...device, command: async () => true }));
   const { trouble } = await power(
     { node: alpha, action: "on", outlets: [outlet], until: 0 },
@@ -144,11 +144,20 @@ test("F11: the next daemon of a split pair recalls an outlet that was switched o
   const folder = mkdtempSync(`${tmpdir()}/readings-`);
   t.after(() => rmSync(folder, { recursive: true }));
   const order = { node: alpha, action: "on", outlets: [outlet], until: 0 } as const;
-  await powerOfPair(`${folder}/journal`).power(order, { by: "root", reason: "" });
-  const { power, readings } = powerOfPair(`${folder}/journal`);
+  await powerOf(2, `${folder}/journal`).power(order, { by: "root", reason: "" });
+  const { power, readings } = powerOf(2, `${folder}/journal`);
   await power({ ...order, outlets: [] });
   readings.expect(alpha, outlet)("on");
   assert.equal(readings.lacks(alpha, outlet), true);
+});
+
+test("F11: of three nodes, one that cannot record a first off switches it on only by force", async (t) => {
+  const { power, device } = powerOf(3);
+  t.mock.method(device, "sparing", () => ({ ...device, command: async () => true }));
+  const on = (isForced: boolean) =>
+    power({ node: alpha, action: "on", outlets: [outlet], until: 0, isForced }, { by: "root", reason: "" });
+  assert.match((await on(false)).trouble, /no majority can record that/);
+  assert.equal((await on(true)).trouble, "");
 });
 
 test("F11: the verdict takes no answer from before a node's boot", () => {
@@ -163,7 +172,7 @@ test("F11: the verdict takes no answer from before a node's boot", () => {
 });
 
 test("F9: a wish that comes during the query before an on keeps the machine off", async (t) => {
-  const { power, readings, keepOff } = powerOfPair();
+  const { power, readings, keepOff } = powerOf(2);
   t.mock.method(readings, "expect", () => () => keepOff(alpha, () => true));
   const { trouble } = await power({ node: alpha, action: "on", outlets: [outlet], until: 0 });
   assert.match(trouble, /alpha stays off/);
