@@ -463,7 +463,8 @@ test("R8: fence_sbd: settle must cover the disks' msgwait, and most disks must h
   const disks = ["a", "b", "c"].map((name) => join(folder, `disk-${name}`));
   if (disks.some((disk) => spawnSync("mknod", [disk, "b", "0", "0"]).status !== 0))
     return t.diagnostic("only root can make a block device");
-  const sbd = fileWith(`#!/bin/sh\n[ $3 = dump ] && exec echo 'Timeout (msgwait) : 1'\ncat $2.slots\n`);
+  const header = fileWith("Timeout (msgwait) : 1\n");
+  const sbd = fileWith(`#!/bin/sh\n[ $3 = dump ] && exec cat ${header}\ncat $2.slots\n`);
   const read = (settle: string, ...messages: string[]) => {
     for (const [i, disk] of disks.entries()) writeFileSync(`${disk}.slots`, `0 left ${messages[i]}\n`);
     const options = `{devices: "${disks}", sbd_path: ${sbd}}`;
@@ -475,6 +476,8 @@ test("R8: fence_sbd: settle must cover the disks' msgwait, and most disks must h
   assert.match(await read("10", "off", "off", "off"), /settle is 10 ms.*msgwait.* is 1s/);
   assert.equal(await read("1s", "clear", "clear", "off"), "on");
   assert.equal(await read("1s", "off", "off", "clear"), "off");
+  writeFileSync(header, "Timeout (watchdog) : 90\nTimeout (loop)     : 1\nTimeout (msgwait)  : 10\n");
+  assert.match(await read("10s", "off", "off", "off"), /can run on for 95s/);
 });
 
 /** A device on telnet. After the login, `answerTo` answers each line, and Ctrl-C. */

@@ -282,12 +282,17 @@ def sbd(agent):
         disks = agent.parse_sbd_devices(options)
         states = []
         for disk in disks:
-            wait = re.search(r"\(msgwait\)\s*:\s*(\d+)", ask(options, disk, "dump"))
-            if wait is None:
+            times = {name: int(s) for name, s in re.findall(r"\((\w+)\)\s*:\s*(\d+)", ask(options, disk, "dump"))}
+            if "msgwait" not in times:
                 continue
-            if int(wait.group(1)) * 1000 > agent.settle_ms:
+            # A machine that has lost the disk feeds its watchdog until sbd's loop and its 3 s for a read are over.
+            reset = times["watchdog"] + times.get("loop", 1) + 4 if "watchdog" in times else 0
+            if reset > times["msgwait"] and reset * 1000 > agent.settle_ms:
+                refuse("settle is %d ms, and by the watchdog timeout of `sbd dump` a machine can run on for %ds; "
+                       "set settle to at least that" % (agent.settle_ms, reset))
+            if times["msgwait"] * 1000 > agent.settle_ms:
                 refuse("settle is %d ms, and the msgwait of `sbd dump` is %ss; set settle to at least that"
-                       % (agent.settle_ms, wait.group(1)))
+                       % (agent.settle_ms, times["msgwait"]))
             slots = [line.split() for line in ask(options, disk, "list").splitlines()]
             states += [slot[2] for slot in slots if len(slot) > 2 and slot[1] == options["--plug"]][:1]
         if not states:
