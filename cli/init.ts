@@ -1,6 +1,6 @@
 /** `leasehold init`: the cluster's private authority, and for every node its certificate and keys. */
 import { existsSync } from "node:fs";
-import { resolve } from "node:path";
+import { basename, resolve } from "node:path";
 import type { Command } from "commander";
 import { LeaseholdError } from "../errors.ts";
 import { print } from "./output.ts";
@@ -10,9 +10,15 @@ async function check(path: string, force: boolean) {
   const { readFirstDocument } = await import("../configuration/apply.ts");
   const { describeProblem, invalid } = await import("../configuration/yaml.ts");
   const { withOutlivingChecks } = await import("../daemon/outliving/check.ts");
+  const { refusalOf } = await import("../fencing/devices/agent/known.ts");
   const { describeSuppliesApart, withSuppliesApart } = await import("../fencing/devices/supplies.ts");
   const { document, warnings: doubts, source } = readFirstDocument(path);
-  const warnings = [...doubts, ...withSuppliesApart(document).map(describeSuppliesApart)];
+  const refused = (document.devices ?? []).flatMap((spec) => {
+    const why = spec.type === "agent" ? refusalOf(basename(spec.agent ?? "")) : null;
+    return why === null ? [] : `${path}: the agent of ${spec.name} ${why}`;
+  });
+  if (refused.length > 0 && !force) throw new LeaseholdError("config-invalid", refused.join("\n"));
+  const warnings = [...doubts, ...refused, ...withSuppliesApart(document).map(describeSuppliesApart)];
   const verdict = await withOutlivingChecks({ ok: true, document, warnings, changes: [] }, source, null);
   if (verdict.ok) return verdict;
   if (!force) throw invalid(path, verdict.problems);

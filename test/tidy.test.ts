@@ -61,13 +61,13 @@ const ROOMS: readonly {
     may: ["core", "ledger", "guard", "kernel", "standby"],
   },
   { name: "placement", files: /^services\/placement\//, pure: true, may: ["core", "ledger", "consensus"] },
-  // `init` warns of these in a first document.
-  { name: "supplies", files: /^fencing\/devices\/supplies\.ts$/, pure: false, may: ["ledger", "edges"] },
+  // `init` and `create` hold a first document against the table of agents.
+  { name: "agents", files: /^fencing\/devices\/(supplies|agent\/known)\.ts$/, pure: true, may: ["ledger"] },
   {
     name: "edges",
     files: /^fencing\/(edges|devices)\//,
     pure: false,
-    may: ["core", "ledger", "sessions", "fencing", "configuration"],
+    may: ["core", "ledger", "sessions", "fencing", "configuration", "agents"],
   },
   { name: "fencing", files: /^fencing\/[^/]+\.ts$/, pure: true, may: ["core", "ledger", "sessions"] },
   // The command removes these files from the runtime folder.
@@ -130,7 +130,7 @@ const ROOMS: readonly {
     name: "cli",
     files: /^cli\//,
     pure: false,
-    may: ["api", "client", "configuration", "identity", "sightings", "guarding", "outliving", "supplies"],
+    may: ["api", "client", "configuration", "identity", "sightings", "guarding", "outliving", "agents"],
   },
   { name: "examples", files: /^examples\//, pure: false, may: ["client"] },
   { name: "daemon", files: /^daemon\//, pure: false, may: ["*"] },

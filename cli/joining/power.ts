@@ -1,9 +1,10 @@
 /** The power device of one machine of a pair, as its operator describes it at that machine's prompt. */
 
 import { existsSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { decodeText } from "../../configuration/text.ts";
 import { LeaseholdError, messageOf } from "../../errors.ts";
+import { refusalOf } from "../../fencing/devices/agent/known.ts";
 import { print } from "../output.ts";
 import type { Ask } from "./questions.ts";
 
@@ -43,6 +44,8 @@ export async function readPower(
     usual: peer.type,
     fault: (answer) => (NEEDS.has(answer) ? null : `Type one of ${TYPES}.`),
   });
+  const refusal = refusalOf(basename(fields.agent ?? ""));
+  if (refusal !== null) throw invalid(`${fields.agent} ${refusal}`);
   const needs = NEEDS.get(fields.type) ?? [];
   if (needs.length > 0 && fields.type !== "wti" && !existsSync("/usr/share/fence"))
     print("Warning: this device needs a fence agent on both machines: apt install fence-agents");

@@ -192,6 +192,8 @@ test("each machine of a pair has its own BMC, and no password is in the document
   assert.match(documentOf(plan, [left, secret]), /secret-files:\W+hexadecimal_kg: \/etc\/kg/);
   const byKey = "type=virsh,address=10.0.9.9,user=root,outlet=a,options.identity_file=/etc/id";
   assert.equal((await readPower("left", byKey, {}, async () => "asked")).password, null);
+  const lying = readPower("left", "type=agent,agent=fence_vbox", {}, async () => "");
+  await assert.rejects(lying, /proves no stop/);
   const hasty = await withBmc("right", 2, "10.0.9.2,bound=5s");
   assert.throws(() => documentOf(plan, [left, hasty]), /below the device's timeout/);
   await assert.rejects(
