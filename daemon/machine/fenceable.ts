@@ -19,11 +19,13 @@ import type { Finding } from "../../services/types.ts";
 
 const LOOK_MS = 5000;
 const SLEEP_STATES = "/sys/power/state";
+/** No device has this name. */
+const WATCHDOG = "";
 
 export interface Machine {
-  /** Returns why the machine can still hibernate, or null. */
-  barHibernation(): Promise<string | null>;
-  /** Whether sbd holds a watchdog and reads these slots on one of these disks. */
+  /** Returns why the machine can still hibernate, or null. A watchdog stops in `anySleep` (F6). */
+  barHibernation(anySleep?: boolean): Promise<string | null>;
+  /** Whether sbd holds a watchdog and reads these slots on at least half of these disks, and on no other. */
   runsSbd(disks: readonly string[], slots: readonly string[]): Promise<boolean>;
   /** Whether systemd is about to stop that sbd. */
   isSbdDue(): Promise<boolean>;
@@ -37,23 +39,26 @@ export async function faultsOf(
   self: string,
   machine: Machine,
 ): Promise<Faults> {
-  const { power = [], role } = nodes.find(({ name }) => name === self) ?? {};
+  const { power = [], role, watchdog } = nodes.find(({ name }) => name === self) ?? {};
   const own = devices.filter(
     (spec): spec is RemoteDeviceSpec =>
       spec.type !== "lab" && power.flat().some(({ device }) => device === spec.name),
   );
   const faults = new Map<string, string | null>();
   // A witness serves nothing.
-  if (own.length === 0 || role === "witness") return new Map(own.map(({ name }) => [name, null]));
-  const ofAll = await machine.barHibernation();
+  if ((own.length === 0 && watchdog === undefined) || role === "witness")
+    return new Map(own.map(({ name }) => [name, null]));
+  const ofAll = await machine.barHibernation(watchdog !== undefined);
+  if (watchdog !== undefined) faults.set(WATCHDOG, ofAll);
   for (const { name, agent = "", options } of own) {
     const disks = (options?.devices ?? "").split(",").map((disk) => disk.trim());
     const slots = power.flat().flatMap(({ device, outlet }) => (device === name ? outlet : []));
     const lacksSbd =
       options?.devices !== undefined && (await isSbdAgent(agent)) && !(await machine.runsSbd(disks, slots));
     const text =
-      `no sbd with a watchdog reads the slot ${slots[0]} of ${disks.join(" or ")} here, so ${name} would read ` +
-      `this machine as off while it runs; start sbd watch, with -n ${slots[0]} unless that is the host name`;
+      `no sbd with a watchdog reads the slot ${slots[0]} of ${disks.join(" and ")} here, so ${name} would read ` +
+      "this machine as off while it runs; start sbd watch on exactly those disks, " +
+      `with -n ${slots[0]} unless that is the host name`;
     faults.set(name, ofAll ?? (lacksSbd ? text : null));
   }
   return faults;
@@ -83,22 +88,23 @@ export function barredBy(faults: Faults, { nodes, groups }: ClusterDocument): Fi
  * until the next boot, as a group's mounts may after a crash of the daemon.
  */
 export function thisMachine(states = SLEEP_STATES): Machine {
-  const canHibernate = async (): Promise<boolean> => {
+  const canSleep = async (how: RegExp): Promise<boolean> => {
     await access(states, constants.W_OK);
-    return /\bdisk\b/.test(await readFile(states, "utf8"));
+    return how.test(await readFile(states, "utf8"));
   };
   let failure: string | null = null;
   let sbds: readonly string[] = [];
   const slotOf = slotReader();
   return {
-    async barHibernation() {
-      if (!(await canHibernate().catch(() => false))) return null;
+    async barHibernation(anySleep = false) {
+      if (!(await canSleep(anySleep ? /\w/ : /\bdisk\b/).catch(() => false))) return null;
       // Starting a process holds the engine up, so a failure is not repeated.
       failure ??= await promisify(execFile)("mount", ["--bind", "-o", "ro", states, states]).then(
         () => null,
         (error: unknown) =>
-          "this machine can hibernate, and would then read as off with its disks mounted; boot it with " +
-          `nohibernate (${messageOf(error).replace(/\s+/g, " ").trim()})`,
+          "this machine can sleep, and would then count as off with its disks mounted; " +
+          `${anySleep ? `make ${states} read-only` : "boot it with nohibernate"} ` +
+          `(${messageOf(error).replace(/\s+/g, " ").trim()})`,
       );
       return failure;
     },
@@ -107,9 +113,12 @@ export function thisMachine(states = SLEEP_STATES): Machine {
       const watches = async (): Promise<boolean> => {
         const files = await Promise.all(sbds.map(openFilesOf));
         if (!files.flat().some((file) => file.startsWith("/dev/watchdog"))) return false;
-        const readers = sbds.filter((_, i) => files[i]?.some((file) => wanted.includes(file)));
-        const read = await Promise.all(readers.map(slotOf));
-        return slots.every((slot) => read.includes(slot.toLowerCase()));
+        const read = await Promise.all(sbds.map(slotOf));
+        // With a further disk, sbd outlives the loss of those that have the message.
+        if (read.some((slot, i) => slot && !files[i]?.some((file) => wanted.includes(file)))) return false;
+        return slots.every(
+          (slot) => 2 * read.filter((each) => each === slot.toLowerCase()).length >= wanted.length,
+        );
       };
       if (await watches()) return true;
       const found: string[] = [];
@@ -189,7 +198,7 @@ export async function watchFenceable(
     misses = [...faults.values()].every((fault) => fault === null) ? 0 : misses === null ? null : misses + 1;
     // sbd restarts its reader after an error of the disk, so one miss is forgiven.
     if (misses === 1) return;
-    for (const [device, fault] of faults) heeds(device, fault === null);
+    for (const [device, fault] of faults) if (device !== WATCHDOG) heeds(device, fault === null);
     if (misses === 2 && findings.length > 0) lost();
   };
   const look = async (): Promise<void> => {
@@ -213,7 +222,7 @@ export async function watchFenceable(
       if (!leavesDisk && !(await machine.isSbdDue())) return;
       closed = true;
       const faults = await faultsOf(document(), self, { ...machine, runsSbd: async () => false });
-      for (const [device, fault] of faults) if (fault !== null) heeds(device, false);
+      for (const [device, fault] of faults) if (fault !== null && device !== WATCHDOG) heeds(device, false);
     },
     close() {
       closed = true;

@@ -47,6 +47,12 @@ test("R8: a node without its sbd, or that can hibernate, gets no group that need
   }
 });
 
+test("F6: nor does a node with a watchdog that can be suspended", async () => {
+  const watched = THREE.replace("[10.0.0.3]", "[10.0.0.3], watchdog: true");
+  const machine = { ...FIT, barHibernation: async (anySleep = false) => (anySleep ? "it can" : null) };
+  assert.equal(await barred(watched, "gamma", machine), "db");
+});
+
 test("R8: the daemon stops when its sbd has ended, and not while it waits for the first", async () => {
   const { document } = read(PAIR);
   const runs = [false, false, false, true, false, true, false, false];
