@@ -15,6 +15,8 @@ export interface Switching {
   readonly cause: { readonly by: string; readonly reason: string };
   /** Only an operator switches the node on again. */
   readonly staysOff: boolean;
+  /** By `--on --force`, the operator says that the machine is off (F11). */
+  readonly isSeenOff?: boolean;
   /** The shot is fired even if a majority could then be off. */
   readonly force: boolean;
   /** The request is to prove the outlets, so it uses those that have been found wrong too. */

@@ -156,6 +156,7 @@ export class FenceRequests {
     const manner = {
       staysOff: action === "off",
       force,
+      isSeenOff: force && action === "on",
       isAttended,
       isTest: action === "test-really",
       withdrawal: control.signal,

@@ -375,7 +375,7 @@ export async function switchOn(switching: Switching): Promise<void> {
   const attempt = async (): Promise<void> => {
     requireLatest();
     const order = { node, action: "on", outlets: left, until: Number.MAX_SAFE_INTEGER } as const;
-    ({ trouble } = await parts.fencing.power({ ...order, isForced: switching.force }, cause));
+    ({ trouble } = await parts.fencing.power({ ...order, isForced: switching.isSeenOff === true }, cause));
     await look();
   };
   const look = async (): Promise<void> => {
