@@ -59,7 +59,7 @@ function copyTest(test: TestTerms | null | undefined) {
   if (test === null || test === undefined) return {};
   const [settle, reach] = [duration(test.settle, "settle"), duration(test.reach, "the time of a shot")];
   const optional = {
-    ...(test.alternatives && { alternatives: test.alternatives }),
+    ...(test.alternatives?.length && { alternatives: [...test.alternatives] }),
     ...(test.patience && { patience: duration(test.patience, "the timeout of a trial") }),
     ...(test.digest && { digest: test.digest }),
   };

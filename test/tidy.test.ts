@@ -62,7 +62,12 @@ const ROOMS: readonly {
   },
   { name: "placement", files: /^services\/placement\//, pure: true, may: ["core", "ledger", "consensus"] },
   // `init` and `create` hold a first document against the table of agents.
-  { name: "agents", files: /^fencing\/devices\/(supplies|agent\/known)\.ts$/, pure: true, may: ["ledger"] },
+  {
+    name: "agents",
+    files: /^fencing\/devices\/(supplies|agent\/known)\.ts$/,
+    pure: true,
+    may: ["core", "ledger"],
+  },
   {
     name: "edges",
     files: /^fencing\/(edges|devices)\//,

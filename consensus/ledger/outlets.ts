@@ -36,8 +36,8 @@ export interface OutletRecord extends PlacedOutlet {
 export interface TestTerms {
   /** How many outlets its level had. Each has a record of its own. */
   readonly outlets: number;
-  /** How many outlets of other levels might have kept the node running. A further one may be a new supply. */
-  readonly alternatives?: number;
+  /** The outlets of other levels that might have kept the node running. Any other may be a new supply. */
+  readonly alternatives?: readonly string[];
   readonly settle: Millis;
   /** How late the device was allowed to act. */
   readonly reach: Millis;

@@ -20,7 +20,7 @@ import { SHOTS_FROM } from "../../consensus/ledger/shots.ts";
 import type { ClusterDocument, Command, Ledger, Outlet } from "../../consensus/ledger/types.ts";
 import { describeAgent } from "../../fencing/devices/agent/known.ts";
 import { digestOfAgent, nameOfAgent, untrustedAgentOf } from "../../fencing/devices/agent.ts";
-import { describeSuppliesApart, suppliesBeside } from "../../fencing/devices/supplies.ts";
+import { describeSuppliesApart, keysBeside, suppliesBeside } from "../../fencing/devices/supplies.ts";
 
 export interface FindingsDeps {
   readonly document: () => ClusterDocument | null;
@@ -68,8 +68,8 @@ export class Findings {
   ): Promise<boolean> {
     const { document } = this.#deps;
     const termsOf = (spec: FenceDeviceSpec, outlet: Outlet) => {
-      const alternatives = suppliesBeside(asked, node, outlet).length;
-      return { ...trialsOf(spec), ...(alternatives > 0 && { alternatives }) };
+      const alternatives = keysBeside(asked, node, outlet);
+      return { ...trialsOf(spec), ...(alternatives.length > 0 && { alternatives }) };
     };
     if (finding === "proven") for (const proof of proofsOf(asked, node, outlets, termsOf)) this.#add(proof);
     else for (const outlet of outlets) this.#add(recordOf(asked, node, outlet, finding));
@@ -79,9 +79,12 @@ export class Findings {
     const idle = power.filter((level) => level.every(isOff)).flat();
     for (const outlet of idle) this.#add(recordOf(document(), node, outlet, "wrong"));
     // The node may have run on its other supply, and would outlive that outlet in the same way.
+    const isOfLiar = ({ device }: Outlet): boolean =>
+      this.lies.has(untrustedAgentOf(asked?.devices?.find(({ name }) => name === device)) ?? "");
     for (const outlet of [...idle, ...(finding === "wrong" ? outlets : [])])
       for (const other of suppliesBeside(asked, node, outlet))
-        if (this.#isUntestedSupply(node, other)) this.#add(recordOf(asked, node, other, "wrong"));
+        if (!isOfLiar(outlet) || this.#isUntestedSupply(node, other))
+          this.#add(recordOf(asked, node, other, "wrong"));
     return this.record();
   }
 
@@ -162,11 +165,13 @@ export class Findings {
 
   #isUntestedSupply(node: NodeId, outlet: Outlet): boolean {
     const document = this.#deps.document();
-    const alternatives = suppliesBeside(document, node, outlet).length;
-    if (alternatives === 0) return false;
+    const alternatives = keysBeside(document, node, outlet);
+    if (alternatives.length === 0) return false;
     const found = findingOf(this.#all(), document, node, outlet);
     const test = testOf(this.#all(), document, recordOf(document, node, outlet, "on"));
-    return found === null || (found === "proven" && (test?.alternatives ?? 0) < alternatives);
+    return (
+      found === null || (found === "proven" && alternatives.some((key) => !test?.alternatives?.includes(key)))
+    );
   }
 
   #add(found: OutletRecord): void {

@@ -1,12 +1,16 @@
 /** `leasehold fence test`: whether a node's outlets are the right ones. */
+
 import { currentSession } from "../../consensus/ledger/query.ts";
+import type { Outlet } from "../../consensus/ledger/types.ts";
 import { heardOf } from "../../consensus/sessions/liveness.ts";
 import { ALL_OUTAGES } from "../../fencing/devices/agent/outages.ts";
+import { suppliesBeside } from "../../fencing/devices/supplies.ts";
 import { canSpare } from "./clearance.ts";
+import { adviceAboutOff } from "./findings.ts";
 import { watchSecondShot } from "./lateshots.ts";
 import { exposeLiar, ownLoginAdvice, requireMendedOn } from "./liars.ts";
 import { type Switching, within } from "./operator.ts";
-import { describeOutlet, inspectFrom, isHeard, namesOf, shootersAt } from "./outlets.ts";
+import { describeOutlet, inspectFrom, inspectHere, isHeard, namesOf, shootersAt } from "./outlets.ts";
 import { awaitTakeover, switchOff, switchOn } from "./switching.ts";
 
 /** A server can take many minutes to boot. */
@@ -57,7 +61,14 @@ export async function testBySwitching(switching: Switching): Promise<string> {
   await testByReading(switching);
   await refuseLiars(switching);
   for (const advice of ownLoginAdvice(document)) report("wanted", advice);
+  const pass = async (level: readonly Outlet[]): Promise<void> => {
+    if (!(await parts.fencing.findings.note(node, level, "proven", document)))
+      report("wanted", "the cluster cannot record this result yet, so a restart of this daemon forgets it");
+  };
+  const leftOnBy = (level: readonly Outlet[]) =>
+    level.flatMap((each) => suppliesBeside(document, node, each));
   for (const level of levels) {
+    await requireOn(switching, leftOnBy(level));
     const harm = whyHarmful(switching);
     if (harm !== null) throw new Error(harm);
     const boot = bootOf(switching);
@@ -118,10 +129,21 @@ export async function testBySwitching(switching: Switching): Promise<string> {
       );
     }
     parts.replica.outletsWork(level);
-    if (!(await parts.fencing.findings.note(node, level, "proven", document)))
-      report("wanted", "the cluster cannot record this result yet, so a restart of this daemon forgets it");
+    if (leftOnBy(level).length === 0) await pass(level);
   }
+  // One of two supplies passes alone while the other is broken.
+  for (const level of levels) if (leftOnBy(level).length > 0) await pass(level);
   return `${node} went off and came back with its outlets. It stays on standby until: leasehold online ${node}`;
+}
+
+/** While its other supply is off, one supply stops a machine. */
+async function requireOn({ parts, node }: Switching, outlets: readonly Outlet[]): Promise<void> {
+  for (const outlet of outlets)
+    if ((await inspectHere(parts, outlet)).status !== "on")
+      throw new Error(
+        `${describeOutlet(outlet)} does not read as on, so a test of its alternative would show nothing; ` +
+          adviceAboutOff(node),
+      );
 }
 
 /** A trial switches nothing, so any other order may end the test meanwhile. The trial itself ends in its own time. */

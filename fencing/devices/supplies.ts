@@ -1,5 +1,8 @@
 /** Finds the device levels that may cut only one of a machine's power supplies (R8). */
+import type { NodeId } from "../../consensus/core/types.ts";
+
 import { physicalKeyOf } from "../../consensus/ledger/copiedoutlets.ts";
+import { outletsOf } from "../../consensus/ledger/outlets.ts";
 import type { ClusterDocument, Outlet } from "../../consensus/ledger/types.ts";
 import { KNOWN_AGENTS } from "./agent/known.ts";
 
@@ -25,13 +28,17 @@ export function suppliesBeside(document: ClusterDocument | null, node: string, o
   return power.flat().filter((other) => isSupply(other) && levels.some((level) => !has(level, other)));
 }
 
-/** The nodes with an outlet that has more of those in `next`. */
-export const withSuppliesApart = (next: ClusterDocument, current: ClusterDocument | null = null): string[] =>
-  next.nodes.map(({ name }) => name).filter((node) => mostBeside(next, node) > mostBeside(current, node));
+/** The same, as a test records them. */
+export const keysBeside = (document: ClusterDocument | null, node: string, outlet: Outlet): string[] =>
+  suppliesBeside(document, node, outlet).map((each) => physicalKeyOf(document!, each));
 
-function mostBeside(document: ClusterDocument | null, node: string): number {
-  const { power = [] } = document?.nodes.find(({ name }) => name === node) ?? {};
-  return Math.max(0, ...power.flat().map((each) => suppliesBeside(document, node, each).length));
+/** The nodes for which `next` has a new one of those. */
+export function withSuppliesApart(next: ClusterDocument, current: ClusterDocument | null = null): string[] {
+  const keysIn = (document: ClusterDocument | null, node: NodeId): string[] =>
+    outletsOf(document, node).flatMap((each) => keysBeside(document, node, each));
+  return next.nodes
+    .map(({ name }) => name)
+    .filter((node) => keysIn(next, node).some((key) => !keysIn(current, node).includes(key)));
 }
 
 export const describeSuppliesApart = (node: string): string =>

@@ -6573,7 +6573,7 @@ export namespace leasehold {
                 digest: string;
 
                 /** Test alternatives. */
-                alternatives: number;
+                alternatives: string[];
 
                 /**
                  * Creates a new Test instance using the specified properties.
@@ -6647,7 +6647,7 @@ export namespace leasehold {
                     digest?: string;
 
                     /** Test alternatives */
-                    alternatives?: number;
+                    alternatives?: string[];
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

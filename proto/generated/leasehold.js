@@ -19346,7 +19346,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {boolean} [hadFailed] Test hadFailed
                  * @property {number} [patience] Test patience
                  * @property {string} [digest] Test digest
-                 * @property {number} [alternatives] Test alternatives
+                 * @property {Array.<string>} [alternatives] Test alternatives
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
 
@@ -19372,6 +19372,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
                 const Test = function (properties) {
+                    this.alternatives = [];
                     if (properties)
                         for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                             if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -19428,11 +19429,11 @@ export const leasehold = $root.leasehold = (() => {
 
                 /**
                  * Test alternatives.
-                 * @member {number} alternatives
+                 * @member {Array.<string>} alternatives
                  * @memberof leasehold.v1.LedgerOutletRecord.Test
                  * @instance
                  */
-                Test.prototype.alternatives = 0;
+                Test.prototype.alternatives = $util.emptyArray;
 
                 /**
                  * Creates a new Test instance using the specified properties.
@@ -19478,8 +19479,9 @@ export const leasehold = $root.leasehold = (() => {
                         writer.uint32(/* id 5, wireType 1 =*/41).double(message.patience);
                     if (message.digest != null && $Object.hasOwnProperty.call(message, "digest") && message.digest !== "")
                         writer.uint32(/* id 6, wireType 2 =*/50).string(message.digest);
-                    if (message.alternatives != null && $Object.hasOwnProperty.call(message, "alternatives") && message.alternatives !== 0)
-                        writer.uint32(/* id 7, wireType 0 =*/56).uint32(message.alternatives);
+                    if (message.alternatives != null && message.alternatives.length)
+                        for (let i = 0; i < message.alternatives.length; ++i)
+                            writer.uint32(/* id 7, wireType 2 =*/58).string(message.alternatives[i]);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -19579,12 +19581,11 @@ export const leasehold = $root.leasehold = (() => {
                                 continue;
                             }
                         case 7: {
-                                if (wireType !== 0)
+                                if (wireType !== 2)
                                     break;
-                                if (value = reader.uint32())
-                                    message.alternatives = value;
-                                else
-                                    delete message.alternatives;
+                                if (!(message.alternatives && message.alternatives.length))
+                                    message.alternatives = [];
+                                message.alternatives.push(reader.stringVerify());
                                 continue;
                             }
                         }
@@ -19640,9 +19641,13 @@ export const leasehold = $root.leasehold = (() => {
                     if (object.digest != null)
                         if (typeof object.digest !== "string" || object.digest.length)
                             message.digest = $String(object.digest);
-                    if (object.alternatives != null)
-                        if ($Number(object.alternatives) !== 0)
-                            message.alternatives = object.alternatives >>> 0;
+                    if (object.alternatives) {
+                        if (!$Array.isArray(object.alternatives))
+                            throw $TypeError(".leasehold.v1.LedgerOutletRecord.Test.alternatives: array expected");
+                        message.alternatives = $Array(object.alternatives.length);
+                        for (let i = 0; i < object.alternatives.length; ++i)
+                            message.alternatives[i] = $String(object.alternatives[i]);
+                    }
                     return message;
                 };
 
@@ -19663,6 +19668,8 @@ export const leasehold = $root.leasehold = (() => {
                     if (_depth > $util.recursionLimit)
                         throw $Error("max depth exceeded");
                     let object = {};
+                    if (options.arrays || options.defaults)
+                        object.alternatives = [];
                     if (options.defaults) {
                         object.outlets = 0;
                         object.settle = 0;
@@ -19670,7 +19677,6 @@ export const leasehold = $root.leasehold = (() => {
                         object.hadFailed = false;
                         object.patience = 0;
                         object.digest = "";
-                        object.alternatives = 0;
                     }
                     if (message.outlets != null && $Object.hasOwnProperty.call(message, "outlets"))
                         object.outlets = message.outlets;
@@ -19684,8 +19690,11 @@ export const leasehold = $root.leasehold = (() => {
                         object.patience = options.json && !$isFinite(message.patience) ? $String(message.patience) : message.patience;
                     if (message.digest != null && $Object.hasOwnProperty.call(message, "digest"))
                         object.digest = message.digest;
-                    if (message.alternatives != null && $Object.hasOwnProperty.call(message, "alternatives"))
-                        object.alternatives = message.alternatives;
+                    if (message.alternatives && message.alternatives.length) {
+                        object.alternatives = $Array(message.alternatives.length);
+                        for (let j = 0; j < message.alternatives.length; ++j)
+                            object.alternatives[j] = message.alternatives[j];
+                    }
                     return object;
                 };
 

@@ -209,6 +209,7 @@ test("R8: nor do unknown agents, or a level that is a part of another", () => {
 test("F10: a node that has outlived one supply gets no proof by the other alone, but by its BMC", async () => {
   let current = fedBy([a], [b], [bmc]);
   const findings = new Findings({ document: () => current });
+  await findings.note(alpha, [b], "proven");
   await findings.note(alpha, [a], "wrong");
   current = fedBy([b], [bmc]);
   assert.deepEqual([findings.of(alpha, b), findings.of(alpha, bmc)], ["wrong", null]);
@@ -222,4 +223,6 @@ test("F10: a test from before a second supply does not count", async () => {
   assert.equal(findings.of(alpha, a), "wrong");
   await findings.note(alpha, [a], "proven");
   assert.equal(findings.of(alpha, a), "proven");
+  current = fedBy([a], [{ ...b, outlet: "5" }]);
+  assert.equal(findings.of(alpha, a), "wrong");
 });

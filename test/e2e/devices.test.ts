@@ -207,7 +207,8 @@ describe("three nodes on a WTI", () => {
     assert.match(await apply(document.replace(`agent: ${agent}`, "$&.spare")), /^0 /);
     assert.match(
       await typed("alpha", "fence test gamma"),
-      /^1 .*reads as off while gamma runs/s,
+      // The first query after the revision may have found it already.
+      /^1 .*(reads as off while gamma runs|has kept running when this outlet was off)/s,
       "a bare exit code",
     );
     assert.match(await apply(document), /^0 /);

@@ -154,7 +154,7 @@ export const commands: {
         hadFailed: fc.boolean(),
         patience: fc.integer({ min: 1 }),
         digest: fc.constant("ab"),
-        alternatives: fc.integer({ min: 1, max: 8 }),
+        alternatives: fc.constant(["pdu 4"]),
       },
       { requiredKeys: ["outlets", "settle", "reach", "hadFailed"], noNullPrototype: true },
     ),
