@@ -64,7 +64,8 @@ function describeFounding({ missing, odd }: Extract<DiskStatus, { type: "foundin
   if (missing.length > 0)
     return (
       "the cluster is not founded yet: every founder must be up once, with an empty disk; " +
-      `not heard so far: ${missing.join(", ")}`
+      `not heard so far: ${missing.join(", ")}. If they run, ` +
+      "they may refuse this node's key: see `leasehold doctor` there"
     );
   return (
     "the cluster is not founded yet: no founder is missing; a sole founder first listens for an existing cluster, " +

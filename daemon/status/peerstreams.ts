@@ -7,6 +7,8 @@ import { isHeard } from "./paths.ts";
 /** Why the dials of a node fail. Null if they do not, or if no network carries its heartbeats either. */
 export function streamFailureOf(parts: NodeParts, node: NodeId): string | null {
   const failure = parts.streams.failureOf?.(node) ?? null;
+  // The backup that has brought an old key back may have old heartbeat keys too.
+  if (failure === KEY_REVOKED) return failure;
   if (failure === null || !isHeard(parts, node)) return null;
   const paths = parts.heartbeats.pathsTo?.(node) ?? [];
   return paths.some(({ mode, state }) => mode !== "serial" && state !== "lost") ? failure : null;
