@@ -94,6 +94,8 @@ export interface PairFacts {
   readonly eligible: Verdict | null;
   /** This node votes alone already. */
   readonly alone: boolean;
+  /** The timeout that a node's watchdog would need to outlast its shot at the peer, if it has less. */
+  readonly lackedTimeout?: (node: NodeId) => Millis | null;
 }
 
 export interface ReadinessFacts {
@@ -302,7 +304,7 @@ const describeNoStream = ({ name, noStream }: NodeFacts): string =>
 /** Two voters: why `survivor` could not go solo without `dead`. */
 function unproven(
   facts: ReadinessFacts,
-  { arbitration, eligible, alone }: PairFacts,
+  { arbitration, eligible, alone, lackedTimeout }: PairFacts,
   dead: NodeId,
   survivor: NodeFacts,
   now: Millis,
@@ -330,7 +332,15 @@ function unproven(
   if (arbitration.acceptNonTransitiveRisk) return null;
   if (survivor.watchdog === true && facts.devices.every(({ node }) => node !== dead))
     return { dead, of, why: "its own watchdog resets it when it loses its peer" };
-  return withoutProof(facts, dead, of, now) ?? untested(facts, dead, of);
+  const lacked = lackedTimeout?.(survivor.name) ?? null;
+  if (lacked !== null) {
+    const remedy = `remove it, or give it a timeout of ${Math.ceil(lacked / 1000)}s`;
+    const why = `its own watchdog can reset it before its turn to switch ${dead} off; ${remedy}`;
+    return { dead, of: `${survivor.name} may take nothing over`, why };
+  }
+  // A node with a watchdog does not outlast the wait for its peer's.
+  const nodes = survivor.watchdog ? facts.nodes.map((each) => ({ ...each, watchdog: false })) : facts.nodes;
+  return withoutProof({ ...facts, nodes }, dead, of, now) ?? untested(facts, dead, of);
 }
 
 /** Why neither a watchdog nor a device could prove that `dead` has stopped; null when one could. */

@@ -92,6 +92,10 @@ export function lengthOf(facts: TurnFacts): Millis {
   return shotDelay(second, first, raceOf(facts)) + window;
 }
 
+/** From the peer's last heartbeat until either node has had a turn for each device level, if all fail but the last. */
+export const longestWait = (facts: TurnFacts, levels: number): Millis =>
+  facts.timing.suspectAfter + (TURNS + (levels - 1) * LEVEL_4_TURNS) * lengthOf(facts);
+
 /** When all shots that the peer can have fired in this split have landed. Null while it has had no turn. */
 export function peersShotsLandBy(facts: TurnFacts, apartSince: Millis, now: Millis): Millis | null {
   const { self, peer, holds, agreed, timing, starts = [] } = facts;

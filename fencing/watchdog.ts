@@ -1,7 +1,9 @@
 /** When a node arms, feeds, records and disarms its own watchdog (F5, F6). */
+
 import { type LogIndex, logIndex, type Millis } from "../consensus/core/types.ts";
 import { nodeSpecOf } from "../consensus/ledger/query.ts";
 import type { Command, Ledger, SessionId, WatchdogSpec } from "../consensus/ledger/types.ts";
+import { longestWait } from "./shotorder.ts";
 
 /** A watchdog that this process has armed. `after` is the index of the node's record at that time. */
 export interface Armed {
@@ -40,6 +42,24 @@ export function mayBeLeft({ revisions, watchdogs }: Ledger, node: SessionId["nod
     .map(({ document }) => document.nodes.find(({ name }) => name === node)?.watchdog);
   const spec = specs.findLast((each) => each !== undefined);
   return spec === undefined || !watchdogs.has(node) ? null : { spec, after: logIndex(0) };
+}
+
+/** In a pair: the timeout with which the node's watchdog would outlast its shot (R11). Null if it has that. */
+export function lackedTimeout(
+  { document, stops, watchdogs }: Ledger,
+  self: SessionId["node"],
+): Millis | null {
+  const armed = watchdogs.get(self)?.armed;
+  if (!armed || document?.arbitration === undefined) return null;
+  const { nodes, devices = [], timing, arbitration } = document;
+  const voters = nodes.filter(({ voter }) => voter);
+  const peer = voters.find(({ name }) => name !== self);
+  if (peer?.power === undefined) return null;
+  const outlets = voters.flatMap(({ power = [] }) => power.flat());
+  const window = Math.max(arbitration.timeout, timing.heartbeat);
+  const turns = { self, peer: peer.name, holds: new Map(), stops, devices, outlets, timing, window };
+  const needed = longestWait({ ...turns, agreed: false, isLevel4: true }, peer.power.length);
+  return armed.timeout < needed ? needed : null;
 }
 
 export const isSame = (a: WatchdogSpec, b: WatchdogSpec | null): boolean =>

@@ -20,6 +20,7 @@ import {
 } from "../../fencing/failoverreadiness.ts";
 import { pingFindings } from "../../fencing/pingrounds.ts";
 import { mustDieOnSilence, proofWarnings } from "../../fencing/proofstatus.ts";
+import { lackedTimeout } from "../../fencing/watchdog.ts";
 import { nestedMounts } from "../../services/nestedmounts.ts";
 import { describeFailure } from "../../services/placement/failures.ts";
 import { fitnessOf } from "../../services/placement/place.ts";
@@ -225,6 +226,7 @@ function pairFacts({ self, replica }: NodeParts, nodes: readonly NodeFacts[]): P
           },
     eligible: terms !== undefined && voters.includes(self) && state.phase !== "off" ? state.eligible : null,
     alone: state.phase === "alone",
+    lackedTimeout: (node) => lackedTimeout(ledger, node),
   };
 }
 

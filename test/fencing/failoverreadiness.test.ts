@@ -103,6 +103,12 @@ const [delta, epsilon] = ["delta", "epsilon"].map(nodeId) as [NodeId, NodeId];
 const TABLE: readonly [string, ReadinessFacts, string][] = [
   ["three, all well", THREE, "Any one of alpha, beta and gamma may fail: the cluster keeps serving"],
   [
+    "two, and a watchdog that is quicker than its node's turn",
+    { ...TWO, pair: pair({ lackedTimeout: (name) => (name === beta ? 45_500 : null) }) },
+    "If alpha fails, beta may take nothing over: its own watchdog can reset it before its turn to switch " +
+      "alpha off; remove it, or give it a timeout of 46s",
+  ],
+  [
     "three, one away",
     { ...THREE, nodes: [node(alpha), node(beta), node(gamma, { heard: false, livePaths: 0 })] },
     "If alpha or beta fails, nothing can be decided: 1 of 3 voters would be left, and 2 are needed; " +
