@@ -98,6 +98,12 @@ export class DiskCertification {
     return this.now.type === "founding" ? this.isFounded() : this.isCertifiedByLedger();
   }
 
+  /** The cluster has gone on without what this disk holds. */
+  get isRefuted(): boolean {
+    const { type } = this.now;
+    return type === "old-image" || type === "unknown-disk" || type === "left-behind";
+  }
+
   /** The disk has never been certified. */
   get isBlank(): boolean {
     return !this.admitted;

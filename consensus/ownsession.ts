@@ -168,8 +168,11 @@ export class OwnSession {
 
   /** Recomputes the session's deadline, and emits it if it has changed (T3, N4, N9). */
   renew(now: Millis): void {
-    const { pairDriver, emit } = this.deps;
-    const right = pairDriver.extend(this.confirmed(now), now);
+    const { pairDriver, certification, emit } = this.deps;
+    const until = this.confirmed(now);
+    const extended = pairDriver.extend(until, now);
+    // No successor has to stop this node first, because the cluster may not know its grants (R13.4).
+    const right = certification.isRefuted && extended.until > until ? { until, beyond: false } : extended;
     if (right.until === this.until && right.beyond === this.beyond) return;
     this.until = right.until;
     this.beyond = right.beyond;

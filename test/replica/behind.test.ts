@@ -6,7 +6,7 @@ import { NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { recovery } from "../../daemon/storage/recover.ts";
 import { acquire, Group, NEVER } from "./group.ts";
-import { ARBITRATION } from "./pair.ts";
+import { ARBITRATION, Pair } from "./pair.ts";
 
 async function founded(names: readonly string[], more: Partial<ClusterDocument> = {}): Promise<Group> {
   const group = new Group(names, NEVER, more);
@@ -138,6 +138,36 @@ for (const [where, more] of [
     await group.live(2_000);
     assert.equal(group.at("a").replica.vouched.type, "old-image");
   });
+
+test("R13.4: the copy of a pair's solo node stops serving too, although its groups need a hard proof", async () => {
+  const pair = await new Pair().together();
+  pair.boots1 = false;
+  await pair.stop("b");
+  await pair.until("a is solo", () => pair.at("a").replica.arbitration.phase === "alone");
+  await pair.live(1_000);
+  await pair.stop("a");
+  const putBack = pair.image("a");
+  for (const name of ["a", "b"]) await pair.start(name);
+  await pair.live(6_000);
+  // The copy's start is then an earlier one than b knows, so b's objection comes before any comparison of histories.
+  await pair.stop("a");
+  await pair.start("a");
+  await pair.live(6_000);
+  await pair.stop("a");
+  await pair.until("b serves", () => pair.holder("b") === "b");
+  putBack();
+  pair.cut();
+  const { replica } = await pair.start("a");
+  await pair.live(3_000);
+  assert.ok(pair.holder("a") === "a" && replica.validUntil > pair.now);
+  pair.heal();
+  await pair.until("it gives up", () => replica.vouched.type === "old-image");
+  for (let looks = 0; looks < 20; looks++) {
+    await pair.live(100);
+    assert.ok(replica.validUntil < pair.now);
+  }
+  assert.ok(pair.at("b").replica.validUntil > pair.now);
+});
 
 test("R14: a recovered survivor ignores a removed node that reports later voters", async () => {
   const group = await founded(["a", "b", "c"]);
