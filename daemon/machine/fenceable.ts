@@ -23,7 +23,7 @@ const SLEEP_STATES = "/sys/power/state";
 const WATCHDOG = "";
 
 export interface Machine {
-  /** Returns why the machine can still hibernate, or null. A watchdog stops in `anySleep` (F6). */
+  /** Returns why the machine can still hibernate, or null. A watchdog, also that of sbd, stops in `anySleep` (F6). */
   barHibernation(anySleep?: boolean): Promise<string | null>;
   /** Whether sbd holds a watchdog and reads these slots on at least half of these disks, and on no other. */
   runsSbd(disks: readonly string[], slots: readonly string[]): Promise<boolean>;
@@ -48,7 +48,8 @@ export async function faultsOf(
   // A witness serves nothing.
   if ((own.length === 0 && watchdog === undefined) || role === "witness")
     return new Map(own.map(({ name }) => [name, null]));
-  const ofAll = await machine.barHibernation(watchdog !== undefined);
+  const mayHaveSbd = own.some(({ options }) => options?.devices !== undefined);
+  const ofAll = await machine.barHibernation(watchdog !== undefined || mayHaveSbd);
   if (watchdog !== undefined) faults.set(WATCHDOG, ofAll);
   for (const { name, agent = "", options } of own) {
     const disks = (options?.devices ?? "").split(",").map((disk) => disk.trim());

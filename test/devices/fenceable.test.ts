@@ -51,6 +51,7 @@ test("F6: nor does a node with a watchdog that can be suspended", async () => {
   const watched = THREE.replace("[10.0.0.3]", "[10.0.0.3], watchdog: true");
   const machine = { ...FIT, barHibernation: async (anySleep = false) => (anySleep ? "it can" : null) };
   assert.equal(await barred(watched, "gamma", machine), "db");
+  assert.equal(await barred(THREE, "alpha", machine), "db", "that of sbd");
 });
 
 test("R8: the daemon stops when its sbd has ended, and not while it waits for the first", async () => {
