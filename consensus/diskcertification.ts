@@ -61,6 +61,10 @@ export interface DiskCertificationDeps {
 
 /** How long a sole voter listens for objections before it is certified. */
 const LISTEN_HEARTBEATS = 2;
+/** Longer than a switch blocks a new link. It ends, because only a certified node can take other ping targets. */
+const NETWORK_PATIENCE_MS = 120_000;
+/** After an outage, Linux may ask for the peer's MAC address later than for a ping target's. */
+const NEIGHBOUR_MS = 2000;
 /** How long heartbeats carry the committed configuration after a peer has started. */
 const REPORT_VOTERS_HEARTBEATS = 20;
 
@@ -75,6 +79,7 @@ export class DiskCertification {
   private isAlone = false;
   /** How long peers have had to object. Each gap between two own heartbeats adds at most one period. */
   private listened: Millis = 0;
+  private withoutNetwork: Millis = 0;
   private lastBeatAt: Millis | null = null;
   private reportVotersUntil: Millis = Number.NEGATIVE_INFINITY;
   private epochHeard: { readonly epoch: number; readonly by: NodeId } | null = null;
@@ -119,8 +124,12 @@ export class DiskCertification {
   /**
    * A slow or stalled daemon sends nothing that peers could object to, so that time is not counted (R13.4).
    */
-  sentHeartbeat(now: Millis): void {
-    this.listened += Math.min(now - (this.lastBeatAt ?? now), this.deps.timing().heartbeat);
+  sentHeartbeat(now: Millis, lacksNetwork = false): void {
+    const gap = Math.min(now - (this.lastBeatAt ?? now), this.deps.timing().heartbeat);
+    if (lacksNetwork && this.withoutNetwork < NETWORK_PATIENCE_MS) {
+      this.withoutNetwork += gap;
+      this.listened = -Math.min(this.withoutNetwork, NEIGHBOUR_MS);
+    } else this.listened += gap;
     this.lastBeatAt = now;
   }
 

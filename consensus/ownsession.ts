@@ -140,7 +140,7 @@ export class OwnSession {
     const gone = ledger.epoch > 0 ? [...ledger.retired] : [];
     const more = [...gone, ...this.oldCopies];
     this.oldCopies.clear();
-    certification.sentHeartbeat(now);
+    certification.sentHeartbeat(now, certification.now.type === "vetting" && pairDriver.lacksNetwork(now));
     emit({ type: "beat", to: more.length === 0 ? to : [...new Set([...to, ...more])], heartbeat });
   }
 

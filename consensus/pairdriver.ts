@@ -328,6 +328,13 @@ export class PairDriver {
 
   // Queries
 
+  /** Whether this node is solo, and neither its peer nor a ping target has answered this process (R13.4). */
+  lacksNetwork(now: Millis): boolean {
+    const facts = this.facts(now);
+    if (facts === null || facts.heard !== null || phaseOf(this.pair, facts, now) !== "alone") return false;
+    return this.pair.pings.targets.every(({ answers }) => answers === 0);
+  }
+
   /** The arbitration report for this node's heartbeats, or null. */
   report(now: Millis): ArbitrationReport | null {
     this.firstBeatAt ??= now;
@@ -471,6 +478,8 @@ export class PairDriver {
       case "together":
         return `in contact with ${peer}${sentenceOf(describeIpStack(this.pair, facts, now))}`;
       case "alone":
+        if (!facts.storeCertified && this.lacksNetwork(now))
+          return `this node is solo, and waits up to two minutes for a ping target or ${peer} to answer`;
         return this.pair.proven === null
           ? `this node is solo; ${peer} votes again when it is back and has caught up`
           : `this node is solo, and is recording how ${peer} was stopped`;

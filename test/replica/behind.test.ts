@@ -6,7 +6,7 @@ import { NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { recovery } from "../../daemon/storage/recover.ts";
 import { acquire, Group, NEVER } from "./group.ts";
-import { ARBITRATION, Pair } from "./pair.ts";
+import { ARBITRATION, Pair, web } from "./pair.ts";
 
 async function founded(names: readonly string[], more: Partial<ClusterDocument> = {}): Promise<Group> {
   const group = new Group(names, NEVER, more);
@@ -157,9 +157,18 @@ test("R13.4: the copy of a pair's solo node stops serving too, although its grou
   await pair.until("b serves", () => pair.holder("b") === "b");
   putBack();
   pair.cut();
+  pair.dark.set(nodeId("a"), ARBITRATION.targets);
   const { replica } = await pair.start("a");
   await pair.live(3_000);
-  assert.ok(pair.holder("a") === "a" && replica.validUntil > pair.now);
+  assert.equal(replica.vouched.type, "vetting", "it waits for a network");
+  pair.dark.clear();
+  await pair.live(5_000);
+  const { token, holder } = replica.ledger.leases.get(web)!;
+  const adopt = { type: "adopt", group: web, token, from: holder!, to: replica.session } as const;
+  pair.give(pair.at("a"), { type: "propose", id: 1, commands: [adopt] });
+  await pair.live(500);
+  assert.deepEqual(replica.ledger.leases.get(web)?.holder, replica.session);
+  assert.ok(replica.validUntil > pair.now);
   pair.heal();
   await pair.until("it gives up", () => replica.vouched.type === "old-image");
   for (let looks = 0; looks < 20; looks++) {
