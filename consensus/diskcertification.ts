@@ -80,6 +80,7 @@ export class DiskCertification {
   /** How long peers have had to object. Each gap between two own heartbeats adds at most one period. */
   private listened: Millis = 0;
   private withoutNetwork: Millis = 0;
+  private readonly countingCopies = new Map<NodeId, Incarnation>();
   private lastBeatAt: Millis | null = null;
   private reportVotersUntil: Millis = Number.NEGATIVE_INFINITY;
   private epochHeard: { readonly epoch: number; readonly by: NodeId } | null = null;
@@ -115,10 +116,21 @@ export class DiskCertification {
   }
 
   /** Heartbeats are authenticated, so a newer epoch is believed from any sender (R14). */
-  heard({ from, store }: Heartbeat, now: Millis): void {
+  heard(heartbeat: Heartbeat, now: Millis): void {
+    const { from, store } = heartbeat;
+    if (this.now.type === "vetting" && this.deps.core.votesAlone) this.awaitEndOfCopy(heartbeat);
     if (store !== undefined && store.standing !== "certified") this.met(now);
     const epoch = store?.epoch ?? 0;
     if (epoch > (this.epochHeard?.epoch ?? 0)) this.epochHeard = { epoch, by: from };
+  }
+
+  /** An old copy that has counted may still have a disk mounted, so the listening lasts while it runs (R13.4). */
+  private awaitEndOfCopy(heartbeat: Heartbeat): void {
+    const { ledger, tail, liveness } = this.deps;
+    const { from, incarnation, store } = heartbeat;
+    if (store?.standing === "certified" && doubtOf(ledger, tail, liveness, heartbeat)?.kind === "older")
+      this.countingCopies.set(from, incarnation);
+    if (this.countingCopies.get(from) === incarnation) this.listened = -this.deps.timing().ttl;
   }
 
   /**

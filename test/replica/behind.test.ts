@@ -139,7 +139,8 @@ for (const [where, more] of [
     assert.equal(group.at("a").replica.vouched.type, "old-image");
   });
 
-test("R13.4: the copy of a pair's solo node stops serving too, although its groups need a hard proof", async () => {
+/** b is solo, and the disk of a is from a time when a was. */
+async function restoredSolo(): Promise<Pair> {
   const pair = await new Pair().together();
   pair.boots1 = false;
   await pair.stop("b");
@@ -156,6 +157,23 @@ test("R13.4: the copy of a pair's solo node stops serving too, although its grou
   await pair.stop("a");
   await pair.until("b serves", () => pair.holder("b") === "b");
   putBack();
+  return pair;
+}
+
+test("R13.4: a solo node that starts after such a copy waits until that has ended", async () => {
+  const pair = await restoredSolo();
+  await pair.stop("b");
+  await pair.start("a");
+  await pair.live(3_000);
+  const { replica } = await pair.start("b");
+  await pair.live(3_000);
+  assert.deepEqual([pair.at("a").replica.vouched.type, replica.vouched.type], ["old-image", "vetting"]);
+  await pair.stop("a");
+  await pair.until("b counts", () => replica.vouched.type === "certified");
+});
+
+test("R13.4: the copy of a pair's solo node stops serving too, although its groups need a hard proof", async () => {
+  const pair = await restoredSolo();
   pair.cut();
   pair.dark.set(nodeId("a"), ARBITRATION.targets);
   const { replica } = await pair.start("a");
