@@ -12,7 +12,13 @@ import {
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
 import { unitStatesWithMounts } from "../../services/agents/storage/unitmounts.ts";
 import { containerStepsAmong, OR_ANY } from "../../services/agents/unguarded.ts";
-import { containerFault, delegationFault, policyOfResource, sharedNameFault } from "./guests.ts";
+import {
+  containerFault,
+  delegationFault,
+  policyOfResource,
+  sharedNameFault,
+  supervisorFault,
+} from "./guests.ts";
 import { neededMountOf, selfMountFault } from "./mounts.ts";
 import {
   type AskUnits,
@@ -155,6 +161,8 @@ export async function withOutlivingChecks(
       // `proofs: any` may have spared its containers these checks.
       const isChecked = isInForce && !(reliesOnGuard(was!) && asksForHardProofs(group));
       const steps = member.type === "command" && !isChecked ? await shellStepsIn([member.command]) : [];
+      const supervised = force ? null : supervisorFault(steps);
+      if (supervised !== null) refuse(`${member.name}: ${supervised}`);
       const ofResource = isChecked ? {} : await policyOfResource(member);
       const ofUnit = (isChecked || member.type !== "unit" ? [] : [states, ...peers.values()]).flatMap(
         (each) => each.get(workOf(member)!) ?? [],

@@ -65,3 +65,15 @@ export function sharedNameFault(groups: readonly GroupSpec[], member: MemberSpec
     ? null
     : `another member of ${other.name} has a container ${name} too; give each its own name`;
 }
+
+const ORDERS_SUPERVISOR =
+  /(?:^|[\s/])(supervisorctl|monit|pm2|sv|circusctl) +(?:\S+ +)*?(?:start|restart|up)(?: |$)/;
+
+/** A supervisor that runs already starts its program outside the command's cgroup, and without its tag (G14). */
+export function supervisorFault(steps: readonly string[]): string | null {
+  const client = steps.map((step) => ORDERS_SUPERVISOR.exec(step)?.[1]).find(Boolean);
+  return client === undefined
+    ? null
+    : `what ${client} starts does not end with the lease; run the program itself, ` +
+        "or add --force if that supervisor is a part of this group";
+}

@@ -394,3 +394,18 @@ test("G14: two members cannot give their containers one name", async () => {
   const verdict = await withOutlivingChecks(verdictOf(yaml), parseYaml("c.yaml", yaml), null);
   assert.match(verdict.ok ? "" : verdict.problems[0]!.text, /has a container db too/);
 });
+
+test("G14: a new command whose script starts its work by a supervisor needs --force", async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "supervised-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const isTaken = async (verb: string, force = false) => {
+    writeFileSync(join(folder, verb), `#!/bin/sh\nsupervisorctl ${verb} v\nsleep 999 & wait\n`);
+    const yaml = yamlWith(`{command: [${join(folder, verb)}]}`);
+    const source = parseYaml("c.yaml", yaml);
+    return (await withOutlivingChecks(verdictOf(yaml), source, null, undefined, undefined, force)).ok;
+  };
+  assert.deepEqual(
+    [await isTaken("start"), await isTaken("start", true), await isTaken("status")],
+    [false, true, true],
+  );
+});
