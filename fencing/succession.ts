@@ -290,10 +290,10 @@ const secondOffLandsBy = (
 
 /** Whether a shot may have landed that can give no proof, because another node is away too (F3). */
 const isOffInVain = ({ acceptedAt, target: { node } }: Case, facts: SuccessionFacts, now: Millis): boolean =>
-  facts.switchOn &&
   acceptedAt !== null &&
   now - acceptedAt > Math.max(COMMIT_PATIENCE_MS, facts.shots?.reachOf(node) ?? 0) &&
-  facts.mayStrayUnnoticed?.(node) === true;
+  facts.mayStrayUnnoticed?.(node) === true &&
+  facts.switchOn;
 
 /** The earlier shot at the target that may have hit another machine. */
 function strayAt({ strays, retried }: Succession, target: Target, facts: SuccessionFacts): Stray | undefined {
