@@ -18,6 +18,7 @@ import { systemctl } from "../../services/agents/systemctl.ts";
 import type { Finding } from "../../services/types.ts";
 
 const LOOK_MS = 5000;
+const SYSTEM_PATH = "/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin";
 const SLEEP_STATES = "/sys/power/state";
 /** No device has this name. */
 const WATCHDOG = "";
@@ -145,23 +146,24 @@ export function slotReader(list = listSlots): (pid: string) => Promise<string | 
     const words = await readFile(`/proc/${pid}/cmdline`, "utf8").catch(() => "");
     const [title = "", disk = "", slot] = /watcher: (.+) - slot: (\d+) [^\0]*/.exec(words) ?? [];
     if (slot === undefined || byTitle.has(title)) return byTitle.get(title);
-    const [, name] = new RegExp(`^${slot}\\t(\\S+)`, "m").exec(await list(pid, disk).catch(() => "")) ?? [];
+    const [, name] = new RegExp(`^${slot}\\t(\\S+)`, "m").exec(await list(disk).catch(() => "")) ?? [];
     if (name !== undefined) byTitle.set(title, name.toLowerCase());
     return byTitle.get(title);
   };
 }
 
-/** A program that waits for a disk may outlast its kill. */
-const listSlots = (pid: string, disk: string): Promise<string> =>
+/** The system's sbd, because any process can take that name. One that waits for a disk may outlast its kill. */
+const listSlots = (disk: string): Promise<string> =>
   Promise.race([
-    promisify(execFile)(`/proc/${pid}/exe`, ["-d", disk, "list"], { timeout: LOOK_MS }).then(
+    promisify(execFile)("sbd", ["-d", disk, "list"], { timeout: LOOK_MS, env: { PATH: SYSTEM_PATH } }).then(
       ({ stdout }) => stdout,
     ),
     sleep(LOOK_MS, "", { ref: false }),
   ]);
 
 const isSbd = async (pid: string): Promise<boolean> =>
-  (await readFile(`/proc/${pid}/comm`, "utf8").catch(() => "")) === "sbd\n";
+  (await readFile(`/proc/${pid}/comm`, "utf8").catch(() => "")) === "sbd\n" &&
+  /^Uid:\s+0\s/m.test(await readFile(`/proc/${pid}/status`, "utf8").catch(() => ""));
 
 async function openFilesOf(pid: string): Promise<string[]> {
   const fds = (await isSbd(pid)) ? await readdir(`/proc/${pid}/fd`).catch(() => []) : [];
