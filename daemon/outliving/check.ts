@@ -161,7 +161,10 @@ export async function withOutlivingChecks(
       // `proofs: any` may have spared its containers these checks.
       const isChecked = isInForce && !(reliesOnGuard(was!) && asksForHardProofs(group));
       const steps = member.type === "command" && !isChecked ? await shellStepsIn([member.command]) : [];
-      const supervised = force ? null : supervisorFault(steps);
+      // Hard proofs wait for the stop command of a unit without a process.
+      const ofServer =
+        isChecked || state?.endsBy !== undefined ? [] : await shellStepsIn(state?.starts ?? []);
+      const supervised = force ? null : supervisorFault([...steps, ...ofServer]);
       if (supervised !== null) refuse(`${member.name}: ${supervised}`);
       const ofResource = isChecked ? {} : await policyOfResource(member);
       const ofUnit = (isChecked || member.type !== "unit" ? [] : [states, ...peers.values()]).flatMap(

@@ -409,3 +409,9 @@ test("G14: a new command whose script starts its work by a supervisor needs --fo
     [false, true, true],
   );
 });
+
+test("G14: so does a new unit, unless a takeover waits for its stop command", async () => {
+  const start = "ExecStart={ path=/x ; argv[]=supervisorctl start v ; ignore_errors=no ; status=0/0 }\n";
+  assert.match(await said(start), /^refused: .*what supervisorctl starts/);
+  assert.equal(await said(start + EXPORT.replace("ExecStop", "ExecStopPost"), "hard"), "");
+});
