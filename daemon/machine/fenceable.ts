@@ -4,9 +4,8 @@
  */
 
 import { execFile } from "node:child_process";
-import { access, constants, readdir, readFile, readlink, realpath } from "node:fs/promises";
+import { access, constants, readFile } from "node:fs/promises";
 import { basename } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
@@ -14,22 +13,17 @@ import { messageOf } from "../../errors.ts";
 import { KNOWN_AGENTS } from "../../fencing/devices/agent/known.ts";
 import { metadataOf } from "../../fencing/devices/agent/metadata.ts";
 import { findAgent } from "../../fencing/devices/agent/run.ts";
-import { systemctl } from "../../services/agents/systemctl.ts";
 import type { Finding } from "../../services/types.ts";
+import { type Sbd, thisSbd } from "./sbd.ts";
 
 const LOOK_MS = 5000;
-const SYSTEM_PATH = "/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin";
 const SLEEP_STATES = "/sys/power/state";
 /** No device has this name. */
 const WATCHDOG = "";
 
-export interface Machine {
+export interface Machine extends Sbd {
   /** Returns why the machine can still hibernate, or null. A watchdog, also that of sbd, stops in `anySleep` (F6). */
-  barHibernation(anySleep?: boolean): Promise<string | null>;
-  /** Whether sbd holds a watchdog and reads these slots on at least half of these disks, and on no other. */
-  runsSbd(disks: readonly string[], slots: readonly string[]): Promise<boolean>;
-  /** Whether systemd is about to stop that sbd. */
-  isSbdDue(): Promise<boolean>;
+  barSleep(anySleep?: boolean): Promise<string | null>;
 }
 
 /** By the name of each of the node's devices: why it could read the node as off while that runs, or null. */
@@ -40,28 +34,30 @@ export async function faultsOf(
   self: string,
   machine: Machine,
 ): Promise<Faults> {
-  const { power = [], role, watchdog } = nodes.find(({ name }) => name === self) ?? {};
+  const { addresses = [], power = [], role, watchdog } = nodes.find(({ name }) => name === self) ?? {};
   const own = devices.filter(
     (spec): spec is RemoteDeviceSpec =>
       spec.type !== "lab" && power.flat().some(({ device }) => device === spec.name),
   );
   const faults = new Map<string, string | null>();
   // A witness serves nothing.
-  if ((own.length === 0 && watchdog === undefined) || role === "witness")
-    return new Map(own.map(({ name }) => [name, null]));
+  if (role === "witness") return new Map(own.map(({ name }) => [name, null]));
+  // Nodes on one machine sleep together.
+  const hasPeer = nodes.length > 1 && !addresses.every((host) => /^(127\.|::1$)/.test(host));
+  if (own.length === 0 && watchdog === undefined && !hasPeer) return faults;
   const mayHaveSbd = own.some(({ options }) => options?.devices !== undefined);
-  const ofAll = await machine.barHibernation(watchdog !== undefined || mayHaveSbd);
+  const ofAll = await machine.barSleep(watchdog !== undefined || mayHaveSbd);
   if (watchdog !== undefined) faults.set(WATCHDOG, ofAll);
-  for (const { name, agent = "", options } of own) {
+  for (const { name, agent = "", options, settle = 0 } of own) {
     const disks = (options?.devices ?? "").split(",").map((disk) => disk.trim());
     const slots = power.flat().flatMap(({ device, outlet }) => (device === name ? outlet : []));
-    const lacksSbd =
-      options?.devices !== undefined && (await isSbdAgent(agent)) && !(await machine.runsSbd(disks, slots));
+    faults.set(name, ofAll);
+    if (ofAll !== null || options?.devices === undefined || !(await isSbdAgent(agent))) continue;
     const text =
       `no sbd with a watchdog reads the slot ${slots[0]} of ${disks.join(" and ")} here, so ${name} would read ` +
       "this machine as off while it runs; start sbd watch on exactly those disks, " +
       `with -n ${slots[0]} unless that is the host name`;
-    faults.set(name, ofAll ?? (lacksSbd ? text : null));
+    faults.set(name, (await machine.runsSbd(disks, slots)) ? await machine.sbdOptionFault(settle) : text);
   }
   return faults;
 }
@@ -86,7 +82,7 @@ export function barredBy(faults: Faults, { nodes, groups }: ClusterDocument): Fi
 }
 
 /**
- * systemd, pm-utils and the guest agents all hibernate by writing to `states`. A read-only mount on it lasts
+ * systemd, pm-utils and the guest agents all sleep by writing to `states`. A read-only mount on it lasts
  * until the next boot, as a group's mounts may after a crash of the daemon.
  */
 export function thisMachine(states = SLEEP_STATES): Machine {
@@ -95,79 +91,22 @@ export function thisMachine(states = SLEEP_STATES): Machine {
     return how.test(await readFile(states, "utf8"));
   };
   let failure: string | null = null;
-  let sbds: readonly string[] = [];
-  const slotOf = slotReader();
   return {
-    async barHibernation(anySleep = false) {
-      if (!(await canSleep(anySleep ? /\w/ : /\bdisk\b/).catch(() => false))) return null;
+    ...thisSbd(),
+    async barSleep(anySleep = false) {
+      if (!(await canSleep(/\w/).catch(() => false))) return null;
       // Starting a process holds the engine up, so a failure is not repeated.
       failure ??= await promisify(execFile)("mount", ["--bind", "-o", "ro", states, states]).then(
         () => null,
-        (error: unknown) =>
-          "this machine can sleep, and would then count as off with its disks mounted; " +
-          `${anySleep ? `make ${states} read-only` : "boot it with nohibernate"} ` +
-          `(${messageOf(error).replace(/\s+/g, " ").trim()})`,
+        (error: unknown) => messageOf(error).replace(/\s+/g, " ").trim(),
       );
-      return failure;
-    },
-    async runsSbd(disks, slots) {
-      const wanted = await Promise.all(disks.map((disk) => realpath(disk).catch(() => disk)));
-      const watches = async (): Promise<boolean> => {
-        const files = await Promise.all(sbds.map(openFilesOf));
-        if (!files.flat().some((file) => file.startsWith("/dev/watchdog"))) return false;
-        const read = await Promise.all(sbds.map(slotOf));
-        // With a further disk, sbd outlives the loss of those that have the message.
-        if (read.some((slot, i) => slot && !files[i]?.some((file) => wanted.includes(file)))) return false;
-        return slots.every(
-          (slot) => 2 * read.filter((each) => each === slot.toLowerCase()).length >= wanted.length,
-        );
-      };
-      if (await watches()) return true;
-      const found: string[] = [];
-      for (const pid of await readdir("/proc")) if (/^\d+$/.test(pid) && (await isSbd(pid))) found.push(pid);
-      sbds = found;
-      return watches();
-    },
-    async isSbdDue() {
-      const cgroup = await readFile(`/proc/${sbds[0]}/cgroup`, "utf8").catch(() => "");
-      const [, unit] = /\/([^/\n]+\.service)$/m.exec(cgroup) ?? [];
-      if (unit === undefined) return false;
-      return /^\d/.test(
-        await systemctl(["show", "--value", "--property=Job", "--", unit], LOOK_MS).catch(() => "1"),
+      if (failure === null || !(anySleep || (await canSleep(/\bdisk\b/)))) return null;
+      return (
+        "this machine can sleep, and would then count as off with its disks mounted; " +
+        `${anySleep ? `make ${states} read-only` : "boot it with nohibernate"} (${failure})`
       );
     },
   };
-}
-
-/** sbd takes the slot of the host name, and makes a new one in silence. A reader's title has only its number. */
-export function slotReader(list = listSlots): (pid: string) => Promise<string | undefined> {
-  const byTitle = new Map<string, string>();
-  return async (pid) => {
-    const words = await readFile(`/proc/${pid}/cmdline`, "utf8").catch(() => "");
-    const [title = "", disk = "", slot] = /watcher: (.+) - slot: (\d+) [^\0]*/.exec(words) ?? [];
-    if (slot === undefined || byTitle.has(title)) return byTitle.get(title);
-    const [, name] = new RegExp(`^${slot}\\t(\\S+)`, "m").exec(await list(disk).catch(() => "")) ?? [];
-    if (name !== undefined) byTitle.set(title, name.toLowerCase());
-    return byTitle.get(title);
-  };
-}
-
-/** The system's sbd, because any process can take that name. One that waits for a disk may outlast its kill. */
-const listSlots = (disk: string): Promise<string> =>
-  Promise.race([
-    promisify(execFile)("sbd", ["-d", disk, "list"], { timeout: LOOK_MS, env: { PATH: SYSTEM_PATH } }).then(
-      ({ stdout }) => stdout,
-    ),
-    sleep(LOOK_MS, "", { ref: false }),
-  ]);
-
-const isSbd = async (pid: string): Promise<boolean> =>
-  (await readFile(`/proc/${pid}/comm`, "utf8").catch(() => "")) === "sbd\n" &&
-  /^Uid:\s+0\s/m.test(await readFile(`/proc/${pid}/status`, "utf8").catch(() => ""));
-
-async function openFilesOf(pid: string): Promise<string[]> {
-  const fds = (await isSbd(pid)) ? await readdir(`/proc/${pid}/fd`).catch(() => []) : [];
-  return Promise.all(fds.map((fd) => readlink(`/proc/${pid}/fd/${fd}`).catch(() => "")));
 }
 
 export interface FenceableDeps {

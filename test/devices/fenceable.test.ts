@@ -1,6 +1,6 @@
 /** What a machine does so that its devices' "off" is true. */
 import assert from "node:assert/strict";
-import { spawn, spawnSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { createLedger } from "../../consensus/ledger/apply.ts";
@@ -11,7 +11,6 @@ import {
   barredBy,
   faultsOf,
   type Machine,
-  slotReader,
   thisMachine,
   watchFenceable,
 } from "../../daemon/machine/fenceable.ts";
@@ -26,8 +25,9 @@ const PAIR = documentWith("type: agent, agent: fence_sbd, settle: 10s, options: 
 );
 const THREE = PAIR.replace("fencing:", "  - {name: gamma, addresses: [10.0.0.3]}\nfencing:");
 const FIT: Machine = {
-  barHibernation: async () => null,
+  barSleep: async () => null,
   runsSbd: async () => true,
+  sbdOptionFault: async () => null,
   isSbdDue: async () => false,
 };
 
@@ -40,7 +40,11 @@ async function barred(yaml: string, node: string, machine: Machine): Promise<str
 
 test("R8: a node without its sbd, or that can hibernate, gets no group that needs a hard proof", async () => {
   assert.equal(await barred(PAIR, "alpha", FIT), "");
-  for (const fault of [{ runsSbd: thisMachine().runsSbd }, { barHibernation: async () => "it can" }]) {
+  for (const fault of [
+    { runsSbd: thisMachine().runsSbd },
+    { sbdOptionFault: async () => "it is slow" },
+    { barSleep: async () => "it can" },
+  ]) {
     assert.equal(await barred(PAIR, "alpha", { ...FIT, ...fault }), "web,db");
     assert.equal(await barred(THREE, "alpha", { ...FIT, ...fault }), "db");
     assert.equal(await barred(THREE, "beta", { ...FIT, ...fault }), "");
@@ -49,9 +53,17 @@ test("R8: a node without its sbd, or that can hibernate, gets no group that need
 
 test("F6: nor does a node with a watchdog that can be suspended", async () => {
   const watched = THREE.replace("[10.0.0.3]", "[10.0.0.3], watchdog: true");
-  const machine = { ...FIT, barHibernation: async (anySleep = false) => (anySleep ? "it can" : null) };
+  const machine = { ...FIT, barSleep: async (anySleep = false) => (anySleep ? "it can" : null) };
   assert.equal(await barred(watched, "gamma", machine), "db");
   assert.equal(await barred(THREE, "alpha", machine), "db", "that of sbd");
+});
+
+test("a node without any device is kept awake too, but no witness", async () => {
+  const asked: string[] = [];
+  const { document } = read(THREE.replace("[10.0.0.3]", "[10.0.0.3], role: witness"));
+  for (const node of ["beta", "gamma"])
+    await faultsOf(document, node, { ...FIT, barSleep: async () => `${asked.push(node)}` });
+  assert.deepEqual(asked, ["beta"]);
 });
 
 test("R8: the daemon stops when its sbd has ended, and not while it waits for the first", async () => {
@@ -112,26 +124,17 @@ test("R8: sbd gives no proof about a node that has never said that it runs one",
   assert.equal(findings.of(name, outlet), null);
 });
 
-test("R8: a node knows by name which slot its sbd reads", async (t) => {
-  const title = "sbd: watcher: /dev/x - slot: 1 - uuid: a7f61b5c";
-  const reader = spawn("sleep", ["60"], { argv0: title });
-  t.after(() => reader.kill());
-  const slotOf = slotReader(async () => "0\talpha\tclear\t\n1\talpha.example.org\tclear\t\n");
-  await until("its slot", LONG_MS, 5, async () => (await slotOf(`${reader.pid}`)) ?? null);
-  assert.equal(await slotOf(`${reader.pid}`), "alpha.example.org");
-});
-
 test("R8: a copy of sbd's agent needs a running sbd too", async () => {
   const copy = PAIR.replace("fence_sbd", fileWith(readFileSync("/usr/sbin/fence_sbd", "utf8")));
   assert.equal(await barred(copy, "alpha", { ...FIT, runsSbd: async () => false }), "web,db");
 });
 
-test("R8: the order to hibernate cannot be written any more", (t) => {
+test("R8: the order to sleep cannot be written any more", (t) => {
   if (spawnSync("unshare", ["--mount", "true"]).status !== 0) return t.diagnostic("only root can mount");
-  const states = fileWith("freeze mem disk\n");
+  const states = fileWith("freeze mem\n");
   const script = `import { thisMachine } from "${new URL("../../daemon/machine/fenceable.js", import.meta.url)}";
-    console.log(await thisMachine("${states}").barHibernation());`;
-  const shell = `"$0" --input-type=module -e "$1"; echo disk >${states}`;
+    console.log(await thisMachine("${states}").barSleep());`;
+  const shell = `"$0" --input-type=module -e "$1"; echo mem >${states}`;
   const ran = spawnSync("unshare", ["--mount", "sh", "-c", shell, process.execPath, script], {
     encoding: "utf8",
     env: { PATH: process.env.PATH },

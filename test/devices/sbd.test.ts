@@ -1,0 +1,58 @@
+/** A node judges its own sbd. */
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { test } from "node:test";
+import { isSbd, optionFault, readsSlots, slotReader } from "../../daemon/machine/sbd.ts";
+import { stepsOf } from "../../services/agents/delegation/texts.ts";
+import { until } from "../lab/shell.ts";
+import { LONG_MS } from "./fixture.ts";
+
+const DUMP =
+  "Timeout (watchdog) : 5\nTimeout (allocate) : 2\nTimeout (loop)     : 1\nTimeout (msgwait)  : 10\n";
+const faultOf = (text: string, settle = 10_000) => optionFault(stepsOf(text), DUMP, settle) ?? "";
+
+test("R8: settle must cover the time that sbd waits for a read", () => {
+  for (const text of ["/usr/sbin/sbd -d /dev/x -I 60 watch", "sbd watch -vI60", 'SBD_OPTS="-I 60"']) {
+    assert.match(faultOf(text), /by 67s; set settle/);
+    assert.equal(faultOf(text, 67_000), "");
+  }
+  assert.match(faultOf("sbd -I $SLOW watch"), /write a number/);
+  assert.equal(faultOf("# SBD_OPTS=-Z\nlsblk -I 8\nsbd -d /dev/disk/by-id/ata-TOSHIBA -I 3 watch"), "");
+});
+
+test("R8: an sbd that may not reset its machine gives no proof", () => {
+  for (const flag of ["-ZZ", "-T"]) assert.match(faultOf(`sbd ${flag} watch`), /restart it without/);
+});
+
+test("R8: sbd must hold a watchdog, and read the node's slot on the device's disks alone", () => {
+  const dog = { files: ["/dev/watchdog"] };
+  const [a, b] = [
+    { slot: "alpha", files: ["/dev/a"] },
+    { slot: "alpha", files: ["/dev/b"] },
+  ];
+  const three = ["/dev/a", "/dev/b", "/dev/c"];
+  assert.ok(readsSlots([dog, a, b], three, ["Alpha"]));
+  assert.ok(!readsSlots([a, b], three, ["alpha"]), "no watchdog");
+  assert.ok(!readsSlots([dog, a], three, ["alpha"]), "a minority");
+  assert.ok(!readsSlots([dog, a, b], three, ["beta"]), "another slot");
+  assert.ok(!readsSlots([dog, a, b], ["/dev/a"], ["alpha"]), "a further disk");
+});
+
+test("R8: a user's process does not pass for sbd", async (t) => {
+  for (const uid of process.getuid!() === 0 ? [0, 65534] : [process.getuid!()]) {
+    const named = spawn("perl", ["-e", '$0 = "sbd"; $| = 1; print 1; sleep 60'], { uid, cwd: "/" });
+    t.after(() => named.kill());
+    await once(named.stdout, "data");
+    assert.equal(await isSbd(`${named.pid}`), uid === 0);
+  }
+});
+
+test("R8: a node knows by name which slot its sbd reads", async (t) => {
+  const title = "sbd: watcher: /dev/x - slot: 1 - uuid: a7f61b5c";
+  const reader = spawn("sleep", ["60"], { argv0: title });
+  t.after(() => reader.kill());
+  const slotOf = slotReader(async () => "0\talpha\tclear\t\n1\talpha.example.org\tclear\t\n");
+  await until("its slot", LONG_MS, 5, async () => (await slotOf(`${reader.pid}`)) ?? null);
+  assert.equal(await slotOf(`${reader.pid}`), "alpha.example.org");
+});
