@@ -33,28 +33,24 @@ import {
   verifyTables,
 } from "./gating.ts";
 import { bringsAddress, pursue } from "./group.ts";
+import {
+  deferredNow,
+  isDrained,
+  releaseStopped,
+  repeatReleases,
+  reportState,
+  reportStranded,
+} from "./groupreports.ts";
 import { withHandoffs } from "./handoffs.ts";
 import { handOver, sortLeftovers, takeInheritance } from "./handover.ts";
 import { isInterfaceGone, settleInterfaces, takeLink, takeStationary } from "./interfaces.ts";
-import {
-  adopt,
-  deferredNow,
-  isDrained,
-  type ReportContext,
-  releaseStopped,
-  repeatReleases,
-  reportInterfaces,
-  reportMounts,
-  reportReady,
-  reportState,
-  reportStranded,
-} from "./ledgerreports.ts";
 import { type GroupContext, type LocalGroup, newLocalGroup } from "./localgroup.ts";
 import { NOT_ANNOUNCED } from "./member.ts";
 import { proposalEnded } from "./pendingproposals.ts";
 import { isAtRest, noteRest } from "./rest.ts";
 import { recount } from "./servedaddresses.ts";
 import { basisOn, basisWith, goalFor, isInherited, isOurs, rightUntil } from "./servingright.ts";
+import { adopt, type ReportContext, reportInterfaces, reportMounts, reportReady } from "./sessionreports.ts";
 import {
   actionEnded,
   expectGrants,

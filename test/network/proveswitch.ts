@@ -169,7 +169,12 @@ story(
     await bench.logged(/from eth0/);
     await bench.until("both groups to arrive", async () => {
       await run(
-        bench.outside(["bash", "-c", "echo > /dev/udp/239.1.2.3/5004; echo > /dev/udp/ff15::123/5006"]),
+        bench.outside([
+          "bash",
+          "--norc",
+          "-c",
+          "echo > /dev/udp/239.1.2.3/5004; echo > /dev/udp/ff15::123/5006",
+        ]),
       );
       return heard.size === 2;
     });

@@ -12,16 +12,16 @@ noticedBy("fencing/executor", "fencing", [
   off("R8: two supplies", "edges/executor", "outlets.length > 1 &&", "false &&"),
 ]);
 noticedBy("holder/handoffs", "services", [
-  off("N6: another boot", "ledgerreports", " && !isOfAnotherBoot(basis, session)", ""),
+  off("N6: another boot", "groupreports", " && !isOfAnotherBoot(basis, session)", ""),
 ]);
 noticedBy("holder/orphaned", "services", [
-  off("a holder that was cut off", "ledgerreports", " ?? orphanedHere(holder, lease)", ""),
-  off("a later process", "ledgerreports", " && acceptsReboot", ""),
-  off("a process on another store", "ledgerreports", "holder.incarnation === predecessor", "true"),
-  off("the next process", "ledgerreports", "holder.incarnation === predecessor", "false"),
+  off("a holder that was cut off", "groupreports", " ?? orphanedHere(holder, lease)", ""),
+  off("a later process", "sessionreports", " && acceptsReboot", ""),
+  off("a process on another store", "sessionreports", "holder.incarnation === predecessor", "true"),
+  off("the next process", "sessionreports", "holder.incarnation === predecessor", "false"),
 ]);
 noticedBy("sim/orphans", "services", [
-  off("P4: an orphaned group", "ledgerreports", "|| continuesStore(", "|| !1 && continuesStore("),
+  off("P4: an orphaned group", "sessionreports", "|| continuesStore(", "|| !1 && continuesStore("),
 ]);
 noticedBy("ledger/stores", "consensus", [
   off("a holder on the store before", "ledger/stores", " && fact.since <= earlier", ""),
@@ -44,7 +44,7 @@ noticedBy("holder/neighbours", "services", [
 noticedBy("holder/externalchanges", "services", [
   off(
     "G12",
-    "ledgerreports",
+    "sessionreports",
     "guard: false, reason: basis.unguarded",
     "guard: true, reason: basis.unguarded",
   ),

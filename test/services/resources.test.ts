@@ -19,9 +19,12 @@ for (const suite of ["conformance", "protocols", "debian"])
       "--test-reporter=spec",
       program(`test/services/resources/${suite}.js`),
     ];
-    const ran = await tryRun([...UNSHARE, "bash", "-c", INIT, "init", `STAGE_NODE=${node}`, ...command], {
-      timeoutMs: 240_000,
-    });
+    const ran = await tryRun(
+      [...UNSHARE, "bash", "--norc", "-c", INIT, "init", `STAGE_NODE=${node}`, ...command],
+      {
+        timeoutMs: 240_000,
+      },
+    );
     removeCgroup(join(cgroupMount(), "leasehold", node));
     assert.equal(ran.status, 0, ran.stdout + ran.stderr);
     for (const line of ran.stdout.trim().split("\n")) t.diagnostic(line);

@@ -50,7 +50,7 @@ interface Writer {
 function startWriter(folder: string, atOnce: number, padding = 0, limit: string | null = null): Writer {
   const command = [process.execPath, WRITER, folder, String(atOnce), String(padding)];
   const [program, ...rest] =
-    limit === null ? command : ["bash", "-c", `ulimit -f ${limit}; exec "$@"`, "-", ...command];
+    limit === null ? command : ["bash", "--norc", "-c", `ulimit -f ${limit}; exec "$@"`, "-", ...command];
   const child = spawn(program!, rest, { stdio: ["ignore", "pipe", "inherit"] });
   children.add(child);
   const lines: string[] = [];

@@ -58,7 +58,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     ["move", "standby"],
     "S2 the handoff is sent before everything is stopped",
     edit(
-      "services/ledgerreports",
+      "services/groupreports",
       "if (leave === null || !isClear(holder, local))",
       "if (leave === null || (lease.plannedSuccessor === null && !isClear(holder, local)))",
     ),
@@ -67,7 +67,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     ["move", "blip"],
     "S5 a promised lease is adopted",
     edit(
-      "services/ledgerreports",
+      "services/sessionreports",
       "if (isInherited(basis, lease) && !lease.promised)",
       "if (isInherited(basis, lease))",
     ),
@@ -79,7 +79,7 @@ export const HOLDER_MUTANTS: readonly Mutant[] = [
     ["move"],
     "S6 the successor does not repeat the release in a handoff",
     edit(
-      "services/ledgerreports",
+      "services/groupreports",
       "[group, { release, token }] of handoffs",
       "[group, { release, token }] of []",
     ),
