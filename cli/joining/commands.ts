@@ -46,9 +46,13 @@ export function addCreateAndJoin(program: Command): void {
     .option(...POWER)
     .option("--no-power", "two machines: nobody can switch them off, so a takeover waits for an operator")
     .option(...PORT);
-  withMachineOptions(create).action(async (cluster: string, options) =>
-    (await import("./create.ts")).create(cluster, { ...options, config: localConfig(program) }),
-  );
+  // Both set one value, so the later would drop the other in silence.
+  const given = new Set<string>();
+  for (const flag of ["power", "no-power"]) create.on(`option:${flag}`, () => given.add(flag));
+  withMachineOptions(create).action(async (cluster: string, options) => {
+    if (given.size > 1) throw new LeaseholdError("invalid-argument", "give either --power or --no-power");
+    await (await import("./create.ts")).create(cluster, { ...options, config: localConfig(program) });
+  });
   const join = program
     .command("join <host>")
     .description("make this machine a node, with the line from `create` or `node invite`")

@@ -90,3 +90,18 @@ test("G8: init refuses a member whose container would outlive its lease, and --f
   assert.equal(forced.code, 0);
   for (const { err } of [refused, forced]) assert.match(err, /first\.yaml:3: .*docker runs its container/);
 });
+
+test("R8: init refuses a fence agent that proves nothing, and --force only warns", () => {
+  const nodes = "nodes: [{name: alpha, addresses: [10.0.0.1], power: [{device: d, outlet: a}]}]";
+  const fencing = "fencing: {devices: [{name: d, type: agent, agent: fence_xvm}]}";
+  writeFileSync(join(folder, "xvm.yaml"), `cluster: shop\n${nodes}\n${fencing}\n`);
+  const init = ["init", "--cluster", "xvm.yaml", "--out", "xvm"];
+  const [refused, forced] = [run(init), run([...init, "--force"])];
+  assert.deepEqual([refused.code === 0, forced.code], [false, 0]);
+  for (const { err } of [refused, forced]) assert.match(err, /proves no stop.*use type: virsh/);
+});
+
+test("create does not choose between a power device and none", () => {
+  const { err, code } = run(["create", "shop", "--power", "type=ipmi", "--no-power"]);
+  assert.deepEqual([code, err], [2, "leasehold: give either --power or --no-power\n"]);
+});

@@ -1,0 +1,212 @@
+/** An operator's orders and tests, when devices fail or are wired wrongly (F8 to F10). */
+
+import assert from "node:assert/strict";
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import type { NodeId } from "../../consensus/core/types.ts";
+import { clearShot } from "../../daemon/fence/clearance.ts";
+import { awaitLateShot } from "../../daemon/fence/lateshots.ts";
+import type { Switching } from "../../daemon/fence/operator.ts";
+import { untriedWarnings } from "../../daemon/fence/outlets.ts";
+import { testBySwitching } from "../../daemon/fence/outlettest.ts";
+import { switchOff, switchOn } from "../../daemon/fence/switching.ts";
+import { alpha, document, gamma } from "../ledger/world.ts";
+import { hear, order, outlet, rack, TIMEOUT_MS } from "./rack.ts";
+
+test("F8: a test sees a device act after its timeout, and says which one to set", async (t) => {
+  const { pdu, boot } = await rack(t);
+  await pdu.behave({ type: "late", delay: 3 * TIMEOUT_MS });
+  const parts = boot();
+  const firedAt = parts.now();
+  await parts.fencing.power(order);
+  await pdu.behave({ type: "obeys", delay: 0 });
+  const switching = { parts, node: alpha, report: () => {} } as unknown as Switching;
+  await assert.rejects(
+    awaitLateShot(switching, { outlets: [outlet], firedAt }),
+    /went off \d+ s after the order.*timeout: \d+s/,
+  );
+  assert.equal(parts.fencing.findings.of(alpha, outlet), "wrong");
+});
+
+test("F9: an order that fails halfway gives the power back, and names another node that it has hit", async (t) => {
+  const dead = { device: "dead", outlet: "1" };
+  for (const [fed, staysOff, said] of [
+    [[], false, /no device has shown alpha to be off.*pdu \(1\) has its power back/],
+    [[], true, /pdu \(1\) has its power back/],
+    [[alpha], false, /switch it on again. pdu \(1\) has its power back/],
+    [[alpha], true, /pdu \(1\) stays off until: leasehold fence alpha --on/],
+    [[gamma], true, /gamma fell silent/],
+  ] as [NodeId[], boolean, RegExp][]) {
+    const { state, ledger, boot } = await rack(t);
+    const pdu = { ...ledger.document!.devices![0]!, bound: 60_000, timeout: 2000 };
+    Object.assign(ledger.document!, {
+      devices: [pdu, { ...pdu, name: "dead", socket: "/nowhere", timeout: 200 }],
+    });
+    const parts = boot();
+    hear(parts, (node) => state.isOn || !fed.includes(node));
+    const switching = { parts, node: alpha, levels: [[outlet, dead]], cause: {}, staysOff, report: () => {} };
+    await assert.rejects(switchOff(switching as unknown as Switching), said);
+    assert.equal(state.isOn, !(staysOff && fed.includes(alpha)), `${said}`);
+  }
+});
+
+test("F9: a reboot gives the power back if the device is deaf after its cut", async (t) => {
+  const dead = { device: "dead", outlet: "1" };
+  for (const [levels, hangs, said] of [
+    [[[outlet]], false, /again. pdu \(1\) reads as on now; .* --on$/],
+    [[[outlet]], true, /again. pdu \(1\) reads as on now; .* --on$/],
+    [[[outlet], [dead]], false, /pdu \(1\) reads as on now; .* --on. dead \(1\) may stay off until/],
+  ] as const) {
+    const { state, pdu, ledger, boot } = await rack(t);
+    const device = { ...ledger.document!.devices![0]!, timeout: 1000 };
+    Object.assign(ledger.document!, {
+      devices: [device, { ...device, name: "dead", socket: "/nowhere", timeout: 200 }],
+    });
+    const parts = boot();
+    hear(parts, (node) => (state.isOn && !hangs) || node !== alpha);
+    const { power } = parts.fencing;
+    t.mock.method(parts.fencing, "power", async (...asked: Parameters<typeof power>) => {
+      await pdu.behave({ type: asked[0].action === "off" ? "dead" : "obeys", delay: 0 });
+      const outcome = await power.apply(parts.fencing, asked);
+      if (asked[0].action === "off") state.isOn = false;
+      return outcome;
+    });
+    const switching = { parts, node: alpha, levels, cause: {}, report: () => {} };
+    await assert.rejects(switchOff(switching as unknown as Switching), said);
+    assert.ok(state.isOn);
+  }
+});
+
+const ATTENDED = { isTest: true, report: () => {}, isAttended: () => true };
+
+test("F10: --really fails if the node returns without a boot, or if another goes off with it", async (t) => {
+  for (const [fed, said] of [
+    [[alpha], /back without a boot/],
+    [[alpha, gamma], /gamma fell silent/],
+  ] as const) {
+    const { state, ledger, boot } = await rack(t);
+    const parts = boot();
+    ledger.standby.set(alpha, {} as never);
+    // An order that has switched nothing does not explain gamma's silence.
+    parts.fencing.requested.set(gamma, "root");
+    hear(parts, (node) => state.isOn || !fed.includes(node));
+    Object.assign(ledger.document!.devices![0]!, { bound: 60_000, timeout: 60_000 });
+    const switching = { parts, node: alpha, levels: [[outlet]], cause: {}, ...ATTENDED };
+    await assert.rejects(testBySwitching(switching as unknown as Switching), said);
+    assert.deepEqual([parts.fencing.findings.of(alpha, outlet), state.isOn], ["wrong", true]);
+  }
+});
+
+test("F10: a test that cannot switch an outlet off ends its pass, and is named until one passes", async (t) => {
+  const { ledger, pdu, boot } = await rack(t);
+  const parts = boot();
+  const { findings } = parts.fencing;
+  ledger.standby.set(alpha, {} as never);
+  hear(parts, () => true);
+  await findings.note(alpha, [outlet], "proven");
+  await pdu.close();
+  const switching = { parts, node: alpha, levels: [[outlet]], cause: {}, ...ATTENDED };
+  await assert.rejects(switchOff(switching as unknown as Switching), /no device has shown/);
+  assert.equal(findings.of(alpha, outlet), null);
+  assert.match(untriedWarnings(parts).join(), /did not switch alpha off in its last test/);
+  await findings.note(alpha, [outlet], "proven");
+  assert.deepEqual(untriedWarnings(parts), []);
+});
+
+test("--on waits for an outlet that its switch delays", async (t) => {
+  const { state, ledger, boot } = await rack(t);
+  Object.assign(ledger.document!.devices![0]!, { bound: 60_000, timeout: 60_000 });
+  const parts = boot();
+  const orders = t.mock.method(parts.fencing, "power", async () => {
+    // After the last order, and after the reading that follows it.
+    if (orders.mock.callCount() === 2) setTimeout(() => Object.assign(state, { isOn: true }), 1000);
+    return { attempts: [], askedAt: null, trouble: "" };
+  });
+  state.isOn = false;
+  await switchOn({ parts, node: alpha, levels: [[outlet]], cause: {}, ...ATTENDED } as unknown as Switching);
+  assert.equal(orders.mock.callCount(), 3);
+});
+
+test("F10: --really is refused while a watchdog could give a new boot, or once its operator has left", async (t) => {
+  const { state, ledger, boot } = await rack(t);
+  state.heard = 5;
+  ledger.standby.set(alpha, {} as never);
+  ledger.watchdogs.set(alpha, { armed: {} } as never);
+  const switching = { parts: boot(), node: alpha, levels: [[outlet]], ...ATTENDED };
+  await assert.rejects(testBySwitching(switching as unknown as Switching), /maintain --all/);
+  ledger.watchdogs.clear();
+  const left = { ...switching, isAttended: () => false };
+  await assert.rejects(testBySwitching(left as unknown as Switching), /the test was interrupted/);
+  assert.equal(state.isOn, true);
+});
+
+test("F8: a pair refuses an operator's shot that a further node's absence would leave without a proof", async (t) => {
+  const { ledger, boot } = await rack(t);
+  const parts = boot();
+  const nodes = ledger.document!.nodes.map((node) => ({ ...node, voter: node.name !== gamma }));
+  Object.assign(ledger, { level: 4, document: { ...ledger.document, nodes } });
+  ledger.ended.set(gamma, {} as never);
+  const [phase, ok] = ["together", { ok: true }];
+  const arbitration = { peer: alpha, phase, eligible: ok, pingQuorum: ok };
+  Object.assign(parts.replica, { arbitration, turnAgainst: () => null });
+  await assert.rejects(
+    clearShot({ parts, node: alpha } as Switching, [outlet]),
+    /while gamma is away.*--force/,
+  );
+});
+
+test("F10: --really gives way to another order before it has switched anything", async (t) => {
+  const { state, ledger, boot } = await rack(t);
+  state.heard = 5;
+  ledger.standby.set(alpha, {} as never);
+  const control = new AbortController();
+  const setIdle = (isIdle: boolean) => isIdle && control.abort();
+  const switching = { parts: boot(), node: alpha, levels: [[outlet]], ...ATTENDED, setIdle };
+  await assert.rejects(
+    testBySwitching({ ...switching, withdrawal: control.signal } as unknown as Switching),
+    /another order for alpha has ended this test/,
+  );
+  assert.equal(state.isOn, true);
+});
+
+test("an operator's shot that waits for its turn can be withdrawn", async (t) => {
+  const [parts, control] = [(await rack(t)).boot(), new AbortController()];
+  Object.assign(parts.replica, { turnAgainst: () => ({ mine: false, at: Number.MAX_SAFE_INTEGER }) });
+  const report = () => control.abort(new Error("withdrawn"));
+  const switching = { parts, node: alpha, report, withdrawal: control.signal } as unknown as Switching;
+  await assert.rejects(clearShot(switching, [outlet]), /withdrawn/);
+});
+
+test("R11: an operator's shot that could cross the peer's needs --force", async (t) => {
+  const parts = (await rack(t)).boot();
+  Object.assign(parts.replica, { turnAgainst: () => ({ mine: true, at: 0, doubt: "no turn is safe" }) });
+  const clear = (force: boolean) => clearShot({ parts, node: alpha, force } as Switching, [outlet]);
+  await assert.rejects(clear(false), /no turn is safe.*--force/);
+  assert.ok((await clear(true)) > 0);
+});
+
+test("R8: a test of one alternative is refused while the other, perhaps a second supply, is off", async (t) => {
+  const { ledger, boot } = await rack(t);
+  const folder = mkdtempSync(join(tmpdir(), "supplies-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const agent = join(folder, "relay");
+  const metadata = `<resource-agent name="relay"><parameters><parameter name="plug"/></parameters>
+    <actions><action name="off"/><action name="status"/></actions></resource-agent>`;
+  const cases = `*=metadata*) echo '${metadata}';; *action=off*) touch $0.shot;; *plug=2*) exit $(cat $0.2);;`;
+  writeFileSync(agent, `#!/bin/sh\ncase $(cat) in ${cases} esac\n`, { mode: 0o700 });
+  const levels = ["1", "2"].map((plug) => [{ device: "relay", outlet: plug }]);
+  ledger.document = document({
+    nodes: document().nodes.map((node) => (node.name === alpha ? { ...node, power: levels } : node)),
+    devices: [{ name: "relay", type: "agent", agent, bound: 60_000, timeout: 60_000 }],
+  });
+  ledger.standby.set(alpha, {} as never);
+  const parts = boot();
+  hear(parts, () => true);
+  // It goes off once the trials of the agent are over.
+  const setIdle = (isIdle: boolean) => writeFileSync(`${agent}.2`, isIdle ? "0" : "2");
+  const switching = { parts, node: alpha, levels, cause: {}, ...ATTENDED, setIdle };
+  await assert.rejects(testBySwitching(switching as unknown as Switching), /relay \(2\) does not read as on/);
+  assert.ok(!existsSync(`${agent}.shot`));
+});
