@@ -25,6 +25,8 @@ interface Line {
   readonly incarnation?: Incarnation;
   /** The boot id of that incarnation. */
   readonly targetBoot?: string | undefined;
+  /** An operator wants the node off until it has a later incarnation than this. Null ends that wish (F9). */
+  readonly offUpTo?: Incarnation | null;
 }
 
 const TAIL_BYTES = 256 * 1024;
@@ -77,6 +79,12 @@ export async function leftOff(path: string, since: number): Promise<Set<string>>
   }
   return nodes;
 }
+
+/** The last wish about each node. */
+export const wishesIn = async (path: string): Promise<Map<string, Incarnation | null>> =>
+  new Map(
+    (await linesOf(path)).flatMap(({ node, offUpTo }) => (offUpTo === undefined ? [] : [[node, offUpTo]])),
+  );
 
 export interface CutSupplies {
   readonly node: string;

@@ -21,6 +21,7 @@ import { Controls, LATE_MS } from "./controls.ts";
 import { Findings, type FindingsDeps } from "./findings.ts";
 import { keyOfOrder, readingsOff } from "./journal.ts";
 import { describeUnread, describeUnrecorded, Readings } from "./readings.ts";
+import { keepWishes, type Wishes } from "./wishes.ts";
 
 export interface PowerDeps extends FindingsDeps {
   /** The file in which every shot is written down, and synced, before it is fired. */
@@ -60,7 +61,7 @@ interface Use {
   readonly wereRead: readonly Outlet[];
 }
 
-export interface Power {
+export interface Power extends Wishes {
   readonly journal: string;
   readonly findings: Findings;
   readonly readings: Readings;
@@ -82,9 +83,6 @@ export interface Power {
     order: PowerOrder & { readonly isTest?: boolean; readonly isForced?: boolean },
     cause?: { readonly by: string; readonly reason: string; readonly returns?: boolean },
   ): Promise<PowerOutcome & { readonly trouble: string }>;
-  /** While `holds`, only an operator switches the node on. */
-  keepOff(node: NodeId, holds: () => boolean): void;
-  isKeptOff(node: NodeId): boolean;
 }
 
 /** A timer may fire a little early by another clock. */
@@ -109,8 +107,7 @@ export function createPower(deps: PowerDeps): Power {
   );
   const underWay: string[] = [];
   const shots = { underWay: 0, endedAt: Number.NEGATIVE_INFINITY };
-  const keptOff = new Map<NodeId, () => boolean>();
-  const isKeptOff = (node: NodeId): boolean => keptOff.get(node)?.() === true;
+  const { keepOff, isKeptOff, ...wishes } = keepWishes(deps, (line) => write(deps, line));
   const staysOff = (node: NodeId): boolean => {
     const ledger = deps.ledger?.();
     const shot = ledger?.shots.get(node);
@@ -275,10 +272,10 @@ export function createPower(deps: PowerDeps): Power {
     underWay,
     shotAt: () => (shots.underWay > 0 ? now() : shots.endedAt),
     isKeptOff,
-    keepOff: (node, holds) => void keptOff.set(node, holds),
+    keepOff,
     async power(order, cause) {
       const { node, action } = order;
-      await recalled;
+      await Promise.all([recalled, wishes.recalled]);
       if (action === "on" && cause === undefined) await controls.awaitLanding(order.outlets);
       // A revision may drop a device during the queries.
       const targets = () => order.outlets.filter((each) => action === "off" && device(each.device) !== null);

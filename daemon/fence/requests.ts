@@ -109,7 +109,11 @@ export class FenceRequests {
       // A machine that boots while the order is on its way has not come back.
       const until = isPending === true ? parts.now() + PENDING_MS : 0;
       const isWished = (): boolean => parts.now() < until || newestOf(replica.liveness, node) === target;
-      fencing.keepOff(node, () => keep === true && isWished() && !isDeserted());
+      return fencing.keepOff(
+        node,
+        () => keep === true && isWished() && !isDeserted(),
+        keep && returns === false,
+      );
     });
   }
 

@@ -138,7 +138,7 @@ function open(
       readings: new Readings({ document: () => null }),
       findings: new Findings({ document: () => null }),
       controls: { noteOff: () => {} },
-      keepOff: () => {},
+      keepOff: async () => {},
       isKeptOff: () => false,
       readAsOff: new Map(),
       noteIfRanOn: () => [],

@@ -290,3 +290,18 @@ test("a record of the journal is read although a power cut has torn the one befo
   appendFileSync(file, `{"at":1,"node":"al${JSON.stringify({ at: 2, node: "beta", action: "off" })}\n`);
   assert.equal((await readJournal(file, "alpha"))[0]?.node, "beta");
 });
+
+test("F9: below level 4, an operator's --off binds the successor's next daemon, until --on or a boot", async (t) => {
+  for (const end of ["--on", "boot"]) {
+    const { state, boot } = await rack(t);
+    const { fencing } = boot();
+    await fencing.power(order);
+    await fencing.keepOff(alpha, () => true, true);
+    await recallByJournal(boot());
+    assert.equal(state.isOn, false);
+    if (end === "boot") state.incarnation += 1;
+    else await boot().fencing.keepOff(alpha, () => false);
+    await recallByJournal(boot());
+    assert.equal(state.isOn, true, end);
+  }
+});
