@@ -35,6 +35,10 @@ export function mountOf(resource: Resource): { readonly source: string; readonly
 /** The name of the device or image that the member mounts. Empty if there is none, as with NFS. */
 export function mountedNameOf(resource: Resource): string {
   const source = mountOf(resource)?.source ?? "";
+  // Two slashes begin a share of SMB, unless they come from a path such as "$ROOT/dev/sdb".
+  const type = resource.parameters.type ?? resource.parameters.fstype ?? resource.args[2] ?? "";
+  const isLocal = /^(auto)?$/.test(type) ? /^\/\/(dev)?\//.test(source) : !/cifs|smb/.test(type);
+  if (isLocal && source.startsWith("//")) return source;
   return /^(\/[^/]|[A-Z]+=|-[LU]|--(uuid|label))/.test(source) ? source : "";
 }
 

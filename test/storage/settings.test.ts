@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { logIndex } from "../../consensus/core/types.ts";
-import { movedService, movedUnnamed } from "../../consensus/ledger/disks.ts";
+import { allDisksOf, movedService, movedUnnamed } from "../../consensus/ledger/disks.ts";
 import { tokenOf } from "../../consensus/ledger/query.ts";
 import type { Lease, Ledger } from "../../consensus/ledger/types.ts";
 import type { ResourceAgent, StartOperation } from "../../services/agents/resources/agent.ts";
@@ -238,4 +238,11 @@ test("X5: a drop-in can point a mount unit at the disk", async (t) => {
     found.map(({ where }) => where),
     ["/old"],
   );
+});
+
+test("X11: a device with a doubled slash is a disk, and a share of SMB is none", () => {
+  const countOf = (fields: string) =>
+    allDisksOf(documentOf(yamlWith(`{filesystem: ${fields}, at: /srv/a}`)).groups[0]!).length;
+  const written = ["//dev/sdb", "//srv/image, type: ext4", "//nas/share", "//dev/share, type: cifs"];
+  assert.deepEqual(written.map(countOf), [1, 1, 0, 0]);
 });

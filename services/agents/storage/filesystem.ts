@@ -1,7 +1,7 @@
 /** Mounts, watches and unmounts one file system. */
 
 import { setTimeout as wait } from "node:timers/promises";
-import { isBind } from "../../disknames.ts";
+import { isBind, mountedNameOf } from "../../disknames.ts";
 import type { Resource } from "../../port.ts";
 import { PHRASES, ResourceError } from "../../resources.ts";
 import {
@@ -126,6 +126,8 @@ async function start(resource: Resource, operation: StartOperation): Promise<voi
   else {
     if (disk === null && place.isDisk)
       throw new Error(`this machine has no block device ${subject}; check the path to the disk`);
+    if ((disk ?? place.image) !== null && !isBind(resource) && mountedNameOf(resource) === "")
+      throw new Error(`${subject} reads as a share of SMB, and is a disk here; begin it with one slash`);
     if (disk !== null && BY_LOOP.test(parameters.options ?? ""))
       throw new Error(
         `${subject} is a block device; name its partition instead of the options loop, offset or sizelimit`,
