@@ -162,8 +162,9 @@ export async function withOutlivingChecks(
       const isChecked = isInForce && !(reliesOnGuard(was!) && asksForHardProofs(group));
       const steps = member.type === "command" && !isChecked ? await shellStepsIn([member.command]) : [];
       // Hard proofs wait for the stop command of a unit without a process.
-      const ofServer =
-        isChecked || state?.endsBy !== undefined ? [] : await shellStepsIn(state?.starts ?? []);
+      const servers =
+        isChecked || !state ? [] : [state, ...state.parts.values()].filter((each) => !each.endsBy);
+      const ofServer = await shellStepsIn(servers.flatMap(({ starts = [] }) => starts));
       const supervised = force ? null : supervisorFault([...steps, ...ofServer]);
       if (supervised !== null) refuse(`${member.name}: ${supervised}`);
       const ofResource = isChecked ? {} : await policyOfResource(member);

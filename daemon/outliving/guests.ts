@@ -1,6 +1,7 @@
 import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
 import type { GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { type BootDoubt, bootDoubtOf, describePolicy } from "../../services/agents/delegation/bootguests.ts";
+import { launcherAskedBy } from "../../services/agents/delegation/launchers.ts";
 import { containerNamedBy } from "../../services/agents/delegation/namedcontainers.ts";
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
 import { lsbProgram } from "../../services/agents/resources/lsb.ts";
@@ -66,12 +67,20 @@ export function sharedNameFault(groups: readonly GroupSpec[], member: MemberSpec
     : `another member of ${other.name} has a container ${name} too; give each its own name`;
 }
 
-const ORDERS_SUPERVISOR =
-  /(?:^|[\s/])(supervisorctl|monit|pm2|sv|circusctl) +(?:\S+ +)*?(?:start|restart|up)(?: |$)/;
+/** Any mention counts, because a variable or a function may supply the verb. The short names are also other words. */
+const NAMES_SUPERVISOR =
+  /(?<=^|[\s/=.-])(supervisorctl|circusctl)(?= |}|$)|(?<=bin\/|^\s*)(monit|pm2|sv)(?= |$)/;
+const STARTS_NOTHING = / (status|summary|pid|tail|logs|list|ls|check|stop|down|shutdown)( |$)/;
+
+function supervisorIn(step: string): string | undefined {
+  const asked = launcherAskedBy(step);
+  if (asked?.isSupervisor) return asked.name;
+  return STARTS_NOTHING.test(step) ? undefined : NAMES_SUPERVISOR.exec(step)?.[0];
+}
 
 /** A supervisor that runs already starts its program outside the command's cgroup, and without its tag (G14). */
 export function supervisorFault(steps: readonly string[]): string | null {
-  const client = steps.map((step) => ORDERS_SUPERVISOR.exec(step)?.[1]).find(Boolean);
+  const client = steps.map(supervisorIn).find(Boolean);
   return client === undefined
     ? null
     : `what ${client} starts does not end with the lease; run the program itself, ` +

@@ -1,4 +1,5 @@
 /** What `apply` says of a member whose work would outlive its lease (G8). */
+
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -9,8 +10,10 @@ import { nodeId } from "../../consensus/core/types.ts";
 import { PeerCalls } from "../../consensus/transport/calls.ts";
 import { exchangeUnits } from "../../daemon/operations/peerunits.ts";
 import { withOutlivingChecks } from "../../daemon/outliving/check.ts";
+import { supervisorFault } from "../../daemon/outliving/guests.ts";
 import { jobFault, mountFault } from "../../daemon/outliving/mounts.ts";
 import { sharedUnitFault, stopCommandFault } from "../../daemon/outliving/units.ts";
+import { stepsOf } from "../../services/agents/delegation/texts.ts";
 import { stateOf } from "../../services/agents/unitstate.ts";
 import { documentOf, verdictOf, yamlWith } from "../services/resources/documents.ts";
 
@@ -414,4 +417,16 @@ test("G14: so does a new unit, unless a takeover waits for its stop command", as
   const start = "ExecStart={ path=/x ; argv[]=supervisorctl start v ; ignore_errors=no ; status=0/0 }\n";
   assert.match(await said(start), /^refused: .*what supervisorctl starts/);
   assert.equal(await said(start + EXPORT.replace("ExecStop", "ExecStopPost"), "hard"), "");
+});
+
+test("G14: a supervisor's client counts also behind a variable or a function", () => {
+  const hidden = [
+    "CTL=/usr/bin/supervisorctl",
+    'ctl() { supervisorctl "$@"; }',
+    'monit "$1" v',
+    "supervisorctl update",
+  ];
+  for (const text of hidden) assert.notEqual(supervisorFault(stepsOf(text)), null, text);
+  for (const text of ["LANG=sv app --lang sv", "cd /etc/monit", "pm2-runtime app.js"])
+    assert.equal(supervisorFault(stepsOf(text)), null, text);
 });

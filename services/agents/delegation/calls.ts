@@ -75,7 +75,7 @@ sub search {
       return if clock() > $until;
       next if get("/proc/$pid/comm") !~ /^(${CLIENTS.join("|")})(: client)?$/;
       my $words = get("/proc/$pid/cmdline") or next;
-      $words =~ s{^[^\0]*/python[\d.]*\0(?=[^\0]*/docker-compose\0)}{};
+      $words =~ s{^[^\0]*/python[\d.]*\0(?=[^\0]*/(?:docker-compose|\w+ctl)\0)}{};
       # A new process has its name before its arguments, and a script may have such a name.
       next if $words !~ m{^[^\0]*(${CLIENTS.join("|")})\0};
       my $cgroup = $place eq $users ? cgroup_by_tag($pid) : $place or next;

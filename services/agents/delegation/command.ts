@@ -222,7 +222,9 @@ async function workOf(
   const { spec, runtimeDirectory } = watched;
   await wait(LAUNCH_MS);
   const all = await allProcesses(runtimeDirectory);
-  if (all.some(({ member, program }) => member === spec.name && launcher.server?.test(program))) return [];
+  const isOwn = (member: string | null): boolean =>
+    launcher.isSupervisor ? member?.split(".")[0] === spec.name.split(".")[0] : member === spec.name;
+  if (all.some(({ member, program }) => isOwn(member) && launcher.server?.test(program))) return [];
   // The server may be that of another member, which does not stop with this one.
   const work = launchedBy(launcher, begunSince(all, since), all).filter(({ member }) => member !== spec.name);
   if (work.length > 0) await wait(LAUNCH_MS);

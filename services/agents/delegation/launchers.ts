@@ -18,6 +18,8 @@ export interface Launcher {
   /** Whether it has made this cgroup for a client. */
   hasMade?(cgroup: string): boolean;
   readonly instead: string;
+  /** It may be a member of the same group, and then ends its programs with the lease. */
+  readonly isSupervisor?: true;
 }
 
 function textOf(file: string): string {
@@ -43,6 +45,16 @@ const TMUX: Launcher = {
   hasMade: (cgroup) => cgroup.includes("/tmux-spawn-"),
   instead: `tmux -L NAME with a name of its own, or ${ITSELF},`,
 };
+/** Each client with the program of its server. */
+const SUPERVISORS = {
+  supervisorctl: /^supervisord$/,
+  monit: /^monit$/,
+  pm2: /^PM2 /,
+  sv: /^runsv$/,
+  circusctl: /^circusd$/,
+};
+const ORDER = "(start|restart|reload|update|add|up|once|resurrect)";
+
 export const LAUNCHERS: readonly Launcher[] = [
   TMUX,
   {
@@ -70,6 +82,15 @@ export const LAUNCHERS: readonly Launcher[] = [
     hasMade: (cgroup) => /\/user@\d+\.service\/app\.slice\/.*\.service(\/|$)/.test(cgroup),
     instead: "a system unit with User=",
   },
+  ...Object.entries(SUPERVISORS).map(
+    ([name, server]): Launcher => ({
+      name,
+      request: new RegExp(String.raw`(^|[\s/])${name}\s(.*\s)?${ORDER}(\s|$)`),
+      server,
+      instead: ITSELF,
+      isSupervisor: true,
+    }),
+  ),
 ];
 
 export const launcherAskedBy = (text: string): Launcher | undefined =>
@@ -111,8 +132,9 @@ export async function objectionTo(
 ): Promise<string | null> {
   for (const step of steps) {
     const launcher = launcherAskedBy(step);
-    // Only the run shows whether a session of screen is the member's own, or a user's unit lasts.
-    if (launcher === undefined || ["screen", "systemctl"].includes(launcher.name)) continue;
+    // Only the run shows whether a supervisor or a session of screen is the member's own, or a user's unit lasts.
+    if (launcher === undefined || launcher.isSupervisor || ["screen", "systemctl"].includes(launcher.name))
+      continue;
     if (launcher === TMUX) {
       if (/tmux\s+(-\w+\s+|-f\s+\S+\s+)*-\w*[LS]/.test(step)) continue;
       const users = usersIn(step.slice(0, step.indexOf("tmux"))) ?? usersIn(steps[0]!) ?? [await user()];

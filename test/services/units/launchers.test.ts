@@ -168,3 +168,19 @@ test("G14: root's tmux server is no reason to refuse a part of another user", as
   await driver.ask("reserve", { unit: "game.service" });
   assert.equal((await driver.ask("start", { unit: "game.service" })).value, null);
 });
+
+test("G14: a command does not stop while a supervisor has its work", async () => {
+  await machine.write("/opt/runsv", "#!/bin/sh\nread order < /run/control; sleep 3491; exit\n");
+  await machine.write("/opt/sv", "#!/bin/sh\necho $1 > /run/control\n");
+  await machine.run([
+    "sh",
+    "-c",
+    "chmod +x /opt/*sv; mkfifo /run/control; systemd-run -p Type=exec /opt/runsv",
+  ]);
+  const driver = newDriver();
+  await driver.ask("start", command("/opt/sv once app; sleep 1000"));
+  await until("its work", () => isRunning("sleep 3491"));
+  assert.match(String((await driver.ask("kill")).value), /end them yourself: sleep/);
+  await machine.run(["pkill", "-fx", "sleep 3491"]);
+  await until("its stop", async () => (await driver.ask("kill")).ok);
+});
