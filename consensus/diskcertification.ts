@@ -32,8 +32,8 @@ export type DiskStatus =
   | { readonly type: "taking-log" }
   /** The cluster knows another disk under this name. An operator must readmit the node (R13.5). */
   | { readonly type: "unknown-disk"; readonly generation: string }
-  /** Asks a majority whether this disk is an old copy (R13.4). */
-  | { readonly type: "vetting" }
+  /** Asks a majority whether this disk is an old copy (R13.4). `copy` is a peer's, whose end it waits for. */
+  | { readonly type: "vetting"; readonly copy?: NodeId }
   /**
    * The disk is an old copy (R13.5). `by` is the peer that objects, or null for this node's own log. `outgrown`
    * means that the machine's own record objects (R13.6).
@@ -80,7 +80,8 @@ export class DiskCertification {
   /** How long peers have had to object. Each gap between two own heartbeats adds at most one period. */
   private listened: Millis = 0;
   private withoutNetwork: Millis = 0;
-  private readonly countingCopies = new Map<NodeId, Incarnation>();
+  /** Each with its boot id. */
+  private readonly countingCopies = new Map<NodeId, string>();
   private lastBeatAt: Millis | null = null;
   private reportVotersUntil: Millis = Number.NEGATIVE_INFINITY;
   private epochHeard: { readonly epoch: number; readonly by: NodeId } | null = null;
@@ -124,13 +125,17 @@ export class DiskCertification {
     if (epoch > (this.epochHeard?.epoch ?? 0)) this.epochHeard = { epoch, by: from };
   }
 
-  /** An old copy that has counted may still have a disk mounted, so the listening lasts while it runs (R13.4). */
+  /** An old copy that has counted may still have a disk mounted, also once its daemon has ended (R13.4). */
   private awaitEndOfCopy(heartbeat: Heartbeat): void {
     const { ledger, tail, liveness } = this.deps;
-    const { from, incarnation, store } = heartbeat;
+    const { from, bootId, store } = heartbeat;
     if (store?.standing === "certified" && doubtOf(ledger, tail, liveness, heartbeat)?.kind === "older")
-      this.countingCopies.set(from, incarnation);
-    if (this.countingCopies.get(from) === incarnation) this.listened = -this.deps.timing().ttl;
+      this.countingCopies.set(from, bootId);
+    if (this.countingCopies.get(from) !== bootId) this.countingCopies.delete(from);
+  }
+
+  confirmedOff(node: NodeId): void {
+    this.countingCopies.delete(node);
   }
 
   /**
@@ -161,6 +166,9 @@ export class DiskCertification {
     const { core, store } = this.deps;
     if (this.isSoleVoter && this.configurationKnown > (store?.othersVotedAt ?? 0))
       return this.configurationKnown;
+    // A copy that has counted has a vetted incarnation of its own, so no peer objects to its next start.
+    if (this.isSoleVoter && this.now.type === "old-image")
+      return Math.max(core.configurationIndex, store?.othersVotedAt ?? 0) as LogIndex;
     const [committed] = core.configurations;
     // While the log is replayed, the committed configuration is an earlier one.
     if (this.now.type !== "certified" || committed?.index !== core.configurationIndex) return null;
@@ -205,8 +213,7 @@ export class DiskCertification {
     this.now = this.judge();
     if (before.type !== this.now.type) return true;
     // The common statuses have no other fields to compare.
-    if (before.type === "certified" || before.type === "taking-log" || before.type === "vetting")
-      return false;
+    if (before.type === "certified" || before.type === "taking-log") return false;
     return JSON.stringify(this.now) !== JSON.stringify(before);
   }
 
@@ -252,6 +259,8 @@ export class DiskCertification {
     if (against?.kind === "other") return { type: "unknown-disk", generation: store.generation };
     if (!this.admitted) return this.unadmitted(); // A blank disk does not vote (R13.2, R13.3).
     if (!this.recorded && this.isOutgrown(store)) return { type: "old-image", by: null, outgrown: true };
+    const [copy] = this.countingCopies.keys();
+    if (!this.recorded && copy !== undefined) return { type: "vetting", copy };
     if (!this.recorded) return { type: "vetting" }; // Every start is vetted (R13.4).
     return { type: "certified" };
   }
@@ -301,6 +310,7 @@ export class DiskCertification {
     const { core, ledger, liveness, continues, vettedBefore, timing } = this.deps;
     const { self } = core.options;
     if (vettedBefore) return true;
+    if (!continues && this.countingCopies.size > 0) return false;
     if (core.votesAlone && !continues && this.listened < LISTEN_HEARTBEATS * timing().heartbeat) return false;
     const vets = (node: NodeId): boolean => {
       const heard = heardOf(liveness, node);

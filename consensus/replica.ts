@@ -448,6 +448,7 @@ export class Replica {
       this.timing.suspectAfter,
       now,
     );
+    if (stop.ok) this.certification.confirmedOff(node);
     // In a pair a confirmation takes effect at once, so the reports of any third node are checked first.
     const verdict = stop.ok ? this.pairDriver.confirm(node, typed, by, now) : null;
     const covered = verdict === null && stop.ok ? whyCovered(this.ledger, stop.value) : null;

@@ -31,6 +31,12 @@ export function describeDisk(disk: DiskStatus, self: NodeId): string | null {
         `run \`leasehold node readmit ${self}\` on any node that votes`
       );
     case "vetting":
+      if (disk.copy !== undefined)
+        return (
+          `this node waits, because ${disk.copy} has served from an old copy of its disk and may have left a mount. ` +
+          `Reboot ${disk.copy}, or switch it off and run \`leasehold fence confirm ${disk.copy}\`. ` +
+          "Do not restart this daemon before that"
+        );
       return "this node does not vote yet: it is checking with a majority that its disk is not an old copy";
     case "old-image": {
       if (disk.outgrown)

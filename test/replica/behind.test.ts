@@ -160,17 +160,23 @@ async function restoredSolo(): Promise<Pair> {
   return pair;
 }
 
-test("R13.4: a solo node that starts after such a copy waits until that has ended", async () => {
-  const pair = await restoredSolo();
-  await pair.stop("b");
-  await pair.start("a");
-  await pair.live(3_000);
-  const { replica } = await pair.start("b");
-  await pair.live(3_000);
-  assert.deepEqual([pair.at("a").replica.vouched.type, replica.vouched.type], ["old-image", "vetting"]);
-  await pair.stop("a");
-  await pair.until("b counts", () => replica.vouched.type === "certified");
-});
+for (const end of ["boot", "confirmation"])
+  test(`R13.4: a solo node that starts after such a copy waits for its ${end}`, async () => {
+    const pair = await restoredSolo();
+    await pair.stop("b");
+    await pair.start("a");
+    await pair.live(3_000);
+    const { replica } = await pair.start("b");
+    await pair.live(3_000);
+    assert.deepEqual([pair.at("a").replica.vouched.type, replica.vouched.type], ["old-image", "vetting"]);
+    assert.notEqual(pair.at("a").replica.othersVotedAt, null, "the copy's machine remembers it (R13.6)");
+    await pair.stop("a");
+    await pair.live(10_000);
+    assert.deepEqual(replica.vouched, { type: "vetting", copy: "a" });
+    if (end === "boot") await pair.boot("a");
+    else pair.give(pair.at("b"), { type: "confirm-stop", id: 1, node: nodeId("a"), typed: "a", by: "root" });
+    await pair.until("b counts", () => replica.vouched.type === "certified");
+  });
 
 test("R13.4: the copy of a pair's solo node stops serving too, although its groups need a hard proof", async () => {
   const pair = await restoredSolo();
