@@ -1,4 +1,5 @@
 /** Tells whether an operator's shot has hit another node (F3). */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import { nodeSpecOf } from "../../consensus/ledger/query.ts";
@@ -6,6 +7,7 @@ import { reachOf } from "../../consensus/ledger/shots.ts";
 import type { Outlet } from "../../consensus/ledger/types.ts";
 import type { NodeParts } from "../parts.ts";
 import { type Switching, within } from "./operator.ts";
+import { allOrders, type OrdersAbout } from "./otherorders.ts";
 import { inspectHere, isHeard } from "./outlets.ts";
 
 const READ_PAUSE_MS = 500;
@@ -22,11 +24,12 @@ async function areOff(parts: NodeParts, outlets: readonly Outlet[]): Promise<boo
  * only restarts is heard again within `patience`.
  */
 export async function watchBystanders(
-  { parts, node }: Switching,
+  { parts, node, isTest }: Switching,
   outlets: readonly Outlet[],
   bystanders: readonly NodeId[],
 ): Promise<(patience: Millis) => Promise<NodeId[]>> {
-  const { replica, fencing } = parts;
+  const { replica } = parts;
+  const heardSince = parts.now() - replica.timing.suspectAfter;
   if (bystanders.some((name) => name !== parts.self) && !isHeard(parts, node)) {
     const isLikely = replica.ledger.shots.get(node)?.staysOff === true;
     const read = areOff(parts, outlets);
@@ -41,21 +44,41 @@ export async function watchBystanders(
       isHeard(parts, name) || (shot !== undefined && shot.index > applied && !shot.bystanders?.includes(name))
     );
   };
-  const isOrderedOff = (name: NodeId) => fencing.requested.has(name) || replica.ledger.shots.get(name)?.wasUp;
   return async (patience) => {
+    if (bystanders.every(isExcused)) return [];
+    const orders = await allOrders(parts);
+    const isOrderedOff = (name: NodeId) =>
+      replica.ledger.shots.get(name)?.wasUp ||
+      orders.some((each) => each.node === name && (each.isRequested || hasObeyed(parts, each, heardSince)));
     const silent = () => bystanders.filter((name) => !isExcused(name) && !isOrderedOff(name));
-    await within(parts, patience, () => silent().length === 0);
+    if (!(await within(parts, patience, () => silent().length === 0)))
+      orders.push(...(await allOrders(parts)));
     const ordered = bystanders.filter((name) => !isExcused(name) && isOrderedOff(name));
     const unordered = silent();
-    const hasObeyed = await Promise.all(ordered.map((name) => readsAsOff(parts, name)));
-    return [...unordered, ...ordered.filter((name, i) => !hasObeyed[i] && !isHeard(parts, name))];
+    const wentOff = await Promise.all(ordered.map((name) => readsAsOff(parts, name, heardSince)));
+    const hit = [...unordered, ...ordered.filter((name, i) => !wentOff[i] && !isHeard(parts, name))];
+    // Two orders stop both machines even if their outlets are swapped.
+    if (isTest && hit.length === 0 && ordered.length > 0 && !isHeard(parts, node))
+      throw new Error(
+        `${ordered.join(" and ")} was switched off too, so this test shows nothing; repeat it alone`,
+      );
+    return hit;
   };
 }
 
-/** An order explains a node's silence only if its own outlets have obeyed. Those can be slow to show it. */
-async function readsAsOff(parts: NodeParts, node: NodeId): Promise<boolean> {
+const hasObeyed = ({ now }: NodeParts, { obeyedAgo }: OrdersAbout, since: Millis): boolean =>
+  obeyedAgo !== undefined && now() - obeyedAgo >= since;
+
+/**
+ * An order explains a node's silence only if its own outlets have obeyed. Those can be slow to show it, and after a
+ * reboot only the node that has fired knows.
+ */
+async function readsAsOff(parts: NodeParts, node: NodeId, since: Millis): Promise<boolean> {
   const { ledger } = parts.replica;
-  for (const end = parts.now() + reachOf(ledger, node); parts.now() < end; await sleep(READ_PAUSE_MS))
+  for (const end = parts.now() + reachOf(ledger, node); parts.now() < end; await sleep(READ_PAUSE_MS)) {
+    if ((await allOrders(parts)).some((each) => each.node === node && hasObeyed(parts, each, since)))
+      return true;
     for (const level of nodeSpecOf(ledger, node)?.power ?? []) if (await areOff(parts, level)) return true;
+  }
   return false;
 }

@@ -1,4 +1,5 @@
 /** What an operator's shot needs before it is fired: voters to spare, a record, or this node's turn (F8, R11). */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import { currentSession, nodeSpecOf } from "../../consensus/ledger/query.ts";
@@ -15,6 +16,7 @@ import { proposeAndWait } from "../operations/proposal.ts";
 import { diskOf } from "../status/disk.ts";
 import { streamFailureOf } from "../status/peerstreams.ts";
 import type { Switching } from "./operator.ts";
+import { allOrders } from "./otherorders.ts";
 import { inspectHere, isHeard } from "./outlets.ts";
 
 const POLL_MS = 100;
@@ -102,6 +104,16 @@ function whyNeeded(switching: Switching): string | null {
   return away.length > 0 ? describeUntested(node, away) : null;
 }
 
+/** Without records, each request is noted before it asks for the others. So of any two, one sees the other. */
+async function whyCrossing(switching: Switching): Promise<string | null> {
+  const { parts, node } = switching;
+  const orders = (await allOrders(parts)).filter((each) => each.isRequested || each.mayLand);
+  const others = [...new Set(orders.map((each) => each.node))].filter((each) => each !== node);
+  const isSurvivorShot = parts.replica.arbitration.peer === node && others.includes(parts.self);
+  if (others.length === 0) return whyNeeded(switching);
+  return isSurvivorShot || !canSpare(switching, others) ? describeInTheWay(node, others) : null;
+}
+
 /** Resolves with the latest start of the off order, or with why there is none. */
 async function awaitRecord(switching: Switching): Promise<Millis | string> {
   const { parts, node, proposer, report, staysOff, force } = switching;
@@ -112,7 +124,7 @@ async function awaitRecord(switching: Switching): Promise<Millis | string> {
     return now() + JOURNAL_MS;
   const needed = whyNeeded(switching);
   if (needed !== null) return needed;
-  if (ledger.level < SHOTS_FROM) return now() + JOURNAL_MS;
+  if (ledger.level < SHOTS_FROM) return (await whyCrossing(switching)) ?? now() + JOURNAL_MS;
   const facts = replica.shotFacts();
   const inTheWay = (): string | null => {
     const others = facts.inTheWay(node);

@@ -70,6 +70,8 @@ export interface Power extends Wishes {
   readonly unanswered: ReadonlyMap<NodeId, { readonly devices: string; readonly at: Millis }>;
   /** For each node, the newest shot from here that was read as off, with its incarnation before that. */
   readonly readAsOff: ReadonlyMap<NodeId, Reading>;
+  /** When an operator's order from here has last read each node as off. */
+  readonly obeyedAt: ReadonlyMap<NodeId, Millis>;
   /** Returns the outlets that read as off well before their node was last heard. They count as wrong from now on. */
   noteIfRanOn(node: NodeId): readonly Outlet[];
   /** The nodes that an operator's request is switching from here, each with that operator. */
@@ -93,6 +95,7 @@ export function createPower(deps: PowerDeps): Power {
   const { document, journal, log, now } = deps;
   const unanswered = new Map<NodeId, { devices: string; at: Millis }>();
   const readAsOff = new Map<NodeId, Reading>();
+  const obeyedAt = new Map<NodeId, Millis>();
   /** For each node, when each set of outlets first read as off in its newest boot. */
   const offSince = new Map<NodeId, OffReading[]>();
   // Any heartbeat that this daemon receives is later than an earlier daemon's reading.
@@ -267,6 +270,7 @@ export function createPower(deps: PowerDeps): Power {
     controls,
     unanswered,
     readAsOff,
+    obeyedAt,
     noteIfRanOn,
     requested: new Map(),
     underWay,
@@ -356,6 +360,7 @@ export function createPower(deps: PowerDeps): Power {
       if (action === "off") [shots.underWay, shots.endedAt] = [shots.underWay - 1, now()];
       if (action === "off" && askedAt !== null && incarnation !== undefined)
         readAsOff.set(node, { node, incarnation, attempts });
+      if (action === "off" && askedAt !== null && cause !== undefined) obeyedAt.set(node, now());
       const before = readingsOf(node);
       const isNew = !before.some((each) => isDeepStrictEqual(each.outlets, outlets));
       const isOff = askedAt !== null || isUnreadOff();

@@ -1,4 +1,5 @@
 /** Operators' requests about power, and what the daemons ask each other for them. */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import type { FenceHistoryReply, FenceRecord, FenceRequest } from "../../api/fence.ts";
 import type { Progress } from "../../api/messages.ts";
@@ -15,6 +16,7 @@ import { readJournal } from "./journal.ts";
 import { awaitRecordedShot, watchSecondShot } from "./lateshots.ts";
 import { LYING_VERSION, lyingVersionOf } from "./liars.ts";
 import type { Switching } from "./operator.ts";
+import { ORDERS, ownOrders } from "./otherorders.ts";
 import { INSPECT, inspectForPeer, isHeard, namesOf } from "./outlets.ts";
 import { testByReading, testBySwitching } from "./outlettest.ts";
 import {
@@ -81,6 +83,7 @@ export class FenceRequests {
     calls?.serve(INSPECT, (_from, outlet) => inspectForPeer(parts, outlet as Outlet));
     calls?.serve(LYING_VERSION, (_from, outlet) => lyingVersionOf(replica.ledger.document, outlet as Outlet));
     calls?.serve(JOURNAL, () => readJournal(fencing.journal, self, fencing.underWay));
+    calls?.serve(ORDERS, () => ownOrders(parts));
     calls?.serve(WITHDRAW, (_from, body) => {
       const { node, by } = body as { node: NodeId; by: string };
       return this.#withdraw(node, by);

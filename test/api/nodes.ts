@@ -138,6 +138,7 @@ function open(
       readings: new Readings({ document: () => null }),
       findings: new Findings({ document: () => null }),
       controls: { noteOff: () => {} },
+      obeyedAt: new Map(),
       keepOff: async () => {},
       isKeptOff: () => false,
       readAsOff: new Map(),

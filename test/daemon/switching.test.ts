@@ -6,13 +6,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { NodeId } from "../../consensus/core/types.ts";
+import { watchBystanders } from "../../daemon/fence/bystanders.ts";
 import { clearShot } from "../../daemon/fence/clearance.ts";
 import { awaitLateShot } from "../../daemon/fence/lateshots.ts";
 import type { Switching } from "../../daemon/fence/operator.ts";
 import { untriedWarnings } from "../../daemon/fence/outlets.ts";
 import { testBySwitching } from "../../daemon/fence/outlettest.ts";
 import { switchOff, switchOn } from "../../daemon/fence/switching.ts";
-import { alpha, document, gamma } from "../ledger/world.ts";
+import { alpha, beta, document, gamma } from "../ledger/world.ts";
 import { hear, order, outlet, rack, TIMEOUT_MS } from "./rack.ts";
 
 test("F8: a test sees a device act after its timeout, and says which one to set", async (t) => {
@@ -209,4 +210,32 @@ test("R8: a test of one alternative is refused while the other, perhaps a second
   const switching = { parts, node: alpha, levels, cause: {}, ...ATTENDED, setIdle };
   await assert.rejects(testBySwitching(switching as unknown as Switching), /relay \(2\) does not read as on/);
   assert.ok(!existsSync(`${agent}.shot`));
+});
+
+test("F3: another operator's reboot excuses a bystander, but spoils a test", async (t) => {
+  const parts = (await rack(t)).boot();
+  const hitBy = async (obeyedAgo: number, isTest = false) => {
+    Object.assign(parts, { calls: { ask: async () => [{ node: alpha, obeyedAgo }] } });
+    hear(parts, () => true);
+    const silenced = await watchBystanders({ parts, node: "delta", isTest } as Switching, [], [alpha]);
+    hear(parts, (node) => node === gamma);
+    return silenced(0);
+  };
+  assert.deepEqual([await hitBy(0), await hitBy(3_600_000)], [[], [alpha]]);
+  await assert.rejects(hitBy(0, true), /repeat it alone/);
+});
+
+test("F8: below level 4, an operator's shot is refused while another could end the majority with it", async (t) => {
+  const parts = (await rack(t)).boot();
+  hear(parts, () => true);
+  const ok = { ok: true };
+  const arbitration = { peer: alpha, phase: "together", eligible: ok, pingQuorum: ok };
+  Object.assign(parts.replica, { arbitration, turnAgainst: () => null });
+  const clearBeside = (order: object) => {
+    Object.assign(parts, { calls: { ask: async () => [{ node: beta, ...order }] } });
+    return clearShot({ parts, node: alpha } as Switching, [outlet]);
+  };
+  assert.ok((await clearBeside({})) > 0);
+  for (const order of [{ isRequested: true }, { mayLand: true }])
+    await assert.rejects(clearBeside(order), /beta may be off or about to go off/);
 });

@@ -1,0 +1,42 @@
+/** What the daemons tell each other of their orders to switch off, because the ledger does not show it (F3, F8). */
+import type { Millis, NodeId } from "../../consensus/core/types.ts";
+import { reachOf } from "../../consensus/ledger/shots.ts";
+import type { NodeParts } from "../parts.ts";
+import { readJournal } from "./journal.ts";
+import { isHeard, namesOf } from "./outlets.ts";
+
+export const ORDERS = "fence-orders";
+
+export interface OrdersAbout {
+  readonly node: NodeId;
+  /** An operator's request is switching it. */
+  readonly isRequested: boolean;
+  /** A shot has not been seen to land, and still can. */
+  readonly mayLand: boolean;
+  /** Since an operator's order has last read its outlets as off. */
+  readonly obeyedAgo?: Millis;
+}
+
+export async function ownOrders(parts: NodeParts): Promise<OrdersAbout[]> {
+  const { fencing, replica, self } = parts;
+  const records = await readJournal(fencing.journal, self, fencing.underWay).catch(() => []);
+  return namesOf(parts).map((node) => {
+    const last = records.findLast((each) => each.node === node && each.action === "off");
+    // The journal spans boots, so it has the wall clock (T1).
+    const isRecent = Math.abs(parts.wallClock() - (last?.at ?? 0)) < reachOf(replica.ledger, node);
+    const obeyedAt = fencing.obeyedAt.get(node);
+    return {
+      node,
+      isRequested: fencing.requested.has(node),
+      mayLand: last?.ok === false && (last.underWay === true || isRecent),
+      ...(obeyedAt !== undefined && { obeyedAgo: parts.now() - obeyedAt }),
+    };
+  });
+}
+
+/** Those of this node and of all that answer. A daemon of 0.5.0 refuses the question. */
+export async function allOrders(parts: NodeParts): Promise<OrdersAbout[]> {
+  const peers = namesOf(parts).filter((name) => name !== parts.self && isHeard(parts, name));
+  const asked = peers.map((name) => parts.calls?.ask(name, ORDERS).catch(() => []) ?? []);
+  return (await Promise.all([ownOrders(parts), ...asked])).flat() as OrdersAbout[];
+}
