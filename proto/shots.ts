@@ -16,6 +16,7 @@ const findings = enumeration<Finding>("finding about an outlet", {
   unheeded: 5,
   heeded: 6,
   failed: 7,
+  obeyed: 8,
 });
 const nodeOf = (text: string): NodeId => nodeId(name(text, "a node's name"));
 

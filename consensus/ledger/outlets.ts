@@ -8,11 +8,11 @@ import type { ClusterDocument, Ledger, LedgerEvent, Outlet } from "./types.ts";
 /**
  * off: it read as off while the node ran. on: it has read as on since, which only ends that record.
  * wrong: the node ran on when it was switched off. proven: the node went off and came back with it.
- * failed: a test could not switch it off. That ends a pass, and is no doubt.
+ * failed: a test could not switch it off. That ends a pass, and is no doubt. obeyed: a later shot could.
  * unheeded: the node itself says that it would outlast the device's "off". heeded: that has ended.
  */
-export type Finding = "off" | "on" | "wrong" | "proven" | "failed" | "unheeded" | "heeded";
-export type Verdict = Exclude<Finding, "on" | "failed" | "heeded">;
+export type Finding = "off" | "on" | "wrong" | "proven" | "failed" | "obeyed" | "unheeded" | "heeded";
+export type Verdict = Exclude<Finding, "on" | "failed" | "obeyed" | "heeded">;
 export type Doubt = Exclude<Verdict, "proven">;
 
 export const isDoubt = (verdict: Verdict | null): verdict is Doubt =>
@@ -20,6 +20,12 @@ export const isDoubt = (verdict: Verdict | null): verdict is Doubt =>
 
 /** The outlet of what a node says about itself. That record replaces no other. */
 export const WHOLE_DEVICE = "";
+
+/** A shot that fails outside a test has a record of its own, because a passing fault must not end a pass. */
+export const lastShotBy = ({ device, outlet }: Outlet): Outlet => ({
+  device,
+  outlet: `${outlet}, last shot`,
+});
 
 export interface PlacedOutlet extends Outlet {
   readonly node: NodeId;
@@ -216,8 +222,8 @@ export function findingOf(
   return isDoubt(own) ? own : (on(WHOLE_DEVICE) ?? own);
 }
 
-/** Whether the last test with these settings could not switch the outlet off. */
-export const hasFailedTest = (records: readonly OutletRecord[], asked: OutletRecord): boolean =>
+/** Whether the last try with these settings could not switch the outlet off. */
+export const hasFailed = (records: readonly OutletRecord[], asked: OutletRecord): boolean =>
   records.some((each) => each.finding === "failed" && isSameOutlet(each, asked));
 
 /**
@@ -235,7 +241,8 @@ export function withFinding(
     off: before !== "off" && before !== "wrong",
     wrong: before !== "wrong",
     proven: true,
-    failed: !isDoubt(before) && !hasFailedTest(records, found),
+    failed: !isDoubt(before) && !hasFailed(records, found),
+    obeyed: hasFailed(records, found),
     unheeded: before !== "unheeded",
     heeded: before === "unheeded" || isYetToHeed(records, document, found.node, found.device),
   }[found.finding];
@@ -309,7 +316,8 @@ export function describeFinding({ node, device, outlet, finding }: OutletRecord)
     on: "reads as on again",
     wrong: `cannot be relied on to switch ${node} off, and is not used until a test proves it`,
     proven: `has switched ${node} off and on in a test`,
-    failed: `has not switched ${node} off in a test`,
+    failed: `has not switched ${node} off`,
+    obeyed: `has switched ${node} off`,
     unheeded: `would read ${node} as off while it runs, and proves nothing`,
     heeded: `can stop ${node}, which says so itself`,
   };

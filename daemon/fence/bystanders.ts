@@ -1,9 +1,9 @@
 /** Tells whether an operator's shot has hit another node (F3). */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Millis, NodeId } from "../../consensus/core/types.ts";
+import type { LogIndex, Millis, NodeId } from "../../consensus/core/types.ts";
 import { nodeSpecOf } from "../../consensus/ledger/query.ts";
-import { reachOf } from "../../consensus/ledger/shots.ts";
+import { mayBeSwapped, reachOf } from "../../consensus/ledger/shots.ts";
 import type { Outlet } from "../../consensus/ledger/types.ts";
 import type { NodeParts } from "../parts.ts";
 import { type Switching, within } from "./operator.ts";
@@ -49,13 +49,14 @@ export async function watchBystanders(
     const orders = await allOrders(parts);
     const isOrderedOff = (name: NodeId) =>
       replica.ledger.shots.get(name)?.wasUp ||
+      (!isTest && replica.ledger.shots.has(name) && !mayBeSwapped(replica.ledger, node, name)) ||
       orders.some((each) => each.node === name && (each.isRequested || hasObeyed(parts, each, heardSince)));
     const silent = () => bystanders.filter((name) => !isExcused(name) && !isOrderedOff(name));
     if (!(await within(parts, patience, () => silent().length === 0)))
       orders.push(...(await allOrders(parts)));
     const ordered = bystanders.filter((name) => !isExcused(name) && isOrderedOff(name));
     const unordered = silent();
-    const wentOff = await Promise.all(ordered.map((name) => readsAsOff(parts, name, heardSince)));
+    const wentOff = await Promise.all(ordered.map((name) => readsAsOff(parts, name, heardSince, applied)));
     const hit = [...unordered, ...ordered.filter((name, i) => !wentOff[i] && !isHeard(parts, name))];
     // Two orders stop both machines even if their outlets are swapped.
     if (isTest && hit.length === 0 && ordered.length > 0 && !isHeard(parts, node))
@@ -73,9 +74,16 @@ const hasObeyed = ({ now }: NodeParts, { obeyedAgo }: OrdersAbout, since: Millis
  * An order explains a node's silence only if its own outlets have obeyed. Those can be slow to show it, and after a
  * reboot only the node that has fired knows.
  */
-async function readsAsOff(parts: NodeParts, node: NodeId, since: Millis): Promise<boolean> {
+async function readsAsOff(
+  parts: NodeParts,
+  node: NodeId,
+  since: Millis,
+  applied: LogIndex,
+): Promise<boolean> {
   const { ledger } = parts.replica;
   for (const end = parts.now() + reachOf(ledger, node); parts.now() < end; await sleep(READ_PAUSE_MS)) {
+    if (ledger.stops.some((each) => each.node === node && each.kind === "fenced" && each.index > applied))
+      return true;
     if ((await allOrders(parts)).some((each) => each.node === node && hasObeyed(parts, each, since)))
       return true;
     for (const level of nodeSpecOf(ledger, node)?.power ?? []) if (await areOff(parts, level)) return true;

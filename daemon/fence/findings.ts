@@ -6,10 +6,11 @@ import {
   type Doubt,
   type Finding,
   findingOf,
-  hasFailedTest,
+  hasFailed,
   isDoubt,
   isSameOutlet,
   isYetToHeed,
+  lastShotBy,
   type OutletRecord,
   proofsOf,
   recordOf,
@@ -17,7 +18,7 @@ import {
   withFinding,
 } from "../../consensus/ledger/outlets.ts";
 import { SHOTS_FROM } from "../../consensus/ledger/shots.ts";
-import type { ClusterDocument, Command, Ledger, Outlet } from "../../consensus/ledger/types.ts";
+import type { ClusterDocument, Command, FenceAttempt, Ledger, Outlet } from "../../consensus/ledger/types.ts";
 import { describeAgent } from "../../fencing/devices/agent/known.ts";
 import { digestOfAgent, nameOfAgent, untrustedAgentOf } from "../../fencing/devices/agent.ts";
 import { describeSuppliesApart, keysBeside, suppliesBeside } from "../../fencing/devices/supplies.ts";
@@ -71,6 +72,8 @@ export class Findings {
       const alternatives = keysBeside(asked, node, outlet);
       return { ...trialsOf(spec), ...(alternatives.length > 0 && { alternatives }) };
     };
+    for (const outlet of finding === "proven" ? outlets : [])
+      this.#add(recordOf(asked, node, lastShotBy(outlet), "obeyed"));
     if (finding === "proven") for (const proof of proofsOf(asked, node, outlets, termsOf)) this.#add(proof);
     else for (const outlet of outlets) this.#add(recordOf(asked, node, outlet, finding));
     // One of two supplies may be off. If all are, they do not feed the node, whatever they read later.
@@ -86,6 +89,18 @@ export class Findings {
         if (!isOfLiar(outlet) || this.#isUntestedSupply(node, other))
           this.#add(recordOf(asked, node, other, "wrong"));
     return this.record();
+  }
+
+  /** A device may answer queries, and refuse to switch. Unless the node `wasUp`, an "off" does not show otherwise. */
+  noteShot(
+    node: NodeId,
+    attempts: readonly FenceAttempt[],
+    wasUp: boolean,
+    asked: ClusterDocument | null,
+  ): void {
+    for (const read of attempts)
+      if (read.status === "on" || (read.status === "off" && wasUp))
+        this.#add(recordOf(asked, node, lastShotBy(read), read.status === "on" ? "failed" : "obeyed"));
   }
 
   describe(node: NodeId, outlet: Outlet, doubt: Doubt): string {
@@ -135,13 +150,17 @@ export class Findings {
     );
   }
 
-  /** The outlets that their last test could not switch off. */
+  /** The outlets that their last test or shot could not switch off. */
   failed(): { readonly node: NodeId; readonly outlet: Outlet }[] {
     const [records, document] = [this.#all(), this.#deps.document()];
     return (records.length === 0 ? [] : (document?.nodes ?? [])).flatMap(({ name: node, power = [] }) =>
       power
         .flat()
-        .filter((outlet) => hasFailedTest(records, recordOf(document, node, outlet, "failed")))
+        .filter((outlet) =>
+          [outlet, lastShotBy(outlet)].some((each) =>
+            hasFailed(records, recordOf(document, node, each, "failed")),
+          ),
+        )
         .map((outlet) => ({ node, outlet })),
     );
   }

@@ -1,4 +1,5 @@
 /** Shots that land after an operator's order. `--really` holds their time against the document (F8, R11). */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { reachOf } from "../../consensus/ledger/shots.ts";
@@ -6,6 +7,7 @@ import type { Outlet } from "../../consensus/ledger/types.ts";
 import { untrustedAgentOf } from "../../fencing/devices/agent.ts";
 import { deviceOf } from "./liars.ts";
 import type { Switching } from "./operator.ts";
+import { allOrders } from "./otherorders.ts";
 import { describeOutlet, inspectHere, isHeard } from "./outlets.ts";
 
 /** How much later than the document says a device is still seen to act. */
@@ -57,9 +59,12 @@ export async function awaitRecordedShot({
   report,
   requireLatest,
 }: Switching): Promise<void> {
-  const lasts = parts.replica.ledger.shots.get(node)?.lasts ?? 0;
+  const { ledger } = parts.replica;
+  const lasts = ledger.shots.get(node)?.lasts ?? reachOf(ledger, node);
   const end = parts.now() + lasts;
-  for (let looks = 0; parts.replica.ledger.shots.has(node) && parts.now() < end; looks++) {
+  const mayLand = async (): Promise<boolean> =>
+    ledger.shots.has(node) || (await allOrders(parts)).some((each) => each.node === node && each.mayLand);
+  for (let looks = 0; parts.now() < end && (await mayLand()); looks++) {
     requireLatest?.();
     const read = await Promise.all(
       levels.map((level) => Promise.all(level.map((each) => inspectHere(parts, each)))),

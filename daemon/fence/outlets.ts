@@ -137,6 +137,10 @@ export async function inspectOutlet(
   return read;
 }
 
+const describeFailure = (node: NodeId): string =>
+  `did not switch ${node} off at its last order. ` +
+  `Correct what \`leasehold fence history\` names, and prove that: leasehold fence test ${node} --really`;
+
 /** The newest answers, with what is known of each outlet now. A finding does not wait for the next query (F10). */
 export const outletsNow = ({ devices, fencing }: NodeParts): DeviceFacts[] =>
   (devices?.() ?? []).map((facts) => {
@@ -149,6 +153,12 @@ export const outletsNow = ({ devices, fencing }: NodeParts): DeviceFacts[] =>
         trouble: fencing.findings.describe(node, { device: name, outlet }, found),
         isDoubted: true,
       };
+    const isSame = (each: Outlet): boolean => each.device === name && each.outlet === outlet;
+    if (
+      facts.trouble === undefined &&
+      fencing.findings.failed().some((each) => each.node === node && isSame(each.outlet))
+    )
+      return { ...answer, trouble: `it ${describeFailure(node)}`, isDoubted: true };
     const known = facts.isDoubted ? answer : facts;
     // An answer from before the node's boot allows no proof (F11).
     return fencing.readings.lacks(node, { device: name, outlet }) ? { ...known, answeredAt: null } : known;
@@ -156,13 +166,7 @@ export const outletsNow = ({ devices, fencing }: NodeParts): DeviceFacts[] =>
 
 /** For `status` and `doctor`. An agent that is not in the table may read a running machine as off. */
 export const untriedWarnings = ({ fencing: { findings } }: NodeParts): string[] => [
-  ...findings
-    .failed()
-    .map(
-      ({ node, outlet }) =>
-        `${describeOutlet(outlet)} did not switch ${node} off in its last test. ` +
-        `Correct what \`leasehold fence history\` names, and repeat: leasehold fence test ${node} --really`,
-    ),
+  ...findings.failed().map(({ node, outlet }) => `${describeOutlet(outlet)} ${describeFailure(node)}`),
   ...findings
     .untried()
     .map(

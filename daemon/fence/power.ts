@@ -55,6 +55,8 @@ interface Use {
   readonly isBarred: boolean;
   /** Gets why each device has failed, or is not believed (F10). */
   readonly doubts: Map<string, string>;
+  /** Gets the outlets whose device has got the command. */
+  readonly sent: Outlet[];
   /** Gets the outlets whose "off" only lacks an earlier "on" (F11). */
   readonly unread: Outlet[];
   /** Those that had it when the order began. A machine may boot while the device is busy with its shot. */
@@ -190,7 +192,7 @@ export function createPower(deps: PowerDeps): Power {
   };
   /** The devices as they may be used for one node. */
   const against =
-    ({ node, isTest, isOperators, isForced, isBarred, doubts, unread, wereRead }: Use) =>
+    ({ node, isTest, isOperators, isForced, isBarred, doubts, sent, unread, wereRead }: Use) =>
     (name: string) => {
       const [known, asked] = [device(name), document()];
       if (known === null) return null;
@@ -229,6 +231,7 @@ export function createPower(deps: PowerDeps): Power {
           }
           const end = now() + timeout - TIMER_SLACK_MS;
           controls.noteCommand(action, { device: name, outlet });
+          sent.push({ device: name, outlet });
           const isAccepted = await command(outlet, action, timeout);
           overdue = !isAccepted && now() >= end;
           // The queries that follow would replace the reason.
@@ -313,6 +316,9 @@ export function createPower(deps: PowerDeps): Power {
       log[level]({ node, action, ...cause }, `power ${action} of ${node} is asked of ${where}`);
       const doubts = new Map<string, string>();
       const unread: Outlet[] = [];
+      const sent: Outlet[] = [];
+      const asked = document();
+      const wasUp = now() - (deps.heardAt?.(node) ?? Number.NEGATIVE_INFINITY) < LATE_MS;
       const isUnreadOff = (): boolean => outlets.every((each) => includes(unread, each));
       const troubleOf = (attempts: readonly FenceAttempt[] = []): string =>
         [...new Set(attempts.filter(({ accepted }) => !accepted).map((each) => each.device))]
@@ -336,6 +342,7 @@ export function createPower(deps: PowerDeps): Power {
             isForced: order.isForced === true,
             isBarred,
             doubts,
+            sent,
             unread,
             wereRead: outlets.filter((each) => !readings.lacks(node, each)),
           }),
@@ -361,6 +368,12 @@ export function createPower(deps: PowerDeps): Power {
       if (action === "off" && askedAt !== null && incarnation !== undefined)
         readAsOff.set(node, { node, incarnation, attempts });
       if (action === "off" && askedAt !== null && cause !== undefined) obeyedAt.set(node, now());
+      findings.noteShot(
+        node,
+        attempts.filter((each) => includes(sent, each)),
+        wasUp,
+        asked,
+      );
       const before = readingsOf(node);
       const isNew = !before.some((each) => isDeepStrictEqual(each.outlets, outlets));
       const isOff = askedAt !== null || isUnreadOff();

@@ -6295,7 +6295,10 @@ export namespace leasehold {
             LEDGER_FINDING_HEEDED = 6,
 
             /** LEDGER_FINDING_FAILED value */
-            LEDGER_FINDING_FAILED = 7
+            LEDGER_FINDING_FAILED = 7,
+
+            /** LEDGER_FINDING_OBEYED value */
+            LEDGER_FINDING_OBEYED = 8
         }
 
         /**

@@ -18564,6 +18564,7 @@ export const leasehold = $root.leasehold = (() => {
          * @property {number} LEDGER_FINDING_UNHEEDED=5 LEDGER_FINDING_UNHEEDED value
          * @property {number} LEDGER_FINDING_HEEDED=6 LEDGER_FINDING_HEEDED value
          * @property {number} LEDGER_FINDING_FAILED=7 LEDGER_FINDING_FAILED value
+         * @property {number} LEDGER_FINDING_OBEYED=8 LEDGER_FINDING_OBEYED value
          */
         v1.LedgerFinding = (function() {
             const valuesById = $Object.create(null), values = $Object.create(valuesById);
@@ -18575,6 +18576,7 @@ export const leasehold = $root.leasehold = (() => {
             values[valuesById[5] = "LEDGER_FINDING_UNHEEDED"] = 5;
             values[valuesById[6] = "LEDGER_FINDING_HEEDED"] = 6;
             values[valuesById[7] = "LEDGER_FINDING_FAILED"] = 7;
+            values[valuesById[8] = "LEDGER_FINDING_OBEYED"] = 8;
             return values;
         })();
 
@@ -19271,6 +19273,10 @@ export const leasehold = $root.leasehold = (() => {
                     case "LEDGER_FINDING_FAILED":
                     case 7:
                         message.finding = 7;
+                        break;
+                    case "LEDGER_FINDING_OBEYED":
+                    case 8:
+                        message.finding = 8;
                         break;
                     default:
                         if (typeof object.finding === "number" && (object.finding | 0) === object.finding)

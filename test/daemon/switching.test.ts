@@ -10,7 +10,7 @@ import { watchBystanders } from "../../daemon/fence/bystanders.ts";
 import { clearShot } from "../../daemon/fence/clearance.ts";
 import { awaitLateShot } from "../../daemon/fence/lateshots.ts";
 import type { Switching } from "../../daemon/fence/operator.ts";
-import { untriedWarnings } from "../../daemon/fence/outlets.ts";
+import { outletsNow, untriedWarnings } from "../../daemon/fence/outlets.ts";
 import { testBySwitching } from "../../daemon/fence/outlettest.ts";
 import { switchOff, switchOn } from "../../daemon/fence/switching.ts";
 import { alpha, beta, document, gamma } from "../ledger/world.ts";
@@ -111,7 +111,7 @@ test("F10: a test that cannot switch an outlet off ends its pass, and is named u
   const switching = { parts, node: alpha, levels: [[outlet]], cause: {}, ...ATTENDED };
   await assert.rejects(switchOff(switching as unknown as Switching), /no device has shown/);
   assert.equal(findings.of(alpha, outlet), null);
-  assert.match(untriedWarnings(parts).join(), /did not switch alpha off in its last test/);
+  assert.match(untriedWarnings(parts).join(), /did not switch alpha off at its last order/);
   await findings.note(alpha, [outlet], "proven");
   assert.deepEqual(untriedWarnings(parts), []);
 });
@@ -238,4 +238,33 @@ test("F8: below level 4, an operator's shot is refused while another could end t
   assert.ok((await clearBeside({})) > 0);
   for (const order of [{ isRequested: true }, { mayLand: true }])
     await assert.rejects(clearBeside(order), /beta may be off or about to go off/);
+});
+
+test("F10: no takeover is promised by an outlet that has stayed on after a shot, and its pass stands", async (t) => {
+  const { state, pdu, boot } = await rack(t);
+  const parts = boot();
+  Object.assign(parts, {
+    devices: () => [{ name: "pdu", outlet: "1", node: alpha, level: 0, answeredAt: 0 }],
+  });
+  await parts.fencing.findings.note(alpha, [outlet], "proven");
+  await pdu.behave({ type: "obeys", delay: 60_000 });
+  await parts.fencing.power(order);
+  assert.match(outletsNow(parts)[0]?.trouble ?? "", /did not switch alpha off/);
+  assert.equal(parts.fencing.findings.of(alpha, outlet), "proven");
+  await pdu.behave({ type: "obeys", delay: 0 });
+  state.heardAt = parts.now();
+  await parts.fencing.power(order);
+  assert.equal(outletsNow(parts)[0]?.trouble, undefined);
+});
+
+test("F3: with known outlets, the cluster's proof about a bystander excuses it", async (t) => {
+  const { ledger, boot } = await rack(t);
+  const parts = boot();
+  hear(parts, () => true);
+  const silenced = await watchBystanders({ parts, node: gamma } as Switching, [], [alpha]);
+  hear(parts, () => false);
+  assert.deepEqual(await silenced(0), [alpha]);
+  ledger.shots.set(alpha, {} as never);
+  ledger.stops.push({ node: alpha, kind: "fenced", index: ledger.applied + 1 } as never);
+  assert.deepEqual(await silenced(0), []);
 });
