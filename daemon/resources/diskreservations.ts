@@ -16,9 +16,18 @@ import { isAnother, isStorage, isWorldwide, mountedNameOf, mountOf } from "../..
 import type { DiskReservation } from "../../services/port.ts";
 import { resourcesIn } from "../../services/resources.ts";
 
+/** These offer storage or use it, and make no device. */
+const SERVES =
+  /(^|[:/])(exportfs|nfs[\w-]*|ctdb|[\w-]*target|iscsilogicalunit|nvmet-\w+|tgtd?|scst|virtualdomain|xen)$/i;
+const LAYERS = /(^|[:/])(lvm|clvm|crypt|drbd|raid1|md|vdo|zfs)[\w-]*$/i;
+const PLAIN_DISK = /^\/dev\/((sd|x?vd|nvme)\w*$|disk\/by-id\/(wwn|scsi|nvme|virtio|dm-uuid-mpath)-)/;
+
 /** It may be active on a standby by mistake, and could not be stopped while a keeper has its disk open. */
-const mayBringDisk = (member: MemberSpec): boolean =>
-  member.type === "resource" && mountOf(member) === null && isStorage(member);
+function mayBring(member: MemberSpec, disk: string): boolean {
+  if (member.type !== "resource" || mountOf(member) !== null || !isStorage(member)) return false;
+  if (member.kind === "nfs" || SERVES.test(member.subject)) return false;
+  return !(LAYERS.test(member.subject) && PLAIN_DISK.test(disk));
+}
 
 const candidates = new WeakMap<ClusterDocument, readonly GroupName[]>();
 
@@ -51,8 +60,8 @@ function namesOf(ledger: Ledger, { group, state, mayAnswer, disks = [] }: Lease)
     ...(state === "vacant" ? [] : mayAnswer.filter(isDisk).map(nameOfDisk)),
     ...(names.some((name) => name !== "" && !recorded.includes(name)) ? recorded : []),
   ];
-  const first = members.findIndex(mayBringDisk);
-  return [...(first < 0 ? names : names.slice(0, first)), ...used.filter((name) => !names.includes(name))];
+  const present = names.filter((name, i) => !members.slice(0, i).some((each) => mayBring(each, name)));
+  return [...present, ...used.filter((name) => !names.includes(name))];
 }
 
 /** Before the first mount, the holder's finding stands for the record (X10). */

@@ -261,6 +261,8 @@ test("X11: before the first mount, the disk that the holder has found is reserve
 test("X11: a disk that an earlier agent for storage may bring up is not reserved", () => {
   for (const [before, count] of [
     ["{ocf: heartbeat:iscsi}", 0],
+    ["{ocf: heartbeat:exportfs}", 1],
+    ["{ocf: heartbeat:Raid1}", 1],
     ["{command: [check]}", 1],
   ] as const) {
     const { world, there } = withDisk(`${before}, `);
