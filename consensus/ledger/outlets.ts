@@ -273,6 +273,23 @@ function withRecord(
   return [...kept, found];
 }
 
+/** A machine may return under another name, so a removed node's wrong outlet stays wrong for its next owner. */
+function withoutRemoved(records: readonly OutletRecord[], next: ClusterDocument): readonly OutletRecord[] {
+  const isPresent = ({ node }: OutletRecord): boolean => next.nodes.some(({ name }) => name === node);
+  const outlets = next.nodes.flatMap(({ name }) => outletsOf(next, name));
+  return records
+    .filter((each) => !isPresent(each) && each.finding === "wrong" && each.device !== SETTLED)
+    .reduce((all, left) => {
+      const heir = outlets.find(
+        (each) =>
+          addressOf(each) === addressOf(left) &&
+          plainOutlet(each.outlet) === plainOutlet(left.outlet) &&
+          (each.place === left.place || each.device === left.device),
+      );
+      return heir === undefined ? all.concat(left) : withRecord(all, next, { ...heir, finding: "wrong" });
+    }, records.filter(isPresent));
+}
+
 /** Writes doubts and the terms of tests for the settings of a new revision, so that they follow the next one too. */
 export function carriedInto(
   records: readonly OutletRecord[],
@@ -281,18 +298,23 @@ export function carriedInto(
   if (records.length === 0) return records;
   return next.nodes
     .flatMap(({ name }) => outletsOf(next, name))
-    .reduce((all, asked) => {
-      const known = recordsFor(all, next, asked);
-      const own = known.find((each) => isSameOutlet(each, asked));
-      const doubt = (["wrong", "off"] as const).find((kind) => known.some(({ finding }) => finding === kind));
-      const test = testOf(all, next, asked);
-      if ((doubt ?? test) === undefined || (known.length === 1 && own?.device === asked.device)) return all;
-      return withRecord(all, next, {
-        ...asked,
-        finding: doubt ?? own?.finding ?? "on",
-        ...(test && { test }),
-      });
-    }, records);
+    .reduce(
+      (all, asked) => {
+        const known = recordsFor(all, next, asked);
+        const own = known.find((each) => isSameOutlet(each, asked));
+        const doubt = (["wrong", "off"] as const).find((kind) =>
+          known.some(({ finding }) => finding === kind),
+        );
+        const test = testOf(all, next, asked);
+        if ((doubt ?? test) === undefined || (known.length === 1 && own?.device === asked.device)) return all;
+        return withRecord(all, next, {
+          ...asked,
+          finding: doubt ?? own?.finding ?? "on",
+          ...(test && { test }),
+        });
+      },
+      withoutRemoved(records, next),
+    );
 }
 
 export function recordOutlet(ledger: Ledger, command: OutletCommand): LedgerEvent[] {

@@ -166,6 +166,19 @@ test("F10: doubt also follows a new name, and then a new address", () => {
   assert.equal(known(), "proven");
 });
 
+test("F10: a wrong outlet stays wrong when its machine returns under another name", () => {
+  const { ledger, find } = cluster(3);
+  find("wrong");
+  const outlet = { device: "pdu", outlet: "1" };
+  const [first, ...rest] = ledger.document!.nodes;
+  const without = { ...ledger.document!, nodes: rest };
+  const renamed = { ...without, nodes: [...rest, { ...first!, name: d, power: [[outlet]] }] };
+  assert.equal(
+    findingOf(carriedInto(carriedInto(ledger.outlets, without), renamed), renamed, d, outlet),
+    "wrong",
+  );
+});
+
 test("F10: another spelling of an outlet ends no doubt", () => {
   const { find, known } = cluster(3);
   find("wrong");
