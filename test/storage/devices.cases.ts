@@ -159,6 +159,34 @@ test("X6: a group mounts two subvolumes, and its last stop waits for the whole d
   await stopped;
 });
 
+for (const [how, options, change] of [
+  ["renamed", "subvol=a", "mv a old; mv b a"],
+  ["default", "defaults", "btrfs subvolume set-default b"],
+] as const)
+  test(`X6: a member fails when its options come to mean another subvolume (${how})`, {
+    skip: noBtrfs,
+  }, async () => {
+    await sh(`truncate -s 128M ${how}.img; mkfs.btrfs -q ${how}.img; mkdir -p top`);
+    const device = await attach(`${how}.img`);
+    const atTop = (script: string) =>
+      sh(`mount -o subvolid=5 ${device} top; (cd top; ${script}); umount top`);
+    await atTop("for each in a b; do btrfs subvolume create $each; done");
+    const member = resource(
+      `${how}.pool`,
+      "filesystem",
+      device,
+      { at: `${folder}/${how}.pool`, options },
+      100,
+    );
+    await start(member);
+    await atTop(change);
+    assert.match(
+      await until("its failure", PATIENCE_MS, 50, () => exits[0] ?? null),
+      /subvolume has been renamed/,
+    );
+    await stop(member);
+  });
+
 test("X8: another group's disk is known under any name, and its clone is another disk", async () => {
   const device = await newDisk("twice");
   await sh(`cp twice.img clone.img; ln -s ${device} alias`);

@@ -14,7 +14,16 @@ import { formerDisks, nameOf, noteAsMounted, usersOfOwnDisks } from "./formerdis
 import { requireClearedDisk } from "./identity.ts";
 import { listMounts, type Mount, mountsToward } from "./mounts.ts";
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
-import { forgetMount, hasNote, notedMount, noteMount, ownMount, type Place } from "./ownmount.ts";
+import {
+  describeOtherSubvolume,
+  forgetMount,
+  hasNote,
+  hasOtherSubvolume,
+  notedMount,
+  noteMount,
+  ownMount,
+  type Place,
+} from "./ownmount.ts";
 import { learnLayout, requireUnusedByGroup, thaw } from "./preparations.ts";
 import { withShutdownOrder } from "./shutdownorder.ts";
 import { nameUsers } from "./users.ts";
@@ -145,6 +154,7 @@ async function judge(resource: Resource, health: Health, operation: Operation): 
   if (misled && operation.recurs) return failed(misled);
   if (!misled && works(health)) {
     if (own === undefined || !operation.recurs) return health;
+    if (await hasOtherSubvolume(resource, own, operation)) return failed(describeOtherSubvolume(own));
     noteMount(own, operation);
     if (lacksWriting(resource, own)) return failed(`${place.at} is read-only; see dmesg`);
     // XFS fails every stat after it has shut down.

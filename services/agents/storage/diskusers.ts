@@ -13,12 +13,13 @@ export const isContainer = (): boolean => readlinkSync("/proc/self/ns/pid") !== 
 export async function usersOfDisks(
   { at, disk, image, former }: Omit<Place, "isDisk">,
   operation: Operation,
+  source?: string,
 ): Promise<User[]> {
   const users =
     image === null ? [] : await usersOfBlocks(extentOfFile(image), { at, isImage: true }, operation);
-  if (disk !== null && !isSharedInGroup(disk, operation))
+  if (disk !== null && !isSharedInGroup(disk, operation, source))
     users.push(...(await usersOfBlocks(extentOf(disk.number), { at, own: disk }, operation)));
-  for (const each of former.filter((each) => !isSharedInGroup(each, operation))) {
+  for (const each of former.filter((each) => !isSharedInGroup(each, operation, source))) {
     const mounts = await mountsOver(extentOf(each.number), operation);
     users.push(...(mounts.length > 0 ? mounts : await usersOfClaimed(each, at, operation)));
   }

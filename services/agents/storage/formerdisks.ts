@@ -114,13 +114,13 @@ async function isStranger({ source, known }: Name, used: Disk, operation: Operat
 
 /** A member that has mounted its disk does not wait for a stranger that its name has come to mean. */
 export async function usersOfOwnDisks(name: Name, place: Place, operation: Operation): Promise<User[]> {
-  const users = await usersOfDisks(place, operation);
+  const users = await usersOfDisks(place, operation, name.source);
   const isMisled =
     users.length > 0 &&
     name.isOfStart &&
     place.disk !== null &&
     (await isStranger(name, place.disk, operation));
-  return isMisled ? usersOfDisks({ ...place, disk: null }, operation) : users;
+  return isMisled ? usersOfDisks({ ...place, disk: null }, operation, name.source) : users;
 }
 
 export function noteAsMounted(source: string, { number }: Disk, operation: Operation): void {

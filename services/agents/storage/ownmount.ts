@@ -1,5 +1,5 @@
 /** Tells a member's mount from any other that is at its place (X6). */
-import { renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join, relative } from "node:path";
 import { messageOf } from "../../../errors.ts";
 import { isBind } from "../../disknames.ts";
@@ -122,15 +122,41 @@ export function showsWhatIsAsked({ parameters: { options = "" } }: Resource, mou
 }
 
 /** Whether another member of the group has a subvolume of this disk mounted. The last to stop tests the disk. */
-export function isSharedInGroup(disk: Disk, { name, runtimeDirectory }: Operation): boolean {
-  if (!listMounts().some((mount) => mount.type === "btrfs" && isOf(disk, mount))) return false;
+export function isSharedInGroup(disk: Disk, { name, runtimeDirectory }: Operation, source?: string): boolean {
+  if (!listMounts().some((mount) => mount.type === "btrfs")) return false;
+  // A container may hide which devices belong together. The other's stop tests all that its name has meant.
+  const isHidden = !existsSync("/sys/fs/btrfs");
   return new ResourceRecords(runtimeDirectory).all().some(({ spec }) => {
     if (spec.name === name || groupOf(spec.name) !== groupOf(name) || isBind(spec)) return false;
     const mount = notedMount({ name: spec.name, runtimeDirectory });
-    return mount !== undefined && isOf(disk, mount);
+    return mount?.type === "btrfs" && (isOf(disk, mount) || (isHidden && spec.subject === source));
   });
 }
 
 /** The mount is known only by its trace. */
 export const isRenamed = (mount: Mount, owner: Owner): boolean =>
   notedMount(owner)?.id === mount.id && !textOf(noteOf(owner)).startsWith(identityOf(mount));
+
+export const describeOtherSubvolume = ({ at, root }: Mount): string =>
+  `its subvolume has been renamed or replaced, and ${at} still shows the former one, ${root}`;
+
+/** Whether the next mount would show another subvolume, as after the restore of a snapshot. */
+export async function hasOtherSubvolume(
+  resource: Resource,
+  mount: Mount,
+  operation: Operation,
+): Promise<boolean> {
+  if (mount.type !== "btrfs" || isBind(resource)) return false;
+  const options = resource.parameters.options ?? resource.args[3] ?? "";
+  if (/\bsubvol(id)?=/.test(options))
+    return isRenamed(mount, operation) && !showsWhatIsAsked({ ...resource, parameters: { options } }, mount);
+  // Without that program, nobody changes the default.
+  const { output } = await operation.run([
+    "sh",
+    "-c",
+    'btrfs subvolume get-default "$0" 2>/dev/null',
+    mount.at,
+  ]);
+  const [, id] = /^ID (\d+) /.exec(output) ?? [];
+  return id !== undefined && !mount.options.includes(`subvolid=${id}`);
+}
