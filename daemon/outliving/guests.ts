@@ -70,7 +70,9 @@ export function sharedNameFault(groups: readonly GroupSpec[], member: MemberSpec
 /** Any mention counts, because a variable or a function may supply the verb. The short names are also other words. */
 const NAMES_SUPERVISOR =
   /(?<=^|[\s/=.-])(supervisorctl|circusctl)(?= |}|$)|(?<=bin\/|^\s*)(monit|pm2|sv)(?= |$)/;
-const STARTS_NOTHING = / (status|summary|pid|tail|logs|list|ls|check|stop|down|shutdown)( |$)/;
+/** With -I, monit is the server. */
+const STARTS_NOTHING =
+  / (status|summary|pid|tail|logs|list|ls|check|stop|down|shutdown|unmonitor|-v*Iv*)( |$)/;
 
 function supervisorIn(step: string): string | undefined {
   const asked = launcherAskedBy(step);

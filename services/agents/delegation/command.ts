@@ -302,7 +302,6 @@ async function userOf({ spec }: Watched, { unit }: Texts): Promise<string> {
  * unless its text spells them out. Throws if the text shows that it would have a launcher run its service.
  */
 export async function watchDelegation(watched: Watched): Promise<DelegationWatch> {
-  if (!hasSystemd()) return { end: async () => null, isRefusing: () => false };
   const { spec, isAdopted } = watched;
   const { startTimeout } = spec;
   const written = await textsOf(watched);
@@ -325,6 +324,8 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     const fault = await laterGuestIn(commands, spec.isHard === true);
     if (fault !== null) throw wrongHere(fault);
   }
+  // Only systemd's cgroups show whose work a process is.
+  if (!hasSystemd()) return { end: async () => null, isRefusing: () => false };
   const named =
     spec.type === "command" && spec.isGuarded && !isAdopted ? containerNamedBy(spec.command) : null;
   if (named !== null && pathOf(named.engine) === undefined)

@@ -114,7 +114,7 @@ export async function suspectsOfStart(trial: Trial): Promise<Suspects> {
   const asked = (await Promise.all(calls.map(servicesAskedBy)).catch(unanswered)).flat();
   const all = await unitsBegunSince(before, asked);
   const begun = all.filter(({ unit }) => !isTrigger(unit));
-  const script = hasSystemd() ? trial.script : null;
+  const { script } = trial;
   const steps = script === null ? [] : stepsOf(await textWithin(scriptOf([script], "")));
   const texts = [...calls.map((call) => call.join(" ")), ...steps];
   const armedBy = async (call: readonly string[]) =>
@@ -122,7 +122,11 @@ export async function suspectsOfStart(trial: Trial): Promise<Suspects> {
   const armed = [
     ...(await Promise.all(calls.map(armedBy)).catch(unanswered)).flat(),
     // The watcher may miss a call.
-    ...(await unitsArmedBy(unitsStartedBy(steps).filter(isTrigger), calledAt, before).catch(unanswered)),
+    ...(await unitsArmedBy(
+      unitsStartedBy(hasSystemd() ? steps : []).filter(isTrigger),
+      calledAt,
+      before,
+    ).catch(unanswered)),
     ...all.filter((each) => isTrigger(each.unit) && texts.some((text) => asksFor(text, each))),
   ];
   // A second start would only make one more trigger, and the script's stop may end none.
