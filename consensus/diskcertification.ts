@@ -2,10 +2,12 @@
  * Decides whether this node's disk is certified (docs/safety-disks.md, R13). A node whose disk may have
  * forgotten a promise must not vote. It receives the log and waits for certification.
  */
+import { yieldingNode } from "../fencing/jeopardy.ts";
 import { isMember, votersOf } from "./core/config.ts";
 import type { Core } from "./core/core.ts";
 import type { LogIndex, Millis, NodeId } from "./core/types.ts";
 import { committedHere, newerElsewhere } from "./currentvoters.ts";
+import { mountsDisk } from "./ledger/disks.ts";
 import { contradiction, hasForgotten } from "./ledger/stores.ts";
 import type { Incarnation, Ledger, Timing } from "./ledger/types.ts";
 import { byMajority } from "./sessions/arithmetic.ts";
@@ -129,9 +131,17 @@ export class DiskCertification {
   private awaitEndOfCopy(heartbeat: Heartbeat): void {
     const { ledger, tail, liveness } = this.deps;
     const { from, bootId, store } = heartbeat;
-    if (store?.standing === "certified" && doubtOf(ledger, tail, liveness, heartbeat)?.kind === "older")
-      this.countingCopies.set(from, bootId);
+    const isCopy = doubtOf(ledger, tail, liveness, heartbeat)?.kind === "older" || this.outranks(heartbeat);
+    if (store?.standing === "certified" && isCopy) this.countingCopies.set(from, bootId);
     if (this.countingCopies.get(from) !== bootId) this.countingCopies.delete(from);
+  }
+
+  /** A copy that has restarted often enough draws no objection. It shows only as the lesser of two solo nodes. */
+  private outranks({ from, arbitration }: Heartbeat): boolean {
+    const { core, ledger } = this.deps;
+    if (arbitration?.alone == null || !ledger.document?.groups.some(mountsDisk)) return false;
+    const own = { node: core.options.self, term: core.term, commit: core.configurationIndex };
+    return yieldingNode(own, { node: from, ...arbitration.alone }) === from;
   }
 
   confirmedOff(node: NodeId): void {

@@ -328,6 +328,11 @@ export class PairDriver {
 
   // Queries
 
+  /** Why this node serves nothing any more, as the lesser of two solo nodes; or null. */
+  get concession(): string | null {
+    return this.conceded;
+  }
+
   /** Whether this node is solo, and neither its peer nor a ping target has answered this process (R13.4). */
   lacksNetwork(now: Millis): boolean {
     const facts = this.facts(now);

@@ -59,6 +59,7 @@ export function createParts(state: ReplicaState, store: StartedStore | null, now
     view,
     wallClock: () => state.wallClock,
     notReady: (at) => state.whyNotReady(at),
+    concession: (): string | null => pairDriver.concession,
     holdsBack: (commands, from) => levels.holdsBack(commands, from),
   });
   const { origins, apps } = requests;

@@ -30,6 +30,8 @@ export interface RequestsDeps extends ReplicaDeps {
   readonly wallClock: () => number;
   /** Why this node may not report yet that it is ready; null when it may (N1). */
   readonly notReady: (now: Millis) => string | null;
+  /** Why this node grants and renews no lease, although it leads; or null. */
+  readonly concession: () => string | null;
   /** Whether the leader must refuse the commands for the sake of an upgrade. `from` is null for its own. */
   readonly holdsBack: (commands: readonly Command[], from: NodeId | null) => boolean;
 }
@@ -80,6 +82,11 @@ export class Requests {
 
   keepAlive(origin: applications.KeepAliveOrigin, claimed: applications.Claimed, now: Millis): void {
     const { core, idBase, emit } = this.deps;
+    const concession = this.deps.concession();
+    if (concession !== null) {
+      emit(applications.unconfirmed(origin, concession));
+      return;
+    }
     const { leader, role } = core;
     const to = leader === core.options.self ? null : leader;
     const known = { leads: role === "leader", leader: to, idBase };
@@ -148,6 +155,10 @@ export class Requests {
     from: NodeId | null = null,
   ): void {
     const { core, ledger, view, holdsBack } = this.deps;
+    if (this.deps.concession() !== null && commands.some(({ type }) => type === "acquire")) {
+      this.answer(id, { ok: false, reason: "not-leader" });
+      return;
+    }
     if (this.comesEarly(commands, now) || (core.role === "leader" && holdsBack(commands, from))) {
       this.answer(id, { ok: false, reason: "term-changed" }); // The proposer retries.
       return;

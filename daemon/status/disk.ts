@@ -33,7 +33,7 @@ export function describeDisk(disk: DiskStatus, self: NodeId): string | null {
     case "vetting":
       if (disk.copy !== undefined)
         return (
-          `this node waits, because ${disk.copy} has served from an old copy of its disk and may have left a mount. ` +
+          `this node waits, because ${disk.copy} has served from an outdated store and may have left a mount. ` +
           `Reboot ${disk.copy}, or switch it off and run \`leasehold fence confirm ${disk.copy}\`. ` +
           "Do not restart this daemon before that"
         );

@@ -39,6 +39,14 @@ test("risk: when two solo nodes meet, both logs are kept and the smaller history
   const other = [...pair.members.values()].find((member) => member !== gaveUp[0])!;
   assert.ok(other.replica.validUntil > pair.now);
   assert.equal(other.replica.role, "leader");
+  const both = [gaveUp[0]!, other];
+  for (const member of both) pair.give(member, { type: "propose", id: 900, commands: [acquire(1)] });
+  await pair.live(100);
+  assert.deepEqual(
+    both.map(({ outcomes }) => outcomes.get(900)?.ok),
+    [false, true],
+    "an application's lease",
+  );
 });
 
 test("risk: of two solo nodes, the same one gives up after a restart from a snapshot", async () => {
