@@ -273,20 +273,31 @@ function withRecord(
   return [...kept, found];
 }
 
-/** A machine may return under another name, so a removed node's wrong outlet stays wrong for its next owner. */
+/** A machine may return under another name, so what is known against its outlets passes to their next owner. */
 function withoutRemoved(records: readonly OutletRecord[], next: ClusterDocument): readonly OutletRecord[] {
   const isPresent = ({ node }: OutletRecord): boolean => next.nodes.some(({ name }) => name === node);
-  const outlets = next.nodes.flatMap(({ name }) => outletsOf(next, name));
+  const outlets = next.nodes
+    .flatMap(({ name }) => outletsOf(next, name))
+    .flatMap((each) => [each, { ...each, ...lastShotBy(each) }]);
+  // One address may serve several systems, which only their options tell apart.
+  const heirOf = (left: OutletRecord): OutletRecord | undefined => {
+    const alike = outlets.filter(
+      (each) => addressOf(each) === addressOf(left) && plainOutlet(each.outlet) === plainOutlet(left.outlet),
+    );
+    const same = alike.find((each) => each.place === left.place || each.device === left.device);
+    return (
+      same ?? (alike.length === 1 && verdictOn(records, next, alike[0]!) === null ? alike[0] : undefined)
+    );
+  };
   return records
-    .filter((each) => !isPresent(each) && each.finding === "wrong" && each.device !== SETTLED)
-    .reduce((all, left) => {
-      const heir = outlets.find(
-        (each) =>
-          addressOf(each) === addressOf(left) &&
-          plainOutlet(each.outlet) === plainOutlet(left.outlet) &&
-          (each.place === left.place || each.device === left.device),
-      );
-      return heir === undefined ? all.concat(left) : withRecord(all, next, { ...heir, finding: "wrong" });
+    .filter(
+      (each) => !isPresent(each) && ["wrong", "failed"].includes(each.finding) && each.device !== SETTLED,
+    )
+    .reduce<readonly OutletRecord[]>((all, left) => {
+      const heir = heirOf(left);
+      return heir === undefined
+        ? all.concat(left)
+        : withFinding(all, next, { ...heir, finding: left.finding });
     }, records.filter(isPresent));
 }
 

@@ -81,7 +81,7 @@ export async function recallByJournal(parts: NodeParts): Promise<boolean> {
   const shot = await leftOff(fencing.journal, parts.wallClock() - RECALL_MS);
   let isDone = true;
   for (const { name: node, voter, power = [] } of document?.nodes ?? []) {
-    if (!voter || isHeard(parts, node) || !shot.has(node)) continue;
+    if (!voter || isHeard(parts, node) || !(shot.has(node) || fencing.deserted.get(node)?.())) continue;
     // A request that is under way does it itself.
     if (fencing.requested.has(node)) {
       isDone = false;

@@ -7,6 +7,7 @@ import {
   describeInTheWay,
   describeUntested,
   lostBesidePair,
+  reachOf,
   SHOTS_FROM,
 } from "../../consensus/ledger/shots.ts";
 import type { Outlet } from "../../consensus/ledger/types.ts";
@@ -16,7 +17,7 @@ import { proposeAndWait } from "../operations/proposal.ts";
 import { diskOf } from "../status/disk.ts";
 import { streamFailureOf } from "../status/peerstreams.ts";
 import type { Switching } from "./operator.ts";
-import { allOrders } from "./otherorders.ts";
+import { allOrders, HOLD_FIRE } from "./otherorders.ts";
 import { inspectHere, isHeard } from "./outlets.ts";
 
 const POLL_MS = 100;
@@ -124,7 +125,12 @@ async function awaitRecord(switching: Switching): Promise<Millis | string> {
     return now() + JOURNAL_MS;
   const needed = whyNeeded(switching);
   if (needed !== null) return needed;
-  if (ledger.level < SHOTS_FROM) return (await whyCrossing(switching)) ?? now() + JOURNAL_MS;
+  if (ledger.level < SHOTS_FROM) {
+    const until = now() + JOURNAL_MS;
+    const lasts = JOURNAL_MS + reachOf(ledger, node);
+    if (isHeard(parts, node)) await parts.calls?.ask(node, HOLD_FIRE, { lasts }).catch(() => {});
+    return (await whyCrossing(switching)) ?? until;
+  }
   const facts = replica.shotFacts();
   const inTheWay = (): string | null => {
     const others = facts.inTheWay(node);

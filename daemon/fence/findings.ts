@@ -1,5 +1,6 @@
 /** What is known of outlets: the ledger's records, and this node's findings that are not in it yet (F10). */
 
+import { isDeepStrictEqual } from "node:util";
 import type { NodeId } from "../../consensus/core/types.ts";
 import type { FenceDeviceSpec } from "../../consensus/ledger/devices.ts";
 import {
@@ -43,8 +44,16 @@ export class Findings {
   /** By an agent's path: what this node has seen it do. The ledger has only that its outlets are wrong. */
   readonly lies = new Map<string, string>();
 
-  constructor(deps: FindingsDeps) {
+  readonly #save: (failures: readonly OutletRecord[]) => void;
+
+  /** `save` gets the failures that the ledger lacks. In a pair, a node whose shot has failed is fenced next. */
+  constructor(deps: FindingsDeps, save: (failures: readonly OutletRecord[]) => void = () => {}) {
     this.#deps = deps;
+    this.#save = save;
+  }
+
+  restore(failures: readonly OutletRecord[]): void {
+    this.#unrecorded = [...failures, ...this.#unrecorded];
   }
 
   of(node: NodeId, outlet: Outlet): ReturnType<typeof findingOf> {
@@ -123,7 +132,7 @@ export class Findings {
     // A late "on" could end a doubt that is newer. The next reading brings another.
     const isDone = (each: OutletRecord): boolean =>
       sent.includes(each) && (isRecorded || each.finding === "on" || each.finding === "heeded");
-    this.#unrecorded = this.#unrecorded.filter((each) => !isDone(each));
+    this.#keep(this.#unrecorded.filter((each) => !isDone(each)));
     return isRecorded;
   }
 
@@ -196,7 +205,15 @@ export class Findings {
   #add(found: OutletRecord): void {
     const known = this.#all();
     if (withFinding(known, this.#deps.document(), found) === known) return;
-    this.#unrecorded = [...this.#unrecorded.filter((each) => !isSameOutlet(each, found)), found];
+    this.#keep([...this.#unrecorded.filter((each) => !isSameOutlet(each, found)), found]);
+  }
+
+  #keep(unrecorded: readonly OutletRecord[]): void {
+    const failuresIn = (records: readonly OutletRecord[]) =>
+      records.filter(({ finding }) => finding === "failed");
+    if (!isDeepStrictEqual(failuresIn(unrecorded), failuresIn(this.#unrecorded)))
+      this.#save(failuresIn(unrecorded));
+    this.#unrecorded = unrecorded;
   }
 
   #all(): readonly OutletRecord[] {

@@ -1,6 +1,8 @@
 /** Reads this node's journal of shots. An order is one line before the devices act, and one after. */
+
 import { open } from "node:fs/promises";
 import type { FenceRecord } from "../../api/fence.ts";
+import type { OutletRecord } from "../../consensus/ledger/outlets.ts";
 import type { FenceAttempt, Incarnation, Outlet } from "../../consensus/ledger/types.ts";
 import { includes } from "../../fencing/policy.ts";
 import { bootId } from "../../services/agents/storage/kernelfiles.ts";
@@ -27,6 +29,8 @@ interface Line {
   readonly targetBoot?: string | undefined;
   /** An operator wants the node off until it has a later incarnation than this. Null ends that wish (F9). */
   readonly offUpTo?: Incarnation | null;
+  /** The failed shots that the ledger lacks (F10). Such a line is about no single node. */
+  readonly failures?: readonly OutletRecord[];
 }
 
 const TAIL_BYTES = 256 * 1024;
@@ -85,6 +89,9 @@ export const wishesIn = async (path: string): Promise<Map<string, Incarnation | 
   new Map(
     (await linesOf(path)).flatMap(({ node, offUpTo }) => (offUpTo === undefined ? [] : [[node, offUpTo]])),
   );
+
+export const unrecordedFailures = async (path: string): Promise<readonly OutletRecord[]> =>
+  (await linesOf(path)).findLast(({ failures }) => failures)?.failures ?? [];
 
 export interface CutSupplies {
   readonly node: string;

@@ -6,6 +6,8 @@ import { readJournal } from "./journal.ts";
 import { isHeard, namesOf } from "./outlets.ts";
 
 export const ORDERS = "fence-orders";
+/** Tells a node for how long a shot may land on it. */
+export const HOLD_FIRE = "fence-hold-fire";
 
 export interface OrdersAbout {
   readonly node: NodeId;

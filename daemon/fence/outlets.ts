@@ -138,7 +138,7 @@ export async function inspectOutlet(
 }
 
 const describeFailure = (node: NodeId): string =>
-  `did not switch ${node} off at its last order. ` +
+  `did not switch ${node} off when it was told to. ` +
   `Correct what \`leasehold fence history\` names, and prove that: leasehold fence test ${node} --really`;
 
 /** The newest answers, with what is known of each outlet now. A finding does not wait for the next query (F10). */

@@ -19,7 +19,7 @@ import type { FenceDevice } from "../../fencing/port.ts";
 import { bootId } from "../../services/agents/storage/kernelfiles.ts";
 import { Controls, LATE_MS } from "./controls.ts";
 import { Findings, type FindingsDeps } from "./findings.ts";
-import { keyOfOrder, readingsOff } from "./journal.ts";
+import { keyOfOrder, readingsOff, unrecordedFailures } from "./journal.ts";
 import { describeUnread, describeUnrecorded, Readings } from "./readings.ts";
 import { keepWishes, type Wishes } from "./wishes.ts";
 
@@ -78,8 +78,12 @@ export interface Power extends Wishes {
   noteIfRanOn(node: NodeId): readonly Outlet[];
   /** The nodes that an operator's request is switching from here, each with that operator. */
   readonly requested: Map<NodeId, string>;
+  /** Whether another node has been lost during its reboot of each machine, which then needs an "on" (F9). */
+  readonly deserted: Map<NodeId, () => boolean>;
   /** The orders that this process is carrying out, each as its `keyOfOrder`. */
   readonly underWay: readonly string[];
+  /** An operator's shot without a record may land on this machine until then, so the cluster fires none here (F8). */
+  holdFire(until: Millis): void;
   /** When the last off order of this process has ended. The present time while one is under way. */
   shotAt(): Millis;
   /** Never rejects. An operator's order has a `cause`. `trouble` is empty unless a device failed. */
@@ -91,6 +95,7 @@ export interface Power extends Wishes {
 
 /** A timer may fire a little early by another clock. */
 const TIMER_SLACK_MS = 20;
+const HELD_PAUSE_MS = 250;
 const RECORD_MS = 2000;
 
 export function createPower(deps: PowerDeps): Power {
@@ -111,7 +116,7 @@ export function createPower(deps: PowerDeps): Power {
     (error) => log.warn(`the journal of shots cannot be read: ${messageOf(error)}`),
   );
   const underWay: string[] = [];
-  const shots = { underWay: 0, endedAt: Number.NEGATIVE_INFINITY };
+  const shots = { underWay: 0, endedAt: Number.NEGATIVE_INFINITY, heldUntil: Number.NEGATIVE_INFINITY };
   const { keepOff, isKeptOff, ...wishes } = keepWishes(deps, (line) => write(deps, line));
   const staysOff = (node: NodeId): boolean => {
     const ledger = deps.ledger?.();
@@ -125,7 +130,14 @@ export function createPower(deps: PowerDeps): Power {
     const spec = document()?.devices?.find((each) => each.name === name);
     return spec === undefined ? null : { device: openDeviceOf(document()!, spec), timeout: spec.timeout };
   };
-  const findings = new Findings(deps);
+  let saved = Promise.resolve();
+  const findings = new Findings(deps, (failures) => {
+    saved = saved.then(() => write(deps, { action: "status", failures })).catch(() => {});
+  });
+  const restored = unrecordedFailures(journal).then(
+    (failures) => findings.restore(failures),
+    () => {},
+  );
   /** One of two supplies may be off while the node runs. */
   const isLevel = (node: NodeId, outlets: readonly Outlet[]): boolean =>
     (document()?.nodes.find(({ name }) => name === node)?.power ?? []).some((level) =>
@@ -276,13 +288,19 @@ export function createPower(deps: PowerDeps): Power {
     obeyedAt,
     noteIfRanOn,
     requested: new Map(),
+    deserted: new Map(),
     underWay,
     shotAt: () => (shots.underWay > 0 ? now() : shots.endedAt),
+    holdFire(until) {
+      shots.heldUntil = until;
+    },
     isKeptOff,
     keepOff,
     async power(order, cause) {
       const { node, action } = order;
-      await Promise.all([recalled, wishes.recalled]);
+      await Promise.all([recalled, wishes.recalled, restored]);
+      if (action === "off" && cause === undefined && now() < shots.heldUntil)
+        return sleep(HELD_PAUSE_MS, { attempts: [], askedAt: null, trouble: "" });
       if (action === "on" && cause === undefined) await controls.awaitLanding(order.outlets);
       // A revision may drop a device during the queries.
       const targets = () => order.outlets.filter((each) => action === "off" && device(each.device) !== null);
@@ -318,7 +336,7 @@ export function createPower(deps: PowerDeps): Power {
       const unread: Outlet[] = [];
       const sent: Outlet[] = [];
       const asked = document();
-      const wasUp = now() - (deps.heardAt?.(node) ?? Number.NEGATIVE_INFINITY) < LATE_MS;
+      const beganAt = now();
       const isUnreadOff = (): boolean => outlets.every((each) => includes(unread, each));
       const troubleOf = (attempts: readonly FenceAttempt[] = []): string =>
         [...new Set(attempts.filter(({ accepted }) => !accepted).map((each) => each.device))]
@@ -371,7 +389,7 @@ export function createPower(deps: PowerDeps): Power {
       findings.noteShot(
         node,
         attempts.filter((each) => includes(sent, each)),
-        wasUp,
+        (deps.heardAt?.(node) ?? Number.NEGATIVE_INFINITY) > beganAt,
         asked,
       );
       const before = readingsOf(node);
@@ -387,6 +405,7 @@ export function createPower(deps: PowerDeps): Power {
         { node, action, attempts },
         `power ${action} of ${node} was asked${off}${trouble && ` (${trouble})`}`,
       );
+      await saved;
       return { attempts, askedAt, trouble };
     },
   };

@@ -16,7 +16,7 @@ import { readJournal } from "./journal.ts";
 import { awaitRecordedShot, watchSecondShot } from "./lateshots.ts";
 import { LYING_VERSION, lyingVersionOf } from "./liars.ts";
 import type { Switching } from "./operator.ts";
-import { ORDERS, ownOrders } from "./otherorders.ts";
+import { HOLD_FIRE, ORDERS, ownOrders } from "./otherorders.ts";
 import { INSPECT, inspectForPeer, isHeard, namesOf } from "./outlets.ts";
 import { testByReading, testBySwitching } from "./outlettest.ts";
 import {
@@ -83,6 +83,9 @@ export class FenceRequests {
     calls?.serve(INSPECT, (_from, outlet) => inspectForPeer(parts, outlet as Outlet));
     calls?.serve(LYING_VERSION, (_from, outlet) => lyingVersionOf(replica.ledger.document, outlet as Outlet));
     calls?.serve(JOURNAL, () => readJournal(fencing.journal, self, fencing.underWay));
+    calls?.serve(HOLD_FIRE, (_from, body) =>
+      fencing.holdFire(parts.now() + (body as { lasts: number }).lasts),
+    );
     calls?.serve(ORDERS, () => ownOrders(parts));
     calls?.serve(WITHDRAW, (_from, body) => {
       const { node, by } = body as { node: NodeId; by: string };
@@ -112,6 +115,7 @@ export class FenceRequests {
       // A machine that boots while the order is on its way has not come back.
       const until = isPending === true ? parts.now() + PENDING_MS : 0;
       const isWished = (): boolean => parts.now() < until || newestOf(replica.liveness, node) === target;
+      fencing.deserted.set(node, () => keep === true && isPending === false && isWished() && isDeserted());
       return fencing.keepOff(
         node,
         () => keep === true && isWished() && !isDeserted(),

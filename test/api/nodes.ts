@@ -139,6 +139,8 @@ function open(
       findings: new Findings({ document: () => null }),
       controls: { noteOff: () => {} },
       obeyedAt: new Map(),
+      holdFire() {},
+      deserted: new Map(),
       keepOff: async () => {},
       isKeptOff: () => false,
       readAsOff: new Map(),

@@ -305,3 +305,14 @@ test("F9: below level 4, an operator's --off binds the successor's next daemon, 
     assert.equal(state.isOn, true, end);
   }
 });
+
+test("F9: a node without a majority completes the reboot that a lost node had announced", async (t) => {
+  const { state, boot } = await rack(t);
+  const parts = boot();
+  state.isOn = false;
+  for (const isDeserted of [false, true]) {
+    parts.fencing.deserted.set(alpha, () => isDeserted);
+    await recallByJournal(parts);
+    assert.equal(state.isOn, isDeserted);
+  }
+});

@@ -111,7 +111,7 @@ test("F10: a test that cannot switch an outlet off ends its pass, and is named u
   const switching = { parts, node: alpha, levels: [[outlet]], cause: {}, ...ATTENDED };
   await assert.rejects(switchOff(switching as unknown as Switching), /no device has shown/);
   assert.equal(findings.of(alpha, outlet), null);
-  assert.match(untriedWarnings(parts).join(), /did not switch alpha off at its last order/);
+  assert.match(untriedWarnings(parts).join(), /did not switch alpha off when it was told to/);
   await findings.note(alpha, [outlet], "proven");
   assert.deepEqual(untriedWarnings(parts), []);
 });
@@ -252,7 +252,15 @@ test("F10: no takeover is promised by an outlet that has stayed on after a shot,
   assert.match(outletsNow(parts)[0]?.trouble ?? "", /did not switch alpha off/);
   assert.equal(parts.fencing.findings.of(alpha, outlet), "proven");
   await pdu.behave({ type: "obeys", delay: 0 });
+  const next = boot().fencing;
   state.heardAt = parts.now();
+  await next.power(order);
+  assert.equal(
+    next.findings.failed().length,
+    1,
+    "the next daemon knows, and a silent node may have been off",
+  );
+  state.heardAt = parts.now() + 60_000;
   await parts.fencing.power(order);
   assert.equal(outletsNow(parts)[0]?.trouble, undefined);
 });
@@ -267,4 +275,14 @@ test("F3: with known outlets, the cluster's proof about a bystander excuses it",
   ledger.shots.set(alpha, {} as never);
   ledger.stops.push({ node: alpha, kind: "fenced", index: ledger.applied + 1 } as never);
   assert.deepEqual(await silenced(0), []);
+});
+
+test("F8: a node that is told of a shot at it holds the cluster's fire", async (t) => {
+  const { state, boot } = await rack(t);
+  const { fencing, now } = boot();
+  for (const lasts of [60_000, 0]) {
+    fencing.holdFire(now() + lasts);
+    await fencing.power(order);
+    assert.equal(state.isOn, lasts > 0);
+  }
 });

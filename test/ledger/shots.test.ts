@@ -9,6 +9,8 @@ import {
   carriedInto,
   type Finding,
   findingOf,
+  hasFailed,
+  lastShotBy,
   proofsOf,
   recordOf,
   recordOutlet,
@@ -166,17 +168,20 @@ test("F10: doubt also follows a new name, and then a new address", () => {
   assert.equal(known(), "proven");
 });
 
-test("F10: a wrong outlet stays wrong when its machine returns under another name", () => {
+test("F10: what is known against an outlet stays when its machine and its device get other names", () => {
   const { ledger, find } = cluster(3);
   find("wrong");
-  const outlet = { device: "pdu", outlet: "1" };
+  const outlet = { device: "rack", outlet: "1" };
+  ledger.outlets = ledger.outlets.concat(
+    recordOf(ledger.document, a, lastShotBy({ ...outlet, device: "pdu" }), "failed"),
+  );
   const [first, ...rest] = ledger.document!.nodes;
   const without = { ...ledger.document!, nodes: rest };
-  const renamed = { ...without, nodes: [...rest, { ...first!, name: d, power: [[outlet]] }] };
-  assert.equal(
-    findingOf(carriedInto(carriedInto(ledger.outlets, without), renamed), renamed, d, outlet),
-    "wrong",
-  );
+  const devices = without.devices!.map((each) => ({ ...each, name: "rack", passwordFile: "/etc/rack" }));
+  const renamed = { ...without, devices, nodes: [...rest, { ...first!, name: d, power: [[outlet]] }] };
+  const records = carriedInto(carriedInto(ledger.outlets, without), renamed);
+  assert.equal(findingOf(records, renamed, d, outlet), "wrong");
+  assert.ok(hasFailed(records, recordOf(renamed, d, lastShotBy(outlet), "failed")));
 });
 
 test("F10: another spelling of an outlet ends no doubt", () => {
