@@ -299,8 +299,8 @@ export function createPower(deps: PowerDeps): Power {
     async power(order, cause) {
       const { node, action } = order;
       await Promise.all([recalled, wishes.recalled, restored]);
-      if (action === "off" && cause === undefined && now() < shots.heldUntil)
-        return sleep(HELD_PAUSE_MS, { attempts: [], askedAt: null, trouble: "" });
+      const isHeld = (): boolean => action === "off" && cause === undefined && now() < shots.heldUntil;
+      if (isHeld()) return sleep(HELD_PAUSE_MS, { attempts: [], askedAt: null, trouble: "" });
       if (action === "on" && cause === undefined) await controls.awaitLanding(order.outlets);
       // A revision may drop a device during the queries.
       const targets = () => order.outlets.filter((each) => action === "off" && device(each.device) !== null);
@@ -308,7 +308,7 @@ export function createPower(deps: PowerDeps): Power {
       const isBarred = cause === undefined && targets().some((outlet) => readings.lacks(node, outlet));
       if (action === "off" && !isBarred) {
         await Promise.all(targets().map((outlet) => controls.prepare(node, outlet, device(outlet.device)!)));
-        if (now() > order.until) return { attempts: [], askedAt: null, trouble: "" };
+        if (now() > order.until || isHeld()) return { attempts: [], askedAt: null, trouble: "" };
       }
       noteIfRanOn(node);
       // The earlier readings are on record, and may be of settings that were corrected for this test.
