@@ -148,7 +148,7 @@ export async function hasOtherSubvolume(
 ): Promise<boolean> {
   if (mount.type !== "btrfs" || isBind(resource)) return false;
   const options = resource.parameters.options ?? resource.args[3] ?? "";
-  if (/\bsubvol(id)?=/.test(options))
+  if (/\b(subvol(id)?|subdir)=/.test(options))
     return isRenamed(mount, operation) && !showsWhatIsAsked({ ...resource, parameters: { options } }, mount);
   // Without that program, nobody changes the default.
   const { output } = await operation.run([
