@@ -37,6 +37,9 @@ function trialsOf(spec: FenceDeviceSpec) {
   return { patience: spec.timeout, ...(digest && { digest }) };
 }
 
+/** Gets the failed and wrong outlets that the ledger lacks. */
+type Save = (failures: readonly OutletRecord[]) => Promise<void>;
+
 export class Findings {
   readonly #deps: FindingsDeps;
   /** Oldest first. */
@@ -44,10 +47,12 @@ export class Findings {
   /** By an agent's path: what this node has seen it do. The ledger has only that its outlets are wrong. */
   readonly lies = new Map<string, string>();
 
-  readonly #save: (failures: readonly OutletRecord[]) => void;
+  readonly #save: Save;
+  /** Resolves when the last of them are saved, or cannot be. */
+  saved = Promise.resolve();
 
-  /** `save` gets the failures that the ledger lacks. In a pair, a node whose shot has failed is fenced next. */
-  constructor(deps: FindingsDeps, save: (failures: readonly OutletRecord[]) => void = () => {}) {
+  /** In a pair, a node whose shot has failed is fenced next, before it can commit that. */
+  constructor(deps: FindingsDeps, save: Save = async () => {}) {
     this.#deps = deps;
     this.#save = save;
   }
@@ -97,7 +102,7 @@ export class Findings {
       for (const other of suppliesBeside(asked, node, outlet))
         if (!isOfLiar(outlet) || this.#isUntestedSupply(node, other))
           this.#add(recordOf(asked, node, other, "wrong"));
-    return this.record();
+    return this.record().finally(() => this.saved);
   }
 
   /** A device may answer queries, and refuse to switch. Unless the node `wasUp`, an "off" does not show otherwise. */
@@ -210,9 +215,9 @@ export class Findings {
 
   #keep(unrecorded: readonly OutletRecord[]): void {
     const failuresIn = (records: readonly OutletRecord[]) =>
-      records.filter(({ finding }) => finding === "failed");
+      records.filter(({ finding }) => finding === "failed" || finding === "wrong");
     if (!isDeepStrictEqual(failuresIn(unrecorded), failuresIn(this.#unrecorded)))
-      this.#save(failuresIn(unrecorded));
+      this.saved = this.saved.then(() => this.#save(failuresIn(unrecorded))).catch(() => {});
     this.#unrecorded = unrecorded;
   }
 

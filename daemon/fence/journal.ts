@@ -29,7 +29,7 @@ interface Line {
   readonly targetBoot?: string | undefined;
   /** An operator wants the node off until it has a later incarnation than this. Null ends that wish (F9). */
   readonly offUpTo?: Incarnation | null;
-  /** The failed shots that the ledger lacks (F10). Such a line is about no single node. */
+  /** The failed and wrong outlets that the ledger lacks (F10). Such a line is about no single node. */
   readonly failures?: readonly OutletRecord[];
 }
 

@@ -130,10 +130,7 @@ export function createPower(deps: PowerDeps): Power {
     const spec = document()?.devices?.find((each) => each.name === name);
     return spec === undefined ? null : { device: openDeviceOf(document()!, spec), timeout: spec.timeout };
   };
-  let saved = Promise.resolve();
-  const findings = new Findings(deps, (failures) => {
-    saved = saved.then(() => write(deps, { action: "status", failures })).catch(() => {});
-  });
+  const findings = new Findings(deps, (failures) => write(deps, { action: "status", failures }));
   const restored = unrecordedFailures(journal).then(
     (failures) => findings.restore(failures),
     () => {},
@@ -405,7 +402,7 @@ export function createPower(deps: PowerDeps): Power {
         { node, action, attempts },
         `power ${action} of ${node} was asked${off}${trouble && ` (${trouble})`}`,
       );
-      await saved;
+      await findings.saved;
       return { attempts, askedAt, trouble };
     },
   };

@@ -1,4 +1,5 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
@@ -38,7 +39,8 @@ export async function rack(t: TestContext) {
     { 1: alpha },
     { isOn: () => state.isOn, powerCut: turn(false), powerOn: turn(true) },
   );
-  t.after(() => pdu.close().then(() => rmSync(folder, { recursive: true })));
+  // A finding may still be on its way to the journal.
+  t.after(() => pdu.close().then(() => rm(folder, { recursive: true, maxRetries: 5 })));
   const ledger = createLedger();
   ledger.document = document({
     nodes: document().nodes.map((node) => (node.name === alpha ? { ...node, power: [[outlet]] } : node)),

@@ -265,6 +265,13 @@ test("F10: no takeover is promised by an outlet that has stayed on after a shot,
   assert.equal(outletsNow(parts)[0]?.trouble, undefined);
 });
 
+test("F10: a wrong outlet that the ledger lacks is not fired by after a restart", async (t) => {
+  const { state, boot } = await rack(t);
+  await boot().fencing.findings.note(alpha, [outlet], "wrong");
+  await boot().fencing.power(order);
+  assert.equal(state.isOn, true);
+});
+
 test("F3: with known outlets, the cluster's proof about a bystander excuses it", async (t) => {
   const { ledger, boot } = await rack(t);
   const parts = boot();
