@@ -21,7 +21,7 @@ import {
 } from "../fencing/pair.ts";
 import { findsSplit, handOverPair, PAIR_HANDOVER_FROM, type PairHandover } from "../fencing/pair-handover.ts";
 import type { PairAct, PairFacts, PairPhase } from "../fencing/pairfacts.ts";
-import { judgeShotNow, turnOf, whyShotsMayCross } from "../fencing/pairshots.ts";
+import { judgeShotNow, recallActs, turnOf, whyShotsMayCross } from "../fencing/pairshots.ts";
 import {
   createPair,
   eligibleNow,
@@ -44,6 +44,7 @@ import { asksSurrender, describeIpStack, LET_GO, onIpTraffic, ownIpReport } from
 import { refuse, type Verdict } from "../fencing/types.ts";
 import type { LogIndex, Millis, NodeId, Term } from "./core/types.ts";
 import { servesOn } from "./jeopardy.ts";
+import { switchesOn } from "./ledger/fencepolicy.ts";
 import { currentSession } from "./ledger/query.ts";
 import { reachOf } from "./ledger/shots.ts";
 import type { Command, Incarnation, Outlet } from "./ledger/types.ts";
@@ -137,10 +138,10 @@ export class PairDriver {
       return;
     }
     const facts = this.facts(now);
+    if (event.type === "powered") onPowerReport(this.pair, event, facts, now);
     if (facts === null) return;
     if (event.type === "probed") onPings(this.pair, event.answers, facts);
     else if (event.type === "listened") onIpTraffic(this.pair, event.heard, now);
-    else onPowerReport(this.pair, event, facts, now);
   }
 
   late(by: Millis, now: Millis): void {
@@ -239,12 +240,16 @@ export class PairDriver {
     this.resumeSplit(now);
     const facts = this.facts(now);
     const acts = facts === null ? [] : considerPair(this.pair, facts, now);
+    if (facts === null || phaseOf(this.pair, facts, now) === "off") {
+      const { document } = this.deps.ledger;
+      acts.push(...recallActs(this.pair, switchesOn(document) && document?.arbitration?.switchOn !== false));
+    }
     return this.hasLeftStore ? acts.filter(({ type }) => type === "probe") : acts;
   }
 
   private perform(act: PairAct, now: Millis): void {
     const { core, emit, step, propose, proposeTask, ledger } = this.deps;
-    const peer = this.view.peer();
+    const peer = this.other;
     if (peer === null) return;
     switch (act.type) {
       case "probe":

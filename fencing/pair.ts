@@ -124,12 +124,13 @@ export function onPowerReport(
     readonly attempts: readonly FenceAttempt[];
     readonly askedAt: Millis | null;
   },
-  facts: PairFacts,
+  facts: PairFacts | null,
   now: Millis,
 ): void {
   const { underway } = pair;
   if (underway?.id !== answer.id) return;
   pair.underway = null;
+  if (facts === null) return;
   if (underway.action === "on") {
     if (pair.toSwitchOn !== null && answer.attempts.every(({ accepted }) => accepted)) pair.toSwitchOn = null;
     return;
@@ -269,10 +270,13 @@ function noticedAt(pair: Pair, facts: PairFacts, now: Millis): Millis {
 function settleApart(pair: Pair, phase: PairPhase): void {
   pair.apartSince = null;
   pair.readsAsOff = false;
-  pair.staysOff = false;
+  if (phase !== "off") pair.staysOff = false;
   if (phase !== "together") pair.splits = NO_SPLITS;
   if (phase !== "together") pair.overdue.clear();
-  if (phase === "alone") return;
+  if (phase === "alone") {
+    pair.fired = [];
+    return;
+  }
   // Contact voids evidence (R1), so this evidence is newer. The silence is just too short for a split yet.
   if (phase === "together" && pair.evidence !== null) return;
   pair.results.clear();
@@ -280,6 +284,7 @@ function settleApart(pair: Pair, phase: PairPhase): void {
   pair.attempts = [];
   pair.bystanders = [];
   if (phase === "together") {
+    if (pair.underway === null) pair.fired = [];
     pair.evidence = null;
     pair.proven = null;
     pair.toSwitchOn = null;

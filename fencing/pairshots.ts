@@ -68,11 +68,21 @@ export function shotActs(pair: Pair, facts: PairFacts, now: Millis): PairAct[] {
   if (step.type === "run") {
     const outlets = facts.levels.flat().filter((each) => step.devices.includes(keyOf(each)));
     pair.bystanders = facts.bystanders?.() ?? [];
+    pair.fired = [...pair.fired.filter((each) => !includes(outlets, each)), ...outlets];
     return [power(pair, "off", outlets, turn.at)];
   }
   // All device levels failed. Start again at the first, up to the shot limit.
   if (step.type === "failed") pair.results.clear();
   return [];
+}
+
+/** A change of the voters has overtaken the shot. This node cannot go solo now, and needs the peer's vote (F9). */
+export function recallActs(pair: Pair, maySwitchOn: boolean): PairAct[] {
+  const { fired, underway, staysOff } = pair;
+  if (fired.length === 0 || underway !== null) return [];
+  pair.fired = [];
+  pair.evidence = null;
+  return maySwitchOn && !staysOff ? [power(pair, "on", fired, Number.MAX_SAFE_INTEGER)] : [];
 }
 
 const plansOf = ({ levels }: PairFacts) =>

@@ -71,6 +71,8 @@ export interface Pair {
   /** The outlets and incarnation that the last shot verified as off. A late packet does not clear it. */
   shown: { readonly outlets: readonly Outlet[]; readonly incarnation: Incarnation } | null;
   shots: Shot[];
+  /** The outlets that this node has fired by, until it is solo or the peer has outlived that (F9). */
+  fired: readonly Outlet[];
   /** By the index of the device level. It outlasts its split, as the shot does. */
   readonly overdue: Map<number, Overdue>;
   /** The further nodes as they were at the last shot of this split, or else at its start (F3). */
@@ -120,6 +122,7 @@ export const createPair = (now: Millis): Pair => ({
   recheck: null,
   shown: null,
   shots: [],
+  fired: [],
   overdue: new Map(),
   bystanders: [],
   readsAsOff: false,
