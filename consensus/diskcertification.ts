@@ -24,7 +24,11 @@ export interface StartedStore {
   readonly vetted: number;
   /** From outside the store: the newest configuration in which this machine has seen other nodes vote (R13.6). */
   readonly othersVotedAt?: LogIndex | undefined;
+  /** From outside the store: the old copies for whose end an earlier process was waiting (R13.4). */
+  readonly awaitedCopies?: AwaitedCopies;
 }
+
+export type AwaitedCopies = readonly (readonly [node: NodeId, bootId: string])[];
 
 export type DiskStatus =
   | { readonly type: "certified" }
@@ -83,7 +87,7 @@ export class DiskCertification {
   private listened: Millis = 0;
   private withoutNetwork: Millis = 0;
   /** Each with its boot id. */
-  private readonly countingCopies = new Map<NodeId, string>();
+  private readonly countingCopies: Map<NodeId, string>;
   private lastBeatAt: Millis | null = null;
   private reportVotersUntil: Millis = Number.NEGATIVE_INFINITY;
   private epochHeard: { readonly epoch: number; readonly by: NodeId } | null = null;
@@ -93,6 +97,7 @@ export class DiskCertification {
 
   constructor(deps: DiskCertificationDeps) {
     this.deps = deps;
+    this.countingCopies = new Map(deps.core.votesAlone ? deps.store?.awaitedCopies : []);
     this.admitted = deps.store?.blank !== true;
     this.founderList = [...deps.founders].sort().join(",");
     const { blank = true, vetted = 0 } = deps.store ?? {};
@@ -142,6 +147,10 @@ export class DiskCertification {
     if (arbitration?.alone == null || !ledger.document?.groups.some(mountsDisk)) return false;
     const own = { node: core.options.self, term: core.term, commit: core.configurationIndex };
     return yieldingNode(own, { node: from, ...arbitration.alone }) === from;
+  }
+
+  get awaitedCopies(): AwaitedCopies {
+    return this.recorded ? [] : [...this.countingCopies];
   }
 
   confirmedOff(node: NodeId): void {
@@ -320,7 +329,8 @@ export class DiskCertification {
     const { core, ledger, liveness, continues, vettedBefore, timing } = this.deps;
     const { self } = core.options;
     if (vettedBefore) return true;
-    if (!continues && this.countingCopies.size > 0) return false;
+    const hasServed = continues && !this.deps.store?.awaitedCopies?.length;
+    if (!hasServed && this.countingCopies.size > 0) return false;
     if (core.votesAlone && !continues && this.listened < LISTEN_HEARTBEATS * timing().heartbeat) return false;
     const vets = (node: NodeId): boolean => {
       const heard = heardOf(liveness, node);

@@ -197,6 +197,9 @@ export class Replica {
   get othersVotedAt(): LogIndex | null {
     return this.certification.othersVotedAt;
   }
+  get awaitedCopies(): DiskCertification["awaitedCopies"] {
+    return this.certification.awaitedCopies;
+  }
   /** Whether this node listens to a member of the cluster that it does not know. */
   mayCall(caller: NodeId): boolean {
     return mayCall(this.core, this.ledger, caller);

@@ -12,7 +12,7 @@ import { loadSecretFile } from "../../identity/secrets.ts";
 import { knownKeys } from "../keys/stored.ts";
 import { followPeers } from "../peers.ts";
 import type { StartDeps, Storage, Transports } from "../start/open.ts";
-import { recordOthersVoted } from "../storage/copies.ts";
+import { recordAwaitedCopies, recordOthersVoted } from "../storage/copies.ts";
 import { isAhead } from "../storage/replay.ts";
 import { KeyExchange } from "./keyexchange.ts";
 import { NodeAddresses } from "./nodeaddresses.ts";
@@ -67,9 +67,11 @@ export function followPaths(deps: StartDeps, storage: Storage, replica: Replica,
   const onChange = (listener: () => void) => loop.onChange(listener);
   const known = knownKeys(storage.contents.entries);
   const recordVoters = recordOthersVoted(file.secrets, (text) => deps.note("warn", text));
+  const recordCopies = recordAwaitedCopies(file.data, (text) => deps.note("warn", text));
   const stops = [
     onChange(follow),
     onChange(() => recordVoters(replica.othersVotedAt)),
+    onChange(() => recordCopies(replica.awaitedCopies)),
     followPeers(storage.document, replica, onChange, transports, callers, addresses, known),
   ];
   const stop = (): void => {

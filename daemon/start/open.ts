@@ -48,7 +48,7 @@ import type { AskGroups } from "../status/holders.ts";
 import { PeerCounters } from "../status/peercounters.ts";
 import { restoreActiveMembers } from "../storage/activemembers.ts";
 import { openAudit } from "../storage/audit.ts";
-import { claimForMachine, readOthersVoted } from "../storage/copies.ts";
+import { claimForMachine, readAwaitedCopies, readOthersVoted } from "../storage/copies.ts";
 import { COMPACTION } from "../storage/snapshots.ts";
 import { storedStateOf } from "../storage/storedstate.ts";
 import { envelopesOf } from "../twonodes/fencing.ts";
@@ -134,7 +134,11 @@ export function restoreReplica({ file, bootId, inherited }: StartDeps, storage: 
       entries: contents.entries,
       snapshot: restored,
       base: contents.base,
-      store: { ...contents.identity, othersVotedAt: readOthersVoted(file.secrets) },
+      store: {
+        ...contents.identity,
+        othersVotedAt: readOthersVoted(file.secrets),
+        awaitedCopies: readAwaitedCopies(file.data),
+      },
       configuration,
     },
     bootNow(),

@@ -1,14 +1,17 @@
-/** Two records outside the store, which show that it is a copy when no other node can tell (R13.6, R13.7). */
+/** Records outside the store, about copies of it or of a peer's that no other node reports (R13.4, R13.6, R13.7). */
+
 import { readFileSync } from "node:fs";
 import { open, rename } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import type { LogIndex } from "../../consensus/core/types.ts";
+import type { LogIndex, NodeId } from "../../consensus/core/types.ts";
+import type { AwaitedCopies } from "../../consensus/diskcertification.ts";
 import { LeaseholdError, messageOf } from "../../errors.ts";
 
 /** The firmware's id of this machine. A hypervisor gives a clone another one. */
 const HARDWARE_ID = "/sys/class/dmi/id/product_uuid";
 
 const votersFile = (secrets: string): string => join(secrets, "other-voters");
+const copiesFile = (data: string): string => join(data, "old-copies");
 
 function read(path: string): string | null {
   try {
@@ -37,23 +40,42 @@ export function readOthersVoted(secrets: string): LogIndex | undefined {
   return text !== null && /^\d{1,15}$/.test(text) ? (Number(text) as LogIndex) : undefined;
 }
 
-/** Returns a function that records such an index, unless it is null or recorded. */
+/** Returns a function that saves each text that differs from the last. */
+function recorder(path: string, purpose: string, warn: (text: string) => void): (text: string) => void {
+  let recorded = read(path) ?? "";
+  let saving = Promise.resolve();
+  const failed = (error: unknown): void =>
+    warn(`${path} cannot be written: ${messageOf(error)}. Make that directory writable, so that ${purpose}`);
+  return (text) => {
+    if (text === recorded) return;
+    recorded = text;
+    saving = saving.then(() => save(path, text)).catch(failed);
+  };
+}
+
+/** Returns a function that records such an index, unless it is null. */
 export function recordOthersVoted(
   secrets: string,
   warn: (text: string) => void,
 ): (index: LogIndex | null) => void {
-  let recorded = readOthersVoted(secrets);
-  let saving = Promise.resolve();
-  const failed = (error: unknown): void =>
-    warn(
-      `${votersFile(secrets)} cannot be written: ${messageOf(error)}. Make that directory writable, ` +
-        "so that an old copy of the store cannot serve alone",
-    );
+  const record = recorder(votersFile(secrets), "an old copy of the store cannot serve alone", warn);
   return (index) => {
-    if (index === null || index === recorded) return;
-    recorded = index;
-    saving = saving.then(() => save(votersFile(secrets), `${index}`)).catch(failed);
+    if (index !== null) record(`${index}`);
   };
+}
+
+export const readAwaitedCopies = (data: string): AwaitedCopies =>
+  [...(read(copiesFile(data)) ?? "").matchAll(/^(\S+) (.*)$/gm)].map(([, node, boot]) => [
+    node as NodeId,
+    boot!,
+  ]);
+
+export function recordAwaitedCopies(
+  data: string,
+  warn: (text: string) => void,
+): (copies: AwaitedCopies) => void {
+  const record = recorder(copiesFile(data), "a restart does not end the wait for an old copy", warn);
+  return (copies) => record(copies.map((each) => each.join(" ")).join("\n"));
 }
 
 /** Kernels and firmware have changed the case and the byte order of one machine's id. */

@@ -1,4 +1,5 @@
 /** The records outside the store that reveal a copy of it. */
+
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -6,10 +7,17 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { logIndex, nodeId, term } from "../../consensus/core/types.ts";
+import type { AwaitedCopies } from "../../consensus/diskcertification.ts";
 import { incarnation } from "../../consensus/ledger/types.ts";
 import { createReplica } from "../../consensus/replica.ts";
 import { coreOptionsOf } from "../../daemon/start/open.ts";
-import { claimForMachine, readOthersVoted, recordOthersVoted } from "../../daemon/storage/copies.ts";
+import {
+  claimForMachine,
+  readAwaitedCopies,
+  readOthersVoted,
+  recordAwaitedCopies,
+  recordOthersVoted,
+} from "../../daemon/storage/copies.ts";
 import { createPlanner } from "../../services/placement/planner.ts";
 import { TIMING } from "../replica/group.ts";
 
@@ -17,7 +25,7 @@ const folder = mkdtempSync(join(tmpdir(), "leasehold-copies-"));
 after(() => rmSync(folder, { recursive: true, force: true }));
 
 /** A node that no other node answers. With `aloneSince`, that entry of its log makes it the only voter. */
-function startCutOff(aloneSince: number | null, othersVotedAt?: number) {
+function startCutOff(aloneSince: number | null, othersVotedAt?: number, awaitedCopies: AwaitedCopies = []) {
   const self = nodeId("n1");
   const configuration = { voters: [self], outgoing: null, learners: [] };
   const entries = Array.from({ length: aloneSince ?? 0 }, (_, at) => ({
@@ -47,6 +55,7 @@ function startCutOff(aloneSince: number | null, othersVotedAt?: number) {
         generation: "g",
         blank: aloneSince === null,
         vetted: 0,
+        awaitedCopies,
         othersVotedAt: othersVotedAt === undefined ? undefined : logIndex(othersVotedAt),
       },
     },
@@ -62,6 +71,16 @@ test("R13.6: a store from before other nodes voted does not count alone, and a l
   assert.equal(startCutOff(3), "counts");
   assert.equal(startCutOff(3, 5), "old-image");
   assert.equal(startCutOff(7, 5), "counts");
+});
+
+test("R13.4: a restart does not end the wait for an old copy", async () => {
+  const record = recordAwaitedCopies(folder, assert.fail);
+  record([[nodeId("n2"), "its-boot"]]);
+  while (readAwaitedCopies(folder).length === 0) await sleep(5);
+  assert.equal(startCutOff(3, undefined, readAwaitedCopies(folder)), "vetting");
+  record([]);
+  while (readAwaitedCopies(folder).length > 0) await sleep(5);
+  assert.equal(startCutOff(3, undefined, readAwaitedCopies(folder)), "counts");
 });
 
 test("R13.6: a wiped first node founds no second cluster", () => {
