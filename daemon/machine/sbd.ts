@@ -43,12 +43,15 @@ export function readsSlots(
   );
 }
 
+const WATCH = /sbd.* watch\b/i;
 const OPTION = /(?:^|[\s=])-[czDPRWv]*(?:([ZT])|I *(\S+))/g;
 
 /** `steps` start sbd or set its variables, and `dump` is the header of its disk. Pure. */
 export function optionFault(steps: readonly string[], dump: string, settle: Millis): string | null {
   const timeOf = (name: string) => Number(new RegExp(`\\(${name}\\)\\s*:\\s*(\\d+)`).exec(dump)?.[1]);
-  const relevant = steps.filter((step) => /sbd.* watch\b|^\s*(export +)?\w+=/.test(step));
+  if (!steps.some((step) => WATCH.test(step)))
+    return "no unit shows the options of this sbd, so its reset may come late; put sbd watch into an ExecStart=";
+  const relevant = steps.filter((step) => WATCH.test(step) || /^\s*(export +)?\w+=/.test(step));
   for (const [, flag, read] of relevant.join("\n").matchAll(OPTION)) {
     if (flag !== undefined)
       return `sbd runs with -${flag}, so its reset may come late or never; restart it without that`;
@@ -86,7 +89,6 @@ export function thisSbd(): Sbd {
         const name = await unit();
         start = { pid: pids[0], steps: name === undefined ? [] : await startStepsOf(name), dump: "" };
       }
-      if (start.steps.length === 0) return null;
       for (const disk of disksOfSbd) start.dump ||= await askSbd(disk, "dump").catch(() => "");
       return optionFault(start.steps, start.dump, settle);
     },

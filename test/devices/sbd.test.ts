@@ -13,7 +13,11 @@ const DUMP =
 const faultOf = (text: string, settle = 10_000) => optionFault(stepsOf(text), DUMP, settle) ?? "";
 
 test("R8: settle must cover the time that sbd waits for a read", () => {
-  for (const text of ["/usr/sbin/sbd -d /dev/x -I 60 watch", "sbd watch -vI60", 'SBD_OPTS="-I 60"']) {
+  for (const text of [
+    "/usr/sbin/sbd -d /dev/x -I 60 watch",
+    "sbd watch -vI60",
+    'SBD_OPTS="-I 60"\nsbd $SBD_OPTS watch',
+  ]) {
     assert.match(faultOf(text), /by 67s; set settle/);
     assert.equal(faultOf(text, 67_000), "");
   }
@@ -23,6 +27,7 @@ test("R8: settle must cover the time that sbd waits for a read", () => {
 
 test("R8: an sbd that may not reset its machine gives no proof", () => {
   for (const flag of ["-ZZ", "-T"]) assert.match(faultOf(`sbd ${flag} watch`), /restart it without/);
+  for (const text of ["", "/usr/sbin/sshd -D"]) assert.match(faultOf(text), /no unit shows the options/);
 });
 
 test("R8: sbd must hold a watchdog, and read the node's slot on the device's disks alone", () => {
