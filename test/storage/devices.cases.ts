@@ -112,6 +112,21 @@ test("X6: a link outside /dev and an image are disks too", async () => {
   }
 });
 
+test("X6: a member fails when another file takes the place of its image", async () => {
+  await sh("truncate -s 16M swapped.img; mkfs.ext4 -q swapped.img; cp swapped.img backup.img");
+  const member = resource(
+    "swapped.data",
+    "filesystem",
+    `${folder}/swapped.img`,
+    { at: `${folder}/swapped.data` },
+    100,
+  );
+  await start(member);
+  await sh("mv backup.img swapped.img");
+  assert.match(await until("its failure", PATIENCE_MS, 50, () => exits[0] ?? null), /image has been renamed/);
+  await stop(member);
+});
+
 test("X6: a mount of only a folder of the disk is not taken over", async () => {
   const device = await newDisk("part");
   await sh(

@@ -15,14 +15,13 @@ import { requireClearedDisk } from "./identity.ts";
 import { listMounts, type Mount, mountsToward } from "./mounts.ts";
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
 import {
-  describeOtherSubvolume,
   forgetMount,
   hasNote,
-  hasOtherSubvolume,
   notedMount,
   noteMount,
   ownMount,
   type Place,
+  whyReplaced,
 } from "./ownmount.ts";
 import { learnLayout, requireUnusedByGroup, thaw } from "./preparations.ts";
 import { withShutdownOrder } from "./shutdownorder.ts";
@@ -154,7 +153,8 @@ async function judge(resource: Resource, health: Health, operation: Operation): 
   if (misled && operation.recurs) return failed(misled);
   if (!misled && works(health)) {
     if (own === undefined || !operation.recurs) return health;
-    if (await hasOtherSubvolume(resource, own, operation)) return failed(describeOtherSubvolume(own));
+    const replaced = await whyReplaced(resource, place, own, operation);
+    if (replaced !== null) return failed(replaced);
     noteMount(own, operation);
     if (lacksWriting(resource, own)) return failed(`${place.at} is read-only; see dmesg`);
     // XFS fails every stat after it has shut down.

@@ -27,9 +27,7 @@ import { requireClearedDisk } from "./identity.ts";
 import { isWithin, listMounts, type Mount, mountsToward, withMountsOn } from "./mounts.ts";
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
 import {
-  describeOtherSubvolume,
   forgetMount,
-  hasOtherSubvolume,
   isRenamed,
   notedMount,
   noteMount,
@@ -37,6 +35,7 @@ import {
   type Place,
   showsFolder,
   showsWhatIsAsked,
+  whyReplaced,
 } from "./ownmount.ts";
 import { learnLayout, requireUnusedByGroup, thaw } from "./preparations.ts";
 import { withShutdownOrder } from "./shutdownorder.ts";
@@ -207,8 +206,8 @@ async function examine(resource: Resource, place: Place, operation: Operation): 
       return failed(text);
     operation.warn(`${text} until the group starts again`);
   }
-  if (operation.recurs && (await hasOtherSubvolume(resource, mount, operation)))
-    return failed(describeOtherSubvolume(mount));
+  const replaced = operation.recurs ? await whyReplaced(resource, place, mount, operation) : null;
+  if (replaced !== null) return failed(replaced);
   const home = isBind(resource) && operation.recurs ? await homeOf(resource, operation) : undefined;
   if (home !== undefined && home.number !== mount.number && home.type !== "autofs")
     return failed(`${subject} now lies on ${home.source}, which ${at} does not show; mount ${home.at} first`);

@@ -7,7 +7,7 @@ import type { Resource } from "../../port.ts";
 import { groupOf } from "../files.ts";
 import type { Operation } from "../resources/agent.ts";
 import { ResourceRecords } from "../resources/records.ts";
-import { type Disk, isOf, knownDisk, namesDisk, realPathBy } from "./disks.ts";
+import { type Disk, isOf, knownDisk, loopsOn, namesDisk, realPathBy } from "./disks.ts";
 import { bootId, textOf } from "./kernelfiles.ts";
 import { extentOf, extentOfFile, overlap } from "./media.ts";
 import { listMounts, type Mount, mountsToward } from "./mounts.ts";
@@ -137,15 +137,26 @@ export function isSharedInGroup(disk: Disk, { name, runtimeDirectory }: Operatio
 export const isRenamed = (mount: Mount, owner: Owner): boolean =>
   notedMount(owner)?.id === mount.id && !textOf(noteOf(owner)).startsWith(identityOf(mount));
 
-export const describeOtherSubvolume = ({ at, root }: Mount): string =>
-  `its subvolume has been renamed or replaced, and ${at} still shows the former one, ${root}`;
-
-/** Whether the next mount would show another subvolume, as after the restore of a snapshot. */
-export async function hasOtherSubvolume(
+/** Says so if the next mount would show other data, so that what the service writes now would be lost. */
+export async function whyReplaced(
   resource: Resource,
+  { image, isDisk }: Place,
   mount: Mount,
   operation: Operation,
-): Promise<boolean> {
+): Promise<string | null> {
+  const stale = `has been renamed or replaced, and ${mount.at} still shows the former one`;
+  if (await hasOtherSubvolume(resource, mount, operation)) return `its subvolume ${stale}, ${mount.root}`;
+  const loop =
+    !isDisk && !isBind(resource) && /^\/dev\/loop\d+$/.test(mount.source) && knownDisk(mount.source);
+  if (!loop || mount.options.includes("ro")) return null;
+  // The kernel's name for the file follows a rename, and costs no program.
+  if (textOf(`/sys/dev/block/${loop.number}/loop/backing_file`) === image) return null;
+  const isSame = image !== null && (await loopsOn(image, operation.run)).includes(loop.number);
+  return isSame ? null : `its image ${stale}`;
+}
+
+/** Whether the next mount would show another subvolume, as after the restore of a snapshot. */
+async function hasOtherSubvolume(resource: Resource, mount: Mount, operation: Operation): Promise<boolean> {
   if (mount.type !== "btrfs" || isBind(resource)) return false;
   const options = resource.parameters.options ?? resource.args[3] ?? "";
   if (/\b(subvol(id)?|subdir)=/.test(options))
