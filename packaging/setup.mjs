@@ -63,6 +63,7 @@ const TEST_PROGRAMS = {
   modprobe: "kmod",
   "mkfs.btrfs": "btrfs-progs",
   stonith: "cluster-glue",
+  svc: "daemontools",
   telnet: "telnet",
   tmux: "tmux",
   "/usr/share/pam-configs/systemd": "libpam-systemd",

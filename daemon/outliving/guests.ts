@@ -69,7 +69,7 @@ export function sharedNameFault(groups: readonly GroupSpec[], member: MemberSpec
 
 /** Any mention counts, because a variable or a function may supply the verb. The short names are also other words. */
 const NAMES_SUPERVISOR =
-  /(?<=^|[\s/=.-])(supervisorctl|circusctl)(?= |}|$)|(?<=bin\/|^\s*)(monit|pm2|sv)(?= |$)/;
+  /(?<=^|[\s/=.-])(supervisorctl|circusctl|s6-svc)(?= |}|$)|(?<=bin\/|^\s*)(monit|pm2|sv)(?= |$)/;
 /** With -I, monit is the server. */
 const STARTS_NOTHING =
   / (status|summary|pid|tail|logs|list|ls|check|stop|down|shutdown|unmonitor|-v*Iv*)( |$)/;

@@ -34,6 +34,7 @@ export const SYSTEM_CALLS = {
   setsid: numberOf(112, 66, 66, 66, 66, 157),
   inotify: numberOf(294, 332, 360, 318, 324, 26),
   addWatch: numberOf(254, 292, 317, 276, 285, 27),
+  fanotify: numberOf(300, 338, 367, 323, 332, 262),
   prlimit: numberOf(302, 340, 369, 325, 334, 261),
   sendmsg: numberOf(46, 370, 296, 341, 370, 211),
   recvmsg: numberOf(47, 372, 297, 342, 372, 212),

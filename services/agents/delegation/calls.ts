@@ -3,6 +3,7 @@
  * The kernel does say when one of their client programs is loaded, and a small process then looks for that program in
  * the members' cgroups. It changes nothing about a member, and no program waits for it.
  */
+
 import { spawn } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { open } from "node:fs/promises";
@@ -12,9 +13,11 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { keepDescriptorsFromChildren } from "../../../network/kernel/syscalls.ts";
+import { cgroupMount } from "../cgroup.ts";
 import { PERL_CGROUPS, PERL_CLOCK, SYSTEM_CALLS } from "../perl.ts";
 import { userSlice } from "../tags.ts";
 import { GUEST_PROGRAMS } from "../unguarded.ts";
+import { PERL_BRIEF_CALLS } from "./briefcalls.ts";
 import { LAUNCHERS } from "./launchers.ts";
 
 const CLIENTS = [
@@ -39,7 +42,7 @@ const AGAIN_MS: Millis = 5000;
  */
 const WATCHER = String.raw`
 my ($clock_gettime, $init, $add_watch) = (${SYSTEM_CALLS.clock}, ${SYSTEM_CALLS.inotify}, ${SYSTEM_CALLS.addWatch});
-my ($IN_OPEN, $SEARCH_CS, $users, @files) = (0x20, 3, @ARGV);
+my ($IN_OPEN, $SEARCH_CS, $mount, $users, @files) = (0x20, 3, @ARGV);
 $0 = 'call-watcher';
 ${PERL_CLOCK}
 ${PERL_CGROUPS}
@@ -68,6 +71,18 @@ sub cgroup_by_tag {
   return if $session && get("/run/systemd/sessions/$session") =~ /^REMOTE=1/m;
   return $tagged{0 + get("/proc/$pid/timerslack_ns")};
 }
+sub report {
+  my ($pid, $cgroup, $words) = @_;
+  my ($variables, $status) = map { get("/proc/$pid/$_") } 'environ', 'status';
+  my ($file, $host) = map { $variables =~ /(?:^|\0)(?:$_)=([^\0]+)/ ? $1 : '' }
+    'COMPOSE_FILE', 'DOCKER_HOST|DOCKER_CONTEXT|CONTAINER_HOST';
+  my ($begun) = get("/proc/$pid/stat") =~ /.*\)(?: \S+){19} (\d+)/s;
+  my $ids = join(' ', $status =~ /^[UG]id:\s+\d+\s+(\d+)/mg, $status =~ /^Groups:\t(.*)/m);
+  my ($own) = get("/proc/$pid/cgroup") =~ /^0::(.*)/m;
+  my $all = join("\0", $pid, readlink("/proc/$pid/cwd") // '/', $file, $host, $begun, $ids, $own, $words);
+  syswrite(STDOUT, join(' ', unpack('H*', $all), phase_of($pid, $cgroup), "$cgroup\n"));
+}
+${PERL_BRIEF_CALLS}
 sub newest { return get('/proc/loadavg') =~ /(\d+)$/ ? ($1 - 32 .. $1) : () }
 sub search {
   for my $place (@searched, @searched ? $users : ()) {
@@ -80,14 +95,7 @@ sub search {
       next if $words !~ m{^[^\0]*(${CLIENTS.join("|")})\0};
       my $cgroup = $place eq $users ? cgroup_by_tag($pid) : $place or next;
       next if $seen{$pid}{$cgroup} eq $words;
-      my ($variables, $status) = map { get("/proc/$pid/$_") } 'environ', 'status';
-      my ($file, $host) = map { $variables =~ /(?:^|\0)(?:$_)=([^\0]+)/ ? $1 : '' }
-        'COMPOSE_FILE', 'DOCKER_HOST|DOCKER_CONTEXT|CONTAINER_HOST';
-      my ($begun) = get("/proc/$pid/stat") =~ /.*\)(?: \S+){19} (\d+)/s;
-      my $ids = join(' ', $status =~ /^[UG]id:\s+\d+\s+(\d+)/mg, $status =~ /^Groups:\t(.*)/m);
-      my ($own) = get("/proc/$pid/cgroup") =~ /^0::(.*)/m;
-      my $all = join("\0", $pid, readlink("/proc/$pid/cwd") // '/', $file, $host, $begun, $ids, $own, $words);
-      syswrite(STDOUT, join(' ', unpack('H*', $all), phase_of($pid, $cgroup), "$cgroup\n"));
+      report($pid, $cgroup, $words);
       $seen{$pid}{$cgroup} = $words;
     }
   }
@@ -97,11 +105,12 @@ for (my $is_ready = 0; ; ) {
   if (!$is_searching) {
     # An upgrade replaces the files.
     syscall($add_watch, $inotify, $_, $IN_OPEN) for @files;
+    mark_brief_clients();
     $is_ready ||= syswrite(STDOUT, "ready\n");
     delete @seen{grep { !-e "/proc/$_" } keys %seen};
   }
   vec(my $set = '', $inotify, 1) = 1;
-  vec($set, 0, 1) = 1;
+  vec($set, $_, 1) = 1 for 0, $execs ? $fanotify : ();
   next if select($set, undef, undef, $is_searching ? 0.001 : 5) < 0;
   if (vec($set, 0, 1)) {
     sysread(STDIN, $input, 65536, length $input) or exit 0;
@@ -112,6 +121,7 @@ for (my $is_ready = 0; ; ) {
       @cgroups = ($sign eq '+' ? $cgroup : (), grep { $_ ne $cgroup } @cgroups);
     }
   }
+  if ($execs && vec($set, $fanotify, 1)) { report_brief_call() }
   if (vec($set, $inotify, 1)) {
     sysread($events, my $ignored, 65536);
     @searched = grep { clock() < $watched_until{$_} || is_young($_) } @cgroups;
@@ -178,7 +188,7 @@ let watcher: { readonly ready: Promise<boolean>; tell(line: string): void } | nu
 
 function startWatcher(): NonNullable<typeof watcher> {
   keepDescriptorsFromChildren();
-  const child = spawn("perl", ["-e", WATCHER, userSlice(), ...filesOfClients()], {
+  const child = spawn("perl", ["-e", WATCHER, cgroupMount(), userSlice(), ...filesOfClients()], {
     detached: true,
     stdio: ["pipe", "pipe", "ignore"],
     env: { PATH: process.env.PATH ?? "/usr/bin:/bin", LC_ALL: "C" },
@@ -226,7 +236,7 @@ export async function searchNow(): Promise<void> {
 }
 
 export const UNWATCHED =
-  "its calls of systemd are not watched, so they may escape its guard; raise fs.inotify.max_user_instances";
+  "its calls of other servers are not watched, so they may escape its guard; raise fs.inotify.max_user_instances";
 
 /** Reports the calls from a cgroup and its sessions until `over`. Resolves with whether they are watched. */
 export async function watchCalls(cgroup: string, watch: CallWatch, over: AbortSignal): Promise<boolean> {

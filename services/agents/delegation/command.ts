@@ -43,6 +43,7 @@ import {
   type Launcher,
   launchedBy,
   launcherAskedBy,
+  launcherOfUnread,
   objectionTo,
   ownServerTest,
   type Placed,
@@ -324,8 +325,6 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     const fault = await laterGuestIn(commands, spec.isHard === true);
     if (fault !== null) throw wrongHere(fault);
   }
-  // Only systemd's cgroups show whose work a process is.
-  if (!hasSystemd()) return { end: async () => null, isRefusing: () => false };
   const named =
     spec.type === "command" && spec.isGuarded && !isAdopted ? containerNamedBy(spec.command) : null;
   if (named !== null && pathOf(named.engine) === undefined)
@@ -352,7 +351,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     if (spec.type === "unit" && !isOfStart && !isSpelt) return;
     if (OF_PODMAN.test(text) || isForOwnServer(text)) return;
     const program = basename(call[0] ?? "");
-    const launcher = launcherAskedBy(text);
+    const launcher = launcherAskedBy(text) ?? (isOfStart ? launcherOfUnread(text) : undefined);
     const isOfGuests = GUEST_PROGRAMS.includes(program) && isOfStart;
     if (isOfGuests && comesBack(text) && !shown.some(comesBack)) {
       hasRestartPolicy = true;
@@ -369,7 +368,9 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       const isEarly = bootNow() < watchedFrom + NEWS_MS;
       if (!asked.has(server)) asked.set(server, isEarly ? watchedFrom : bootNow() - LAUNCH_MS);
       news.abort();
-    } else if (program === "systemd-run") add(text, lookForSteps(watched, [text], before));
+    }
+    if (server !== null || !hasSystemd()) return;
+    if (program === "systemd-run") add(text, lookForSteps(watched, [text], before));
     else if (namesToStart(call).length > 0) {
       watched.asked(namesToStart(call));
       add(text, lookForCall(watched, call, before, beganAt));
@@ -381,14 +382,14 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     watchCalls(cgroup, { tag, youth, until, listener: called }, over.signal),
   );
   if ((await Promise.all(watches)).includes(false)) watched.warn(UNWATCHED);
-  const steps = spec.type === "command" ? texts.flatMap(startingSteps) : [];
+  const steps = spec.type === "command" && hasSystemd() ? texts.flatMap(startingSteps) : [];
   if (steps.length > 0) add("", lookForSteps(watched, steps, before));
   if (unitsStartedBy(steps).length > 0) watched.asked(unitsStartedBy(steps));
   // The watcher may miss a call.
   for (const call of isAdopted ? [] : watched.units.flatMap(({ starts = [] }) => starts))
     if (basename(call[0] ?? "") === "systemctl") called({ words: call, phase: "start" });
   const triggers = unitsStartedBy(shellSteps).filter(isTrigger);
-  if (triggers.length > 0) add("triggers", () => unitsArmedBy(triggers, beganAt, before));
+  if (triggers.length > 0 && hasSystemd()) add("triggers", () => unitsArmedBy(triggers, beganAt, before));
   for (const step of shellSteps) {
     const launcher = launcherAskedBy(step);
     if (launcher !== undefined && !isForOwnServer(step)) asked.set(launcher, watchedFrom);

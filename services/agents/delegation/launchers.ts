@@ -2,11 +2,13 @@
  * Finds work that a member has asked of a launcher: a server that starts programs for its clients, such as tmux or
  * atd (G14). Such work does not descend from the member. Nothing proves whose it is, so Leasehold never kills it.
  */
+
 import { readdirSync, readFileSync } from "node:fs";
 import { basename } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { cgroupOf, type Process, processOf } from "../resources/strays.ts";
+import { hasSystemd } from "../systemctl.ts";
 import { memberOf } from "../tags.ts";
 
 export interface Launcher {
@@ -51,9 +53,14 @@ const SUPERVISORS = {
   monit: /^monit$/,
   pm2: /^PM2 /,
   sv: /^runsv$/,
+  svc: /^supervise$/,
+  "s6-svc": /^s6-supervise$/,
   circusctl: /^circusd$/,
 };
-const ORDER = "(start|restart|reload|update|add|up|once|resurrect)";
+/** They only write a letter to a pipe. What they start is a child of their server. */
+export const BRIEF_CLIENTS = ["sv", "svc", "s6-svc"];
+const ORDER = "(start|(force-)?restart|reload|update|add|up?|o|once|resurrect)";
+const ORDER_AS_OPTION = "-[a-vx-z]*[uUo][a-z]*";
 
 export const LAUNCHERS: readonly Launcher[] = [
   TMUX,
@@ -85,7 +92,9 @@ export const LAUNCHERS: readonly Launcher[] = [
   ...Object.entries(SUPERVISORS).map(
     ([name, server]): Launcher => ({
       name,
-      request: new RegExp(String.raw`(^|[\s/])${name}\s(.*\s)?${ORDER}(\s|$)`),
+      request: new RegExp(
+        String.raw`(^|[\s/])${name}\s(.*\s)?${name.endsWith("svc") ? ORDER_AS_OPTION : ORDER}(\s|$)`,
+      ),
       server,
       instead: ITSELF,
       isSupervisor: true,
@@ -95,6 +104,10 @@ export const LAUNCHERS: readonly Launcher[] = [
 
 export const launcherAskedBy = (text: string): Launcher | undefined =>
   /^\s*(echo|printf)\s/.test(text) ? undefined : LAUNCHERS.find(({ request }) => request.test(text));
+
+/** The launcher of a call whose words the watcher could not read. */
+export const launcherOfUnread = (text: string): Launcher | undefined =>
+  BRIEF_CLIENTS.includes(text) ? LAUNCHERS.find(({ name }) => name === text) : undefined;
 
 /** Call it before a member starts. A tmux server with a name is the member's own, unless it runs already. */
 export function ownServerTest(): (request: string) => boolean {
@@ -167,9 +180,9 @@ export async function allProcesses(runtimeDirectory: string): Promise<Placed[]> 
 
 export const stillRuns = ({ pid, startedAt }: Placed): boolean => processOf(pid)?.startedAt === startedAt;
 
-/** Those that have begun since a time of the boot-time clock, except in this daemon's cgroup. */
+/** Those that have begun since a time of the boot-time clock, except in this daemon's unit. */
 export function begunSince(all: readonly Placed[], since: Millis): Placed[] {
-  const own = cgroupOf("self");
+  const own = hasSystemd() ? cgroupOf("self") : null;
   return all.filter(({ startedAt, cgroup }) => startedAt >= Math.floor(since / 10) && cgroup !== own);
 }
 
@@ -179,5 +192,14 @@ export function launchedBy(launcher: Launcher, begun: readonly Placed[], all: re
   const isItsPlace = (cgroup: string): boolean =>
     servers.some((server) => server.cgroup === cgroup) || launcher.hasMade?.(cgroup) === true;
   // An `su` there moves on to a login session.
-  return begun.filter(({ cgroup, parent }) => isItsPlace(cgroup) || isItsPlace(cgroupOf(parent)));
+  const there = begun.filter(({ cgroup, parent }) => isItsPlace(cgroup) || isItsPlace(cgroupOf(parent)));
+  const isBrief = BRIEF_CLIENTS.includes(launcher.name);
+  if (hasSystemd() && !isBrief) return there;
+  // Without systemd, most of the machine shares one cgroup. An older service of a supervisor may start workers.
+  const between = isBrief ? begun : all;
+  const descends = ({ pid, parent }: Placed): boolean =>
+    pid !== process.pid &&
+    (servers.some((server) => server.pid === parent) ||
+      between.some((each) => each.pid === parent && descends(each)));
+  return there.filter((each) => descends(each) || (!isBrief && each.parent === 1 && each.member === null));
 }

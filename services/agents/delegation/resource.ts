@@ -34,6 +34,7 @@ import {
   type Launcher,
   launchedBy,
   launcherAskedBy,
+  launcherOfUnread,
   loginFactOf,
   type Placed,
   refusalOf,
@@ -86,7 +87,9 @@ async function processesSince({ name, runtimeDirectory }: Trial, since: Millis):
   const older = new Set(all.flatMap((each) => (begun.includes(each) ? [] : each.cgroup)));
   // The root has the kernel's threads. A service in a session of `su` may have replaced its tag.
   const mayServe = (cgroup: string): boolean =>
-    cgroup !== "/" && (older.has(cgroup) || /^(su|runuser)/.test(loginFactOf(cgroup, "SERVICE")));
+    hasSystemd() &&
+    cgroup !== "/" &&
+    (older.has(cgroup) || /^(su|runuser)/.test(loginFactOf(cgroup, "SERVICE")));
   const found = begun
     .map((each) => ({ ...each, launcher: LAUNCHERS.find((one) => launchedBy(one, [each], all).length > 0) }))
     .filter(({ launcher, cgroup }) => launcher !== undefined || (isEmpty && mayServe(cgroup)));
@@ -104,14 +107,15 @@ export async function suspectsOfStart(trial: Trial): Promise<Suspects> {
   const tag = tagOf(trial.runtimeDirectory, trial.name);
   const listener = ({ words }: Call): void => void calls.push(words);
   const watch = { tag, youth: 0, until: Number.POSITIVE_INFINITY, listener };
-  if (hasSystemd() && !(await watchCalls(cgroup, watch, over.signal))) warn(UNWATCHED);
+  if (!(await watchCalls(cgroup, watch, over.signal))) warn(UNWATCHED);
   const [before, beganAt, calledAt] = [unitRuns(), bootNow(), monotonicNow()];
   await start().finally(() => over.abort());
   const unanswered = (error: unknown): never[] => {
     if (!trial.reliesOnGuard) return [];
     throw new Error(`systemd has not said what it has started for this script: ${messageOf(error)}`);
   };
-  const asked = (await Promise.all(calls.map(servicesAskedBy)).catch(unanswered)).flat();
+  const ofSystemd = hasSystemd() ? calls : [];
+  const asked = (await Promise.all(ofSystemd.map(servicesAskedBy)).catch(unanswered)).flat();
   const all = await unitsBegunSince(before, asked);
   const begun = all.filter(({ unit }) => !isTrigger(unit));
   const { script } = trial;
@@ -120,7 +124,7 @@ export async function suspectsOfStart(trial: Trial): Promise<Suspects> {
   const armedBy = async (call: readonly string[]) =>
     unitsArmedBy((await needsOf(call, calledAt)).triggers, calledAt, before);
   const armed = [
-    ...(await Promise.all(calls.map(armedBy)).catch(unanswered)).flat(),
+    ...(await Promise.all(ofSystemd.map(armedBy)).catch(unanswered)).flat(),
     // The watcher may miss a call.
     ...(await unitsArmedBy(
       unitsStartedBy(hasSystemd() ? steps : []).filter(isTrigger),
@@ -156,7 +160,9 @@ async function workOfServers(
     const isEmpty = !isPopulated([cgroup, ...scopesOf(runtimeDirectory, name)]);
     if (isEmpty && (await trial.works())) return { launcher, processes: [] };
   }
-  const first = launcher === undefined && !isScript ? [] : await processesSince(trial, beganAt);
+  const isUnread = texts.some(launcherOfUnread);
+  if (isUnread) await wait(SETTLE_MS);
+  const first = launcher !== undefined || isUnread || isScript ? await processesSince(trial, beganAt) : [];
   if (first.length === 0) return { launcher: undefined, processes: [] };
   // A new process may not have loaded its program yet.
   await wait(SETTLE_MS);

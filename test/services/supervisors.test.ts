@@ -1,0 +1,63 @@
+/** Members that call a real supervisor where their text does not show it, also without systemd (G14). */
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { existsSync, mkdtempSync, symlinkSync, writeFileSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { bootNow } from "../../network/kernel/clock.ts";
+import { cgroupMount, killAll, removeCgroup } from "../../services/agents/cgroup.ts";
+import { createRunner } from "../../services/runner.ts";
+import { until } from "../lab/shell.ts";
+
+const CLIENT = "/usr/bin/svc";
+const skip = !existsSync(CLIENT) && "no daemontools";
+const node = `lhsv-${process.pid}`;
+process.on("exit", () => {
+  const home = join(cgroupMount(), "leasehold", node);
+  if (existsSync(home)) killAll(home);
+  removeCgroup(home);
+});
+
+/** The supervisor's service does `work`. The member calls it by a link. */
+async function supervised(t: TestContext, work: string, isUp: boolean) {
+  const folder = mkdtempSync(join(tmpdir(), "lhsv-"));
+  const appears = (file: string) => until(file, 20_000, 10, () => existsSync(join(folder, file)) || null);
+  writeFileSync(join(folder, "run"), `#!/bin/sh\n${work}\n`, { mode: 0o755 });
+  if (!isUp) writeFileSync(join(folder, "down"), "");
+  symlinkSync(CLIENT, join(folder, "app"));
+  const server = spawn("supervise", [folder], { detached: true, stdio: "ignore" });
+  const runner = createRunner({
+    node,
+    runtimeDirectory: folder,
+    onOutput() {},
+    onTrouble() {},
+    now: bootNow,
+  });
+  t.after(async () => {
+    process.kill(-server.pid!, "SIGKILL");
+    runner.close();
+    await rm(folder, { recursive: true, maxRetries: 5 });
+  });
+  await appears(isUp ? "ready" : "supervise/ok");
+  const command = ["sh", "-c", `cd ${folder}; ./app -u .; touch called; sleep 100`];
+  const spec = { type: "command", name: "web", startTimeout: 60_000, command, environment: {} } as const;
+  await runner.start(spec, 7n, bootNow() + 60_000, false);
+  await appears("called");
+  return runner;
+}
+
+test("G14: a brief call by a link is found, and the stop fails while its work runs", { skip }, async (t) => {
+  const runner = await supervised(t, "exec sleep 100", false);
+  const exits: string[] = [];
+  runner.onExit((_, why) => exits.push(why));
+  assert.match(await until("its refusal", 20_000, 50, () => exits[0] ?? null), /it has svc run a program/);
+  await assert.rejects(runner.kill("web"), /end them yourself: sleep \(pid \d+\)$/);
+});
+
+test("G14: the workers of a service that ran before are not held against a caller", { skip }, async (t) => {
+  const work = "sleep 0.1; touch ready; for each in $(seq 50); do sleep 100 & sleep 0.2; done; wait";
+  const runner = await supervised(t, work, true);
+  await assert.doesNotReject(runner.kill("web"));
+});
