@@ -31,6 +31,8 @@ interface Line {
   readonly offUpTo?: Incarnation | null;
   /** The failed and wrong outlets that the ledger lacks (F10). Such a line is about no single node. */
   readonly failures?: readonly OutletRecord[];
+  /** Until when a shot may land on this machine, by the clock of that `boot` (F8). */
+  readonly heldUntil?: number;
 }
 
 const TAIL_BYTES = 256 * 1024;
@@ -92,6 +94,10 @@ export const wishesIn = async (path: string): Promise<Map<string, Incarnation | 
 
 export const unrecordedFailures = async (path: string): Promise<readonly OutletRecord[]> =>
   (await linesOf(path)).findLast(({ failures }) => failures)?.failures ?? [];
+
+export const fireHeldUntil = async (path: string): Promise<number> =>
+  (await linesOf(path)).findLast(({ heldUntil, boot }) => heldUntil !== undefined && boot === bootId())
+    ?.heldUntil ?? Number.NEGATIVE_INFINITY;
 
 export interface CutSupplies {
   readonly node: string;

@@ -19,7 +19,7 @@ import type { FenceDevice } from "../../fencing/port.ts";
 import { bootId } from "../../services/agents/storage/kernelfiles.ts";
 import { Controls, LATE_MS } from "./controls.ts";
 import { Findings, type FindingsDeps } from "./findings.ts";
-import { keyOfOrder, readingsOff, unrecordedFailures } from "./journal.ts";
+import { fireHeldUntil, keyOfOrder, readingsOff, unrecordedFailures } from "./journal.ts";
 import { describeUnread, describeUnrecorded, Readings } from "./readings.ts";
 import { keepWishes, type Wishes } from "./wishes.ts";
 
@@ -83,7 +83,7 @@ export interface Power extends Wishes {
   /** The orders that this process is carrying out, each as its `keyOfOrder`. */
   readonly underWay: readonly string[];
   /** An operator's shot without a record may land on this machine until then, so the cluster fires none here (F8). */
-  holdFire(until: Millis): void;
+  holdFire(until: Millis): Promise<void>;
   /** When the last off order of this process has ended. The present time while one is under way. */
   shotAt(): Millis;
   /** Never rejects. An operator's order has a `cause`. `trouble` is empty unless a device failed. */
@@ -117,6 +117,10 @@ export function createPower(deps: PowerDeps): Power {
   );
   const underWay: string[] = [];
   const shots = { underWay: 0, endedAt: Number.NEGATIVE_INFINITY, heldUntil: Number.NEGATIVE_INFINITY };
+  const held = fireHeldUntil(journal).then(
+    (heldUntil) => Object.assign(shots, { heldUntil }),
+    () => {},
+  );
   const { keepOff, isKeptOff, ...wishes } = keepWishes(deps, (line) => write(deps, line));
   const staysOff = (node: NodeId): boolean => {
     const ledger = deps.ledger?.();
@@ -288,14 +292,16 @@ export function createPower(deps: PowerDeps): Power {
     deserted: new Map(),
     underWay,
     shotAt: () => (shots.underWay > 0 ? now() : shots.endedAt),
-    holdFire(until) {
-      shots.heldUntil = until;
+    async holdFire(heldUntil) {
+      await held;
+      shots.heldUntil = heldUntil;
+      await write(deps, { action: "status", heldUntil });
     },
     isKeptOff,
     keepOff,
     async power(order, cause) {
       const { node, action } = order;
-      await Promise.all([recalled, wishes.recalled, restored]);
+      await Promise.all([recalled, wishes.recalled, restored, held]);
       const isHeld = (): boolean => action === "off" && cause === undefined && now() < shots.heldUntil;
       if (isHeld()) return sleep(HELD_PAUSE_MS, { attempts: [], askedAt: null, trouble: "" });
       if (action === "on" && cause === undefined) await controls.awaitLanding(order.outlets);

@@ -34,8 +34,7 @@ export function describeDisk(disk: DiskStatus, self: NodeId): string | null {
       if (disk.copy !== undefined)
         return (
           `this node waits, because ${disk.copy} has served from an outdated store and may have left a mount. ` +
-          `Reboot ${disk.copy}, or switch it off and run \`leasehold fence confirm ${disk.copy}\`. ` +
-          "Do not restart this daemon before that"
+          `Reboot ${disk.copy}, or switch it off and run \`leasehold fence confirm ${disk.copy}\``
         );
       return "this node does not vote yet: it is checking with a majority that its disk is not an old copy";
     case "old-image": {

@@ -139,7 +139,7 @@ function open(
       findings: new Findings({ document: () => null }),
       controls: { noteOff: () => {} },
       obeyedAt: new Map(),
-      holdFire() {},
+      async holdFire() {},
       deserted: new Map(),
       keepOff: async () => {},
       isKeptOff: () => false,

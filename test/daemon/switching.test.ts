@@ -284,12 +284,12 @@ test("F3: with known outlets, the cluster's proof about a bystander excuses it",
   assert.deepEqual(await silenced(0), []);
 });
 
-test("F8: a node that is told of a shot at it holds the cluster's fire", async (t) => {
+test("F8: a node that is told of a shot at it holds the cluster's fire, also after a restart", async (t) => {
   const { state, boot } = await rack(t);
   const { fencing, now } = boot();
   for (const lasts of [60_000, 0]) {
-    fencing.holdFire(now() + lasts);
-    await fencing.power(order);
+    await fencing.holdFire(now() + lasts);
+    for (const daemon of [fencing, boot().fencing]) await daemon.power(order);
     assert.equal(state.isOn, lasts > 0);
   }
 });
