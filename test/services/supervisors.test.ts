@@ -1,4 +1,5 @@
 /** Members that call a real supervisor where their text does not show it, also without systemd (G14). */
+
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, symlinkSync, writeFileSync } from "node:fs";
@@ -8,6 +9,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { bootNow } from "../../network/kernel/clock.ts";
 import { cgroupMount, killAll, removeCgroup } from "../../services/agents/cgroup.ts";
+import { launcherAskedBy } from "../../services/agents/delegation/launchers.ts";
 import { createRunner } from "../../services/runner.ts";
 import { until } from "../lab/shell.ts";
 
@@ -60,4 +62,11 @@ test("G14: the workers of a service that ran before are not held against a calle
   const work = "sleep 0.1; touch ready; for each in $(seq 50); do sleep 100 & sleep 0.2; done; wait";
   const runner = await supervised(t, work, true);
   await assert.doesNotReject(runner.kill("web"));
+});
+
+test("G14: a user or program that is called svc is no supervisor", () => {
+  for (const text of ["runuser -u svc -- app -o x", "/srv/svc -port 80", "install -g svc -o svc /run/app"])
+    assert.equal(launcherAskedBy(text), undefined, text);
+  for (const text of ["/usr/bin/svc -du /service/app", "s6-svc -wU -T 500 -u app", "exec sv -w 9 up app"])
+    assert.ok(launcherAskedBy(text)?.isSupervisor, text);
 });

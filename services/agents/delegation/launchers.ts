@@ -60,7 +60,18 @@ const SUPERVISORS = {
 /** They only write a letter to a pipe. What they start is a child of their server. */
 export const BRIEF_CLIENTS = ["sv", "svc", "s6-svc"];
 const ORDER = "(start|(force-)?restart|reload|update|add|up?|o|once|resurrect)";
-const ORDER_AS_OPTION = "-[a-vx-z]*[uUo][a-z]*";
+const ORDER_AS_OPTION = "-[dtkhc]*[uUo][dtkhcuUoOx]*";
+
+/** Such a short name may also be that of a user or a folder. */
+function requestOf(client: string): RegExp {
+  const before = BRIEF_CLIENTS.includes(client)
+    ? String.raw`(^\s*|\b(exec|sudo)\s+|bin/)`
+    : String.raw`(^|[\s/])`;
+  const order = client.endsWith("svc")
+    ? String.raw`(-\w+\s+|\d+\s+)*${ORDER_AS_OPTION}`
+    : String.raw`(.*\s)?${ORDER}`;
+  return new RegExp(String.raw`${before}${client}\s+${order}(\s|$)`);
+}
 
 export const LAUNCHERS: readonly Launcher[] = [
   TMUX,
@@ -92,9 +103,7 @@ export const LAUNCHERS: readonly Launcher[] = [
   ...Object.entries(SUPERVISORS).map(
     ([name, server]): Launcher => ({
       name,
-      request: new RegExp(
-        String.raw`(^|[\s/])${name}\s(.*\s)?${name.endsWith("svc") ? ORDER_AS_OPTION : ORDER}(\s|$)`,
-      ),
+      request: requestOf(name),
       server,
       instead: ITSELF,
       isSupervisor: true,
