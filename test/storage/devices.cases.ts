@@ -112,7 +112,7 @@ test("X6: a link outside /dev and an image are disks too", async () => {
   }
 });
 
-test("X6: a member fails when another file takes the place of its image", async () => {
+test("X6: a member fails when another file takes the place of its image, and its stop waits for the former", async () => {
   await sh("truncate -s 16M swapped.img; mkfs.ext4 -q swapped.img; cp swapped.img backup.img");
   const member = resource(
     "swapped.data",
@@ -122,9 +122,14 @@ test("X6: a member fails when another file takes the place of its image", async 
     100,
   );
   await start(member);
-  await sh("mv backup.img swapped.img");
+  await sh(
+    "mkdir kept; mount --bind swapped.data kept; mv swapped.img former.img; mv backup.img swapped.img",
+  );
   assert.match(await until("its failure", PATIENCE_MS, 50, () => exits[0] ?? null), /image has been renamed/);
-  await stop(member);
+  const stopped = stop(member);
+  await warning(/the mount at .*kept/);
+  await sh("umount kept");
+  await stopped;
 });
 
 test("X6: a mount of only a folder of the disk is not taken over", async () => {
@@ -158,9 +163,11 @@ test("X6: a group mounts two subvolumes, and its last stop waits for the whole d
 }, async () => {
   await sh("truncate -s 128M pool.img; mkfs.btrfs -q pool.img");
   const device = await attach("pool.img");
-  await sh(
-    `mkdir pool; mount ${device} pool; for each in a b; do btrfs subvolume create pool/$each; done; umount pool`,
-  );
+  await sh(`mkdir pool; mount ${device} pool; for each in a b; do btrfs subvolume create pool/$each; done`);
+  await sh("ln -s a pool/current; umount pool");
+  const linked = memberOn("sub.link", device, "subvol=current");
+  await assert.rejects(start(linked), /leads to \/a; write that/);
+  await stop(linked);
   const [a, b] = [memberOn("sub.a", device, "subvol=a"), memberOn("sub.b", device, "subvol=b")];
   await sh(`mkdir sub.a; mount -o subvol=b ${device} sub.a`);
   await assert.rejects(start(a), /the folder \/b of/);

@@ -200,6 +200,16 @@ test("X6: a bind mount whose source is replaced fails, and its stop removes it",
   assert.ok(!isMounted(at));
 });
 
+test("X6: a bind mount fails when the link to its source turns", async () => {
+  const parameters = { at: `${folder}/shown`, options: "bind" };
+  const member = resource("shown.data", "filesystem", `${folder}/current`, parameters, 200);
+  await sh("mkdir first second; ln -s first current");
+  await start(member);
+  await sh("ln -sfn second current");
+  assert.match(await failure(), /still shows the former one/);
+  await stop(member);
+});
+
 test("X6: the stop of a bind mount spares the machine's mounts below its source", async () => {
   const at = `${folder}/jail`;
   const member = resource("jail.data", "filesystem", `${folder}/home`, { at, options: "rbind" });

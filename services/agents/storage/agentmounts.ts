@@ -10,7 +10,7 @@ import { ruleOutOtherMounts } from "./bootmounts.ts";
 import { findSource, mountPointOf, namesDisk } from "./disks.ts";
 import { usersOfDisks } from "./diskusers.ts";
 import { BY_LOOP, inTheWay, isWronglyReadOnly } from "./filesystem.ts";
-import { formerDisks, nameOf, noteAsMounted, usersOfOwnDisks } from "./formerdisks.ts";
+import { formerDisks, nameOf, noteAsMounted, noteLoop, usersOfOwnDisks } from "./formerdisks.ts";
 import { requireClearedDisk } from "./identity.ts";
 import { listMounts, type Mount, mountsToward } from "./mounts.ts";
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
@@ -21,6 +21,7 @@ import {
   noteMount,
   ownMount,
   type Place,
+  whyOtherRoot,
   whyReplaced,
 } from "./ownmount.ts";
 import { learnLayout, requireUnusedByGroup, thaw } from "./preparations.ts";
@@ -78,6 +79,9 @@ export function withMountsElsewhere(resource: Resource, agent: ResourceAgent): R
       const made = mountAt(seen.place.at);
       if (made === undefined) return;
       noteMount(made, operation);
+      if (seen.place.image !== null) noteLoop(mount.source, made, operation);
+      const otherRoot = whyOtherRoot(member, made);
+      if (otherRoot !== null) throw new Error(otherRoot);
       // mount falls back to read-only on a write-protected disk.
       if (lacksWriting(member, made))
         throw new Error(`${mount.source} could not be mounted for writing; see dmesg`);
@@ -115,11 +119,12 @@ async function look(resource: Resource, operation: Operation): Promise<Seen> {
     disk,
     image,
     isDisk: disk !== null,
-    former: await formerDisks(nameOf(source, resource), disk, at, operation),
+    former: await formerDisks(nameOf(source, resource), { disk, image }, at, operation),
   };
   // Any other mount is known only by the note of its start.
   const isKnown = image !== null || (disk !== null && !BY_LOOP.test(resource.parameters.options ?? ""));
   const own = isKnown ? await ownMount(resource, place, operation, false) : notedMount(operation);
+  if (own !== undefined && image !== null) noteLoop(source, own, operation);
   const found = mountsToward(at).at(-1);
   const isForeign = own === undefined ? isKnown && found?.at === at : found?.id !== own.id;
   return { place, own, foreign: isForeign ? found : undefined };

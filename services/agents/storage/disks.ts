@@ -96,6 +96,10 @@ export async function findSource(written: string, run: RunProgram): Promise<Sour
   return { disk: { path, number: numberOf(Number(kind)) }, image: null };
 }
 
+/** The kernel's name for the file of a loop device, which follows a rename. */
+export const backingFileOf = ({ number }: Disk): string =>
+  textOf(`/sys/dev/block/${number}/loop/backing_file`);
+
 /** The numbers of the loop devices on an image, by whichever hard link or bind mount they were attached. */
 export async function loopsOn(image: string, run: RunProgram): Promise<string[]> {
   const { output } = await run(["losetup", "--noheadings", "--output", "NAME", "--associated", image]);

@@ -22,7 +22,14 @@ import {
   namesDisk,
   realPathBy,
 } from "./disks.ts";
-import { formerDisks, hasMeantDisk, nameOf, noteAsMounted, usersOfOwnDisks } from "./formerdisks.ts";
+import {
+  formerDisks,
+  hasMeantDisk,
+  nameOf,
+  noteAsMounted,
+  noteLoop,
+  usersOfOwnDisks,
+} from "./formerdisks.ts";
 import { requireClearedDisk } from "./identity.ts";
 import { isWithin, listMounts, type Mount, mountsToward, withMountsOn } from "./mounts.ts";
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
@@ -35,6 +42,7 @@ import {
   type Place,
   showsFolder,
   showsWhatIsAsked,
+  whyOtherRoot,
   whyReplaced,
 } from "./ownmount.ts";
 import { learnLayout, requireUnusedByGroup, thaw } from "./preparations.ts";
@@ -105,7 +113,7 @@ async function placeOf(resource: Resource, operation: Operation): Promise<Place>
   const isFolder = isBind(resource) && !namesDisk(subject);
   const { disk, image } = isFolder ? { disk: null, image: null } : await findSource(subject, run);
   const at = await mountPointOf(written, run);
-  const former = await formerDisks(nameOf(subject, resource), disk, at, operation);
+  const former = await formerDisks(nameOf(subject, resource), { disk, image }, at, operation);
   const isDisk = disk !== null || namesDisk(subject) || (image === null && hasMeantDisk(subject, operation));
   return { at, isDisk, disk, image, former };
 }
@@ -147,12 +155,15 @@ async function start(resource: Resource, operation: StartOperation): Promise<voi
   }
   const mount = await ownMount(resource, place, operation, state === "stopped");
   if (mount !== undefined) noteMount(mount, operation);
+  if (mount !== undefined && place.image !== null) noteLoop(subject, mount, operation);
   // Another group may have mounted this place by another name at the same moment.
   const below = listMounts().find((each) => each.id === mount?.parent && each.at === at);
   if (below !== undefined && state === "stopped") throw new Error(inTheWay(below));
   // mount falls back to read-only on a write-protected disk.
   if (mount === undefined || isWronglyReadOnly(resource, mount))
     throw new Error(`${subject} could not be mounted for writing; see dmesg`);
+  const otherRoot = whyOtherRoot(resource, mount);
+  if (otherRoot !== null) throw new Error(otherRoot);
 }
 
 const isForReading = ({ parameters: { options = "" } }: Resource): boolean =>
@@ -167,6 +178,18 @@ export const isWronglyReadOnly = (resource: Resource, { options }: Mount): boole
 /** The mount that the source of a bind mount leads to. */
 const homeOf = async ({ subject }: Resource, { run }: Operation): Promise<Mount | undefined> =>
   mountsToward(await realPathBy(run, subject)).at(-1);
+
+/** Whether the source of a bind mount, or a link to it, has been replaced. The mount may hide its own source. */
+async function hasOtherSource(
+  resource: Resource,
+  mount: Mount,
+  home: Mount | undefined,
+  operation: Operation,
+): Promise<boolean> {
+  if (isRenamed(mount, operation)) return !(await showsFolder(resource, operation))(mount);
+  if (home?.number !== mount.number || isWithin(home.at, mount.at)) return false;
+  return (await operation.run(["test", resource.subject, "-ef", mount.at])).status === 1;
+}
 
 async function examine(resource: Resource, place: Place, operation: Operation): Promise<Health> {
   const { subject, monitor } = resource;
@@ -185,6 +208,7 @@ async function examine(resource: Resource, place: Place, operation: Operation): 
     const what = place.former.length === 0 ? subject : `the disk that was ${subject}`;
     return failed(`${what} is in use by ${nameUsers(users)}; free it`);
   }
+  if (place.image !== null) noteLoop(subject, mount, operation);
   // A snapshot that is attached takes such a name over, and the mount is as good as before.
   const mounted = operation.recurs && isNameOfContent(subject) ? knownDisk(mount.source) : null;
   const disk = place.disk && (mounted ?? place.disk);
@@ -199,16 +223,16 @@ async function examine(resource: Resource, place: Place, operation: Operation): 
     return failed(
       `${subject} is mounted at ${mount.at}, but ${at} leads to ${found?.source} at ${found?.at}`,
     );
-  if (isBind(resource) && isRenamed(mount, operation) && !(await showsFolder(resource, operation))(mount)) {
+  const home = isBind(resource) && operation.recurs ? await homeOf(resource, operation) : undefined;
+  if (isBind(resource) && (await hasOtherSource(resource, mount, home, operation))) {
     const text = `${subject} has been renamed or replaced, and ${at} still shows the former one`;
     // What the service writes there would be lost, and a folder that was deleted is empty.
-    if (!isForReading(resource) || (await operation.run(["test", "-f", at])).status !== 0)
-      return failed(text);
+    const mayBeEmpty = isRenamed(mount, operation) && (await operation.run(["test", "-f", at])).status !== 0;
+    if (!isForReading(resource) || mayBeEmpty) return failed(text);
     operation.warn(`${text} until the group starts again`);
   }
   const replaced = operation.recurs ? await whyReplaced(resource, place, mount, operation) : null;
   if (replaced !== null) return failed(replaced);
-  const home = isBind(resource) && operation.recurs ? await homeOf(resource, operation) : undefined;
   if (home !== undefined && home.number !== mount.number && home.type !== "autofs")
     return failed(`${subject} now lies on ${home.source}, which ${at} does not show; mount ${home.at} first`);
   if (operation.recurs) noteMount(mount, operation);
@@ -295,6 +319,6 @@ async function unmount(resource: Resource, place: Place, operation: Operation): 
     }
   }
   const name = nameOf(resource.subject, resource);
-  const former = await formerDisks(name, place.disk, place.at, operation);
+  const former = await formerDisks(name, place, place.at, operation);
   return usersOfOwnDisks(name, { ...place, former }, operation);
 }

@@ -6,11 +6,11 @@ import { messageOf } from "../../../errors.ts";
 import type { DiskIdentity } from "../../disknames.ts";
 import type { Resource, ResourceSpec } from "../../port.ts";
 import type { Operation } from "../resources/agent.ts";
-import { type Disk, isClaimed, isOf, knownDisk } from "./disks.ts";
+import { backingFileOf, type Disk, isClaimed, isOf, knownDisk, type Source } from "./disks.ts";
 import { usersOfDisks } from "./diskusers.ts";
 import { identityOf, isSurelyNoneOf } from "./identity.ts";
 import { bootId, namesIn, textOf } from "./kernelfiles.ts";
-import { listMounts } from "./mounts.ts";
+import { listMounts, type Mount } from "./mounts.ts";
 import type { Place } from "./ownmount.ts";
 import { type User, usersOf } from "./users.ts";
 
@@ -82,7 +82,7 @@ export const nameOf = (
 /** Notes that the name means `disk` now. Returns the others that it has meant, that are in use and are no strangers. */
 export async function formerDisks(
   name: Name,
-  disk: Disk | null,
+  { disk, image }: Source,
   at: string,
   operation: Operation,
 ): Promise<Disk[]> {
@@ -99,7 +99,32 @@ export async function formerDisks(
   note(name.source, current === null ? inUse : [current, ...inUse], operation);
   const former: Disk[] = [];
   for (const seen of inUse) if (!(await isStranger(name, seen, operation))) former.push(seen);
-  return former;
+  return [...former, ...(await formerLoops(name.source, image, at, operation))];
+}
+
+/** They have a note of their own, because the name has meant no block device. */
+const loopsKey = (source: string): string => `loops of ${source}`;
+
+/** Notes the loop device by which the member has mounted its image. */
+export function noteLoop(source: string, mount: Mount, operation: Operation): void {
+  const loop = knownDisk(mount.source);
+  if (loop === null) return;
+  const others = notedAs(loopsKey(source), operation).filter(({ number }) => number !== loop.number);
+  note(loopsKey(source), [...others, { ...loop, boot: bootId(), sequence: sequenceOf(loop) }], operation);
+}
+
+/** Those that are still in use, for another file than the name means now. */
+async function formerLoops(
+  source: string,
+  image: string | null,
+  at: string,
+  operation: Operation,
+): Promise<Disk[]> {
+  const inUse: Seen[] = [];
+  for (const seen of notedAs(loopsKey(source), operation))
+    if (await isInUse(seen, null, at, operation)) inUse.push(seen);
+  note(loopsKey(source), inUse, operation);
+  return inUse.filter((loop) => backingFileOf(loop) !== image);
 }
 
 /** Whether a disk that is in use is surely none that the name should mean (X10). */

@@ -1,13 +1,15 @@
 /** Tells a member's mount from any other that is at its place (X6). */
+
 import { existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join, relative } from "node:path";
+import { mountedNameOf } from "../../../consensus/ledger/disks.ts";
 import { messageOf } from "../../../errors.ts";
 import { isBind } from "../../disknames.ts";
 import type { Resource } from "../../port.ts";
 import { groupOf } from "../files.ts";
 import type { Operation } from "../resources/agent.ts";
 import { ResourceRecords } from "../resources/records.ts";
-import { type Disk, isOf, knownDisk, loopsOn, namesDisk, realPathBy } from "./disks.ts";
+import { backingFileOf, type Disk, isOf, knownDisk, loopsOn, namesDisk, realPathBy } from "./disks.ts";
 import { bootId, textOf } from "./kernelfiles.ts";
 import { extentOf, extentOfFile, overlap } from "./media.ts";
 import { listMounts, type Mount, mountsToward } from "./mounts.ts";
@@ -137,6 +139,22 @@ export function isSharedInGroup(disk: Disk, { name, runtimeDirectory }: Operatio
 export const isRenamed = (mount: Mount, owner: Owner): boolean =>
   notedMount(owner)?.id === mount.id && !textOf(noteOf(owner)).startsWith(identityOf(mount));
 
+/** Says so if the options name a subvolume or folder by a link, because no monitor could see that link change. */
+export function whyOtherRoot(resource: Resource, { root }: Mount): string | null {
+  // The mount of a share does not say which of its folders it shows.
+  const { options = "" } = mountedNameOf(resource) === "" ? {} : resource.parameters;
+  const [subvolume, folder] = ["subvol", "X-mount.subdir"].map((name) =>
+    options
+      .replaceAll('"', "")
+      .split(",")
+      .findLast((each) => each.startsWith(`${name}=`))
+      ?.slice(name.length + 1),
+  );
+  const named = join("/", subvolume ?? "", folder ?? "", ".");
+  const isShown = subvolume === undefined ? named === "/" || root.endsWith(named) : root === named;
+  return isShown ? null : `its options name ${named}, which leads to ${root}; write that instead of a link`;
+}
+
 /** Says so if the next mount would show other data, so that what the service writes now would be lost. */
 export async function whyReplaced(
   resource: Resource,
@@ -145,22 +163,23 @@ export async function whyReplaced(
   operation: Operation,
 ): Promise<string | null> {
   const stale = `has been renamed or replaced, and ${mount.at} still shows the former one`;
-  if (await hasOtherSubvolume(resource, mount, operation)) return `its subvolume ${stale}, ${mount.root}`;
+  const otherRoot = whyOtherRoot(resource, mount);
+  if (otherRoot !== null && isRenamed(mount, operation))
+    return `its folder or subvolume ${stale}, ${mount.root}`;
+  if (otherRoot !== null) operation.warn(`its next start will fail: ${otherRoot}`);
+  if (await hasOtherDefault(resource, mount, operation)) return `its subvolume ${stale}, ${mount.root}`;
   const loop =
     !isDisk && !isBind(resource) && /^\/dev\/loop\d+$/.test(mount.source) && knownDisk(mount.source);
   if (!loop || mount.options.includes("ro")) return null;
-  // The kernel's name for the file follows a rename, and costs no program.
-  if (textOf(`/sys/dev/block/${loop.number}/loop/backing_file`) === image) return null;
+  if (backingFileOf(loop) === image) return null;
   const isSame = image !== null && (await loopsOn(image, operation.run)).includes(loop.number);
   return isSame ? null : `its image ${stale}`;
 }
 
-/** Whether the next mount would show another subvolume, as after the restore of a snapshot. */
-async function hasOtherSubvolume(resource: Resource, mount: Mount, operation: Operation): Promise<boolean> {
+/** Whether the member mounts the default subvolume, and that has changed, as after the restore of a snapshot. */
+async function hasOtherDefault(resource: Resource, mount: Mount, operation: Operation): Promise<boolean> {
   if (mount.type !== "btrfs" || isBind(resource)) return false;
-  const options = resource.parameters.options ?? resource.args[3] ?? "";
-  if (/\b(subvol(id)?|subdir)=/.test(options))
-    return isRenamed(mount, operation) && !showsWhatIsAsked({ ...resource, parameters: { options } }, mount);
+  if (/\b(subvol(id)?|subdir)=/.test(resource.parameters.options ?? "")) return false;
   // Without that program, nobody changes the default.
   const { output } = await operation.run([
     "sh",

@@ -129,9 +129,9 @@ async function meansStranger(
   operation: Operation,
 ): Promise<boolean> {
   const source = mountedNameOf(spec);
-  const { disk } = await findSource(source, operation.run);
-  if (!isSurelyNoneOf(known, found, disk?.number ?? "")) return false;
-  return (await formerDisks({ source, known }, disk, mountOf(spec)?.at ?? "", operation)).length === 0;
+  const meant = await findSource(source, operation.run);
+  if (!isSurelyNoneOf(known, found, meant.disk?.number ?? "")) return false;
+  return (await formerDisks({ source, known }, meant, mountOf(spec)?.at ?? "", operation)).length === 0;
 }
 
 async function read(
