@@ -43,7 +43,7 @@ async function supervised(t: TestContext, work: string, isUp: boolean) {
     await rm(folder, { recursive: true, maxRetries: 5 });
   });
   await appears(isUp ? "ready" : "supervise/ok");
-  const command = ["sh", "-c", `cd ${folder}; ./app -u .; touch called; sleep 100`];
+  const command = ["sh", "-c", `cd ${folder}; ./app -u ${folder}; touch called; sleep 100`];
   const spec = { type: "command", name: "web", startTimeout: 60_000, command, environment: {} } as const;
   await runner.start(spec, 7n, bootNow() + 60_000, false);
   await appears("called");
@@ -56,6 +56,11 @@ test("G14: a brief call by a link is found, and the stop fails while its work ru
   runner.onExit((_, why) => exits.push(why));
   assert.match(await until("its refusal", 20_000, 50, () => exits[0] ?? null), /it has svc run a program/);
   await assert.rejects(runner.kill("web"), /end them yourself: sleep \(pid \d+\)$/);
+});
+
+test("G14: a service that begins only at a later try is found too", { skip }, async (t) => {
+  const runner = await supervised(t, "echo >> tries; [ $(wc -l < tries) -gt 3 ] && exec sleep 100", false);
+  await assert.rejects(runner.kill("web"), /in its place\. Leasehold .* yourself: sleep/);
 });
 
 test("G14: the workers of a service that ran before are not held against a caller", { skip }, async (t) => {

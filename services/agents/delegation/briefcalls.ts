@@ -1,40 +1,54 @@
 /**
- * The part of the call watcher for clients that end within a millisecond, before any search (G14). fanotify names the
- * process that loads such a program, also by a link.
+ * The part of the call watcher for clients that end within a millisecond, before any search (G14). fanotify holds the
+ * process that loads such a program, also by a link, until its arguments are read.
  */
 import { SYSTEM_CALLS } from "../perl.ts";
 import { BRIEF_CLIENTS } from "./launchers.ts";
 
-/** A call that it could not read in time is reported as the client's bare name, and without a caller for all. */
+/** A call that it cannot read is reported as the client's bare name. Without fanotify, that goes to every member. */
 export const PERL_BRIEF_CALLS = String.raw`
-my ($FAN_MARK_ADD, $FAN_OPEN_EXEC, $AT_FDCWD, $BRIEF) = (1, 0x1000, -100, qr{/(${BRIEF_CLIENTS.join("|")})$});
-my ($fanotify, $execs) = (-1);
+my ($FAN_CLASS_CONTENT, $FAN_MARK_ADD, $FAN_OPEN_EXEC_PERM, $FAN_ALLOW, $AT_FDCWD) = (4, 1, 0x40000, 1, -100);
+my ($BRIEF, $fanotify, $execs, %unheld) = (qr{(?:^|/)(${BRIEF_CLIENTS.join("|")})$});
 sub mark_brief_clients {
-  my @clients = grep { /$BRIEF/ && -e } @files or return;
-  $fanotify = syscall(${SYSTEM_CALLS.fanotify}, 0, 0) if !$execs;
-  $execs or $fanotify >= 0 && open($execs, '<&=', $fanotify) or return;
-  my @mask = ($FAN_OPEN_EXEC, length(pack('l!', 0)) == 4 ? 0 : ());
-  syscall(${SYSTEM_CALLS.fanotify + 1}, $fanotify, $FAN_MARK_ADD, @mask, $AT_FDCWD, $_) for @clients;
-}
-sub arguments_of {
-  my ($pid, $program) = @_;
-  for (1 .. 200) {
-    my $loaded = readlink("/proc/$pid/exe") // last;
-    return $1 if $loaded eq $program && get("/proc/$pid/cmdline") =~ /\0(.*)/s;
-    select(undef, undef, undef, 0.00005);
+  my @mask = ($FAN_OPEN_EXEC_PERM, length(pack('l!', 0)) == 4 ? 0 : ());
+  %unheld = ();
+  # A link to BusyBox would stand for every program.
+  for my $file (grep { /$BRIEF/ && -e $_ && (readlink($_) // $_) =~ $BRIEF } @files) {
+    $fanotify //= syscall(${SYSTEM_CALLS.fanotify}, $FAN_CLASS_CONTENT, 0);
+    open($execs, '+<&=', $fanotify) if !$execs && $fanotify >= 0;
+    next if syscall(${SYSTEM_CALLS.fanotify + 1}, $fanotify, $FAN_MARK_ADD, @mask, $AT_FDCWD, $file) == 0;
+    ($unheld{syscall($add_watch, $inotify, $file, $IN_OPEN)}) = $file =~ $BRIEF;
   }
-  return '';
+}
+sub arguments_of_exec {
+  my ($pid, $list, @words) = @_;
+  # The kernel shows the system call once the process sleeps.
+  for (1 .. 100) {
+    (my $call = get("/proc/$pid/syscall")) or last;
+    last if ($list) = $call =~ /^\d+ \S+ (\S+)/;
+    select(undef, undef, undef, 0.001);
+  }
+  $list && open(my $memory, '<', "/proc/$pid/mem") or return;
+  my $read = sub { sysseek($memory, $_[0], 0); sysread($memory, my $bytes, 512); return $bytes };
+  for my $word (unpack('L!*', $read->(hex $list))) { $word or last; push @words, unpack('Z*', $read->($word)) }
+  return @words;
 }
 sub report_brief_call {
   sysread($execs, my $event, 24) or return;
   my ($fd, $pid) = unpack('x16 l l', $event);
-  my ($own) = get("/proc/$pid/cgroup") =~ /^0::(.*)/m;
   open(my $closed_on_return, '<&=', $fd) or return;
-  my $program = readlink("/proc/self/fd/$fd");
-  # The pid is 0 for a process that this namespace does not show.
-  $pid && (my ($name) = $program =~ $BRIEF) or return;
-  my @callers = grep { $_ ne '/' && (!defined $own || index("$mount$own/", "$_/") == 0) } @cgroups;
+  my ($name) = readlink("/proc/self/fd/$fd") =~ $BRIEF;
+  my ($own) = get("/proc/$pid/cgroup") =~ /^0::(.*)/m;
+  my @callers = grep { index("$mount$own/", "$_/") == 0 } @cgroups;
   @callers = cgroup_by_tag($pid) || () if !@callers;
-  my $words = @callers ? "$name\0" . arguments_of($pid, $program) : '';
-  report($pid, $_, $words) for @callers;
+  my ($called, @words) = @callers ? arguments_of_exec($pid) : ();
+  # As a link in /etc/init.d, sv takes its own name for the service.
+  push @words, $called if $name eq 'sv' && $called && $called !~ $BRIEF;
+  my @lines = map { line_of($pid, $_, join("\0", $name, @words, '')) } @callers;
+  syswrite($execs, pack('l L', $fd, $FAN_ALLOW));
+  syswrite(STDOUT, $_) for @lines;
+}
+sub report_unheld_calls {
+  my %opened = unpack('(l x8 L/a)*', $_[0]);
+  for my $name (map { $unheld{$_} // () } keys %opened) { syswrite(STDOUT, line_of(0, $_, "$name\0")) for @searched }
 }`;

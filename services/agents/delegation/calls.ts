@@ -1,7 +1,7 @@
 /**
  * Sees members call systemd, a launcher or an engine, whatever their PATH is (G14). Those do not say who has asked.
  * The kernel does say when one of their client programs is loaded, and a small process then looks for that program in
- * the members' cgroups. It changes nothing about a member, and no program waits for it.
+ * the members' cgroups. It changes nothing about a member, and only brief clients wait for it.
  */
 
 import { spawn } from "node:child_process";
@@ -71,7 +71,7 @@ sub cgroup_by_tag {
   return if $session && get("/run/systemd/sessions/$session") =~ /^REMOTE=1/m;
   return $tagged{0 + get("/proc/$pid/timerslack_ns")};
 }
-sub report {
+sub line_of {
   my ($pid, $cgroup, $words) = @_;
   my ($variables, $status) = map { get("/proc/$pid/$_") } 'environ', 'status';
   my ($file, $host) = map { $variables =~ /(?:^|\0)(?:$_)=([^\0]+)/ ? $1 : '' }
@@ -80,7 +80,7 @@ sub report {
   my $ids = join(' ', $status =~ /^[UG]id:\s+\d+\s+(\d+)/mg, $status =~ /^Groups:\t(.*)/m);
   my ($own) = get("/proc/$pid/cgroup") =~ /^0::(.*)/m;
   my $all = join("\0", $pid, readlink("/proc/$pid/cwd") // '/', $file, $host, $begun, $ids, $own, $words);
-  syswrite(STDOUT, join(' ', unpack('H*', $all), phase_of($pid, $cgroup), "$cgroup\n"));
+  return join(' ', unpack('H*', $all), phase_of($pid, $cgroup), "$cgroup\n");
 }
 ${PERL_BRIEF_CALLS}
 sub newest { return get('/proc/loadavg') =~ /(\d+)$/ ? ($1 - 32 .. $1) : () }
@@ -95,7 +95,7 @@ sub search {
       next if $words !~ m{^[^\0]*(${CLIENTS.join("|")})\0};
       my $cgroup = $place eq $users ? cgroup_by_tag($pid) : $place or next;
       next if $seen{$pid}{$cgroup} eq $words;
-      report($pid, $cgroup, $words);
+      syswrite(STDOUT, line_of($pid, $cgroup, $words));
       $seen{$pid}{$cgroup} = $words;
     }
   }
@@ -123,9 +123,10 @@ for (my $is_ready = 0; ; ) {
   }
   if ($execs && vec($set, $fanotify, 1)) { report_brief_call() }
   if (vec($set, $inotify, 1)) {
-    sysread($events, my $ignored, 65536);
+    sysread($events, my $opened, 65536);
     @searched = grep { clock() < $watched_until{$_} || is_young($_) } @cgroups;
     $until = clock() + $SEARCH_CS if @searched;
+    report_unheld_calls($opened);
   }
   search();
 }

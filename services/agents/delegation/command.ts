@@ -3,6 +3,7 @@
  * call. Any other shows afterwards: a unit has begun that the member was seen to ask for, or that its text names
  * beside a start.
  */
+
 import { once } from "node:events";
 import { basename } from "node:path";
 import { setImmediate as nextTurn, setTimeout as wait } from "node:timers/promises";
@@ -13,7 +14,6 @@ import { bootNow } from "../../../network/kernel/clock.ts";
 import type { ServiceSpec } from "../../port.ts";
 import { wrongHere } from "../../resources.ts";
 import { isPopulated, processesIn } from "../cgroup.ts";
-import { filesOf } from "../files.ts";
 import { startingServices } from "../leftjobs.ts";
 import { standIns, suFolder } from "../resources/path.ts";
 import { hasSystemd, systemctl } from "../systemctl.ts";
@@ -35,25 +35,14 @@ import {
 } from "./begununits.ts";
 import { type Call, UNWATCHED, watchCalls } from "./calls.ts";
 import { engineOf, pathOf } from "./engines.ts";
-import { guestServerAskedBy, workOfGuests } from "./guests.ts";
+import { guestServerAskedBy } from "./guests.ts";
 import { laterGuestIn } from "./laterguests.ts";
-import {
-  allProcesses,
-  begunSince,
-  type Launcher,
-  launchedBy,
-  launcherAskedBy,
-  launcherOfUnread,
-  objectionTo,
-  ownServerTest,
-  type Placed,
-  refusalOf,
-  stillRuns,
-} from "./launchers.ts";
-import type { LeftWork, Work } from "./leftwork.ts";
+import { type Asked, LAUNCH_MS, refuseLaunched } from "./launchedwork.ts";
+import { launcherAskedBy, launcherOfUnread, objectionTo, ownServerTest } from "./launchers.ts";
+import type { LeftWork } from "./leftwork.ts";
 import { CLIENT_FOLDERS, containerNamedBy } from "./namedcontainers.ts";
 import { watchOtherCallers } from "./othercallers.ts";
-import { containersOfOthers } from "./owncontainers.ts";
+import { servicesOrderedBy } from "./supervised.ts";
 import { certainStepsOf, isShell, stepsOf, textsOfCommands } from "./texts.ts";
 
 const SYSTEMCTL = fileURLToPath(new URL("./systemctl.sh", import.meta.url));
@@ -61,10 +50,6 @@ const FIRST_LOOK_MS: Millis = 100;
 const LOOK_MS: Millis = 1000;
 /** How late the news of a call may arrive. */
 const NEWS_MS: Millis = 5000;
-/** How long before and after the news of a call a launcher may start its program. */
-const LAUNCH_MS: Millis = 1000;
-/** How often that wait is repeated for a slow launcher, whose client still runs. */
-const LAUNCH_ROUNDS = 30;
 const STOP_MS: Millis = 30_000;
 /** A step that starts something, such as `/bin/systemctl start nginx` or `apache2ctl start`. */
 const STARTS = /\bsystemd-run\s|\s(reload-or-)?(re)?start(\s|$)|\s--now\b/;
@@ -121,9 +106,6 @@ export interface Watched {
   asked(units: readonly string[]): void;
   warn(text: string): void;
 }
-
-/** From when on the new processes of each launcher count, or the new guests of each request. */
-type Asked = Map<Launcher | string, Millis>;
 
 /** Looks for the units of one start. */
 type Look = (isLast: boolean) => Promise<BegunUnit[]>;
@@ -211,62 +193,6 @@ function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns
       );
     return [...own.filter(isOwn), ...servers];
   };
-}
-
-/** What the launcher has started at the time of a member's call, and still runs a moment later. */
-async function workOf(
-  launcher: Launcher,
-  watched: Watched,
-  since: Millis,
-  rounds = LAUNCH_ROUNDS,
-): Promise<Placed[]> {
-  const { spec, runtimeDirectory } = watched;
-  await wait(LAUNCH_MS);
-  const all = await allProcesses(runtimeDirectory);
-  const isOwn = (member: string | null): boolean =>
-    launcher.isSupervisor ? member?.split(".")[0] === spec.name.split(".")[0] : member === spec.name;
-  if (all.some(({ member, program }) => isOwn(member) && launcher.server?.test(program))) return [];
-  // The server may be that of another member, which does not stop with this one.
-  const work = launchedBy(launcher, begunSince(all, since), all).filter(({ member }) => member !== spec.name);
-  if (work.length > 0) await wait(LAUNCH_MS);
-  const lasting = work.filter(stillRuns);
-  const clients = all.filter(
-    ({ member, program }) => member === spec.name && program.split(":")[0] === launcher.name,
-  );
-  if (lasting.length === 0)
-    return clients.length > 0 && rounds > 0 ? workOf(launcher, watched, since, rounds - 1) : [];
-  // The unit of run0 is named after its client, which proves whose it is.
-  const units = launcher.name === "run0" ? clients.map(({ pid }) => `run-p${pid}-i*.service`) : [];
-  if (units.length > 0) await systemctl(["stop", "--", ...units]).catch(() => {});
-  return lasting;
-}
-
-/**
- * Empties `asked`, and records the work of all those launchers and servers of guests. Returns why the member is
- * refused, or null.
- */
-async function refuseLaunched(asked: Asked, watched: Watched): Promise<string | null> {
-  const { spec, runtimeDirectory } = watched;
-  const found = await Promise.all(
-    [...asked].map(async ([server, since]): Promise<Work[]> => {
-      asked.delete(server);
-      if (typeof server === "string")
-        return workOfGuests(server, spec.name, runtimeDirectory, since, () =>
-          containersOfOthers(filesOf(runtimeDirectory, spec.name).containers),
-        );
-      const processes = await workOf(server, watched, since);
-      return processes.length === 0 ? [] : [{ refusal: refusalOf(server, "a program"), processes }];
-    }),
-  );
-  const refusal = found.flat()[0]?.refusal;
-  if (refusal === undefined) return null;
-  try {
-    const processes = found.flat().flatMap((each) => each.processes);
-    watched.leftWork.record(spec.name, { refusal, processes });
-  } catch (error) {
-    watched.warn(`the next daemon would not know of its work outside the guard: ${messageOf(error)}`);
-  }
-  return refusal;
 }
 
 interface Texts {
@@ -366,7 +292,12 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     if (server !== null) {
       // The news of a call during the start can be late, because the node is busiest then.
       const isEarly = bootNow() < watchedFrom + NEWS_MS;
-      if (!asked.has(server)) asked.set(server, isEarly ? watchedFrom : bootNow() - LAUNCH_MS);
+      const earlier = asked.get(server);
+      asked.set(server, {
+        since: earlier?.since ?? (isEarly ? watchedFrom : bootNow() - LAUNCH_MS),
+        services: [...new Set([...(earlier?.services ?? []), ...servicesOrderedBy(call)])],
+        isUnread: call.length === 1 && earlier?.isUnread !== false,
+      });
       news.abort();
     }
     if (server !== null || !hasSystemd()) return;
@@ -392,7 +323,8 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   if (triggers.length > 0 && hasSystemd()) add("triggers", () => unitsArmedBy(triggers, beganAt, before));
   for (const step of shellSteps) {
     const launcher = launcherAskedBy(step);
-    if (launcher !== undefined && !isForOwnServer(step)) asked.set(launcher, watchedFrom);
+    if (launcher !== undefined && !isForOwnServer(step))
+      asked.set(launcher, { since: watchedFrom, isUnread: false });
   }
   const ending = new AbortController();
   let isRefusing = false;

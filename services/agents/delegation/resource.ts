@@ -40,6 +40,7 @@ import {
   refusalOf,
   stillRuns,
 } from "./launchers.ts";
+import { servicesOrderedBy, workOfOrder } from "./supervised.ts";
 import { scriptOf, stepsOf, textWithin } from "./texts.ts";
 
 export interface Trial {
@@ -73,7 +74,7 @@ interface Suspect extends Placed {
 export interface Suspects {
   readonly units: readonly BegunUnit[];
   readonly processes: readonly Suspect[];
-  /** The resource uses it, and runs without any process under its guard. That needs no second start. */
+  /** It has started a service by name, or the resource runs without a guarded process. That needs no second start. */
   readonly launcher: Launcher | undefined;
 }
 
@@ -143,7 +144,32 @@ export async function suspectsOfStart(trial: Trial): Promise<Suspects> {
   const units = isPopulated(cgroup)
     ? begun.filter((each) => asked.includes(each.unit) || !isOfBoot(each))
     : begun;
-  return { units: [...units, ...armed], ...(await workOfServers(trial, texts, beganAt)) };
+  const { processes, launcher = await orderedSupervisor(trial, calls, beganAt) } = await workOfServers(
+    trial,
+    texts,
+    beganAt,
+  );
+  return { units: [...units, ...armed], processes, launcher };
+}
+
+/** A supervisor may need several tries, so a second start would not show whose its service is. */
+async function orderedSupervisor(
+  { name: member, runtimeDirectory }: Trial,
+  calls: readonly (readonly string[])[],
+  since: Millis,
+): Promise<Launcher | undefined> {
+  for (const call of calls) {
+    const launcher = launcherAskedBy(call.join(" "));
+    const order = launcher && {
+      launcher,
+      services: servicesOrderedBy(call),
+      member,
+      runtimeDirectory,
+      since,
+    };
+    if (order && (await workOfOrder(order, 1)) !== null) return launcher;
+  }
+  return undefined;
 }
 
 /** `texts` are its calls, and the steps of its script. */

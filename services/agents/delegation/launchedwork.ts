@@ -1,0 +1,105 @@
+/** Finds and records what launchers and servers of guests have started for a command or unit (G14). */
+import { setTimeout as wait } from "node:timers/promises";
+import type { Millis } from "../../../consensus/core/types.ts";
+import { messageOf } from "../../../errors.ts";
+import { filesOf } from "../files.ts";
+import { systemctl } from "../systemctl.ts";
+import { workOfGuests } from "./guests.ts";
+import {
+  allProcesses,
+  begunSince,
+  type Launcher,
+  launchedBy,
+  type Placed,
+  refusalOf,
+  stillRuns,
+} from "./launchers.ts";
+import type { LeftWork, Work } from "./leftwork.ts";
+import { containersOfOthers } from "./owncontainers.ts";
+import { workOfOrder } from "./supervised.ts";
+
+/** How long before and after the news of a call a launcher may start its program. */
+export const LAUNCH_MS: Millis = 1000;
+/** How often that wait is repeated for a slow launcher, whose client still runs. */
+const LAUNCH_ROUNDS = 30;
+const RETRY_LOOKS = 8;
+const UNREAD =
+  ". This node could not read that call; if it was another's, allow the daemon fanotify and ptrace";
+
+interface Watched {
+  readonly spec: { readonly name: string };
+  readonly runtimeDirectory: string;
+  readonly leftWork: LeftWork;
+  warn(text: string): void;
+}
+
+interface Request {
+  /** From when on the launcher's new processes count, or the new guests. */
+  readonly since: Millis;
+  /** Those that a supervisor was seen to be asked for. */
+  readonly services?: readonly string[];
+  /** The call may have been a stranger's, or only a query. */
+  readonly isUnread?: boolean;
+}
+
+/** By the launcher, or the request for a guest. */
+export type Asked = Map<Launcher | string, Request>;
+
+/** What the launcher has started at the time of a member's call, and still runs a moment later. */
+async function workOf(
+  launcher: Launcher,
+  watched: Watched,
+  since: Millis,
+  rounds = LAUNCH_ROUNDS,
+): Promise<Placed[]> {
+  const { spec, runtimeDirectory } = watched;
+  await wait(LAUNCH_MS);
+  const all = await allProcesses(runtimeDirectory);
+  const isOwn = (member: string | null): boolean =>
+    launcher.isSupervisor ? member?.split(".")[0] === spec.name.split(".")[0] : member === spec.name;
+  if (all.some(({ member, program }) => isOwn(member) && launcher.server?.test(program))) return [];
+  // The server may be that of another member, which does not stop with this one.
+  const work = launchedBy(launcher, begunSince(all, since), all).filter(({ member }) => member !== spec.name);
+  if (work.length > 0) await wait(LAUNCH_MS);
+  const lasting = work.filter(stillRuns);
+  const clients = all.filter(
+    ({ member, program }) => member === spec.name && program.split(":")[0] === launcher.name,
+  );
+  if (lasting.length === 0)
+    return clients.length > 0 && rounds > 0 ? workOf(launcher, watched, since, rounds - 1) : [];
+  // The unit of run0 is named after its client, which proves whose it is.
+  const units = launcher.name === "run0" ? clients.map(({ pid }) => `run-p${pid}-i*.service`) : [];
+  if (units.length > 0) await systemctl(["stop", "--", ...units]).catch(() => {});
+  return lasting;
+}
+
+/**
+ * Empties `asked`, and records the work of all those launchers and servers of guests. Returns why the member is
+ * refused, or null.
+ */
+export async function refuseLaunched(asked: Asked, watched: Watched): Promise<string | null> {
+  const { spec, runtimeDirectory } = watched;
+  const found = await Promise.all(
+    [...asked].map(async ([server, { since, services = [], isUnread }]): Promise<Work[]> => {
+      asked.delete(server);
+      if (typeof server === "string")
+        return workOfGuests(server, spec.name, runtimeDirectory, since, () =>
+          containersOfOthers(filesOf(runtimeDirectory, spec.name).containers),
+        );
+      const atOnce = await workOf(server, watched, since);
+      const order = { launcher: server, services, member: spec.name, runtimeDirectory, since };
+      const processes = atOnce.length > 0 ? atOnce : await workOfOrder(order, RETRY_LOOKS);
+      const refusal = refusalOf(server, "a program") + (isUnread ? UNREAD : "");
+      return processes === null ? [] : [{ refusal, processes }];
+    }),
+  );
+  const refusal = found.flat()[0]?.refusal;
+  if (refusal === undefined) return null;
+  try {
+    const processes = found.flat().flatMap((each) => each.processes);
+    watched.leftWork.record(spec.name, { refusal, processes });
+  } catch (error) {
+    watched.warn(`the next daemon would not know of its work outside the guard: ${messageOf(error)}`);
+  }
+  return refusal;
+}
