@@ -144,7 +144,7 @@ function reconcile(
   for (const [node, shot] of ledger.shots)
     ledger.shots.set(node, withBystanders(shot, shot.bystanders?.filter((each) => nodes.has(each)) ?? []));
   ledger.readings = ledger.readings.filter(({ node }) => nodes.has(node));
-  ledger.outlets = [...carriedInto(ledger.outlets, ledger.document!)];
+  ledger.outlets = [...carriedInto(ledger.outlets, document, before.document)];
   forgetActive(ledger, ({ node, group }) => !nodes.has(node) || !ledger.leases.has(group));
   forgetMounts(ledger, ({ node }) => !nodes.has(node));
   // No probe might end such a record.

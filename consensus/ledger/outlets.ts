@@ -124,6 +124,9 @@ function placeOf(spec: FenceDeviceSpec): string {
 
 const addressOf = ({ place }: OutletRecord): string | undefined => place.split("\n", 1)[0];
 
+/** They are the first list within the settings. */
+const optionsOf = ({ place }: OutletRecord): string | undefined => /,(\[\]|\[\[.*?"\]\])/.exec(place)?.[1];
+
 /** Many devices take several spellings for one outlet. */
 export const plainOutlet = (outlet: string): string => outlet.toLowerCase().replace(/^0+(?=\d)/, "");
 
@@ -139,7 +142,7 @@ export const outletsOf = (document: ClusterDocument | null, node: NodeId): Outle
  * The outlet's own record, and the later ones of a device that may be the same: it had this name or address, and
  * is not another of the node's devices.
  */
-function recordsFor(
+export function recordsFor(
   records: readonly OutletRecord[],
   document: ClusterDocument | null,
   asked: OutletRecord,
@@ -274,30 +277,39 @@ function withRecord(
 }
 
 /** A machine may return under another name, so what is known against its outlets passes to their next owner. */
-function withoutRemoved(records: readonly OutletRecord[], next: ClusterDocument): readonly OutletRecord[] {
+function withoutRemoved(
+  records: readonly OutletRecord[],
+  next: ClusterDocument,
+  before: ClusterDocument | null,
+): readonly OutletRecord[] {
   const isPresent = ({ node }: OutletRecord): boolean => next.nodes.some(({ name }) => name === node);
-  const outlets = next.nodes
-    .flatMap(({ name }) => outletsOf(next, name))
-    .flatMap((each) => [each, { ...each, ...lastShotBy(each) }]);
+  const withShots = (document: ClusterDocument | null, node: NodeId): OutletRecord[] =>
+    outletsOf(document, node).flatMap((each) => [each, { ...each, ...lastShotBy(each) }]);
+  const outlets = next.nodes.flatMap(({ name }) => withShots(next, name));
+  const isAlike = (a: OutletRecord, b: OutletRecord): boolean =>
+    addressOf(a) === addressOf(b) && plainOutlet(a.outlet) === plainOutlet(b.outlet);
   // One address may serve several systems, which only their options tell apart.
-  const heirOf = (left: OutletRecord): OutletRecord | undefined => {
-    const alike = outlets.filter(
-      (each) => addressOf(each) === addressOf(left) && plainOutlet(each.outlet) === plainOutlet(left.outlet),
-    );
-    const same = alike.find((each) => each.place === left.place || each.device === left.device);
-    return (
-      same ?? (alike.length === 1 && verdictOn(records, next, alike[0]!) === null ? alike[0] : undefined)
-    );
-  };
+  const isNeighbour = (outlet: OutletRecord, left: OutletRecord): boolean =>
+    optionsOf(outlet) !== optionsOf(left) &&
+    withShots(before, outlet.node).some((each) => isAlike(each, left));
   return records
     .filter(
       (each) => !isPresent(each) && ["wrong", "failed"].includes(each.finding) && each.device !== SETTLED,
     )
     .reduce<readonly OutletRecord[]>((all, left) => {
-      const heir = heirOf(left);
-      return heir === undefined
-        ? all.concat(left)
-        : withFinding(all, next, { ...heir, finding: left.finding });
+      const alike = outlets.filter((each) => isAlike(each, left));
+      const same = alike.filter((each) => each.place === left.place || each.device === left.device);
+      const likely = alike.filter(
+        (each) => !isNeighbour(each, left) && verdictOn(records, next, each) === null,
+      );
+      const heirs = same.length > 0 ? same : likely;
+      const hasPassedOn = heirs.some(
+        (each) => optionsOf(each) === optionsOf(left) || each.device === left.device,
+      );
+      return heirs.reduce(
+        (known, heir) => withFinding(known, next, { ...heir, finding: left.finding }),
+        hasPassedOn ? all : all.concat(left),
+      );
     }, records.filter(isPresent));
 }
 
@@ -305,6 +317,7 @@ function withoutRemoved(records: readonly OutletRecord[], next: ClusterDocument)
 export function carriedInto(
   records: readonly OutletRecord[],
   next: ClusterDocument,
+  before: ClusterDocument | null = null,
 ): readonly OutletRecord[] {
   if (records.length === 0) return records;
   return next.nodes
@@ -324,7 +337,7 @@ export function carriedInto(
           ...(test && { test }),
         });
       },
-      withoutRemoved(records, next),
+      withoutRemoved(records, next, before),
     );
 }
 

@@ -184,6 +184,25 @@ test("F10: what is known against an outlet stays when its machine and its device
   assert.ok(hasFailed(records, recordOf(renamed, d, lastShotBy(outlet), "failed")));
 });
 
+test("F10: a removed node's wrong outlet does not pass to another system behind the same address", () => {
+  const base = cluster(3).ledger.document!;
+  const outletOf = (device: string) => ({ device, outlet: "1" });
+  const rack = (systems: Record<string, string>) => ({
+    ...base,
+    devices: Object.entries(systems).map(([name, uri]) => ({ ...base.devices![0]!, name, options: { uri } })),
+    nodes: [a, b, d]
+      .filter((name) => name in systems)
+      .map((name) => ({ ...base.nodes[0]!, name, power: [[outletOf(name)]] })),
+  });
+  const [first, without, last] = [rack({ a: "1", b: "2" }), rack({ b: "2" }), rack({ b: "2", d: "1" })];
+  const left = carriedInto([recordOf(first, a, outletOf(a), "wrong")], without, first);
+  const records = carriedInto(left, last, without);
+  assert.deepEqual(
+    [b, d].map((node) => findingOf(records, last, node, outletOf(node))),
+    [null, "wrong"],
+  );
+});
+
 test("F10: another spelling of an outlet ends no doubt", () => {
   const { find, known } = cluster(3);
   find("wrong");

@@ -112,7 +112,7 @@ test("X6: a link outside /dev and an image are disks too", async () => {
   }
 });
 
-test("X6: a member fails when another file takes the place of its image, and its stop waits for the former", async () => {
+test("X6: a member fails when its image is replaced, and its stop waits for the former one", async () => {
   await sh("truncate -s 16M swapped.img; mkfs.ext4 -q swapped.img; cp swapped.img backup.img");
   const member = resource(
     "swapped.data",

@@ -2,9 +2,8 @@
 
 import { existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join, relative } from "node:path";
-import { mountedNameOf } from "../../../consensus/ledger/disks.ts";
 import { messageOf } from "../../../errors.ts";
-import { isBind } from "../../disknames.ts";
+import { isBind, mountedNameOf } from "../../disknames.ts";
 import type { Resource } from "../../port.ts";
 import { groupOf } from "../files.ts";
 import type { Operation } from "../resources/agent.ts";
