@@ -13,6 +13,7 @@ import { leftOff, unfinishedShots } from "./journal.ts";
 import { watchLeftTies } from "./leftties.ts";
 import { isHeard, keepsRunning } from "./outlets.ts";
 import { checkOwnOutlets } from "./ownoutlets.ts";
+import { shareFindings } from "./peerfindings.ts";
 import { reportSpentShots } from "./spentshots.ts";
 import { restoreSupplies } from "./supplies.ts";
 
@@ -134,9 +135,11 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
     recallAt = now() + COMMIT_PATIENCE_MS;
     if (await recallByJournal(parts)) recallAt = Number.POSITIVE_INFINITY;
   };
+  const askPeers = shareFindings(parts);
   const tick = (): void => {
     if (replica.ledger.document?.devices === undefined) return;
     reportSpentShots(parts);
+    void askPeers();
     if (isBusy) return;
     isBusy = true;
     look()

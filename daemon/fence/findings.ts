@@ -15,6 +15,7 @@ import {
   type OutletRecord,
   proofsOf,
   recordOf,
+  recordsFor,
   testOf,
   withFinding,
 } from "../../consensus/ledger/outlets.ts";
@@ -37,6 +38,9 @@ function trialsOf(spec: FenceDeviceSpec) {
   return { patience: spec.timeout, ...(digest && { digest }) };
 }
 
+const failuresIn = (records: readonly OutletRecord[]): OutletRecord[] =>
+  records.filter(({ finding }) => finding === "failed" || finding === "wrong");
+
 /** Gets the failed and wrong outlets that the ledger lacks. */
 type Save = (failures: readonly OutletRecord[]) => Promise<void>;
 
@@ -47,6 +51,11 @@ export class Findings {
   /** By an agent's path: what this node has seen it do. The ledger has only that its outlets are wrong. */
   readonly lies = new Map<string, string>();
 
+  /** Below level 4: the last `failures` of each peer. */
+  readonly #ofPeers = new Map<NodeId, readonly OutletRecord[]>();
+  #passes = 0;
+  /** Called below level 4, before a pass counts. */
+  announcePass: ((outlets: readonly OutletRecord[]) => Promise<void>) | null = null;
   readonly #save: Save;
   /** Resolves when the last of them are saved, or cannot be. */
   saved = Promise.resolve();
@@ -58,15 +67,43 @@ export class Findings {
   }
 
   restore(failures: readonly OutletRecord[]): void {
-    this.#unrecorded = [...failures, ...this.#unrecorded];
+    const older = failures.filter((each) => !this.#unrecorded.some((newer) => isSameOutlet(each, newer)));
+    this.#unrecorded = [...older, ...this.#unrecorded];
+  }
+
+  get failures(): readonly OutletRecord[] {
+    return failuresIn(this.#unrecorded);
+  }
+
+  /** A later pass would have ended the peer's finding, so this node's pass is older. */
+  async learnFrom(peer: NodeId, answer: Promise<readonly OutletRecord[]>): Promise<void> {
+    const passes = this.#passes;
+    const failures = await answer;
+    if (passes !== this.#passes) return;
+    this.#ofPeers.set(peer, failures);
+    const isOutdated = (own: OutletRecord): boolean =>
+      ["proven", "obeyed"].includes(own.finding) && failures.some((each) => isSameOutlet(each, own));
+    this.#keep(this.#unrecorded.filter((own) => !isOutdated(own)));
+  }
+
+  /** Below level 4: these outlets have passed a test, perhaps with corrected settings. */
+  endFailures(passed: readonly OutletRecord[], isOwnTest = false): void {
+    const outlets = passed.flatMap((each) => [each, { ...each, ...lastShotBy(each) }]);
+    const without = (records: readonly OutletRecord[]) => {
+      const ended = outlets.flatMap((each) => recordsFor(failuresIn(records), this.#deps.document(), each));
+      return records.filter((each) => !ended.includes(each));
+    };
+    this.#passes += 1;
+    // The record of this node's own pass takes their place.
+    if (!isOwnTest) this.#keep(without(this.#unrecorded));
+    for (const [peer, failures] of this.#ofPeers) this.#ofPeers.set(peer, without(failures));
   }
 
   of(node: NodeId, outlet: Outlet): ReturnType<typeof findingOf> {
     const [records, document] = [this.#all(), this.#deps.document()];
     const found = findingOf(records, document, node, outlet);
     if (this.#isUntestedSupply(node, outlet)) return "wrong";
-    const hasRecords = (this.#deps.ledger?.().level ?? 0) >= SHOTS_FROM;
-    return !isDoubt(found) && hasRecords && isYetToHeed(records, document, node, outlet.device)
+    return !isDoubt(found) && this.#hasRecords && isYetToHeed(records, document, node, outlet.device)
       ? "unheeded"
       : found;
   }
@@ -86,6 +123,8 @@ export class Findings {
       const alternatives = keysBeside(asked, node, outlet);
       return { ...trialsOf(spec), ...(alternatives.length > 0 && { alternatives }) };
     };
+    if (finding === "proven" && this.announcePass !== null && !this.#hasRecords)
+      await this.announcePass(outlets.map((outlet) => recordOf(asked, node, outlet, finding)));
     for (const outlet of finding === "proven" ? outlets : [])
       this.#add(recordOf(asked, node, lastShotBy(outlet), "obeyed"));
     if (finding === "proven") for (const proof of proofsOf(asked, node, outlets, termsOf)) this.#add(proof);
@@ -129,10 +168,10 @@ export class Findings {
 
   /** Proposes the findings that the ledger lacks, such as those of a split. */
   async record(): Promise<boolean> {
-    const { ledger, commit } = this.#deps;
+    const { commit } = this.#deps;
     const sent = this.#unrecorded;
     if (sent.length === 0) return true;
-    if (commit === undefined || (ledger?.().level ?? 0) < SHOTS_FROM) return false;
+    if (commit === undefined || !this.#hasRecords) return false;
     const isRecorded = await commit(sent.map((record) => ({ type: "outlet", ...record })));
     // A late "on" could end a doubt that is newer. The next reading brings another.
     const isDone = (each: OutletRecord): boolean =>
@@ -182,7 +221,7 @@ export class Findings {
   /** The nodes with a real outlet that no test has proven. Below level 4 a restart would forget the test. */
   unproven(): NodeId[] {
     const { nodes = [], devices = [] } = this.#deps.document() ?? {};
-    if ((this.#deps.ledger?.().level ?? 0) < SHOTS_FROM) return [];
+    if (!this.#hasRecords) return [];
     const isReal = ({ device }: Outlet): boolean =>
       devices.some(({ name, type }) => name === device && type !== "lab");
     return nodes
@@ -194,6 +233,10 @@ export class Findings {
           ),
       )
       .map(({ name }) => name);
+  }
+
+  get #hasRecords(): boolean {
+    return (this.#deps.ledger?.().level ?? 0) >= SHOTS_FROM;
   }
 
   #isUntestedSupply(node: NodeId, outlet: Outlet): boolean {
@@ -214,8 +257,6 @@ export class Findings {
   }
 
   #keep(unrecorded: readonly OutletRecord[]): void {
-    const failuresIn = (records: readonly OutletRecord[]) =>
-      records.filter(({ finding }) => finding === "failed" || finding === "wrong");
     if (!isDeepStrictEqual(failuresIn(unrecorded), failuresIn(this.#unrecorded)))
       this.saved = this.saved.then(() => this.#save(failuresIn(unrecorded))).catch(() => {});
     this.#unrecorded = unrecorded;
@@ -223,7 +264,8 @@ export class Findings {
 
   #all(): readonly OutletRecord[] {
     const { document, ledger } = this.#deps;
-    return this.#unrecorded.reduce<readonly OutletRecord[]>(
+    const ofPeers = this.#hasRecords ? [] : [...this.#ofPeers.values()].flat();
+    return [...this.#unrecorded, ...ofPeers].reduce<readonly OutletRecord[]>(
       (records, found) => withFinding(records, document(), found),
       ledger?.().outlets ?? [],
     );

@@ -12,6 +12,7 @@ import { awaitLateShot } from "../../daemon/fence/lateshots.ts";
 import type { Switching } from "../../daemon/fence/operator.ts";
 import { outletsNow, untriedWarnings } from "../../daemon/fence/outlets.ts";
 import { testBySwitching } from "../../daemon/fence/outlettest.ts";
+import { shareFindings } from "../../daemon/fence/peerfindings.ts";
 import { switchOff, switchOn } from "../../daemon/fence/switching.ts";
 import { alpha, beta, document, gamma } from "../ledger/world.ts";
 import { hear, order, outlet, rack, TIMEOUT_MS } from "./rack.ts";
@@ -270,6 +271,35 @@ test("F10: a wrong outlet that the ledger lacks is not fired by after a restart"
   await boot().fencing.findings.note(alpha, [outlet], "wrong");
   await boot().fencing.power(order);
   assert.equal(state.isOn, true);
+});
+
+test("F10: below level 4, the newest of two nodes' tests counts on both", async (t) => {
+  const racks = [await rack(t), await rack(t)];
+  racks[1]!.ledger.document = racks[0]!.ledger.document;
+  const served = racks.map(() => new Map<string, (from: string, body: unknown) => unknown>());
+  const [one, other] = racks.map(({ boot }, i) => {
+    const ask = async (_: string, name: string, body: unknown) => served[1 - i]!.get(name)!("", body);
+    const parts = Object.assign(boot(), {
+      calls: { isAllowed: true, ask, serve: served[i]!.set.bind(served[i]) },
+    });
+    hear(parts, (node) => node === gamma);
+    return { ...parts.fencing, askPeers: shareFindings(parts) };
+  });
+  // An order waits until the journal has been read.
+  for (const each of [one!, other!]) await each.power({ ...order, action: "status" });
+  for (const [tester, finding] of [
+    [one, "wrong"],
+    [other, "proven"],
+    [one, "wrong"],
+  ] as const) {
+    await tester!.findings.note(alpha, [outlet], finding);
+    for (const each of [one!, other!]) {
+      await each.askPeers();
+      assert.equal(each.findings.of(alpha, outlet) === "wrong", finding === "wrong");
+    }
+  }
+  racks[1]!.ledger.level = 4;
+  assert.equal(other!.findings.of(alpha, outlet), null, "it has no older pass to record");
 });
 
 test("F3: with known outlets, the cluster's proof about a bystander excuses it", async (t) => {

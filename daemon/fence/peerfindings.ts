@@ -1,0 +1,37 @@
+/** Below level 4 the ledger keeps no finding, so the daemons ask each other for wrong and failed outlets (F10). */
+import type { NodeId } from "../../consensus/core/types.ts";
+import type { OutletRecord } from "../../consensus/ledger/outlets.ts";
+import { SHOTS_FROM } from "../../consensus/ledger/shots.ts";
+import type { NodeParts } from "../parts.ts";
+import { isHeard, namesOf } from "./outlets.ts";
+
+const FAILURES = "fence-failures";
+const PASSED = "fence-passed";
+
+/** Returns the function that asks once. A daemon of 0.5.0 refuses both calls. */
+export function shareFindings(parts: NodeParts): () => Promise<void> {
+  const {
+    calls,
+    fencing: { findings },
+  } = parts;
+  if (!calls) return async () => {};
+  const withPeers = async (ask: (peer: NodeId) => Promise<unknown>): Promise<void> => {
+    await Promise.allSettled(
+      namesOf(parts)
+        .filter((name) => name !== parts.self && isHeard(parts, name))
+        .map(ask),
+    );
+  };
+  calls.serve(FAILURES, () => findings.failures);
+  calls.serve(PASSED, (_from, outlets) => findings.endFailures(outlets as OutletRecord[]));
+  findings.announcePass = async (outlets) => {
+    await withPeers((peer) => calls.ask(peer, PASSED, outlets));
+    findings.endFailures(outlets, true);
+  };
+  return async () => {
+    if (parts.replica.ledger.level < SHOTS_FROM && calls.isAllowed)
+      await withPeers((peer) =>
+        findings.learnFrom(peer, calls.ask(peer, FAILURES) as Promise<OutletRecord[]>),
+      );
+  };
+}
