@@ -19,13 +19,14 @@ import { resourcesIn } from "../../services/resources.ts";
 /** These offer storage or use it, and make no device. */
 const SERVES =
   /(^|[:/])(exportfs|nfs[\w-]*|ctdb|[\w-]*target|iscsilogicalunit|nvmet-\w+|tgtd?|scst|virtualdomain|xen)$/i;
+const LOCKS = /(^|[:/])(sg_persist|mpathpersist|scsi2reservation)$/i;
 const LAYERS = /(^|[:/])(lvm|clvm|crypt|drbd|raid1|md|vdo|zfs)[\w-]*$/i;
 const PLAIN_DISK = /^\/dev\/((sd|x?vd|nvme)\w*$|disk\/by-id\/(wwn|scsi|nvme|virtio|dm-uuid-mpath)-)/;
 
 /** It may be active on a standby by mistake, and could not be stopped while a keeper has its disk open. */
 function mayBring(member: MemberSpec, disk: string): boolean {
   if (member.type !== "resource" || mountOf(member) !== null || !isStorage(member)) return false;
-  if (member.kind === "nfs" || SERVES.test(member.subject)) return false;
+  if (member.kind === "nfs" || SERVES.test(member.subject) || LOCKS.test(member.subject)) return false;
   return !(LAYERS.test(member.subject) && PLAIN_DISK.test(disk));
 }
 

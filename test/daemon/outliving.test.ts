@@ -425,6 +425,8 @@ test("G14: a supervisor's client counts also behind a variable or a function", (
     'ctl() { supervisorctl "$@"; }',
     'monit "$1" v',
     "supervisorctl update",
+    "ln -s /etc/sv/app /etc/service/",
+    "update-service --add /etc/sv/app",
   ];
   for (const text of hidden) assert.notEqual(supervisorFault(stepsOf(text)), null, text);
   for (const text of ["LANG=sv app --lang sv", "cd /etc/monit", "/usr/bin/monit -I", "pm2-runtime app.js"])
