@@ -1,12 +1,14 @@
 /** Members that call a real supervisor where their text does not show it, also without systemd (G14). */
 
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { existsSync, mkdtempSync, symlinkSync, writeFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
 import { bootNow } from "../../network/kernel/clock.ts";
 import { cgroupMount, killAll, removeCgroup } from "../../services/agents/cgroup.ts";
 import { launcherAskedBy } from "../../services/agents/delegation/launchers.ts";
@@ -60,7 +62,7 @@ test("G14: a brief call by a link is found, and the stop fails while its work ru
 
 test("G14: a service that begins only at a later try is found too", { skip }, async (t) => {
   const runner = await supervised(t, "echo >> tries; [ $(wc -l < tries) -gt 3 ] && exec sleep 100", false);
-  await assert.rejects(runner.kill("web"), /in its place\. Leasehold .* yourself: sleep/);
+  await assert.rejects(runner.kill("web"), /end them yourself: sleep/);
 });
 
 test("G14: the workers of a service that ran before are not held against a caller", { skip }, async (t) => {
@@ -74,4 +76,13 @@ test("G14: a user or program that is called svc is no supervisor", () => {
     assert.equal(launcherAskedBy(text), undefined, text);
   for (const text of ["/usr/bin/svc -du /service/app", "s6-svc -wU -T 500 -u app", "exec sv -w 9 up app"])
     assert.ok(launcherAskedBy(text)?.isSupervisor, text);
+});
+
+test("G14: those calls are found without fanotify too", { skip }, async () => {
+  const again = [
+    process.execPath,
+    "--test-name-pattern=brief call|later try",
+    fileURLToPath(import.meta.url),
+  ];
+  await assert.doesNotReject(promisify(execFile)("setpriv", ["--bounding-set", "-sys_admin", ...again]));
 });

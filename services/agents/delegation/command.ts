@@ -296,7 +296,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       asked.set(server, {
         since: earlier?.since ?? (isEarly ? watchedFrom : bootNow() - LAUNCH_MS),
         services: [...new Set([...(earlier?.services ?? []), ...servicesOrderedBy(call)])],
-        isUnread: call.length === 1 && earlier?.isUnread !== false,
+        isUnread: call.length === 1 || earlier?.isUnread === true,
       });
       news.abort();
     }
@@ -323,8 +323,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   if (triggers.length > 0 && hasSystemd()) add("triggers", () => unitsArmedBy(triggers, beganAt, before));
   for (const step of shellSteps) {
     const launcher = launcherAskedBy(step);
-    if (launcher !== undefined && !isForOwnServer(step))
-      asked.set(launcher, { since: watchedFrom, isUnread: false });
+    if (launcher !== undefined && !isForOwnServer(step)) asked.set(launcher, { since: watchedFrom });
   }
   const ending = new AbortController();
   let isRefusing = false;

@@ -87,7 +87,13 @@ export async function refuseLaunched(asked: Asked, watched: Watched): Promise<st
           containersOfOthers(filesOf(runtimeDirectory, spec.name).containers),
         );
       const atOnce = await workOf(server, watched, since);
-      const order = { launcher: server, services, member: spec.name, runtimeDirectory, since };
+      const order = {
+        launcher: server,
+        services: isUnread ? null : services,
+        member: spec.name,
+        runtimeDirectory,
+        since,
+      };
       const processes = atOnce.length > 0 ? atOnce : await workOfOrder(order, RETRY_LOOKS);
       const refusal = refusalOf(server, "a program") + (isUnread ? UNREAD : "");
       return processes === null ? [] : [{ refusal, processes }];

@@ -159,10 +159,10 @@ async function orderedSupervisor(
   since: Millis,
 ): Promise<Launcher | undefined> {
   for (const call of calls) {
-    const launcher = launcherAskedBy(call.join(" "));
+    const launcher = launcherAskedBy(call.join(" ")) ?? launcherOfUnread(call.join(" "));
     const order = launcher && {
       launcher,
-      services: servicesOrderedBy(call),
+      services: call.length === 1 ? null : servicesOrderedBy(call),
       member,
       runtimeDirectory,
       since,
