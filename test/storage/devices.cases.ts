@@ -132,6 +132,16 @@ test("X6: a member fails when its image is replaced, and its stop waits for the 
   await stopped;
 });
 
+test("X6: an image that is mounted by hand stays active when its link turns", async () => {
+  await sh("truncate -s 16M one.img; mkfs.ext4 -q one.img; cp one.img two.img; ln -s one.img turns.img");
+  const member = memberOn("turns.data", `${folder}/turns.img`);
+  assert.equal(await runner.probe(member), null);
+  await sh("mkdir looked; mount one.img looked; ln -sfn two.img turns.img");
+  for (const _ of ["first", "later"]) assert.equal((await runner.probe(member))?.type, "active");
+  await sh("umount looked");
+  assert.equal(await runner.probe(member), null);
+});
+
 test("X6: a mount of only a folder of the disk is not taken over", async () => {
   const device = await newDisk("part");
   await sh(

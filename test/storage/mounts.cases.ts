@@ -1,10 +1,12 @@
 /** The member `filesystem` on tmpfs and bind mounts. test/services/storage.test.ts runs this in a mount namespace. */
+
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { test } from "node:test";
 import { CLEAR, RECORD_CONNECTIONS, RUN } from "../../services/agents/storage/nfsscripts.ts";
 import { until } from "../lab/shell.ts";
 import {
+  exits,
   failure,
   folder,
   isMounted,
@@ -17,6 +19,7 @@ import {
   stop,
   warning,
 } from "./bench.ts";
+import { noAgents } from "./loops.ts";
 
 const memory = (group: string, at: string, every?: number) =>
   resource(`${group}.data`, "filesystem", "memory", { at, type: "tmpfs" }, every);
@@ -208,6 +211,35 @@ test("X6: a bind mount fails when the link to its source turns", async () => {
   await sh("ln -sfn second current");
   assert.match(await failure(), /still shows the former one/);
   await stop(member);
+});
+
+test("X6: so does a bind mount of the agent Filesystem", { skip: noAgents }, async () => {
+  const parameters = {
+    device: `${folder}/origin`,
+    directory: `${folder}/byagent`,
+    fstype: "none",
+    options: "bind",
+  };
+  const member = resource("byagent.data", "ocf", "heartbeat:Filesystem", parameters, 200);
+  await sh("mkdir origin byagent");
+  await start(member);
+  await sh("mv origin origin.old; mkdir origin");
+  assert.match(await failure(), /still shows the former one/);
+  await stop(member);
+});
+
+test("X6: an overlay fails when its upper folder is replaced", async () => {
+  await sh("mkdir layers; mount -t tmpfs none layers; cd layers; mkdir lower upper work");
+  const options = ["lower", "upper", "work"].map((each) => `${each}dir=${folder}/layers/${each}`).join();
+  const parameters = { at: `${folder}/merged`, type: "overlay", options };
+  const member = resource("merged.data", "filesystem", "overlay", parameters, 100);
+  await start(member);
+  await sh("touch merged/file; sleep 0.5");
+  assert.deepEqual(exits, []);
+  await sh("cd layers; mv upper old; cp -a old upper");
+  assert.match(await failure(), /upper has been renamed/);
+  await stop(member);
+  await sh("umount layers");
 });
 
 test("X6: the stop of a bind mount spares the machine's mounts below its source", async () => {

@@ -1,6 +1,6 @@
 /** The agent Filesystem asks only whether anything is at its mount point. This adds the rest (X5, X6). */
 
-import { mountedNameOf, mountOf } from "../../disknames.ts";
+import { isBind, mountedNameOf, mountOf } from "../../disknames.ts";
 import type { Resource } from "../../port.ts";
 import { PHRASES, ResourceError } from "../../resources.ts";
 import { groupOf } from "../files.ts";
@@ -9,22 +9,14 @@ import { ResourceRecords } from "../resources/records.ts";
 import { ruleOutOtherMounts } from "./bootmounts.ts";
 import { findSource, mountPointOf, namesDisk } from "./disks.ts";
 import { usersOfDisks } from "./diskusers.ts";
-import { BY_LOOP, inTheWay, isWronglyReadOnly } from "./filesystem.ts";
+import { BY_LOOP, inTheWay, isForReading, isWronglyReadOnly } from "./filesystem.ts";
 import { formerDisks, nameOf, noteAsMounted, noteLoop, usersOfOwnDisks } from "./formerdisks.ts";
 import { requireClearedDisk } from "./identity.ts";
 import { listMounts, type Mount, mountsToward } from "./mounts.ts";
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
-import {
-  forgetMount,
-  hasNote,
-  notedMount,
-  noteMount,
-  ownMount,
-  type Place,
-  whyOtherRoot,
-  whyReplaced,
-} from "./ownmount.ts";
+import { forgetMount, hasNote, notedMount, noteMount, ownMount, type Place } from "./ownmount.ts";
 import { learnLayout, requireUnusedByGroup, thaw } from "./preparations.ts";
+import { whyOtherRoot, whyReplaced, whyStaleBind } from "./replaced.ts";
 import { withShutdownOrder } from "./shutdownorder.ts";
 import { nameUsers } from "./users.ts";
 
@@ -124,7 +116,6 @@ async function look(resource: Resource, operation: Operation): Promise<Seen> {
   // Any other mount is known only by the note of its start.
   const isKnown = image !== null || (disk !== null && !BY_LOOP.test(resource.parameters.options ?? ""));
   const own = isKnown ? await ownMount(resource, place, operation, false) : notedMount(operation);
-  if (own !== undefined && image !== null) noteLoop(source, own, operation);
   const found = mountsToward(at).at(-1);
   const isForeign = own === undefined ? isKnown && found?.at === at : found?.id !== own.id;
   return { place, own, foreign: isForeign ? found : undefined };
@@ -158,7 +149,10 @@ async function judge(resource: Resource, health: Health, operation: Operation): 
   if (misled && operation.recurs) return failed(misled);
   if (!misled && works(health)) {
     if (own === undefined || !operation.recurs) return health;
-    const replaced = await whyReplaced(resource, place, own, operation);
+    const subject = resource.parameters.device ?? resource.args[0] ?? "";
+    const replaced = isBind(resource)
+      ? await whyStaleBind({ ...resource, subject }, own, isForReading(resource), operation)
+      : await whyReplaced(resource, place, own, operation);
     if (replaced !== null) return failed(replaced);
     noteMount(own, operation);
     if (lacksWriting(resource, own)) return failed(`${place.at} is read-only; see dmesg`);

@@ -13,15 +13,7 @@ import {
 } from "../resources/agent.ts";
 import { isShuttingDown } from "../systemctl.ts";
 import { ruleOutOtherMounts } from "./bootmounts.ts";
-import {
-  findSource,
-  isNameOfContent,
-  isOf,
-  knownDisk,
-  mountPointOf,
-  namesDisk,
-  realPathBy,
-} from "./disks.ts";
+import { findSource, isNameOfContent, isOf, knownDisk, mountPointOf, namesDisk } from "./disks.ts";
 import {
   formerDisks,
   hasMeantDisk,
@@ -33,19 +25,9 @@ import {
 import { requireClearedDisk } from "./identity.ts";
 import { isWithin, listMounts, type Mount, mountsToward, withMountsOn } from "./mounts.ts";
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
-import {
-  forgetMount,
-  isRenamed,
-  notedMount,
-  noteMount,
-  ownMount,
-  type Place,
-  showsFolder,
-  showsWhatIsAsked,
-  whyOtherRoot,
-  whyReplaced,
-} from "./ownmount.ts";
+import { forgetMount, notedMount, noteMount, ownMount, type Place, showsWhatIsAsked } from "./ownmount.ts";
 import { learnLayout, requireUnusedByGroup, thaw } from "./preparations.ts";
+import { whyOtherRoot, whyReplaced, whyStaleBind } from "./replaced.ts";
 import { withShutdownOrder } from "./shutdownorder.ts";
 import { nameUsers, type User, usersOf } from "./users.ts";
 
@@ -166,7 +148,7 @@ async function start(resource: Resource, operation: StartOperation): Promise<voi
   if (otherRoot !== null) throw new Error(otherRoot);
 }
 
-const isForReading = ({ parameters: { options = "" } }: Resource): boolean =>
+export const isForReading = ({ parameters: { options = "" } }: Resource): boolean =>
   options
     .split(",")
     .findLast((option) => /^r[ow](=|$)/.test(option))
@@ -174,22 +156,6 @@ const isForReading = ({ parameters: { options = "" } }: Resource): boolean =>
 
 export const isWronglyReadOnly = (resource: Resource, { options }: Mount): boolean =>
   !isForReading(resource) && READ_ONLY.some((flag) => options.includes(flag));
-
-/** The mount that the source of a bind mount leads to. */
-const homeOf = async ({ subject }: Resource, { run }: Operation): Promise<Mount | undefined> =>
-  mountsToward(await realPathBy(run, subject)).at(-1);
-
-/** Whether the source of a bind mount, or a link to it, has been replaced. The mount may hide its own source. */
-async function hasOtherSource(
-  resource: Resource,
-  mount: Mount,
-  home: Mount | undefined,
-  operation: Operation,
-): Promise<boolean> {
-  if (isRenamed(mount, operation)) return !(await showsFolder(resource, operation))(mount);
-  if (home?.number !== mount.number || isWithin(home.at, mount.at)) return false;
-  return (await operation.run(["test", resource.subject, "-ef", mount.at])).status === 1;
-}
 
 async function examine(resource: Resource, place: Place, operation: Operation): Promise<Health> {
   const { subject, monitor } = resource;
@@ -208,7 +174,6 @@ async function examine(resource: Resource, place: Place, operation: Operation): 
     const what = place.former.length === 0 ? subject : `the disk that was ${subject}`;
     return failed(`${what} is in use by ${nameUsers(users)}; free it`);
   }
-  if (place.image !== null) noteLoop(subject, mount, operation);
   // A snapshot that is attached takes such a name over, and the mount is as good as before.
   const mounted = operation.recurs && isNameOfContent(subject) ? knownDisk(mount.source) : null;
   const disk = place.disk && (mounted ?? place.disk);
@@ -223,18 +188,12 @@ async function examine(resource: Resource, place: Place, operation: Operation): 
     return failed(
       `${subject} is mounted at ${mount.at}, but ${at} leads to ${found?.source} at ${found?.at}`,
     );
-  const home = isBind(resource) && operation.recurs ? await homeOf(resource, operation) : undefined;
-  if (isBind(resource) && (await hasOtherSource(resource, mount, home, operation))) {
-    const text = `${subject} has been renamed or replaced, and ${at} still shows the former one`;
-    // What the service writes there would be lost, and a folder that was deleted is empty.
-    const mayBeEmpty = isRenamed(mount, operation) && (await operation.run(["test", "-f", at])).status !== 0;
-    if (!isForReading(resource) || mayBeEmpty) return failed(text);
-    operation.warn(`${text} until the group starts again`);
-  }
+  const stale = isBind(resource)
+    ? await whyStaleBind(resource, mount, isForReading(resource), operation)
+    : null;
+  if (stale !== null) return failed(stale);
   const replaced = operation.recurs ? await whyReplaced(resource, place, mount, operation) : null;
   if (replaced !== null) return failed(replaced);
-  if (home !== undefined && home.number !== mount.number && home.type !== "autofs")
-    return failed(`${subject} now lies on ${home.source}, which ${at} does not show; mount ${home.at} first`);
   if (operation.recurs) noteMount(mount, operation);
   else if (isDisk && notedMount(operation) === undefined && !showsWhatIsAsked(resource, mount))
     return failed(`the folder ${mount.root} of ${subject} is mounted at ${at}; unmount it`);

@@ -120,10 +120,20 @@ async function formerLoops(
   at: string,
   operation: Operation,
 ): Promise<Disk[]> {
+  const noted = notedAs(loopsKey(source), operation);
+  const imageNote = noteOn(`image of ${source}`, operation);
+  // A person may have mounted the last file since the last look.
+  const files = [image, textOf(imageNote)].filter(Boolean);
+  const attached = (files.length === 0 ? [] : namesIn("/sys/block"))
+    .map((name) => ({ path: `/dev/${name}`, number: textOf(`/sys/block/${name}/dev`) }))
+    .filter(
+      (loop) => files.includes(backingFileOf(loop)) && !noted.some(({ number }) => number === loop.number),
+    )
+    .map((loop) => ({ ...loop, boot: bootId(), sequence: sequenceOf(loop) }));
   const inUse: Seen[] = [];
-  for (const seen of notedAs(loopsKey(source), operation))
-    if (await isInUse(seen, null, at, operation)) inUse.push(seen);
+  for (const seen of [...noted, ...attached]) if (await isInUse(seen, null, at, operation)) inUse.push(seen);
   note(loopsKey(source), inUse, operation);
+  if (image !== null && image !== textOf(imageNote)) save(imageNote, image, source, operation);
   return inUse.filter((loop) => backingFileOf(loop) !== image);
 }
 
@@ -158,7 +168,10 @@ const notedAs = (source: string, operation: Operation): Seen[] =>
 
 function note(source: string, disks: readonly Seen[], operation: Operation): void {
   const [file, text] = [noteOn(source, operation), JSON.stringify(disks)];
-  if (text === (textOf(file) || "[]")) return;
+  if (text !== (textOf(file) || "[]")) save(file, text, source, operation);
+}
+
+function save(file: string, text: string, source: string, operation: Operation): void {
   try {
     writeFileSync(`${file}.new`, text, { mode: 0o600 });
     renameSync(`${file}.new`, file);

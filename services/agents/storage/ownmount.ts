@@ -3,12 +3,12 @@
 import { existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join, relative } from "node:path";
 import { messageOf } from "../../../errors.ts";
-import { isBind, mountedNameOf } from "../../disknames.ts";
+import { isBind } from "../../disknames.ts";
 import type { Resource } from "../../port.ts";
 import { groupOf } from "../files.ts";
 import type { Operation } from "../resources/agent.ts";
 import { ResourceRecords } from "../resources/records.ts";
-import { backingFileOf, type Disk, isOf, knownDisk, loopsOn, namesDisk, realPathBy } from "./disks.ts";
+import { type Disk, isOf, knownDisk, namesDisk, realPathBy } from "./disks.ts";
 import { bootId, textOf } from "./kernelfiles.ts";
 import { extentOf, extentOfFile, overlap } from "./media.ts";
 import { listMounts, type Mount, mountsToward } from "./mounts.ts";
@@ -137,55 +137,3 @@ export function isSharedInGroup(disk: Disk, { name, runtimeDirectory }: Operatio
 /** The mount is known only by its trace. */
 export const isRenamed = (mount: Mount, owner: Owner): boolean =>
   notedMount(owner)?.id === mount.id && !textOf(noteOf(owner)).startsWith(identityOf(mount));
-
-/** Says so if the options name a subvolume or folder by a link, because no monitor could see that link change. */
-export function whyOtherRoot(resource: Resource, { root }: Mount): string | null {
-  // The mount of a share does not say which of its folders it shows.
-  const { options = "" } = mountedNameOf(resource) === "" ? {} : resource.parameters;
-  const [subvolume, folder] = ["subvol", "X-mount.subdir"].map((name) =>
-    options
-      .replaceAll('"', "")
-      .split(",")
-      .findLast((each) => each.startsWith(`${name}=`))
-      ?.slice(name.length + 1),
-  );
-  const named = join("/", subvolume ?? "", folder ?? "", ".");
-  const isShown = subvolume === undefined ? named === "/" || root.endsWith(named) : root === named;
-  return isShown ? null : `its options name ${named}, which leads to ${root}; write that instead of a link`;
-}
-
-/** Says so if the next mount would show other data, so that what the service writes now would be lost. */
-export async function whyReplaced(
-  resource: Resource,
-  { image, isDisk }: Place,
-  mount: Mount,
-  operation: Operation,
-): Promise<string | null> {
-  const stale = `has been renamed or replaced, and ${mount.at} still shows the former one`;
-  const otherRoot = whyOtherRoot(resource, mount);
-  if (otherRoot !== null && isRenamed(mount, operation))
-    return `its folder or subvolume ${stale}, ${mount.root}`;
-  if (otherRoot !== null) operation.warn(`its next start will fail: ${otherRoot}`);
-  if (await hasOtherDefault(resource, mount, operation)) return `its subvolume ${stale}, ${mount.root}`;
-  const loop =
-    !isDisk && !isBind(resource) && /^\/dev\/loop\d+$/.test(mount.source) && knownDisk(mount.source);
-  if (!loop || mount.options.includes("ro")) return null;
-  if (backingFileOf(loop) === image) return null;
-  const isSame = image !== null && (await loopsOn(image, operation.run)).includes(loop.number);
-  return isSame ? null : `its image ${stale}`;
-}
-
-/** Whether the member mounts the default subvolume, and that has changed, as after the restore of a snapshot. */
-async function hasOtherDefault(resource: Resource, mount: Mount, operation: Operation): Promise<boolean> {
-  if (mount.type !== "btrfs" || isBind(resource)) return false;
-  if (/\b(subvol(id)?|subdir)=/.test(resource.parameters.options ?? "")) return false;
-  // Without that program, nobody changes the default.
-  const { output } = await operation.run([
-    "sh",
-    "-c",
-    'btrfs subvolume get-default "$0" 2>/dev/null',
-    mount.at,
-  ]);
-  const [, id] = /^ID (\d+) /.exec(output) ?? [];
-  return id !== undefined && !mount.options.includes(`subvolid=${id}`);
-}
