@@ -142,7 +142,7 @@ export const outletsOf = (document: ClusterDocument | null, node: NodeId): Outle
  * The outlet's own record, and the later ones of a device that may be the same: it had this name or address, and
  * is not another of the node's devices.
  */
-export function recordsFor(
+function recordsFor(
   records: readonly OutletRecord[],
   document: ClusterDocument | null,
   asked: OutletRecord,
@@ -275,6 +275,16 @@ function withRecord(
     );
   return [...kept, found];
 }
+
+/** What is left of `failures` when these outlets have passed a test, without a record of that. */
+export const afterPass = (
+  failures: readonly OutletRecord[],
+  document: ClusterDocument | null,
+  passed: readonly OutletRecord[],
+): readonly OutletRecord[] =>
+  passed
+    .flatMap((each) => [each, { ...each, ...lastShotBy(each) }])
+    .reduce((left, each) => withRecord(left, document, each).slice(0, -1), failures);
 
 /** A machine may return under another name, so what is known against its outlets passes to their next owner. */
 function withoutRemoved(

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { NodeId } from "../../consensus/core/types.ts";
 import type { FenceDeviceSpec } from "../../consensus/ledger/devices.ts";
 import {
+  afterPass,
   type Doubt,
   type Finding,
   findingOf,
@@ -15,7 +16,6 @@ import {
   type OutletRecord,
   proofsOf,
   recordOf,
-  recordsFor,
   testOf,
   withFinding,
 } from "../../consensus/ledger/outlets.ts";
@@ -87,16 +87,15 @@ export class Findings {
   }
 
   /** Below level 4: these outlets have passed a test, perhaps with corrected settings. */
-  endFailures(passed: readonly OutletRecord[], isOwnTest = false): void {
-    const outlets = passed.flatMap((each) => [each, { ...each, ...lastShotBy(each) }]);
-    const without = (records: readonly OutletRecord[]) => {
-      const ended = outlets.flatMap((each) => recordsFor(failuresIn(records), this.#deps.document(), each));
-      return records.filter((each) => !ended.includes(each));
-    };
+  endFailures(passed: readonly OutletRecord[]): void {
+    const [document, own] = [this.#deps.document(), this.failures];
     this.#passes += 1;
-    // The record of this node's own pass takes their place.
-    if (!isOwnTest) this.#keep(without(this.#unrecorded));
-    for (const [peer, failures] of this.#ofPeers) this.#ofPeers.set(peer, without(failures));
+    this.#keep([
+      ...this.#unrecorded.filter((each) => !own.includes(each)),
+      ...afterPass(own, document, passed),
+    ]);
+    for (const [peer, failures] of this.#ofPeers)
+      this.#ofPeers.set(peer, afterPass(failures, document, passed));
   }
 
   of(node: NodeId, outlet: Outlet): ReturnType<typeof findingOf> {

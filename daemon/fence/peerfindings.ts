@@ -26,7 +26,7 @@ export function shareFindings(parts: NodeParts): () => Promise<void> {
   calls.serve(PASSED, (_from, outlets) => findings.endFailures(outlets as OutletRecord[]));
   findings.announcePass = async (outlets) => {
     await withPeers((peer) => calls.ask(peer, PASSED, outlets));
-    findings.endFailures(outlets, true);
+    findings.endFailures(outlets);
   };
   return async () => {
     if (parts.replica.ledger.level < SHOTS_FROM && calls.isAllowed)

@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { NodeId } from "../../consensus/core/types.ts";
+import { recordOf } from "../../consensus/ledger/outlets.ts";
 import { watchBystanders } from "../../daemon/fence/bystanders.ts";
 import { clearShot } from "../../daemon/fence/clearance.ts";
 import { awaitLateShot } from "../../daemon/fence/lateshots.ts";
@@ -300,6 +301,22 @@ test("F10: below level 4, the newest of two nodes' tests counts on both", async 
   }
   racks[1]!.ledger.level = 4;
   assert.equal(other!.findings.of(alpha, outlet), null, "it has no older pass to record");
+});
+
+test("F10: below level 4, a peer's pass with other settings leaves the former ones wrong", async (t) => {
+  const { ledger, boot } = await rack(t);
+  const { findings, power } = boot().fencing;
+  await power({ ...order, action: "status" });
+  await findings.note(alpha, [outlet], "wrong");
+  const former = ledger.document!;
+  ledger.document = {
+    ...former,
+    devices: former.devices!.map((each) => ({ ...each, socket: "/corrected" })),
+  };
+  findings.endFailures([recordOf(ledger.document, alpha, outlet, "proven")]);
+  assert.equal(findings.of(alpha, outlet), null);
+  ledger.document = former;
+  assert.equal(findings.of(alpha, outlet), "wrong");
 });
 
 test("F3: with known outlets, the cluster's proof about a bystander excuses it", async (t) => {
