@@ -73,12 +73,7 @@ const NAMES_SUPERVISOR =
 /** With -I, monit is the server. */
 const STARTS_NOTHING =
   / (status|summary|pid|tail|logs|list|ls|check|stop|down|shutdown|unmonitor|-v*Iv*)( |$)/;
-/** runit and its kin start what appears in a folder that they scan. */
-const SCANNED = String.raw`((/etc|/var|/run|/run/runit)?/service|\S*/runsvdir/\w+)(/[^\s/]*)?`;
-const ADDS_SERVICE = new RegExp(String.raw`\bupdate-service +(-a|--add) |\bln .* ${SCANNED}(\s|$)`);
-
 function supervisorIn(step: string): string | undefined {
-  if (ADDS_SERVICE.test(step)) return "the supervisor of that folder";
   const asked = launcherAskedBy(step);
   if (asked?.isSupervisor) return asked.name;
   return STARTS_NOTHING.test(step) ? undefined : NAMES_SUPERVISOR.exec(step)?.[0];

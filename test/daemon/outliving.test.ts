@@ -429,6 +429,13 @@ test("G14: a supervisor's client counts also behind a variable or a function", (
     "update-service --add /etc/sv/app",
   ];
   for (const text of hidden) assert.notEqual(supervisorFault(stepsOf(text)), null, text);
-  for (const text of ["LANG=sv app --lang sv", "cd /etc/monit", "/usr/bin/monit -I", "pm2-runtime app.js"])
+  for (const text of [
+    "LANG=sv app --lang sv",
+    "cd /etc/monit",
+    "ln -s /service/app.conf /etc/app.conf",
+    "ln -s /srv/data /service/data",
+    "/usr/bin/monit -I",
+    "pm2-runtime app.js",
+  ])
     assert.equal(supervisorFault(stepsOf(text)), null, text);
 });

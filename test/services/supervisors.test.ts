@@ -45,29 +45,37 @@ async function supervised(t: TestContext, work: string, isUp: boolean) {
     await rm(folder, { recursive: true, maxRetries: 5 });
   });
   await appears(isUp ? "ready" : "supervise/ok");
-  const command = ["sh", "-c", `cd ${folder}; ./app -u ${folder}; touch called; sleep 100`];
+  const command = ["sh", "-c", `cd ${folder}; ./app -u .; touch called; sleep 100`];
   const spec = { type: "command", name: "web", startTimeout: 60_000, command, environment: {} } as const;
   await runner.start(spec, 7n, bootNow() + 60_000, false);
   await appears("called");
-  return runner;
+  const takeDown = () => promisify(execFile)(CLIENT, ["-d", folder]);
+  return { runner, takeDown };
 }
 
 test("G14: a brief call by a link is found, and the stop fails while its work runs", { skip }, async (t) => {
-  const runner = await supervised(t, "exec sleep 100", false);
+  const { runner } = await supervised(t, "exec sleep 100", false);
   const exits: string[] = [];
   runner.onExit((_, why) => exits.push(why));
   assert.match(await until("its refusal", 20_000, 50, () => exits[0] ?? null), /it has svc run a program/);
-  await assert.rejects(runner.kill("web"), /end them yourself: sleep \(pid \d+\)$/);
+  await assert.rejects(runner.kill("web"), /take .*lhsv.* down$/);
 });
 
-test("G14: a service that begins only at a later try is found too", { skip }, async (t) => {
-  const runner = await supervised(t, "echo >> tries; [ $(wc -l < tries) -gt 3 ] && exec sleep 100", false);
-  await assert.rejects(runner.kill("web"), /end them yourself: sleep/);
+test("G14: the stop fails until the supervisor will make no later try", { skip }, async (t) => {
+  const { runner, takeDown } = await supervised(t, "exit 1", false);
+  await assert.rejects(runner.kill("web"), /take .*lhsv.* down$/);
+  await takeDown();
+  await until("its stop", 20_000, 50, () =>
+    runner.kill("web").then(
+      () => true,
+      () => null,
+    ),
+  );
 });
 
 test("G14: the workers of a service that ran before are not held against a caller", { skip }, async (t) => {
   const work = "sleep 0.1; touch ready; for each in $(seq 50); do sleep 100 & sleep 0.2; done; wait";
-  const runner = await supervised(t, work, true);
+  const { runner } = await supervised(t, work, true);
   await assert.doesNotReject(runner.kill("web"));
 });
 

@@ -7,6 +7,7 @@ import { systemctl } from "../systemctl.ts";
 import { workOfGuests } from "./guests.ts";
 import {
   allProcesses,
+  BRIEF_CLIENTS,
   begunSince,
   type Launcher,
   launchedBy,
@@ -57,9 +58,11 @@ async function workOf(
   const all = await allProcesses(runtimeDirectory);
   const isOwn = (member: string | null): boolean =>
     launcher.isSupervisor ? member?.split(".")[0] === spec.name.split(".")[0] : member === spec.name;
-  if (all.some(({ member, program }) => isOwn(member) && launcher.server?.test(program))) return [];
+  const hasOneServer = !BRIEF_CLIENTS.includes(launcher.name);
+  if (hasOneServer && all.some(({ member, program }) => isOwn(member) && launcher.server?.test(program)))
+    return [];
   // The server may be that of another member, which does not stop with this one.
-  const work = launchedBy(launcher, begunSince(all, since), all).filter(({ member }) => member !== spec.name);
+  const work = launchedBy(launcher, begunSince(all, since), all).filter(({ member }) => !isOwn(member));
   if (work.length > 0) await wait(LAUNCH_MS);
   const lasting = work.filter(stillRuns);
   const clients = all.filter(
@@ -87,23 +90,19 @@ export async function refuseLaunched(asked: Asked, watched: Watched): Promise<st
           containersOfOthers(filesOf(runtimeDirectory, spec.name).containers),
         );
       const atOnce = await workOf(server, watched, since);
-      const order = {
-        launcher: server,
-        services: isUnread ? null : services,
-        member: spec.name,
-        runtimeDirectory,
-        since,
-      };
-      const processes = atOnce.length > 0 ? atOnce : await workOfOrder(order, RETRY_LOOKS);
+      const order = { launcher: server, services, member: spec.name, runtimeDirectory, since };
+      const ordered = await workOfOrder(order, atOnce.length > 0 ? 1 : RETRY_LOOKS);
       const refusal = refusalOf(server, "a program") + (isUnread ? UNREAD : "");
-      return processes === null ? [] : [{ refusal, processes }];
+      if (atOnce.length > 0) return [{ ...ordered, refusal, processes: atOnce }];
+      return ordered === null ? [] : [{ ...ordered, refusal }];
     }),
   );
   const refusal = found.flat()[0]?.refusal;
   if (refusal === undefined) return null;
   try {
     const processes = found.flat().flatMap((each) => each.processes);
-    watched.leftWork.record(spec.name, { refusal, processes });
+    const servers = found.flat().flatMap((each) => each.servers ?? []);
+    watched.leftWork.record(spec.name, { refusal, processes, servers });
   } catch (error) {
     watched.warn(`the next daemon would not know of its work outside the guard: ${messageOf(error)}`);
   }

@@ -62,6 +62,10 @@ export const BRIEF_CLIENTS = ["sv", "svc", "s6-svc"];
 const ORDER = "(start|(force-)?restart|reload|update|add|up?|o|once|resurrect)";
 const ORDER_AS_OPTION = "-[dtkhc]*[uUo][dtkhcuUoOx]*";
 
+/** runit starts what is linked into a folder that it scans. */
+const SCANNED = String.raw`((/etc|/var|/run|/run/runit)/service|\S*/runsvdir/\w+|\S*/sv/\S+ +/service)`;
+const ADDS_SERVICE = String.raw`|\bupdate-service +(-a|--add) |\bln .* ${SCANNED}(/[^\s/.]*)?/?\s*(\d?>.*)?$`;
+
 /** Such a short name may also be that of a user or a folder. */
 function requestOf(client: string): RegExp {
   const before = BRIEF_CLIENTS.includes(client)
@@ -70,7 +74,7 @@ function requestOf(client: string): RegExp {
   const order = client.endsWith("svc")
     ? String.raw`(-\w+\s+|\d+\s+)*${ORDER_AS_OPTION}`
     : String.raw`(.*\s)?${ORDER}`;
-  return new RegExp(String.raw`${before}${client}\s+${order}(\s|$)`);
+  return new RegExp(String.raw`${before}${client}\s+${order}(\s|$)${client === "sv" ? ADDS_SERVICE : ""}`);
 }
 
 export const LAUNCHERS: readonly Launcher[] = [

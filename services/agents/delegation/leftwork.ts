@@ -1,15 +1,16 @@
 /** Records the processes that a refused member has left in a launcher, also for the next daemon (G14). */
+
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ResourceError } from "../../resources.ts";
 import { bootId } from "../storage/kernelfiles.ts";
-import { type Placed, stillRuns } from "./launchers.ts";
+import { stillRuns } from "./launchers.ts";
+import { type OrderedWork, wantsUp } from "./supervised.ts";
 
 const SUFFIX = ".launched";
 
-export interface Work {
+export interface Work extends OrderedWork {
   readonly refusal: string;
-  readonly processes: readonly Placed[];
 }
 
 export class LeftWork {
@@ -44,10 +45,18 @@ export class LeftWork {
     return this.#byMember.get(name)?.refusal;
   }
 
-  /** Throws a ResourceError while one of the processes runs, and otherwise forgets them. */
+  /** Throws a ResourceError while one of the processes runs or would begin again, and otherwise forgets them. */
   verifyEnded(name: string): void {
     const work = this.#byMember.get(name);
     if (work === undefined) return;
+    const wanted = (work.servers ?? [])
+      .filter((each) => stillRuns(each) && wantsUp(each))
+      .map(({ folder }) => folder);
+    if (wanted.length > 0)
+      throw new ResourceError(
+        `${work.refusal}. Have its supervisor take ${wanted.join(", ")} down`,
+        "found-active",
+      );
     const left = work.processes.filter(stillRuns).map(({ program, pid }) => `${program} (pid ${pid})`);
     if (left.length > 0) {
       const text = `${work.refusal}. Leasehold cannot prove that these processes are its own, so end them yourself`;

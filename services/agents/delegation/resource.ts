@@ -162,7 +162,7 @@ async function orderedSupervisor(
     const launcher = launcherAskedBy(call.join(" ")) ?? launcherOfUnread(call.join(" "));
     const order = launcher && {
       launcher,
-      services: call.length === 1 ? null : servicesOrderedBy(call),
+      services: servicesOrderedBy(call),
       member,
       runtimeDirectory,
       since,

@@ -1,84 +1,120 @@
-/** Follows an order to a supervisor by its service's name, because that may begin only at a later try (G14). */
-
+/** Follows an order to a supervisor, because its service may begin only at a later try, or begin again (G14). */
+import { closeSync, constants, openSync, readSync } from "node:fs";
 import { readFile, readlink, stat } from "node:fs/promises";
-import { basename } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { groupOf } from "../files.ts";
-import { allProcesses, begunSince, type Launcher, type Placed, stillRuns } from "./launchers.ts";
+import {
+  allProcesses,
+  BRIEF_CLIENTS,
+  begunSince,
+  type Launcher,
+  type Placed,
+  stillRuns,
+} from "./launchers.ts";
 import { textWithin } from "./texts.ts";
 
-/** Longer than runit's pause between two tries. */
 const LASTS_MS: Millis = 1200;
 /** The dates of files lag by this much. */
 const TICK_MS: Millis = 10;
-const AIM_AT = 17;
-const KEEP_UP = /^(start|(force-)?restart|up?|-[dtkhc]*[uU][dtkhc]*)$/;
+/** In the status of runit and daemontools. That of s6 is longer, and ends with flags. */
+const [AIM_AT, STATUS_BYTES, S6_WANTS_UP] = [17, 20, 4];
 const NAME_VARIABLES = /(?<=(?:^|\0)(?:SUPERVISOR_(?:PROCESS|GROUP)_NAME|MONIT_SERVICE)=)[^\0]+/g;
-
-/** The services that a call tells its supervisor to keep running. Pure. */
-export function servicesOrderedBy(call: readonly string[]): string[] {
-  const verb = call.findIndex(
-    (word) => KEEP_UP.test(word) && word.startsWith("-") === call[0]!.endsWith("svc"),
-  );
-  const names = verb < 0 ? [] : call.slice(verb + 1).map((word) => basename(word).split(":")[0]!);
-  return names.filter((name) => !/^(-.*|\d+|\.+|all)$/.test(name));
-}
-
-const folderOf = async (pid: number): Promise<string> =>
-  basename(await readlink(`/proc/${pid}/cwd`).catch(() => ""));
-
-/** runit and its kin have a server for each service, which may also run a logger. The others set a variable. */
-async function servicesOf({ pid, parent }: Placed, servers: readonly Placed[]): Promise<string[]> {
-  const isChild = servers.some((server) => server.pid === parent);
-  if (!isChild && parent !== 1) return [];
-  const named = (await textWithin(readFile(`/proc/${pid}/environ`, "utf8"))).match(NAME_VARIABLES) ?? [];
-  if (!isChild || (await folderOf(pid)) === "log") return named;
-  const [, argument = ""] = (await textWithin(readFile(`/proc/${parent}/cmdline`, "utf8"))).split("\0");
-  return [...named, basename(argument), await folderOf(parent)];
-}
-
-/** For a call that was not read. An order dates the pipe of its server, and runit and daemontools note their aim. */
-async function servicesOrderedSince(servers: readonly Placed[], since: Millis): Promise<string[]> {
-  const ordered = async ({ pid }: Placed): Promise<string> => {
-    const folder = `/proc/${pid}/cwd/supervise`;
-    const isRecent = (await stat(`${folder}/control`)).mtimeMs > Date.now() - (bootNow() - since) - TICK_MS;
-    return isRecent && (await readFile(`${folder}/status`, "latin1"))[AIM_AT] === "u" ? folderOf(pid) : "";
-  };
-  return (await Promise.all(servers.map((each) => textWithin(ordered(each))))).filter(Boolean);
-}
 
 export interface Order {
   readonly launcher: Launcher;
-  /** Null if the call was not read. */
-  readonly services: readonly string[] | null;
+  readonly services: readonly string[];
   readonly member: string;
   readonly runtimeDirectory: string;
   readonly since: Millis;
 }
 
-/**
- * The lasting processes of those services, or none if they are yet to come after so many `looks`. Null if the order
- * has started nothing outside the member's group.
- */
-export async function workOfOrder(order: Order, looks: number): Promise<Placed[] | null> {
-  const { launcher, member, runtimeDirectory, since } = order;
-  if (!launcher.isSupervisor || order.services?.length === 0) return null;
-  const all = await allProcesses(runtimeDirectory);
-  const servers = all.filter(({ program }) => launcher.server?.test(program));
-  if (
-    servers.length === 0 ||
-    servers.some((each) => each.member !== null && groupOf(each.member) === groupOf(member))
-  )
-    return null;
-  const services = order.services ?? (await servicesOrderedSince(servers, since));
-  const names = await Promise.all(all.map((each) => servicesOf(each, servers)));
-  const processesOf = (service: string): Placed[] => all.filter((_, i) => names[i]!.includes(service));
+export interface OrderedWork {
+  readonly processes: readonly Placed[];
+  /** runit and its kin have a server for each service. */
+  readonly servers?: readonly (Placed & { readonly folder: string })[];
+}
+
+/** The services that a call tells its supervisor to keep running. Pure. */
+export function servicesOrderedBy(call: readonly string[]): string[] {
+  const verb = call.findIndex((word) => /^(re)?start$/.test(word));
+  const names = verb < 0 ? [] : call.slice(verb + 1).map((word) => word.split(":")[0]!);
+  return names.filter((name) => !/^(-.*|all)$/.test(name));
+}
+
+/** Whether such a server aims to keep its service running. */
+export function wantsUp({ pid }: Placed): boolean {
+  let file: number | undefined;
+  try {
+    file = openSync(`/proc/${pid}/cwd/supervise/status`, constants.O_NONBLOCK);
+    const status = Buffer.alloc(64);
+    const length = readSync(file, status);
+    return length > STATUS_BYTES
+      ? (status[length - 1]! & S6_WANTS_UP) !== 0
+      : status.toString("latin1")[AIM_AT] === "u";
+  } catch {
+    return false;
+  } finally {
+    if (file !== undefined) closeSync(file);
+  }
+}
+
+const folderOf = ({ pid }: Placed): Promise<string> => readlink(`/proc/${pid}/cwd`).catch(() => "");
+
+/** An order dates the files of its server, however the call has named it. */
+async function workOfPipes(
+  foreign: readonly Placed[],
+  all: readonly Placed[],
+  since: Millis,
+): Promise<OrderedWork | null> {
   const begun = new Set(begunSince(all, since));
-  const started = services.map(processesOf).filter((processes) => processes.every((each) => begun.has(each)));
+  const from = Date.now() - (bootNow() - since) - TICK_MS;
+  const found = await Promise.all(
+    foreign.map(async (server) => {
+      const dateOf = async (file: string): Promise<number> =>
+        Number(await textWithin(stat(`/proc/${server.pid}/cwd/${file}`).then(({ ctimeMs }) => `${ctimeMs}`)));
+      // overlayfs dates no pipe. A service with the file `down` runs only by an order.
+      const sign = (await dateOf("down")) > 0 ? "status" : "control";
+      if ((await dateOf(`supervise/${sign}`)) < from || !wantsUp(server)) return [];
+      const folder = await folderOf(server);
+      const older = all.filter((each) => each.parent === server.pid && !begun.has(each));
+      const hasRun = (await Promise.all(older.map(folderOf))).some((each) => each !== `${folder}/log`);
+      return hasRun ? [] : [{ ...server, folder }];
+    }),
+  );
+  const servers = found.flat();
+  const processes = [...begun].filter(({ parent }) => servers.some(({ pid }) => pid === parent));
+  return servers.length === 0 ? null : { servers, processes };
+}
+
+/**
+ * It has no processes if they are yet to come after so many `looks`. Null if the order has started nothing outside
+ * the member's group.
+ */
+export async function workOfOrder(order: Order, looks: number): Promise<OrderedWork | null> {
+  const { launcher, services, member, runtimeDirectory, since } = order;
+  if (!launcher.isSupervisor) return null;
+  const all = await allProcesses(runtimeDirectory);
+  const isForeign = (each: Placed): boolean =>
+    each.member === null || groupOf(each.member) !== groupOf(member);
+  const servers = all.filter(({ program }) => launcher.server?.test(program));
+  const foreign = servers.filter(isForeign);
+  if (BRIEF_CLIENTS.includes(launcher.name)) return workOfPipes(foreign, all, since);
+  if (foreign.length === 0) return null;
+  const children = all.filter(({ parent }) => parent === 1 || servers.some(({ pid }) => pid === parent));
+  const variables = await Promise.all(
+    children.map(({ pid }) => textWithin(readFile(`/proc/${pid}/environ`, "utf8"))),
+  );
+  const begun = new Set(begunSince(all, since).filter(isForeign));
+  const started = services
+    .map((service) => children.filter((_, i) => variables[i]!.match(NAME_VARIABLES)?.includes(service)))
+    .filter((processes) => processes.every((each) => begun.has(each)));
   if (started.length === 0) return null;
   await wait(LASTS_MS);
-  const lasting = started.flat().filter(stillRuns);
-  return lasting.length === 0 && looks > 1 ? workOfOrder(order, looks - 1) : lasting;
+  const processes = started.flat().filter(stillRuns);
+  if (processes.length > 0) return { processes };
+  if (looks > 1) return workOfOrder(order, looks - 1);
+  // The order may have gone to the group's own supervisor.
+  return foreign.length < servers.length ? null : { processes };
 }
