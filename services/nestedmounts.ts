@@ -11,8 +11,8 @@ export interface NestedMount {
 
 const folderOf = (path: string): string => `${path}/`.replace(/\/+/g, "/");
 
-export function nestedMounts(document: ClusterDocument | null): NestedMount[] {
-  const mounts = (document?.groups ?? []).flatMap(({ name: group, members }, groupIndex) =>
+export const mountsIn = (document: ClusterDocument | null) =>
+  (document?.groups ?? []).flatMap(({ name: group, members }, groupIndex) =>
     members.flatMap((member, index) => {
       if (member.type !== "resource") return [];
       const at = mountOf(member)?.at;
@@ -20,13 +20,21 @@ export function nestedMounts(document: ClusterDocument | null): NestedMount[] {
       const path = ["groups", groupIndex, "members", index];
       const source =
         member.kind === "filesystem" ? member.subject : (member.parameters.device ?? member.args[0]);
-      return { group, index, path, at, folder: folderOf(at), source: source ?? "" };
+      return { group, index, path, at, source: source ?? "" };
     }),
   );
+
+/** `real` has where the paths lead on some machine. */
+export function nestedMounts(
+  document: ClusterDocument | null,
+  real: ReadonlyMap<string, string> = new Map(),
+): NestedMount[] {
+  const placeOf = (path: string): string => folderOf(real.get(path) ?? path);
+  const mounts = mountsIn(document).map((each) => ({ ...each, folder: placeOf(each.at) }));
   return mounts.flatMap(({ group, index, path, at, folder, source }) => {
     const around = (place: string) =>
       mounts.find((each) => place.startsWith(each.folder) && (each.group !== group || each.index > index));
-    const home = /^\/[^/]/.test(source) ? around(folderOf(source)) : undefined;
+    const home = /^\/[^/]/.test(source) ? around(placeOf(source)) : undefined;
     if (home !== undefined)
       return {
         path,

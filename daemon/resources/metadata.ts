@@ -11,8 +11,8 @@ import { inherited } from "../../services/agents/exec.ts";
 import { missingAgent } from "../../services/agents/resources/kinds.ts";
 import { ocfEnvironment, ocfProgram } from "../../services/agents/resources/ocf.ts";
 import { NO_MAJORITY_PVS } from "../../services/agents/storage/volumegroup.ts";
-import { lateMounts, nestedMounts } from "../../services/nestedmounts.ts";
-import { disksNamedTwice } from "./twonames.ts";
+import { lateMounts } from "../../services/nestedmounts.ts";
+import { disksNamedTwice, mountsNestedHere } from "./twonames.ts";
 
 const METADATA_MS = 10_000;
 /** The shell library of the agents reads these. */
@@ -85,8 +85,9 @@ export async function withAgentChecks(
   if (!verdict.ok) return verdict;
   const problems: Problem[] = await disksNamedTwice(verdict.document, source, current);
   const warnings = [...verdict.warnings, ...lateMounts(verdict.document)];
-  const inForce = nestedMounts(current).map(({ text }) => text);
-  for (const { path, text } of nestedMounts(verdict.document)) {
+  const nested = await mountsNestedHere(verdict.document);
+  const inForce = (nested.length === 0 ? [] : await mountsNestedHere(current)).map(({ text }) => text);
+  for (const { path, text } of nested) {
     if (inForce.includes(text)) warnings.push(text);
     else problems.push({ line: source.lineOf(path), field: fieldName(path), text });
   }

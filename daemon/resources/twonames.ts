@@ -1,10 +1,12 @@
-/** Refuses a document that gives one disk to two groups under two names, if this machine can tell (X8). */
+/** Finds a disk or a folder that a document has under two names, if this machine can tell (X6, X8). */
+
 import { execFile } from "node:child_process";
 import { fieldName, type Problem, type Source } from "../../configuration/yaml.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import type { RunProgram } from "../../services/agents/resources/agent.ts";
 import { takenBy } from "../../services/agents/storage/samedisk.ts";
 import { diskNameOf } from "../../services/disknames.ts";
+import { mountsIn, type NestedMount, nestedMounts } from "../../services/nestedmounts.ts";
 
 const LOOK_MS = 5000;
 
@@ -48,4 +50,16 @@ export async function disksNamedTwice(
     earlier.push(each);
   }
   return problems;
+}
+
+/** As written, or by way of this machine's links. */
+export async function mountsNestedHere(document: ClusterDocument | null): Promise<NestedMount[]> {
+  const [mounts, written] = [mountsIn(document), nestedMounts(document)];
+  if (mounts.length < 2) return written;
+  const paths = mounts.flatMap(({ at, source }) => [at, source]).filter((path) => path.startsWith("/"));
+  const answer = await run(["realpath", "-mz", ...paths]).catch(() => null);
+  if (answer?.status !== 0) return written;
+  const real = answer.output.split("\0");
+  const linked = nestedMounts(document, new Map(paths.map((path, i) => [path, real[i]!])));
+  return [...written, ...linked.filter(({ path }) => !written.some((each) => `${each.path}` === `${path}`))];
 }

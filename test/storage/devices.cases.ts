@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { afterEach, test } from "node:test";
 import { parseYaml } from "../../configuration/yaml.ts";
-import { disksNamedTwice } from "../../daemon/resources/twonames.ts";
+import { disksNamedTwice, mountsNestedHere } from "../../daemon/resources/twonames.ts";
 import type { ResourceSpec } from "../../services/port.ts";
 import { until } from "../lab/shell.ts";
 import { installAgents } from "../services/resources/agents.ts";
@@ -236,6 +236,16 @@ test("X8: another group's disk is known under any name, and its clone is another
     const yaml = yamlWith(`{filesystem: ${device}, at: /srv/a}`) + two;
     const problems = await disksNamedTwice(documentOf(yaml), parseYaml("c.yaml", yaml), null);
     assert.equal(problems.length, isSame ? 1 : 0, name);
+  }
+});
+
+test("X6: a link does not hide a mount in that of another group", async () => {
+  await sh("ln -s /srv/a shortcut");
+  const inside = `${folder}/shortcut/html`;
+  for (const member of [`${inside}, at: /srv/b, options: bind`, `/dev/sdc, at: ${inside}`]) {
+    const two = `  - {name: two, members: [{filesystem: ${member}}]}`;
+    const [nested] = await mountsNestedHere(documentOf(yamlWith("{filesystem: /dev/sdb, at: /srv/a}") + two));
+    assert.match(nested?.text ?? "", /^two mounts .* \/srv\/a/);
   }
 });
 
