@@ -11,6 +11,7 @@ import { raiseWithSharedImage } from "../lab/sharedimage.ts";
 import { run, tryRun, until } from "../lab/shell.ts";
 
 const CASES = {
+  replaced: "a replaced image or subvolume is noticed",
   devices: "X6, X8: a disk is known by what it is, and not by its name",
   identity: "X10, X12: a disk is known by its identity, and told from its copy",
   reservation: "X11: a disk is reserved wherever its group does not run",

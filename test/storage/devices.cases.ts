@@ -112,36 +112,6 @@ test("X6: a link outside /dev and an image are disks too", async () => {
   }
 });
 
-test("X6: a member fails when its image is replaced, and its stop waits for the former one", async () => {
-  await sh("truncate -s 16M swapped.img; mkfs.ext4 -q swapped.img; cp swapped.img backup.img");
-  const member = resource(
-    "swapped.data",
-    "filesystem",
-    `${folder}/swapped.img`,
-    { at: `${folder}/swapped.data` },
-    100,
-  );
-  await start(member);
-  await sh(
-    "mkdir kept; mount --bind swapped.data kept; mv swapped.img former.img; mv backup.img swapped.img",
-  );
-  assert.match(await until("its failure", PATIENCE_MS, 50, () => exits[0] ?? null), /image has been renamed/);
-  const stopped = stop(member);
-  await warning(/the mount at .*kept/);
-  await sh("umount kept");
-  await stopped;
-});
-
-test("X6: an image that is mounted by hand stays active when its link turns", async () => {
-  await sh("truncate -s 16M one.img; mkfs.ext4 -q one.img; cp one.img two.img; ln -s one.img turns.img");
-  const member = memberOn("turns.data", `${folder}/turns.img`);
-  assert.equal(await runner.probe(member), null);
-  await sh("mkdir looked; mount one.img looked; ln -sfn two.img turns.img");
-  for (const _ of ["first", "later"]) assert.equal((await runner.probe(member))?.type, "active");
-  await sh("umount looked");
-  assert.equal(await runner.probe(member), null);
-});
-
 test("X6: a mount of only a folder of the disk is not taken over", async () => {
   const device = await newDisk("part");
   await sh(
@@ -190,34 +160,6 @@ test("X6: a group mounts two subvolumes, and its last stop waits for the whole d
   await sh("umount pool");
   await stopped;
 });
-
-for (const [how, options, change] of [
-  ["renamed", "subvol=a", "mv a old; mv b a"],
-  ["default", "defaults", "btrfs subvolume set-default b"],
-] as const)
-  test(`X6: a member fails when its options come to mean another subvolume (${how})`, {
-    skip: noBtrfs,
-  }, async () => {
-    await sh(`truncate -s 128M ${how}.img; mkfs.btrfs -q ${how}.img; mkdir -p top`);
-    const device = await attach(`${how}.img`);
-    const atTop = (script: string) =>
-      sh(`mount -o subvolid=5 ${device} top; (cd top; ${script}); umount top`);
-    await atTop("for each in a b; do btrfs subvolume create $each; done");
-    const member = resource(
-      `${how}.pool`,
-      "filesystem",
-      device,
-      { at: `${folder}/${how}.pool`, options },
-      100,
-    );
-    await start(member);
-    await atTop(change);
-    assert.match(
-      await until("its failure", PATIENCE_MS, 50, () => exits[0] ?? null),
-      /subvolume has been renamed/,
-    );
-    await stop(member);
-  });
 
 test("X8: another group's disk is known under any name, and its clone is another disk", async () => {
   const device = await newDisk("twice");

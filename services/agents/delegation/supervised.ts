@@ -1,6 +1,8 @@
 /** Follows an order to a supervisor, because its service may begin only at a later try, or begin again (G14). */
+
 import { closeSync, constants, openSync, readSync } from "node:fs";
 import { readFile, readlink, stat } from "node:fs/promises";
+import { basename } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
@@ -38,8 +40,10 @@ export interface OrderedWork {
 
 /** The services that a call tells its supervisor to keep running. Pure. */
 export function servicesOrderedBy(call: readonly string[]): string[] {
-  const verb = call.findIndex((word) => /^(re)?start$/.test(word));
-  const names = verb < 0 ? [] : call.slice(verb + 1).map((word) => word.split(":")[0]!);
+  const verb = call.findIndex((word) =>
+    (call[0]!.endsWith("svc") ? /^-\w*u/ : /^((re)?start|up)$/).test(word),
+  );
+  const names = verb < 0 ? [] : call.slice(verb + 1).map((word) => basename(word).split(":")[0]!);
   return names.filter((name) => !/^(-.*|all)$/.test(name));
 }
 
@@ -66,7 +70,7 @@ const folderOf = ({ pid }: Placed): Promise<string> => readlink(`/proc/${pid}/cw
 async function workOfPipes(
   foreign: readonly Placed[],
   all: readonly Placed[],
-  since: Millis,
+  { since, services }: Order,
 ): Promise<OrderedWork | null> {
   const begun = new Set(begunSince(all, since));
   const from = Date.now() - (bootNow() - since) - TICK_MS;
@@ -74,10 +78,10 @@ async function workOfPipes(
     foreign.map(async (server) => {
       const dateOf = async (file: string): Promise<number> =>
         Number(await textWithin(stat(`/proc/${server.pid}/cwd/${file}`).then(({ ctimeMs }) => `${ctimeMs}`)));
-      // overlayfs dates no pipe. A service with the file `down` runs only by an order.
-      const sign = (await dateOf("down")) > 0 ? "status" : "control";
-      if ((await dateOf(`supervise/${sign}`)) < from || !wantsUp(server)) return [];
       const folder = await folderOf(server);
+      // overlayfs dates no pipe. A service with the file `down` runs only by an order.
+      const sign = services.includes(basename(folder)) || (await dateOf("down")) > 0 ? "status" : "control";
+      if ((await dateOf(`supervise/${sign}`)) < from || !wantsUp(server)) return [];
       const older = all.filter((each) => each.parent === server.pid && !begun.has(each));
       const hasRun = (await Promise.all(older.map(folderOf))).some((each) => each !== `${folder}/log`);
       return hasRun ? [] : [{ ...server, folder }];
@@ -100,7 +104,7 @@ export async function workOfOrder(order: Order, looks: number): Promise<OrderedW
     each.member === null || groupOf(each.member) !== groupOf(member);
   const servers = all.filter(({ program }) => launcher.server?.test(program));
   const foreign = servers.filter(isForeign);
-  if (BRIEF_CLIENTS.includes(launcher.name)) return workOfPipes(foreign, all, since);
+  if (BRIEF_CLIENTS.includes(launcher.name)) return workOfPipes(foreign, all, order);
   if (foreign.length === 0) return null;
   const children = all.filter(({ parent }) => parent === 1 || servers.some(({ pid }) => pid === parent));
   const variables = await Promise.all(
