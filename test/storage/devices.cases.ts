@@ -144,10 +144,7 @@ test("X6: a group mounts two subvolumes, and its last stop waits for the whole d
   await sh("truncate -s 128M pool.img; mkfs.btrfs -q pool.img");
   const device = await attach("pool.img");
   await sh(`mkdir pool; mount ${device} pool; for each in a b; do btrfs subvolume create pool/$each; done`);
-  await sh("ln -s a pool/current; umount pool");
-  const linked = memberOn("sub.link", device, "subvol=current");
-  await assert.rejects(start(linked), /leads to \/a; write that/);
-  await stop(linked);
+  await sh("umount pool");
   const [a, b] = [memberOn("sub.a", device, "subvol=a"), memberOn("sub.b", device, "subvol=b")];
   await sh(`mkdir sub.a; mount -o subvol=b ${device} sub.a`);
   await assert.rejects(start(a), /the folder \/b of/);

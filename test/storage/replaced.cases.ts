@@ -36,6 +36,8 @@ test("X6: an image that is mounted by hand stays active when its link turns", as
 });
 
 for (const [how, options, change] of [
+  ["link", "subvol=current", "ln -sfn b current"],
+  ["folder", "X-mount.subdir=current", "ln -sfn b current"],
   ["renamed", "subvol=a", "mv a old; mv b a"],
   ["default", "defaults", "btrfs subvolume set-default b"],
 ] as const)
@@ -44,9 +46,11 @@ for (const [how, options, change] of [
   }, async () => {
     await sh(`truncate -s 128M ${how}.img; mkfs.btrfs -q ${how}.img; mkdir -p top`);
     const device = await attach(`${how}.img`);
+    // mount needs this to pass a folder of a disk on.
+    await sh("mount --make-rshared /");
     const atTop = (script: string) =>
       sh(`mount -o subvolid=5 ${device} top; (cd top; ${script}); umount top`);
-    await atTop("for each in a b; do btrfs subvolume create $each; done");
+    await atTop("for each in a b; do btrfs subvolume create $each; done; ln -s a current");
     const member = resource(
       `${how}.pool`,
       "filesystem",
@@ -55,6 +59,8 @@ for (const [how, options, change] of [
       100,
     );
     await start(member);
+    await sh("sleep 0.5");
+    assert.deepEqual(exits, []);
     await atTop(change);
     assert.match(
       await until("its failure", PATIENCE_MS, 50, () => exits[0] ?? null),

@@ -16,7 +16,7 @@ import { listMounts, type Mount, mountsToward } from "./mounts.ts";
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
 import { forgetMount, hasNote, notedMount, noteMount, ownMount, type Place } from "./ownmount.ts";
 import { learnLayout, requireUnusedByGroup, thaw } from "./preparations.ts";
-import { whyOtherRoot, whyReplaced, whyStaleBind } from "./replaced.ts";
+import { whyReplaced, whyStaleBind } from "./replaced.ts";
 import { withShutdownOrder } from "./shutdownorder.ts";
 import { nameUsers } from "./users.ts";
 
@@ -72,8 +72,6 @@ export function withMountsElsewhere(resource: Resource, agent: ResourceAgent): R
       if (made === undefined) return;
       noteMount(made, operation);
       if (seen.place.image !== null) noteLoop(mount.source, made, operation);
-      const otherRoot = whyOtherRoot(member, made);
-      if (otherRoot !== null) throw new Error(otherRoot);
       // mount falls back to read-only on a write-protected disk.
       if (lacksWriting(member, made))
         throw new Error(`${mount.source} could not be mounted for writing; see dmesg`);

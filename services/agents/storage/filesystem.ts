@@ -27,7 +27,7 @@ import { isWithin, listMounts, type Mount, mountsToward, withMountsOn } from "./
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
 import { forgetMount, notedMount, noteMount, ownMount, type Place, showsWhatIsAsked } from "./ownmount.ts";
 import { learnLayout, requireUnusedByGroup, thaw } from "./preparations.ts";
-import { whyOtherRoot, whyReplaced, whyStaleBind } from "./replaced.ts";
+import { whyReplaced, whyStaleBind } from "./replaced.ts";
 import { withShutdownOrder } from "./shutdownorder.ts";
 import { nameUsers, type User, usersOf } from "./users.ts";
 
@@ -144,8 +144,6 @@ async function start(resource: Resource, operation: StartOperation): Promise<voi
   // mount falls back to read-only on a write-protected disk.
   if (mount === undefined || isWronglyReadOnly(resource, mount))
     throw new Error(`${subject} could not be mounted for writing; see dmesg`);
-  const otherRoot = whyOtherRoot(resource, mount);
-  if (otherRoot !== null) throw new Error(otherRoot);
 }
 
 export const isForReading = ({ parameters: { options = "" } }: Resource): boolean =>

@@ -33,22 +33,36 @@ export async function whyStaleBind(
     : null;
 }
 
-/** Says so if the options name a subvolume or folder by a link, because no monitor could see that link change. */
-export function whyOtherRoot(resource: Resource, { root, type }: Mount): string | null {
+const OTHER = 100;
+/** The namespace's copy of the member's mount keeps the file system open, so this never mounts a disk anew. */
+const NEXT_ROOT = `
+grep -q "^[0-9]* [0-9]* $0 " /proc/self/mountinfo && mount -n -t "$1" -o "$2" "$3" "$4" || exit 2
+[ "$4/$6" -ef "$5" ] || exit ${OTHER}`;
+const CHOOSES_ROOT = /^(subvol|subvolid|X-mount\.subdir)=/;
+
+/** Whether the subvolume or folder that the options name is another by now. Only a mount can follow a link there. */
+async function hasOtherRoot(resource: Resource, mount: Mount, operation: Operation): Promise<boolean> {
   // The mount of a share does not say which of its folders it shows.
   const { options = "" } = mountedNameOf(resource) === "" ? {} : resource.parameters;
-  const [subvolume, folder] = ["subvol", "X-mount.subdir"].map((name) =>
-    options
-      .replaceAll('"', "")
-      .split(",")
-      .findLast((each) => each.startsWith(`${name}=`))
-      ?.slice(name.length + 1),
+  const choices = options
+    .replaceAll('"', "")
+    .split(",")
+    .filter((each) => CHOOSES_ROOT.test(each));
+  const [subvolume = "", folder = ""] = ["subvol=", "X-mount.subdir="].map((name) =>
+    choices.findLast((each) => each.startsWith(name))?.slice(name.length),
   );
-  const named = join("/", subvolume ?? "", folder ?? "", ".");
-  if (subvolume === undefined && named === "/") return null;
-  // The default subvolume may have any path.
-  const isShown = type === "btrfs" && subvolume === undefined ? root.endsWith(named) : root === named;
-  return isShown ? null : `its options name ${named}, which leads to ${root}; write that instead of a link`;
+  if (subvolume + folder === "" || mount.root === join("/", subvolume, folder, ".")) return false;
+  if (isRenamed(mount, operation)) return true;
+  const { number, type, source, at } = mount;
+  const again = [
+    mount.options.includes("ro") ? "ro" : "rw",
+    ...choices.filter((each) => each.startsWith("subvol")),
+  ].join();
+  const words = [number, type, again, source, operation.runtimeDirectory, at, folder];
+  const { status, summary } = await operation.run(["unshare", "--mount", "sh", "-c", NEXT_ROOT, ...words]);
+  if (status !== 0 && status !== OTHER)
+    operation.warn(`its next start may fail, because a trial mount ${summary}`);
+  return status === OTHER;
 }
 
 /** About a subvolume, a folder of a disk or an overlay, or an image. */
@@ -59,11 +73,8 @@ export async function whyReplaced(
   operation: Operation,
 ): Promise<string | null> {
   const stale = `has been renamed or replaced, and ${mount.at} still shows the former one`;
-  const otherRoot = whyOtherRoot(resource, mount);
-  const hasFolder = /\bsubdir=/.test(resource.parameters.options ?? "");
-  if ((otherRoot !== null || hasFolder) && isRenamed(mount, operation))
+  if (await hasOtherRoot(resource, mount, operation))
     return `its folder or subvolume ${stale}, ${mount.root}`;
-  if (otherRoot !== null) operation.warn(`its next start will fail: ${otherRoot}`);
   if (await hasOtherDefault(resource, mount, operation)) return `its subvolume ${stale}, ${mount.root}`;
   const upper = /(?:^|,)upperdir=(\/[^,\\]+)(,|$)/.exec(resource.parameters.options ?? "")?.[1];
   if (upper !== undefined && !isWithin(upper, mount.at)) {
