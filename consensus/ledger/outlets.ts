@@ -287,7 +287,7 @@ export const afterPass = (
     .reduce((left, each) => withRecord(left, document, each).slice(0, -1), failures);
 
 /** A machine may return under another name, so what is known against its outlets passes to their next owner. */
-function withoutRemoved(
+export function withoutRemoved(
   records: readonly OutletRecord[],
   next: ClusterDocument,
   before: ClusterDocument | null,

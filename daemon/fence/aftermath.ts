@@ -121,6 +121,7 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
     await checkOwnOutlets(parts);
     await noteOutlivedShots(parts);
     if (now() < replica.validUntil && replica.leader !== null) {
+      parts.fencing.findings.followDocument();
       void parts.fencing.findings.record();
       void parts.fencing.readings.record();
     }

@@ -18,6 +18,7 @@ import {
   recordOf,
   testOf,
   withFinding,
+  withoutRemoved,
 } from "../../consensus/ledger/outlets.ts";
 import { SHOTS_FROM } from "../../consensus/ledger/shots.ts";
 import type { ClusterDocument, Command, FenceAttempt, Ledger, Outlet } from "../../consensus/ledger/types.ts";
@@ -54,6 +55,7 @@ export class Findings {
   /** Below level 4: the last `failures` of each peer. */
   readonly #ofPeers = new Map<NodeId, readonly OutletRecord[]>();
   #passes = 0;
+  #followed: ClusterDocument | null = null;
   /** Called below level 4, before a pass counts. */
   announcePass: ((outlets: readonly OutletRecord[]) => Promise<void>) | null = null;
   readonly #save: Save;
@@ -73,6 +75,24 @@ export class Findings {
 
   get failures(): readonly OutletRecord[] {
     return failuresIn(this.#unrecorded);
+  }
+
+  /** A finding outlasts the removal of the node that has made it, and of the node that it is about. */
+  followDocument(): void {
+    const [before, next] = [this.#followed, this.#deps.document()];
+    if (next === null || next === before) return;
+    this.#followed = next;
+    for (const [peer, failures] of this.#hasRecords ? [] : this.#ofPeers) {
+      if (this.#isNode(peer)) continue;
+      this.#ofPeers.delete(peer);
+      const own = this.#unrecorded.filter((each) => !failures.some((left) => isSameOutlet(each, left)));
+      this.#keep([...own, ...failures]);
+    }
+    this.#keep(withoutRemoved(this.#unrecorded, next, before ?? next));
+  }
+
+  #isNode(node: NodeId): boolean {
+    return this.#deps.document()?.nodes.some(({ name }) => name === node) === true;
   }
 
   /** A later pass would have ended the peer's finding, so this node's pass is older. */
@@ -168,7 +188,7 @@ export class Findings {
   /** Proposes the findings that the ledger lacks, such as those of a split. */
   async record(): Promise<boolean> {
     const { commit } = this.#deps;
-    const sent = this.#unrecorded;
+    const sent = this.#unrecorded.filter(({ node }) => this.#isNode(node));
     if (sent.length === 0) return true;
     if (commit === undefined || !this.#hasRecords) return false;
     const isRecorded = await commit(sent.map((record) => ({ type: "outlet", ...record })));

@@ -109,12 +109,20 @@ function isProven(
 function shedsDoubt(records: readonly OutletRecord[], document: ClusterDocument, device: string): boolean {
   const isDoubted = (node: NodeId, outlet: string): boolean =>
     /^(wrong|off)$/.test(findingOf(records, document, node, { device, outlet }) ?? "");
+  // The device ignores the outlet, so a pass answers the earlier doubts about any.
+  const lastPassOf = (node: NodeId): number =>
+    records.findLastIndex(
+      (each) =>
+        each.node === node && each.device === device && each.test && /^(proven|on)$/.test(each.finding),
+    );
   return document.nodes.some(
     ({ name, power = [] }) =>
       power
         .flat()
         .some((each) => each.device === device && findingOf(records, document, name, each) === null) &&
-      records.some(({ outlet }) => isDoubted(name, outlet)),
+      records
+        .slice(lastPassOf(name) + 1)
+        .some(({ node, outlet }) => node === name && isDoubted(name, outlet)),
   );
 }
 

@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { NodeId } from "../../consensus/core/types.ts";
+import { nodeId } from "../../consensus/core/types.ts";
 import { recordOf } from "../../consensus/ledger/outlets.ts";
 import { watchBystanders } from "../../daemon/fence/bystanders.ts";
 import { clearShot } from "../../daemon/fence/clearance.ts";
@@ -317,6 +318,21 @@ test("F10: below level 4, a peer's pass with other settings leaves the former on
   assert.equal(findings.of(alpha, outlet), null);
   ledger.document = former;
   assert.equal(findings.of(alpha, outlet), "wrong");
+});
+
+test("F10: below level 4, a finding outlasts its finder, and passes to its machine's next name", async (t) => {
+  const { ledger, boot } = await rack(t);
+  const { findings } = boot().fencing;
+  const first = ledger.document!;
+  await findings.learnFrom(gamma, Promise.resolve([recordOf(first, alpha, outlet, "wrong")]));
+  const [machine, self] = first.nodes;
+  const name = nodeId("delta");
+  for (const nodes of [[self!], [self!, { ...machine!, name }]]) {
+    ledger.document = { ...first, nodes };
+    findings.followDocument();
+  }
+  ledger.level = 4;
+  assert.equal(findings.of(name, outlet), "wrong");
 });
 
 test("F3: with known outlets, the cluster's proof about a bystander excuses it", async (t) => {
