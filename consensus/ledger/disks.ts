@@ -1,9 +1,10 @@
 /** The disks that only a group's holder may use (X8). The ledger stores these texts, so a change needs a level. */
+
 import { footprintOf } from "./footprints.ts";
 import { groupSpecOf, maintainedBy, tokenOf } from "./query.ts";
 import { type Resource, shapeOf } from "./resources.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec, ResourceMember } from "./spec.ts";
-import type { GroupName, Lease, Ledger, ProofKind } from "./types.ts";
+import type { GroupName, Lease, Ledger } from "./types.ts";
 
 const DISK = "disk ";
 /** Several nodes may mount a folder or a network file system. */
@@ -180,12 +181,6 @@ export function movedService(
     if (to !== undefined) return { disk: service.split(DETAIL)[0]!, to: to.name };
   }
   return null;
-}
-
-/** What a held lease accepts once its holder knows `spec` (N10). A dropped disk may still be mounted (X8). */
-export function acceptedUnder(lease: Lease, spec: GroupSpec): readonly ProofKind[] {
-  const staysHard = lease.accepts?.includes("guard") === false && lease.mayAnswer.some(isDisk);
-  return staysHard ? spec.accepts.filter((kind) => kind !== "guard") : spec.accepts;
 }
 
 export const mountsDisk = (spec: GroupSpec | null): boolean =>

@@ -3,7 +3,7 @@
 import { forgetActive, recordStart } from "./activemembers.ts";
 import { exclusiveTo } from "./addressoptions.ts";
 import { hasCause } from "./causes.ts";
-import { acceptedUnder, disksOf } from "./disks.ts";
+import { disksOf } from "./disks.ts";
 import { forgetTimings } from "./forget.ts";
 import { afterHolder } from "./promises.ts";
 import {
@@ -17,7 +17,7 @@ import {
 } from "./query.ts";
 import { putLease } from "./records.ts";
 import { type CommandOf, type EntryPosition, liveOr, nameOf, refuse } from "./refuse.ts";
-import { closeSuperseded } from "./sessions.ts";
+import { acceptedUnder, closeSuperseded } from "./sessions.ts";
 import { staleToken, successorFor, unknownGroup } from "./succession.ts";
 import { tieAgainst } from "./ties.ts";
 import {
@@ -241,7 +241,7 @@ export function adopt(ledger: Ledger, command: CommandOf<"adopt">): LedgerEvent[
   putLease(ledger, {
     ...fit.lease,
     holder: to,
-    ...(followed ? { accepts: acceptedUnder(fit.lease, spec) } : {}),
+    ...(followed ? { accepts: acceptedUnder(ledger, fit.lease, spec) } : {}),
   });
   return [{ type: "adopted", group, token, from, to }, ...closeSuperseded(ledger, to.node)];
 }

@@ -2,9 +2,10 @@
 
 import type { LogIndex, NodeId } from "../core/types.ts";
 import { recordActive } from "./activemembers.ts";
-import { acceptedUnder } from "./disks.ts";
+import { isDisk } from "./disks.ts";
 import { dropClaims, forgetTimings } from "./forget.ts";
 import { recordDisks } from "./knowndisks.ts";
+import { ROUNDS_FROM } from "./levels.ts";
 import { afterHolder, endPromises } from "./promises.ts";
 import {
   acceptedFor,
@@ -12,6 +13,7 @@ import {
   groupSpecOf,
   hasEnded,
   heldBy,
+  maintainedBy,
   nodeSpecOf,
   promisedTo,
   sameRounds,
@@ -23,6 +25,7 @@ import { type CommandOf, type EntryPosition, liveOr, nameOf, refuse } from "./re
 import { excuseBystander } from "./shots.ts";
 import { contradiction, describeContradiction, recordStart } from "./stores.ts";
 import { leavesDisk } from "./ties.ts";
+import type { GroupSpec, ProofKind } from "./types.ts";
 import {
   compareSessions,
   type Lease,
@@ -135,7 +138,7 @@ export function ready(ledger: Ledger, command: CommandOf<"ready">): LedgerEvent[
   for (const lease of heldBy(ledger, record.id)) {
     // The holder knows this revision, so its accepted proofs apply from here on (N10).
     const spec = groupSpecOf(ledger, lease.group);
-    if (spec !== null) putLease(ledger, { ...lease, accepts: acceptedUnder(lease, spec) });
+    if (spec !== null) putLease(ledger, { ...lease, accepts: acceptedUnder(ledger, lease, spec) });
   }
   for (const { heir, ...lease } of promisedTo(ledger, record.id)) {
     const spec = groupSpecOf(ledger, lease.group);
@@ -255,4 +258,17 @@ function vacate(
     ? `no armed kernel guard was recorded for ${session.id.node}, so its silence is not proven`
     : `${lease.group} does not accept the kernel guard as proof that ${session.id.node} has stopped`;
   return [{ type: "orphaned", group: lease.group, session: session.id, reason }];
+}
+
+/**
+ * What a held lease accepts once its holder knows `spec` (N10). A dropped disk may still be mounted (X8). Under
+ * maintenance, no agent or script starts again under its guard (G14).
+ */
+export function acceptedUnder(ledger: Ledger, lease: Lease, spec: GroupSpec): readonly ProofKind[] {
+  const isUntried =
+    ledger.level >= ROUNDS_FROM &&
+    maintainedBy(ledger, spec.name) !== null &&
+    spec.members.some(({ type }) => type === "resource");
+  const staysHard = lease.accepts?.includes("guard") === false && (isUntried || lease.mayAnswer.some(isDisk));
+  return staysHard ? spec.accepts.filter((kind) => kind !== "guard") : spec.accepts;
 }

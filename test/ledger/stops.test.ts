@@ -1,7 +1,9 @@
 /** A proven stop in the ledger, and which proofs count against a lease while the document changes (N10). */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nodeId } from "../../consensus/core/types.ts";
+import { acceptedUnder } from "../../consensus/ledger/sessions.ts";
 import { type Command, incarnation, type ProofKind, type StopKind } from "../../consensus/ledger/types.ts";
 import { alpha, beta, document, groupSpec, heldWorld, session, type World, web } from "./world.ts";
 
@@ -69,6 +71,16 @@ test("N10: a newer document's proofs apply to a lease only once its holder is re
   assert.deepEqual(world.lease().accepts, ["released", "fenced"]);
   world.expire(session("alpha"));
   assert.equal(world.lease().state, "orphaned", "the holder of a hard lease may be serving on");
+});
+
+test("G14: a script under maintenance keeps the hard proofs that it has started with", () => {
+  const world = heldWorld(accepting("released", "fenced"));
+  const [ledger, lease] = [world.ledger, world.lease()];
+  const spec = { ...accepting("released", "guard").groups[0]!, members: [{ type: "resource" } as never] };
+  ledger.level = 4;
+  assert.deepEqual(acceptedUnder(ledger, lease, spec), ["released", "guard"]);
+  ledger.maintained.set(spec.name, {} as never);
+  assert.deepEqual(acceptedUnder(ledger, lease, spec), ["released"]);
 });
 
 test("N10: once the holder is ready for the document, that one's proofs count", () => {
