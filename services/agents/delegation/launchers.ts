@@ -69,7 +69,7 @@ const ADDS_SERVICE = String.raw`|\bupdate-service +(-a|--add) |\bln .* ${SCANNED
 /** Such a short name may also be that of a user or a folder. */
 function requestOf(client: string): RegExp {
   const before = BRIEF_CLIENTS.includes(client)
-    ? String.raw`(^\s*|\b(exec|sudo)\s+|bin/)`
+    ? String.raw`(^\s*|\b(exec|sudo)\s+|/)`
     : String.raw`(^|[\s/])`;
   const order = client.endsWith("svc")
     ? String.raw`(-\w+\s+|\d+\s+)*${ORDER_AS_OPTION}`
