@@ -357,11 +357,9 @@ export class Month {
     const { store = 0, audit = 0 } = Object.fromEntries(
       ["store", "audit"].map((kind) => {
         const those = files.filter(({ name }) => name.startsWith("audit") === (kind === "audit"));
-        // As `du` counts: what is a hole takes nothing.
-        return [
-          kind,
-          those.reduce((sum, at) => sum + 512 * statSync(join(at.parentPath, at.name)).blocks, 0),
-        ];
+        // As `du` counts: a hole takes nothing. LevelDB deletes files from a thread of its own.
+        const stats = those.map((at) => statSync(join(at.parentPath, at.name), { throwIfNoEntry: false }));
+        return [kind, stats.reduce((sum, each) => sum + 512 * (each?.blocks ?? 0), 0)];
       }),
     );
     let ledger = 0;
