@@ -10,6 +10,8 @@ import type { ResourceSyntax } from "./resourcesyntax.ts";
 const TIMES = { startTimeout: 60_000, stopTimeout: 60_000, restarts: { limit: 0, window: 60_000 } };
 const SYSTEM_FOLDER = /^\/(?:|bin|boot|etc|lib|run|sbin|usr|var|var\/lib|(?:dev|proc|sys)(?:\/.*)?)$/;
 const EXPORT = ["clients", "options", "fsid"];
+/** Only the name of a folder may have a space. Elsewhere it stands for a forgotten comma. */
+const OPTIONS = /^\w(, +|[!-~]|(?<=(subvol|dir)=[^,]*)[^\p{Cc}!-~])*$/u;
 const UUID = /^[0-9a-f]{8}(-?[0-9a-f]{4}){3}-?[0-9a-f]{12}$/i;
 
 export const filesystem: ResourceSyntax = {
@@ -152,8 +154,7 @@ const optional = (reading: FieldReader, at: FieldLocation, expected: string, for
 function readOptions(reading: FieldReader, at: FieldLocation, refused: RegExp): string {
   const items = Array.isArray(at.value) ? reading.items(at, "a list of options", 0, 64) : [at];
   const options = (items ?? []).flatMap(
-    (item) =>
-      optional(reading, item, "options with commas between them", /^\w(, +|[!-~])*$/)?.split(/, */) ?? [],
+    (item) => optional(reading, item, "options with commas between them", OPTIONS)?.split(/, */) ?? [],
   );
   for (const option of options.filter((each) => refused.test(each))) {
     const why = option.startsWith("fsid=")

@@ -39,6 +39,16 @@ test("one group mounts several subvolumes of a disk, and no other group mounts a
   assert.match(complaint(withGroups(apart.join(""))), /LABEL=data is already used by group a/);
 });
 
+test("a subvolume's name may have spaces and any letters, and other options may not", () => {
+  const withOptions = (options: string) =>
+    withMembers(`{filesystem: LABEL=data, at: /srv/a, options: "${options}"}`);
+  assert.match(
+    render(read(withOptions("subvol=alte bücher, noatime")).document),
+    /subvol=alte bücher,noatime/,
+  );
+  assert.match(complaint(withOptions("subvol=a,noatime nodev")), /commas between them/);
+});
+
 test("X7: the export lies between the disk and the address, whatever the written order", () => {
   for (const order of [
     [ADDRESS, DISK, SERVER],
