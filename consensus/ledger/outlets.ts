@@ -119,7 +119,8 @@ function placeOf(spec: FenceDeviceSpec): string {
   const { type, agent, address, port, user, passwordFile, options, secretFiles } = spec;
   const sorted = (values = {}) => Object.entries(values).sort(([a], [b]) => (a < b ? -1 : 1));
   const settings = [type, agent, user, passwordFile, sorted(options), sorted(secretFiles)];
-  return `${address ?? agent} ${port ?? ""}\n${JSON.stringify(settings)}`;
+  const isDefault = port === undefined || (type === "ipmi" && port === 623);
+  return `${address ?? agent} ${isDefault ? "" : port}\n${JSON.stringify(settings)}`;
 }
 
 const addressOf = ({ place }: OutletRecord): string | undefined => place.split("\n", 1)[0];

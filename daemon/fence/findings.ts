@@ -54,6 +54,7 @@ export class Findings {
 
   /** Below level 4: the last `failures` of each peer. */
   readonly #ofPeers = new Map<NodeId, readonly OutletRecord[]>();
+  readonly #storesOfPeers = new Map<NodeId, string>();
   #passes = 0;
   #followed: ClusterDocument | null = null;
   /** Called below level 4, before a pass counts. */
@@ -82,13 +83,21 @@ export class Findings {
     const [before, next] = [this.#followed, this.#deps.document()];
     if (next === null || next === before) return;
     this.#followed = next;
-    for (const [peer, failures] of this.#hasRecords ? [] : this.#ofPeers) {
-      if (this.#isNode(peer)) continue;
-      this.#ofPeers.delete(peer);
-      const own = this.#unrecorded.filter((each) => !failures.some((left) => isSameOutlet(each, left)));
-      this.#keep([...own, ...failures]);
-    }
+    for (const peer of this.#ofPeers.keys()) if (!this.#isNode(peer)) this.#inheritFrom(peer);
     this.#keep(withoutRemoved(this.#unrecorded, next, before ?? next));
+  }
+
+  /** A node that was reinstalled has lost its journal. */
+  followStore(peer: NodeId, generation: string): void {
+    if ((this.#storesOfPeers.get(peer) ?? generation) !== generation) this.#inheritFrom(peer);
+    this.#storesOfPeers.set(peer, generation);
+  }
+
+  #inheritFrom(peer: NodeId): void {
+    const failures = this.#hasRecords ? [] : (this.#ofPeers.get(peer) ?? []);
+    this.#ofPeers.delete(peer);
+    const own = this.#unrecorded.filter((each) => !failures.some((left) => isSameOutlet(each, left)));
+    this.#keep([...own, ...failures]);
   }
 
   #isNode(node: NodeId): boolean {

@@ -1,7 +1,9 @@
 /** Below level 4 the ledger keeps no finding, so the daemons ask each other for wrong and failed outlets (F10). */
+
 import type { NodeId } from "../../consensus/core/types.ts";
 import type { OutletRecord } from "../../consensus/ledger/outlets.ts";
 import { SHOTS_FROM } from "../../consensus/ledger/shots.ts";
+import { heardOf } from "../../consensus/sessions/liveness.ts";
 import type { NodeParts } from "../parts.ts";
 import { isHeard, namesOf } from "./outlets.ts";
 
@@ -30,8 +32,10 @@ export function shareFindings(parts: NodeParts): () => Promise<void> {
   };
   return async () => {
     if (parts.replica.ledger.level < SHOTS_FROM && calls.isAllowed)
-      await withPeers((peer) =>
-        findings.learnFrom(peer, calls.ask(peer, FAILURES) as Promise<OutletRecord[]>),
-      );
+      await withPeers((peer) => {
+        const store = heardOf(parts.replica.liveness, peer)?.newest?.store;
+        if (store) findings.followStore(peer, store.generation);
+        return findings.learnFrom(peer, calls.ask(peer, FAILURES) as Promise<OutletRecord[]>);
+      });
   };
 }

@@ -335,6 +335,26 @@ test("F10: below level 4, a finding outlasts its finder, and passes to its machi
   assert.equal(findings.of(name, outlet), "wrong");
 });
 
+test("F10: below level 4, a peer that was reinstalled ends none of its findings", async (t) => {
+  const { ledger, boot } = await rack(t);
+  const { findings } = boot().fencing;
+  findings.followStore(gamma, "first");
+  await findings.learnFrom(gamma, Promise.resolve([recordOf(ledger.document, alpha, outlet, "wrong")]));
+  findings.followStore(gamma, "second");
+  await findings.learnFrom(gamma, Promise.resolve([]));
+  assert.equal(findings.of(alpha, outlet), "wrong");
+});
+
+test("F10: writing out a BMC's default port ends no failure", async (t) => {
+  const { ledger, boot } = await rack(t);
+  const { findings } = boot().fencing;
+  const bmc = { name: outlet.device, type: "ipmi", address: "192.0.2.1" };
+  ledger.document = { ...ledger.document!, devices: [bmc as never] };
+  await findings.note(alpha, [outlet], "failed");
+  ledger.document = { ...ledger.document, devices: [{ ...bmc, port: 623 } as never] };
+  assert.deepEqual(findings.failed(), [{ node: alpha, outlet }]);
+});
+
 test("F3: with known outlets, the cluster's proof about a bystander excuses it", async (t) => {
   const { ledger, boot } = await rack(t);
   const parts = boot();
