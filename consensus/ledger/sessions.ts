@@ -265,10 +265,17 @@ function vacate(
  * maintenance, no agent or script starts again under its guard (G14).
  */
 export function acceptedUnder(ledger: Ledger, lease: Lease, spec: GroupSpec): readonly ProofKind[] {
-  const isUntried =
-    ledger.level >= ROUNDS_FROM &&
-    maintainedBy(ledger, spec.name) !== null &&
-    spec.members.some(({ type }) => type === "resource");
+  const isUntried = ledger.level >= ROUNDS_FROM && keepsUntried(ledger, spec);
   const staysHard = lease.accepts?.includes("guard") === false && (isUntried || lease.mayAnswer.some(isDisk));
   return staysHard ? spec.accepts.filter((kind) => kind !== "guard") : spec.accepts;
 }
+
+const keepsUntried = (ledger: Ledger, { name, members }: GroupSpec): boolean =>
+  maintainedBy(ledger, name) !== null && members.some(({ type }) => type === "resource");
+
+/** Below level 4 the ledger would drop the hard proofs of such a group, so `apply` refuses `spec`. */
+export const losesHardProofs = (ledger: Ledger, lease: Lease, spec: GroupSpec | null): boolean =>
+  spec !== null &&
+  keepsUntried(ledger, spec) &&
+  lease.accepts?.includes("guard") === false &&
+  acceptedUnder(ledger, lease, spec).includes("guard");

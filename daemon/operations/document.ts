@@ -17,6 +17,7 @@ import { documentFault, factsOf } from "../../consensus/ledger/document.ts";
 import { NEWEST_LEVEL } from "../../consensus/ledger/levels.ts";
 import { currentSession, groupSpecOf, RESTART_TURN } from "../../consensus/ledger/query.ts";
 import type { CommandOf } from "../../consensus/ledger/refuse.ts";
+import { losesHardProofs } from "../../consensus/ledger/sessions.ts";
 import { shotFault } from "../../consensus/ledger/shots.ts";
 import { eachGroup, type Steps } from "../../consensus/ledger/steps.ts";
 import { sameAddressKey } from "../../consensus/ledger/subnet.ts";
@@ -408,6 +409,10 @@ function* stillHeld(ledger: Ledger, document: ClusterDocument): Steps<string[]> 
     if (document.nodes.some(({ name, role }) => name === node && role === "witness"))
       return [
         `${node} cannot become a witness while it holds ${lease.group}; run: leasehold standby ${node}`,
+      ];
+    if (losesHardProofs(ledger, lease, groupSpecOf({ document }, lease.group)))
+      return [
+        `${lease.group} needs its hard proofs under maintenance; run: leasehold maintain ${lease.group} off`,
       ];
     const moved =
       movedDisk(lease, ledger.document, document, true) ??

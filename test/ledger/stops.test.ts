@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nodeId } from "../../consensus/core/types.ts";
-import { acceptedUnder } from "../../consensus/ledger/sessions.ts";
+import { acceptedUnder, losesHardProofs } from "../../consensus/ledger/sessions.ts";
 import { type Command, incarnation, type ProofKind, type StopKind } from "../../consensus/ledger/types.ts";
 import { alpha, beta, document, groupSpec, heldWorld, session, type World, web } from "./world.ts";
 
@@ -81,6 +81,9 @@ test("G14: a script under maintenance keeps the hard proofs that it has started 
   assert.deepEqual(acceptedUnder(ledger, lease, spec), ["released", "guard"]);
   ledger.maintained.set(spec.name, {} as never);
   assert.deepEqual(acceptedUnder(ledger, lease, spec), ["released"]);
+  assert.equal(losesHardProofs(ledger, lease, spec), false);
+  ledger.level = 3;
+  assert.equal(losesHardProofs(ledger, lease, spec), true);
 });
 
 test("N10: once the holder is ready for the document, that one's proofs count", () => {
