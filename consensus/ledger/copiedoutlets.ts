@@ -3,7 +3,7 @@
  * a cluster's first document, which passes no `apply`.
  */
 import { isBmc } from "./devices.ts";
-import { plainOutlet } from "./outlets.ts";
+import { plainOutlet, USUAL_PORT } from "./outlets.ts";
 import type { ClusterDocument, Outlet } from "./types.ts";
 
 /** These say how to talk to a device. Any other option may choose a machine behind it. */
@@ -11,8 +11,6 @@ const MANNER = new RegExp(
   "^(ip|ipaddr|ipport|port_as_ip|login|username|cipher|lanplus|privlvl|auth|ssl\\w*|ssh|snmp_\\w+|method|" +
     "\\w*timeout|delay|power_wait|retry_on)$",
 );
-/** One device may answer on several of these, and to several agents. */
-const USUAL_PORT = /^(22|23|80|161|443|623)$/;
 const IS_STOCK = /^((\/usr)?\/sbin\/)?fence_\w+$/;
 /** These switch one machine, whatever the outlet. */
 const OF_BMC = /fence_(ipmilan(plus)?|i?drac|ilo\d?(_ssh)?|imm|redfish|amt(_ws)?|rs[ab]|alom)$/;

@@ -113,14 +113,16 @@ function meets(document: ClusterDocument | null, asked: OutletRecord, test: Test
   return isWhole && settle >= test.settle && reach >= test.reach;
 }
 
+/** One device may answer on several of these, and to several agents. */
+export const USUAL_PORT = /^(22|23|80|161|443|623|8006)$/;
+
 /** An option can choose a system behind one address, and a login an account in a cloud. */
 function placeOf(spec: FenceDeviceSpec): string {
   if (spec.type === "lab") return spec.socket;
   const { type, agent, address, port, user, passwordFile, options, secretFiles } = spec;
   const sorted = (values = {}) => Object.entries(values).sort(([a], [b]) => (a < b ? -1 : 1));
   const settings = [type, agent, user, passwordFile, sorted(options), sorted(secretFiles)];
-  const isDefault = port === undefined || (type === "ipmi" && port === 623);
-  return `${address ?? agent} ${isDefault ? "" : port}\n${JSON.stringify(settings)}`;
+  return `${address ?? agent} ${String(port ?? "").replace(USUAL_PORT, "")}\n${JSON.stringify(settings)}`;
 }
 
 const addressOf = ({ place }: OutletRecord): string | undefined => place.split("\n", 1)[0];

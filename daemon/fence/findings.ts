@@ -5,6 +5,7 @@ import type { NodeId } from "../../consensus/core/types.ts";
 import type { FenceDeviceSpec } from "../../consensus/ledger/devices.ts";
 import {
   afterPass,
+  carriedInto,
   type Doubt,
   type Finding,
   findingOf,
@@ -54,7 +55,6 @@ export class Findings {
 
   /** Below level 4: the last `failures` of each peer. */
   readonly #ofPeers = new Map<NodeId, readonly OutletRecord[]>();
-  readonly #storesOfPeers = new Map<NodeId, string>();
   #passes = 0;
   #followed: ClusterDocument | null = null;
   /** Called below level 4, before a pass counts. */
@@ -83,17 +83,13 @@ export class Findings {
     const [before, next] = [this.#followed, this.#deps.document()];
     if (next === null || next === before) return;
     this.#followed = next;
-    for (const peer of this.#ofPeers.keys()) if (!this.#isNode(peer)) this.#inheritFrom(peer);
+    for (const peer of this.#ofPeers.keys()) if (!this.#isNode(peer)) this.inheritFrom(peer);
     this.#keep(withoutRemoved(this.#unrecorded, next, before ?? next));
+    if (!this.#hasRecords) this.#changeFailures((failures) => carriedInto(failures, next, next));
   }
 
-  /** A node that was reinstalled has lost its journal. */
-  followStore(peer: NodeId, generation: string): void {
-    if ((this.#storesOfPeers.get(peer) ?? generation) !== generation) this.#inheritFrom(peer);
-    this.#storesOfPeers.set(peer, generation);
-  }
-
-  #inheritFrom(peer: NodeId): void {
+  /** A silent peer may never return, or return without its journal. */
+  inheritFrom(peer: NodeId): void {
     const failures = this.#hasRecords ? [] : (this.#ofPeers.get(peer) ?? []);
     this.#ofPeers.delete(peer);
     const own = this.#unrecorded.filter((each) => !failures.some((left) => isSameOutlet(each, left)));
@@ -117,14 +113,14 @@ export class Findings {
 
   /** Below level 4: these outlets have passed a test, perhaps with corrected settings. */
   endFailures(passed: readonly OutletRecord[]): void {
-    const [document, own] = [this.#deps.document(), this.failures];
     this.#passes += 1;
-    this.#keep([
-      ...this.#unrecorded.filter((each) => !own.includes(each)),
-      ...afterPass(own, document, passed),
-    ]);
-    for (const [peer, failures] of this.#ofPeers)
-      this.#ofPeers.set(peer, afterPass(failures, document, passed));
+    this.#changeFailures((failures) => afterPass(failures, this.#deps.document(), passed));
+  }
+
+  #changeFailures(change: (failures: readonly OutletRecord[]) => readonly OutletRecord[]): void {
+    const own = this.failures;
+    this.#keep([...this.#unrecorded.filter((each) => !own.includes(each)), ...change(own)]);
+    for (const [peer, failures] of this.#ofPeers) this.#ofPeers.set(peer, change(failures));
   }
 
   of(node: NodeId, outlet: Outlet): ReturnType<typeof findingOf> {

@@ -1,9 +1,7 @@
 /** Below level 4 the ledger keeps no finding, so the daemons ask each other for wrong and failed outlets (F10). */
-
 import type { NodeId } from "../../consensus/core/types.ts";
 import type { OutletRecord } from "../../consensus/ledger/outlets.ts";
 import { SHOTS_FROM } from "../../consensus/ledger/shots.ts";
-import { heardOf } from "../../consensus/sessions/liveness.ts";
 import type { NodeParts } from "../parts.ts";
 import { isHeard, namesOf } from "./outlets.ts";
 
@@ -31,11 +29,10 @@ export function shareFindings(parts: NodeParts): () => Promise<void> {
     findings.endFailures(outlets);
   };
   return async () => {
+    for (const name of namesOf(parts)) if (!isHeard(parts, name)) findings.inheritFrom(name);
     if (parts.replica.ledger.level < SHOTS_FROM && calls.isAllowed)
-      await withPeers((peer) => {
-        const store = heardOf(parts.replica.liveness, peer)?.newest?.store;
-        if (store) findings.followStore(peer, store.generation);
-        return findings.learnFrom(peer, calls.ask(peer, FAILURES) as Promise<OutletRecord[]>);
-      });
+      await withPeers((peer) =>
+        findings.learnFrom(peer, calls.ask(peer, FAILURES) as Promise<OutletRecord[]>),
+      );
   };
 }

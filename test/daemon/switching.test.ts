@@ -335,23 +335,36 @@ test("F10: below level 4, a finding outlasts its finder, and passes to its machi
   assert.equal(findings.of(name, outlet), "wrong");
 });
 
-test("F10: below level 4, a peer that was reinstalled ends none of its findings", async (t) => {
+test("F10: below level 4, a node keeps the findings of a silent peer as its own", async (t) => {
+  const { ledger, boot } = await rack(t);
+  const parts = Object.assign(boot(), { calls: { serve() {} } });
+  const [{ findings }, wrong] = [parts.fencing, recordOf(ledger.document, alpha, outlet, "wrong")];
+  await findings.learnFrom(gamma, Promise.resolve([wrong]));
+  hear(parts, () => false);
+  await shareFindings(parts)();
+  assert.deepEqual(findings.failures, [wrong]);
+});
+
+test("F10: below level 4, a doubt follows a device to another name, and then to another address", async (t) => {
   const { ledger, boot } = await rack(t);
   const { findings } = boot().fencing;
-  findings.followStore(gamma, "first");
-  await findings.learnFrom(gamma, Promise.resolve([recordOf(ledger.document, alpha, outlet, "wrong")]));
-  findings.followStore(gamma, "second");
-  await findings.learnFrom(gamma, Promise.resolve([]));
-  assert.equal(findings.of(alpha, outlet), "wrong");
+  await findings.note(alpha, [outlet], "wrong");
+  const [first, renamed] = [ledger.document!, { ...outlet, device: "renamed" }];
+  const nodes = first.nodes.map((each) => ({ ...each, power: each.name === alpha ? [[renamed]] : [] }));
+  for (const change of [{}, { socket: "/alias" }]) {
+    ledger.document = { ...first, nodes, devices: [{ ...first.devices![0]!, name: "renamed", ...change }] };
+    findings.followDocument();
+  }
+  assert.equal(findings.of(alpha, renamed), "wrong");
 });
 
 test("F10: writing out a BMC's default port ends no failure", async (t) => {
   const { ledger, boot } = await rack(t);
   const { findings } = boot().fencing;
-  const bmc = { name: outlet.device, type: "ipmi", address: "192.0.2.1" };
+  const bmc = { name: outlet.device, type: "redfish", address: "192.0.2.1" };
   ledger.document = { ...ledger.document!, devices: [bmc as never] };
   await findings.note(alpha, [outlet], "failed");
-  ledger.document = { ...ledger.document, devices: [{ ...bmc, port: 623 } as never] };
+  ledger.document = { ...ledger.document, devices: [{ ...bmc, port: 443 } as never] };
   assert.deepEqual(findings.failed(), [{ node: alpha, outlet }]);
 });
 
