@@ -1,6 +1,8 @@
 /** Finds the members whose mount another member would hide, or remove under a running service (X6). Pure. */
+
 import { mountOf } from "../consensus/ledger/disks.ts";
 import { impliesHardProofs } from "../consensus/ledger/fencepolicy.ts";
+import type { Resource } from "../consensus/ledger/resources.ts";
 import type { ClusterDocument } from "../consensus/ledger/types.ts";
 
 export interface NestedMount {
@@ -11,6 +13,14 @@ export interface NestedMount {
 
 const folderOf = (path: string): string => `${path}/`.replace(/\/+/g, "/");
 
+export const upperFolderOf = ({ parameters: { options = "" } }: Resource): string | undefined =>
+  /(?:^|,)upperdir=([^,]+)/.exec(options)?.[1];
+
+/** Where the writes to a member's mount go. */
+export const sourceOf = (member: Resource): string =>
+  upperFolderOf(member) ??
+  (member.kind === "filesystem" ? member.subject : (member.parameters.device ?? member.args[0] ?? ""));
+
 export const mountsIn = (document: ClusterDocument | null) =>
   (document?.groups ?? []).flatMap(({ name: group, members }, groupIndex) =>
     members.flatMap((member, index) => {
@@ -18,9 +28,7 @@ export const mountsIn = (document: ClusterDocument | null) =>
       const at = mountOf(member)?.at;
       if (at === undefined) return [];
       const path = ["groups", groupIndex, "members", index];
-      const source =
-        member.kind === "filesystem" ? member.subject : (member.parameters.device ?? member.args[0]);
-      return { group, index, path, at, source: source ?? "" };
+      return { group, index, path, at, source: sourceOf(member) };
     }),
   );
 

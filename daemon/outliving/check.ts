@@ -19,7 +19,7 @@ import {
   sharedNameFault,
   supervisorFault,
 } from "./guests.ts";
-import { neededMountOf, selfMountFault } from "./mounts.ts";
+import { neededMountOf, overlayFault, selfMountFault } from "./mounts.ts";
 import {
   type AskUnits,
   describeCleanup,
@@ -138,6 +138,8 @@ export async function withOutlivingChecks(
           ? (runFault(member.command) ?? sharedNameFault(groups, member))
           : null;
       if (misuse !== null) refuse(`${member.name}: ${misuse}`);
+      const overlay = force || wasSame((_, old) => overlayFault(old)) ? null : overlayFault(member);
+      if (overlay !== null) refuse(`${member.name}: ${overlay}`);
       if (saysAny) continue;
       const state = member.type === "unit" ? states.get(member.unit) : undefined;
       for (const describe of [describeFalseParts, describeRootlessPodman]) {

@@ -1,4 +1,5 @@
 /** Finds a disk that a member would have mounted, and that no takeover waits for (X5). */
+
 import { resolve } from "node:path";
 import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
 import type { GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
@@ -12,10 +13,18 @@ import { hasSystemd } from "../../services/agents/systemctl.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
 import { startsAtBoot } from "../../services/agents/unitstate.ts";
 import { mountOf } from "../../services/disknames.ts";
+import { upperFolderOf } from "../../services/nestedmounts.ts";
 import type { AskUnits, UnitStates } from "./units.ts";
 
 export const describeMountStep = (step: string): string =>
   `it runs "${step}", and no takeover waits for that disk; remove the command, and let a filesystem member mount it`;
+
+/** The kernel does not say which folders an overlay has open, so a monitor can miss their replacement (X6). */
+export const overlayFault = (member: MemberSpec): string | null =>
+  member.type === "resource" && upperFolderOf(member) !== undefined
+    ? "an overlay loses its writes if its folders are restored or replaced while it is mounted; " +
+      "add --force if you will stop the group for that"
+    : null;
 
 type Commands = readonly (readonly string[])[];
 

@@ -426,6 +426,9 @@ test("G14: a supervisor's client counts also behind a variable or a function", (
     'monit "$1" v',
     "supervisorctl update",
     "ln -s /etc/sv/app /etc/service/",
+    "ln -sfn /etc/sv/example.com /etc/service/example.com -f # go",
+    "ln -st /etc/service /etc/sv/app 2> /dev/null",
+    "ln -s /etc/dnscache /service",
     "update-service --add /etc/sv/app",
   ];
   for (const text of hidden) assert.notEqual(supervisorFault(stepsOf(text)), null, text);
@@ -438,4 +441,16 @@ test("G14: a supervisor's client counts also behind a variable or a function", (
     "pm2-runtime app.js",
   ])
     assert.equal(supervisorFault(stepsOf(text)), null, text);
+});
+
+test("X6: a new overlay with an upper folder needs --force", async () => {
+  const yaml = yamlWith("{filesystem: overlay, type: overlay, at: /srv/a, options: [upperdir=/srv/b]}");
+  const isTaken = async (isInForce: boolean, force: boolean) => {
+    const [source, current] = [parseYaml("c.yaml", yaml), isInForce ? documentOf(yaml) : null];
+    return (await withOutlivingChecks(verdictOf(yaml), source, current, undefined, undefined, force)).ok;
+  };
+  assert.deepEqual(
+    [await isTaken(false, false), await isTaken(false, true), await isTaken(true, false)],
+    [false, true, true],
+  );
 });

@@ -12,6 +12,7 @@ import { promisify } from "node:util";
 import { bootNow } from "../../network/kernel/clock.ts";
 import { cgroupMount, killAll, removeCgroup } from "../../services/agents/cgroup.ts";
 import { launcherAskedBy } from "../../services/agents/delegation/launchers.ts";
+import { servicesOrderedBy } from "../../services/agents/delegation/supervised.ts";
 import { createRunner } from "../../services/runner.ts";
 import { until } from "../lab/shell.ts";
 
@@ -93,4 +94,11 @@ test("G14: those calls are found without fanotify too", { skip }, async () => {
     fileURLToPath(import.meta.url),
   ];
   await assert.doesNotReject(promisify(execFile)("setpriv", ["--bounding-set", "-sys_admin", ...again]));
+});
+
+test("G14: an order is followed also by a short verb, or if it names no single service", () => {
+  assert.deepEqual(servicesOrderedBy(["sv", "u", "/etc/sv/app"]), ["app"]);
+  assert.deepEqual(servicesOrderedBy(["supervisorctl", "start", "all"]), ["all"]);
+  assert.deepEqual(servicesOrderedBy(["supervisorctl", "update"]), ["all"]);
+  assert.deepEqual(servicesOrderedBy(["supervisorctl", "status", "all"]), []);
 });

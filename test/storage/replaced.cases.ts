@@ -40,6 +40,7 @@ for (const [how, options, change] of [
   ["folder", "X-mount.subdir=current", "ln -sfn b current"],
   ["renamed", "subvol=a", "mv a old; mv b a"],
   ["default", "defaults", "btrfs subvolume set-default b"],
+  ["restored", "X-mount.subdir=a", "mkdir b/a; btrfs subvolume set-default b"],
 ] as const)
   test(`X6: a member fails when its options come to mean another subvolume (${how})`, {
     skip: noBtrfs,
@@ -68,3 +69,16 @@ for (const [how, options, change] of [
     );
     await stop(member);
   });
+
+test("X6: a node is unfit for a member once its link leads into the mount of another group", async () => {
+  const outer = memberOn("outer.data", "/dev/null");
+  const inner = resource("inner.data", "filesystem", `${folder}/later/html`, {
+    at: `${folder}/inner`,
+    options: "bind",
+  });
+  runner.retune([outer, inner]);
+  assert.equal(await runner.probe(inner), null);
+  await sh("mkdir -p outer.data/html; ln -s outer.data later");
+  assert.match((await runner.probe(inner))?.why ?? "", /leads into .*, which outer mounts/);
+  runner.retune([]);
+});

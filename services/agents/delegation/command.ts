@@ -1,5 +1,5 @@
 /**
- * Keeps a command or unit from having systemd run its service elsewhere (G14). `systemctl.sh` refuses a command's
+ * Keeps a member from having systemd run its service elsewhere (G14). `systemctl.sh` refuses a command's
  * call. Any other shows afterwards: a unit has begun that the member was seen to ask for, or that its text names
  * beside a start.
  */
@@ -84,6 +84,8 @@ const isTask = ({ unit, state }: BegunUnit): boolean =>
   !isTrigger(unit) && state?.type === "oneshot" && !state.exited;
 
 export interface DelegationWatch {
+  /** A resource's calls are judged from then on, because its start may be repeated as a trial. */
+  started(): void;
   /** Ends the watch with a last look. Resolves with the reason for a refusal, once its units are stopped. */
   end(): Promise<string | null>;
   /** It has found units and stops them, which may end the member. */
@@ -91,7 +93,7 @@ export interface DelegationWatch {
 }
 
 export interface Watched {
-  readonly spec: Extract<ServiceSpec, { type: "command" | "unit" }>;
+  readonly spec: ServiceSpec;
   /** Its own, and those of the parts that start with it. */
   readonly cgroups: readonly string[];
   readonly runtimeDirectory: string;
@@ -133,8 +135,13 @@ function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns
   const armedFrom = Math.max(calledAt, beganAt);
   const isStartedByCall = ({ active, startedAt, stoppedAt }: UnitState): boolean =>
     stoppedAt < beganAt && (startedAt > calledAt || ["inactive", "failed"].includes(active));
-  const isOwn = ({ isRestart, state }: BegunUnit): boolean =>
-    state !== undefined && (state.file === "disabled" || (!isRestart && isStartedByCall(state)));
+  // A script may ask for a unit that the boot has yet to reach, and a trial may have stopped any other.
+  const isNew = (unit: string, state: UnitState): boolean =>
+    watched.spec.type === "resource"
+      ? !isMachinesOwn(unit, state) || call.includes("enable") || (state.stoppedAt > 0 && startsAtBoot(state))
+      : isStartedByCall(state);
+  const isOwn = ({ unit, isRestart, state }: BegunUnit): boolean =>
+    state !== undefined && (state.file === "disabled" || (!isRestart && isNew(unit, state)));
   // A task may pull a server in.
   const isPulledIn = ({ unit, isRestart, state }: BegunUnit): boolean =>
     state !== undefined &&
@@ -210,7 +217,7 @@ async function textsOf({ spec, units, isAdopted }: Watched): Promise<Texts[]> {
         ...(await textsOfCommands(starts, ownPath())),
       })),
     );
-  if (isAdopted) return [];
+  if (isAdopted || spec.type === "resource") return [];
   return [{ unit: null, ...(await textsOfCommands([spec.command], spec.environment.PATH ?? ownPath())) }];
 }
 
@@ -219,7 +226,7 @@ const shellStepsOf = ({ run, named }: Texts): string[] => [...run, ...named].fil
 /** The user whose default tmux server those texts would reach. Empty if they have sockets of their own. */
 async function userOf({ spec }: Watched, { unit }: Texts): Promise<string> {
   if (spec.type === "command") return spec.environment.TMUX_TMPDIR ? "" : "root";
-  const settings = await systemctl(["show", "-pUser,PrivateTmp,Environment", "--", unit ?? spec.unit]);
+  const settings = await systemctl(["show", "-pUser,PrivateTmp,Environment", "--", unit!]);
   return /^PrivateTmp=yes|TMUX_TMPDIR=/m.test(settings) ? "" : (/^User=(.+)/m.exec(settings)?.[1] ?? "root");
 }
 
@@ -242,10 +249,12 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   const shellSteps = starting.flatMap(shellStepsOf);
   const asked: Asked = new Map();
   const watchedFrom = bootNow();
-  const startEnds = isAdopted ? 0 : watchedFrom + startTimeout;
+  let isOnTrial = spec.type === "resource";
+  let startEnds = isAdopted ? 0 : watchedFrom + startTimeout;
+  const { isHard, hasStorage } = spec.type === "resource" ? { isHard: false, hasStorage: false } : spec;
   // `apply` has judged the guests that the text shows.
   const shown = containerStepsAmong(written.flatMap(shellStepsOf));
-  if (spec.isGuarded && !isAdopted && shown.length > 0) {
+  if (spec.type !== "resource" && spec.isGuarded && !isAdopted && shown.length > 0) {
     const commands =
       spec.type === "unit" ? watched.units.flatMap(({ starts = [] }) => starts) : [spec.command];
     const fault = await laterGuestIn(commands, spec.isHard === true);
@@ -272,20 +281,22 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   const tag = tagOf(watched.runtimeDirectory, spec.name);
   const called = ({ words: call, phase }: Pick<Call, "words" | "phase">): void => {
     const text = call.join(" ");
-    const isOfStart = phase === "start" || bootNow() < startEnds;
+    const isOfStart = phase === "start" || isOnTrial || bootNow() < startEnds;
     const isSpelt = phase !== "stop" && unitsStartedBy([text]).some((unit) => spelt.includes(unit));
-    if (spec.type === "unit" && !isOfStart && !isSpelt) return;
+    if (spec.type !== "command" && !isOfStart && !isSpelt) return;
     if (OF_PODMAN.test(text) || isForOwnServer(text)) return;
     const program = basename(call[0] ?? "");
     const launcher = launcherAskedBy(text) ?? (isOfStart ? launcherOfUnread(text) : undefined);
-    const isOfGuests = GUEST_PROGRAMS.includes(program) && isOfStart;
+    // Any other resource relies on its guard only by the operator's word.
+    const isOfGuests =
+      GUEST_PROGRAMS.includes(program) && isOfStart && (spec.type !== "resource" || spec.onlyProcesses);
     if (isOfGuests && comesBack(text) && !shown.some(comesBack)) {
       hasRestartPolicy = true;
       news.abort();
     }
     // With hard proofs, the node takes that policy off.
-    const mayRunGuests = (!hasRestartPolicy || spec.isHard) && (spec.hasStorage || shown.length > 0);
-    if (isOfGuests && spec.hasStorage && shown.length === 0 && guestServerAskedBy(call) && !engineOf(program))
+    const mayRunGuests = (!hasRestartPolicy || isHard) && (hasStorage || shown.length > 0);
+    if (isOfGuests && hasStorage && shown.length === 0 && guestServerAskedBy(call) && !engineOf(program))
       watched.warn(`it calls ${program}; an autostart there would run that guest at boot, without a lease`);
     const ofGuests = isOfGuests && !mayRunGuests ? guestServerAskedBy(call) : null;
     const server = program === launcher?.name ? launcher : ofGuests;
@@ -329,7 +340,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   let isRefusing = false;
   async function watch(): Promise<string | null> {
     for (let pause = FIRST_LOOK_MS; ; pause = Math.min(2 * pause, LOOK_MS)) {
-      if (looks.size + asked.size === 0 && !hasRestartPolicy && !ending.signal.aborted) {
+      while ((isOnTrial || (looks.size + asked.size === 0 && !hasRestartPolicy)) && !ending.signal.aborted) {
         news = new AbortController();
         await once(news.signal, "abort");
         pause = FIRST_LOOK_MS;
@@ -355,6 +366,10 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     .finally(() => over.abort());
   void verdict.then((why) => why !== null && watched.refused(why));
   return {
+    started() {
+      [isOnTrial, startEnds] = [false, bootNow() + startTimeout];
+      news.abort();
+    },
     isRefusing: () => isRefusing,
     end() {
       ending.abort();

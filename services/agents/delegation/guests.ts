@@ -53,7 +53,7 @@ export async function workOfGuests(
   idsOfOthers: () => readonly string[],
 ): Promise<Work[]> {
   const [program = "", verb] = request.split(" ");
-  const refusal = `${describeGuest(program)}, or call it in the member's own shell script and write proofs: any`;
+  const refusal = `${describeGuest(program)}, or call it in a command's own shell script and write proofs: any`;
   for (let looks = 1; ; looks++) {
     await wait(LOOK_MS);
     const all = await allProcesses(runtimeDirectory);

@@ -63,8 +63,25 @@ const ORDER = "(start|(force-)?restart|reload|update|add|up?|o|once|resurrect)";
 const ORDER_AS_OPTION = "-[dtkhc]*[uUo][dtkhcuUoOx]*";
 
 /** runit starts what is linked into a folder that it scans. */
-const SCANNED = String.raw`((/etc|/var|/run|/run/runit)/service|\S*/runsvdir/\w+|\S*/sv/\S+ +/service)`;
-const ADDS_SERVICE = String.raw`|\bupdate-service +(-a|--add) |\bln .* ${SCANNED}(/[^\s/.]*)?/?\s*(\d?>.*)?$`;
+const SCANNED = /^((\/etc|\/var|\/run|\/run\/runit)\/service|\S*\/runsvdir\/\w+)(\/[^/]*)?\/?$/;
+/** That of daemontools, and also a common home of an application. */
+const MAY_BE_SCANNED = /^\/service(\/[^/]*)?\/?$/;
+const SCANS_IT = /(svscan|runsvdir)\0(-\w+\0)*\/service\b/;
+
+function addsService(step: string): boolean {
+  if (/\bupdate-service +(-a|--add) /.test(step)) return true;
+  const call = /\bln\s.*/.exec(step)?.[0].replace(/\s(#|\d?[<>]).*/, "") ?? "";
+  const target =
+    /\s(?:-[a-z]*t\s*|--target-directory[=\s])(\S+)/.exec(call)?.[1] ??
+    call.split(/\s+/).findLast((word) => /^[^-]/.test(word)) ??
+    "";
+  if (!MAY_BE_SCANNED.test(target)) return SCANNED.test(target);
+  if (/^\/service\/?\.?$/.test(target) || /\/(sv|supervise)\//.test(call)) return true;
+  return readdirSync("/proc").some(
+    (pid) =>
+      /svscan|runsvdir/.test(textOf(`/proc/${pid}/comm`)) && SCANS_IT.test(textOf(`/proc/${pid}/cmdline`)),
+  );
+}
 
 /** Such a short name may also be that of a user or a folder. */
 function requestOf(client: string): RegExp {
@@ -74,7 +91,7 @@ function requestOf(client: string): RegExp {
   const order = client.endsWith("svc")
     ? String.raw`(-\w+\s+|\d+\s+)*${ORDER_AS_OPTION}`
     : String.raw`(.*\s)?${ORDER}`;
-  return new RegExp(String.raw`${before}${client}\s+${order}(\s|$)${client === "sv" ? ADDS_SERVICE : ""}`);
+  return new RegExp(String.raw`${before}${client}\s+${order}(\s|$)`);
 }
 
 export const LAUNCHERS: readonly Launcher[] = [
@@ -116,7 +133,9 @@ export const LAUNCHERS: readonly Launcher[] = [
 ];
 
 export const launcherAskedBy = (text: string): Launcher | undefined =>
-  /^\s*(echo|printf)\s/.test(text) ? undefined : LAUNCHERS.find(({ request }) => request.test(text));
+  /^\s*(echo|printf)\s/.test(text)
+    ? undefined
+    : LAUNCHERS.find(({ name, request }) => request.test(text) || (name === "sv" && addsService(text)));
 
 /** The launcher of a call whose words the watcher could not read. */
 export const launcherOfUnread = (text: string): Launcher | undefined =>

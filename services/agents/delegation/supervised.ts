@@ -22,6 +22,7 @@ const LASTS_MS: Millis = 1200;
 const TICK_MS: Millis = 10;
 /** In the status of runit and daemontools. That of s6 is longer, and ends with flags. */
 const [AIM_AT, STATUS_BYTES, S6_WANTS_UP] = [17, 20, 4];
+const ALL = "all";
 const NAME_VARIABLES = /(?<=(?:^|\0)(?:SUPERVISOR_(?:PROCESS|GROUP)_NAME|MONIT_SERVICE)=)[^\0]+/g;
 
 export interface Order {
@@ -40,11 +41,13 @@ export interface OrderedWork {
 
 /** The services that a call tells its supervisor to keep running. Pure. */
 export function servicesOrderedBy(call: readonly string[]): string[] {
-  const verb = call.findIndex((word) =>
-    (call[0]!.endsWith("svc") ? /^-\w*u/ : /^((re)?start|up)$/).test(word),
-  );
-  const names = verb < 0 ? [] : call.slice(verb + 1).map((word) => basename(word).split(":")[0]!);
-  return names.filter((name) => !/^(-.*|all)$/.test(name));
+  const order = call[0]!.endsWith("svc") ? /^-\w*u/i : /^((force-)?(re)?start|up?)$/;
+  const verb = call.findIndex((word) => order.test(word));
+  const mayStartAny =
+    call[0]!.endsWith("supervisorctl") && call.some((word) => /^(update|reload|add)$/.test(word));
+  if (verb < 0) return mayStartAny ? [ALL] : [];
+  const names = call.slice(verb + 1).map((word) => basename(word).split(":")[0]!);
+  return names.length === 0 ? [ALL] : names.filter((name) => !name.startsWith("-"));
 }
 
 /** Whether such a server aims to keep its service running. */
@@ -112,7 +115,13 @@ export async function workOfOrder(order: Order, looks: number): Promise<OrderedW
   );
   const begun = new Set(begunSince(all, since).filter(isForeign));
   const started = services
-    .map((service) => children.filter((_, i) => variables[i]!.match(NAME_VARIABLES)?.includes(service)))
+    .map((service) =>
+      children.filter((child, i) =>
+        variables[i]!.match(NAME_VARIABLES)?.some((name) =>
+          service === ALL ? begun.has(child) : name === service,
+        ),
+      ),
+    )
     .filter((processes) => processes.every((each) => begun.has(each)));
   if (started.length === 0) return null;
   await wait(LASTS_MS);

@@ -43,7 +43,7 @@ export class ServiceWatches {
   }
 
   async delegation(
-    spec: CommandSpec | UnitSpec,
+    spec: ServiceSpec,
     service: RunningService,
     isAdopted: boolean,
     refused = (why: string): void => this.#refuse(spec.name, service, why),

@@ -6,7 +6,7 @@ import type { ResourceSpec } from "../../port.ts";
 import { isLasting } from "../../resources.ts";
 import { mountOfDisk } from "../storage/disks.ts";
 import { takenBy } from "../storage/samedisk.ts";
-import { type Health, works } from "./agent.ts";
+import { type Health, type StartOperation, works } from "./agent.ts";
 import { agentOf, missingAgent } from "./kinds.ts";
 import { operate } from "./operations.ts";
 import type { StepDeps } from "./steps.ts";
@@ -35,14 +35,18 @@ export interface ProbeFinding {
 const requestFor = ({ node }: StepDeps, { name, monitor }: ResourceSpec, cancel: AbortSignal) =>
   ({ name, action: "probe", timeout: monitor.timeout, marks: { LEASEHOLD_NODE: node }, cancel }) as const;
 
+const settingAgainst = async (deps: StepDeps, spec: ResourceSpec, operation: StartOperation) =>
+  (await agentOf(spec).objection?.(operation)) ?? deps.mountPoints.whyNested(spec, operation.run);
+
 /** The holder is the node that will boot after a takeover (X5). Its monitor reports what makes this look fail. */
 export async function objectionTo(
   deps: StepDeps,
   spec: ResourceSpec,
   cancel: AbortSignal,
 ): Promise<ProbeFinding | null> {
-  const { objection } = agentOf(spec);
-  const why = objection && (await operate(deps, requestFor(deps, spec, cancel), objection).catch(() => null));
+  if (agentOf(spec).objection === undefined) return null;
+  const look = (operation: StartOperation) => settingAgainst(deps, spec, operation);
+  const why = await operate(deps, requestFor(deps, spec, cancel), look).catch(() => null);
   return why ? { type: "unfit", why } : null;
 }
 
@@ -66,7 +70,7 @@ export function probeResource(
     if (missing !== null) return wasActive ? inDoubt(missing) : null;
     const agent = agentOf(spec);
     const health = await agent.monitor(operation);
-    const setting = (await agent.objection?.(operation)) ?? null;
+    const setting = await settingAgainst(deps, spec, operation);
     const { state, why, isBlind } = health;
     if (works(health) || health.isInUse || (state === "failed" && spec.kind === "filesystem"))
       return { type: "active", why: setting === null ? why : `${why}; ${setting}` };

@@ -12,6 +12,7 @@ import { type Cause, causeOf, NotAdopted } from "../../resources.ts";
 import { isPopulated, watchEvents } from "../cgroup.ts";
 import { filesOf, groupOf, marksOf } from "../files.ts";
 import { Queues } from "../spawnqueue.ts";
+import { MountPoints } from "../storage/mountpoints.ts";
 import { hasLostMount } from "../storage/ownmount.ts";
 import { ReservedDisks } from "../storage/reserveddisks.ts";
 import { works } from "./agent.ts";
@@ -52,11 +53,13 @@ interface Wanted extends Marked {
   told: Set<string> | null;
 }
 
+type Processes = ServiceRunner & { resourceStarted(name: string): void };
+
 export class ResourceRunner implements ServiceRunner {
   readonly disks: ReservedDisks;
   /** Whether a member of the group runs, or has a stop to come. */
   readonly isInUse: (group: string) => boolean;
-  readonly #processes: ServiceRunner;
+  readonly #processes: Processes;
   readonly #deps: StepDeps;
   readonly #records: ResourceRecords;
   readonly #operations = new Queues();
@@ -75,7 +78,7 @@ export class ResourceRunner implements ServiceRunner {
   readonly #listeners: Parameters<ServiceRunner["onExit"]>[0][] = [];
 
   constructor(
-    processes: ServiceRunner,
+    processes: Processes,
     deps: OperationDeps & {
       readonly node: string;
       readonly dataDirectory?: string | undefined;
@@ -91,6 +94,7 @@ export class ResourceRunner implements ServiceRunner {
       ...deps,
       records: this.#records,
       unstopped: new UnstoppedResources(deps.dataDirectory),
+      mountPoints: new MountPoints(),
       freeDisks: (group) => this.disks.follow(group),
     };
     this.isInUse = (group) =>
@@ -152,6 +156,7 @@ export class ResourceRunner implements ServiceRunner {
           if (causeOf(error) === "found-active") this.#returned.foundInUse(groupOf(name));
           throw error;
         });
+      this.#processes.resourceStarted(name);
       this.#lastPrograms.delete(name);
       if (!adopt && agentOf(spec).announced) wanted.told = new Set();
       this.#monitorAfter(wanted, adopt || earlier !== undefined ? 0 : wanted.spec.monitor.every);
@@ -246,6 +251,7 @@ export class ResourceRunner implements ServiceRunner {
   /** Applies new timeouts and monitor settings to resources that run. */
   retune(specs: readonly ResourceSpec[]): void {
     this.#returned.follow(specs);
+    this.#deps.mountPoints.follow(specs);
     for (const spec of specs) {
       const wanted = this.#wanted.get(spec.name);
       if (wanted?.spec.shape !== spec.shape) continue;
@@ -317,11 +323,15 @@ export class ResourceRunner implements ServiceRunner {
       await settled;
       if (!resource) return;
       await this.#operations.inTurn(name, async () => {
-        // A start may have made a new guard meanwhile.
-        await this.#processes.kill(name);
+        // A start may have made a new guard meanwhile. The resource's stop may end what it has left in a launcher.
+        const hasLeftWork = await this.#processes.kill(name).then(
+          () => false,
+          (error) => causeOf(error) === "found-active" || Promise.reject(error),
+        );
         const user = this.#unstoppedAfter(name);
         if (user !== undefined) throw new Error(`it waits for ${user}, which has not stopped`);
         await stopResource(this.#deps, name, 0);
+        if (hasLeftWork) await this.#processes.kill(name);
       });
     });
     return resource ? undone : killed;

@@ -1,4 +1,5 @@
 /** The start, monitor, probe and stop of one resource, with its record (X1). The caller runs one at a time. */
+
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { Millis } from "../../../consensus/core/types.ts";
@@ -6,12 +7,13 @@ import { messageOf } from "../../../errors.ts";
 import { mountedNameOf } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
 import { causeOf, isLasting, ResourceError, wrongHere } from "../../resources.ts";
-import { refuse, suspectsOfStart, tryProcesses, trySuspects } from "../delegation/resource.ts";
+import { refuse, suspectsOfStart, tryProcesses, trySuspects, watchRequests } from "../delegation/resource.ts";
 import { groupOf } from "../files.ts";
 import { bootId } from "../storage/kernelfiles.ts";
+import type { MountPoints } from "../storage/mountpoints.ts";
 import { notedMount } from "../storage/ownmount.ts";
 import { thaw } from "../storage/preparations.ts";
-import { emptyMember, scopesOf } from "../tags.ts";
+import { attempt, emptyMember, scopesOf } from "../tags.ts";
 import { type Health, works } from "./agent.ts";
 import { agentOf, missingAgent } from "./kinds.ts";
 import { lsbProgram } from "./lsb.ts";
@@ -24,6 +26,7 @@ import type { UnstoppedResources } from "./unstopped.ts";
 export interface StepDeps extends OperationDeps {
   readonly node: string;
   readonly records: ResourceRecords;
+  readonly mountPoints: MountPoints;
   readonly unstopped: UnstoppedResources;
   /** Resolves once no keeper has the disks of a group that has a record (X11). */
   readonly freeDisks: (group: string) => Promise<void>;
@@ -81,13 +84,19 @@ export async function startResource(
     warn: (text: string) => deps.onTrouble(name, text),
   };
   let mayHaveUnit = false;
+  if (!spec.reliesOnGuard)
+    watchRequests(trial, timeout, cancel, () => {
+      mayHaveUnit = true;
+      const now = deps.records.get(name);
+      if (now?.phase === "up") attempt(() => deps.records.put({ ...now, mayHaveUnit }), undefined);
+    });
   try {
     const { units, processes, launcher } = await suspectsOfStart(trial);
     if (spec.reliesOnGuard) {
       if (launcher !== undefined) await refuse(trial, launcher);
       if (units.length > 0) await trySuspects(trial, units);
       if (processes.length > 0) await tryProcesses(trial, processes);
-    } else mayHaveUnit = launcher !== undefined || units.length + processes.length > 0;
+    } else mayHaveUnit ||= launcher !== undefined || units.length + processes.length > 0;
   } catch (error) {
     if (deps.records.get(name) !== undefined && isLasting(causeOf(error))) record("refused");
     // The probe that follows may fail.

@@ -51,7 +51,9 @@ async function hasOtherRoot(resource: Resource, mount: Mount, operation: Operati
   const [subvolume = "", folder = ""] = ["subvol=", "X-mount.subdir="].map((name) =>
     choices.findLast((each) => each.startsWith(name))?.slice(name.length),
   );
-  if (subvolume + folder === "" || mount.root === join("/", subvolume, folder, ".")) return false;
+  if (subvolume + folder === "") return false;
+  const isOfDefault = mount.type === "btrfs" && subvolume === "";
+  if (!isOfDefault && mount.root === join("/", subvolume, folder, ".")) return false;
   if (isRenamed(mount, operation)) return true;
   const { number, type, source, at } = mount;
   const again = [

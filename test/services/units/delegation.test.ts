@@ -54,9 +54,31 @@ test("G14: a script without a process runs, also if a unit begins beside it", as
   assert.equal(await machine.run(["cat", "/run/calls"]), "status\nstart\n");
   await driver.ask("stop");
   const [start, ...rest] = MARKING;
-  assert.equal((await driver.ask("start", await script(`${start}; systemctl start demo`, ...rest))).ok, true);
-  assert.equal(await property("ActiveState"), "active");
+  const unit = "[Service]\nExecStart=sleep 5432\n[Install]\nWantedBy=multi-user.target\n";
+  await machine.write("/etc/systemd/system/needed.service", unit);
+  await machine.run(["systemctl", "enable", "needed"]);
+  assert.equal(
+    (await driver.ask("start", await script(`${start}; systemctl start needed`, ...rest))).ok,
+    true,
+  );
+  await driver.ask("stop");
+  assert.deepEqual([driver.exits, await isRunning("sleep 5432")], [[], true]);
 });
+
+// A busy machine may hide one call from the watcher.
+const CALLS = `for i in 1 2 3; do ${SYSTEMCTL} start demo; sleep 0.2; done`;
+for (const [how, call] of [
+  ["its daemon starts a unit later", `(sleep 2; ${CALLS}; sleep 100) > /dev/null & :`],
+  ["it starts a unit that its stop leaves running", CALLS],
+])
+  test(`G14: a script fails if ${how}`, async () => {
+    await machine.run(["systemctl", "disable", "demo"]);
+    const [driver, [start, ...rest]] = [newDriver(), MARKING];
+    await driver.ask("start", await script(`${start}; ${call}`, ...rest));
+    await until("its refusal", () => driver.exits.length > 0);
+    assert.match(driver.exits[0]!.why, INSTEAD);
+    assert.equal((await driver.ask("kill")).ok, true);
+  });
 
 test("G14: a resource that is restarted by hand fails without waiting for its next monitor", async () => {
   const daemon =
