@@ -19,7 +19,7 @@ import {
   sharedNameFault,
   supervisorFault,
 } from "./guests.ts";
-import { neededMountOf, overlayFault, selfMountFault } from "./mounts.ts";
+import { neededMountOf, optionFault, selfMountFault } from "./mounts.ts";
 import {
   type AskUnits,
   describeCleanup,
@@ -138,8 +138,9 @@ export async function withOutlivingChecks(
           ? (runFault(member.command) ?? sharedNameFault(groups, member))
           : null;
       if (misuse !== null) refuse(`${member.name}: ${misuse}`);
-      const overlay = force || wasSame((_, old) => overlayFault(old)) ? null : overlayFault(member);
-      if (overlay !== null) refuse(`${member.name}: ${overlay}`);
+      const option = optionFault(member);
+      if (option !== null && !force && !wasSame((_, old) => optionFault(old)))
+        refuse(`${member.name}: ${option}`);
       if (saysAny) continue;
       const state = member.type === "unit" ? states.get(member.unit) : undefined;
       for (const describe of [describeFalseParts, describeRootlessPodman]) {

@@ -19,12 +19,16 @@ import type { AskUnits, UnitStates } from "./units.ts";
 export const describeMountStep = (step: string): string =>
   `it runs "${step}", and no takeover waits for that disk; remove the command, and let a filesystem member mount it`;
 
-/** The kernel does not say which folders an overlay has open, so a monitor can miss their replacement (X6). */
-export const overlayFault = (member: MemberSpec): string | null =>
-  member.type === "resource" && upperFolderOf(member) !== undefined
-    ? "an overlay loses its writes if its folders are restored or replaced while it is mounted; " +
-      "add --force if you will stop the group for that"
-    : null;
+/** An option with which the next holder may lack writes, and no monitor would know (X5, X6). */
+export function optionFault(member: MemberSpec): string | null {
+  if (member.type !== "resource" || mountOf(member) === null) return null;
+  if (/(^|,)degraded(,|$)/.test(member.parameters.options ?? ""))
+    return "with degraded, two nodes can each write to another half of a mirror; add --force only for a repair";
+  return upperFolderOf(member) === undefined
+    ? null
+    : "an overlay loses its writes if its folders are restored or replaced while it is mounted; " +
+        "add --force if you will stop the group for that";
+}
 
 type Commands = readonly (readonly string[])[];
 

@@ -443,14 +443,15 @@ test("G14: a supervisor's client counts also behind a variable or a function", (
     assert.equal(supervisorFault(stepsOf(text)), null, text);
 });
 
-test("X6: a new overlay with an upper folder needs --force", async () => {
-  const yaml = yamlWith("{filesystem: overlay, type: overlay, at: /srv/a, options: [upperdir=/srv/b]}");
-  const isTaken = async (isInForce: boolean, force: boolean) => {
-    const [source, current] = [parseYaml("c.yaml", yaml), isInForce ? documentOf(yaml) : null];
-    return (await withOutlivingChecks(verdictOf(yaml), source, current, undefined, undefined, force)).ok;
-  };
-  assert.deepEqual(
-    [await isTaken(false, false), await isTaken(false, true), await isTaken(true, false)],
-    [false, true, true],
-  );
-});
+for (const option of ["upperdir=/srv/b", "degraded"])
+  test(`X6: a new mount with ${option} needs --force`, async () => {
+    const yaml = yamlWith(`{filesystem: /dev/sdb, at: /srv/a, options: [noatime, ${option}]}`);
+    const isTaken = async (isInForce: boolean, force: boolean) => {
+      const [source, current] = [parseYaml("c.yaml", yaml), isInForce ? documentOf(yaml) : null];
+      return (await withOutlivingChecks(verdictOf(yaml), source, current, undefined, undefined, force)).ok;
+    };
+    assert.deepEqual(
+      [await isTaken(false, false), await isTaken(false, true), await isTaken(true, false)],
+      [false, true, true],
+    );
+  });

@@ -15,7 +15,7 @@ import { Queues } from "../spawnqueue.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { scopesOf, tagOf } from "../tags.ts";
 import { monotonicNow } from "../unit.ts";
-import { namesToStart, needsOf, servicesAskedBy, unitsStartedBy } from "./askedunits.ts";
+import { needsOf, servicesAskedBy, unitsStartedBy } from "./askedunits.ts";
 import {
   type BegunUnit,
   isTrigger,
@@ -26,7 +26,6 @@ import {
 } from "./begununits.ts";
 import { type Call, UNWATCHED, watchCalls } from "./calls.ts";
 import { asksFor } from "./command.ts";
-import { guestServerAskedBy } from "./guests.ts";
 import {
   allProcesses,
   begunSince,
@@ -198,17 +197,6 @@ async function workOfServers(
     launcher: undefined,
     processes: later.filter(({ pid }) => first.some((each) => each.pid === pid)),
   };
-}
-
-/** With hard proofs a request is no fault, but the group may lose those. It may come after the start has ended. */
-export function watchRequests(trial: Trial, startTimeout: Millis, over: AbortSignal, seen: () => void): void {
-  const listener = ({ words }: Call): void => {
-    const text = words.join(" ");
-    const asksSystemd = namesToStart(words).length > 0 || /^\S*systemd-run /.test(text);
-    if (asksSystemd || launcherAskedBy(text) || guestServerAskedBy(words)) seen();
-  };
-  const [tag, until] = [tagOf(trial.runtimeDirectory, trial.name), bootNow() + 2 * startTimeout];
-  if (!over.aborted) void watchCalls(trial.cgroup, { tag, youth: 0, until, listener }, over);
 }
 
 /** Stops the resource, and throws. */

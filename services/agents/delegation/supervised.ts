@@ -7,6 +7,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { groupOf } from "../files.ts";
+import { ask } from "./engines.ts";
 import {
   allProcesses,
   BRIEF_CLIENTS,
@@ -114,15 +115,21 @@ export async function workOfOrder(order: Order, looks: number): Promise<OrderedW
     children.map(({ pid }) => textWithin(readFile(`/proc/${pid}/environ`, "utf8"))),
   );
   const begun = new Set(begunSince(all, since).filter(isForeign));
-  const started = services
-    .map((service) =>
-      children.filter((child, i) =>
-        variables[i]!.match(NAME_VARIABLES)?.some((name) =>
-          service === ALL ? begun.has(child) : name === service,
-        ),
+  async function processesOf(service: string): Promise<Placed[]> {
+    const named = children.filter((child, i) =>
+      variables[i]!.match(NAME_VARIABLES)?.some((name) =>
+        service === ALL ? begun.has(child) : name === service,
       ),
-    )
-    .filter((processes) => processes.every((each) => begun.has(each)));
+    );
+    if (named.length > 0) return named;
+    // A server may overwrite its variables, as nginx does.
+    if (launcher.name !== "supervisorctl") return children.filter(({ program }) => program === service);
+    const pid = Number(await ask(launcher.name, ["pid", service]).catch(() => ""));
+    return children.filter((each) => each.pid === pid);
+  }
+  const started = (await Promise.all(services.map(processesOf))).filter((processes) =>
+    processes.every((each) => begun.has(each)),
+  );
   if (started.length === 0) return null;
   await wait(LASTS_MS);
   const processes = started.flat().filter(stillRuns);

@@ -13,6 +13,8 @@ export interface ResourceRecord {
   readonly failure?: string;
   /** A unit or process began beside its start, and hard proofs made it needless to find out whose it is (G14). */
   readonly mayHaveUnit?: boolean;
+  /** The units that it was seen to start while it had hard proofs. */
+  readonly askedUnits?: readonly string[];
   readonly programs?: Programs;
 }
 

@@ -4,16 +4,17 @@ import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
-import { mountedNameOf } from "../../disknames.ts";
+import { isStorage, mountedNameOf } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
 import { causeOf, isLasting, ResourceError, wrongHere } from "../../resources.ts";
-import { refuse, suspectsOfStart, tryProcesses, trySuspects, watchRequests } from "../delegation/resource.ts";
+import { stopLeftUnits, watchRequests } from "../delegation/requests.ts";
+import { refuse, suspectsOfStart, tryProcesses, trySuspects } from "../delegation/resource.ts";
 import { groupOf } from "../files.ts";
 import { bootId } from "../storage/kernelfiles.ts";
 import type { MountPoints } from "../storage/mountpoints.ts";
 import { notedMount } from "../storage/ownmount.ts";
 import { thaw } from "../storage/preparations.ts";
-import { attempt, emptyMember, scopesOf } from "../tags.ts";
+import { emptyMember, scopesOf } from "../tags.ts";
 import { type Health, works } from "./agent.ts";
 import { agentOf, missingAgent } from "./kinds.ts";
 import { lsbProgram } from "./lsb.ts";
@@ -84,11 +85,14 @@ export async function startResource(
     warn: (text: string) => deps.onTrouble(name, text),
   };
   let mayHaveUnit = false;
+  let askedUnits: readonly string[] = [];
   if (!spec.reliesOnGuard)
-    watchRequests(trial, timeout, cancel, () => {
+    watchRequests(trial, timeout, cancel, (units) => {
       mayHaveUnit = true;
+      // An agent of storage may bring up a daemon that serves the whole machine.
+      if (!isStorage(spec)) askedUnits = [...new Set([...askedUnits, ...units])];
       const now = deps.records.get(name);
-      if (now?.phase === "up") attempt(() => deps.records.put({ ...now, mayHaveUnit }), undefined);
+      if (now !== undefined) deps.records.put({ ...now, mayHaveUnit, askedUnits });
     });
   try {
     const { units, processes, launcher } = await suspectsOfStart(trial);
@@ -108,6 +112,7 @@ export async function startResource(
     marks,
     phase: "up",
     mayHaveUnit,
+    askedUnits,
     programs: { ...earlier, ...programsIn(cgroupsOf(deps, name)) },
   });
 }
@@ -204,6 +209,11 @@ export async function stopResource(deps: StepDeps, name: string, timeout: Millis
   if (health.state !== "stopped" && !cannotSay)
     throw new Error(`it is still there after its stop: ${health.why}`);
   if (spec.onlyProcesses) await killProcesses();
+  for (const unit of await stopLeftUnits(deps.records.get(name)?.askedUnits ?? [], request.timeout))
+    deps.onTrouble(
+      name,
+      `it has left ${unit} running, which is now stopped; enable that unit if each node may run it`,
+    );
   deps.records.delete(name);
   deps.unstopped.delete(spec);
 }

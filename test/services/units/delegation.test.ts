@@ -80,6 +80,15 @@ for (const [how, call] of [
     assert.equal((await driver.ask("kill")).ok, true);
   });
 
+test("G14: with hard proofs, a unit that the script's stop has forgotten is stopped too", async () => {
+  await machine.run(["systemctl", "disable", "demo"]);
+  const [driver, [start, ...rest]] = [newDriver(), MARKING];
+  await driver.ask("start", await script(`${start}; ${CALLS}`, ...rest, "hard"));
+  assert.equal(await property("ActiveState"), "active");
+  await driver.ask("stop");
+  assert.equal(await property("ActiveState"), "inactive");
+});
+
 test("G14: a resource that is restarted by hand fails without waiting for its next monitor", async () => {
   const daemon =
     "setsid sleep 4321 > /dev/null 2>&1 < /dev/null & echo $! > /run/pid; until pgrep -fx 'sleep 4321'; do :; done";
