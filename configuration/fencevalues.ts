@@ -2,6 +2,7 @@
  * Holds the values on which a shot depends against the document in force. A new value that would make a proof
  * false is refused. One that is in force only warns, so that it blocks no other change.
  */
+import { plainOutlet } from "../consensus/ledger/outlets.ts";
 import type { ClusterDocument, FenceDeviceSpec } from "../consensus/ledger/types.ts";
 import type { Written } from "./cluster.ts";
 import { formatDuration, lacksUnit, withoutUnit } from "./duration.ts";
@@ -107,10 +108,7 @@ function checkOutlets({ reading, nodes }: Written, current: ClusterDocument | nu
       const place = fieldOf(at, "outlet");
       const inForce = before.filter((each) => each.device === device).map((each) => each.outlet);
       checkSpelling(reading, place, inForce);
-      const key = `${device} ${outlet
-        .toLowerCase()
-        .replace(/\b0+(?=\d+(:|$))/g, "")
-        .replace(/^1:(?=\d+$)/, "")}`;
+      const key = `${device} ${plainOutlet(outlet)}`;
       const [other, isNew] = [seen.get(key), !inForce.includes(outlet)];
       seen.set(key, { name: `${outlet} of node ${node.name}`, isNew });
       if (other === undefined) continue;

@@ -131,7 +131,11 @@ const addressOf = ({ place }: OutletRecord): string | undefined => place.split("
 const optionsOf = ({ place }: OutletRecord): string | undefined => /,(\[\]|\[\[.*?"\]\])/.exec(place)?.[1];
 
 /** Many devices take several spellings for one outlet. */
-export const plainOutlet = (outlet: string): string => outlet.toLowerCase().replace(/^0+(?=\d)/, "");
+export const plainOutlet = (outlet: string): string =>
+  outlet
+    .toLowerCase()
+    .replace(/^0+(?=\d)|\b0+(?=\d+(:|$))/g, "")
+    .replace(/^1:(?=\d+$)/, "");
 
 export const isSameOutlet = (a: PlacedOutlet, b: PlacedOutlet): boolean =>
   a.node === b.node && a.outlet === b.outlet && a.place === b.place;

@@ -1,4 +1,5 @@
 /** Below level 4 the ledger keeps no finding, so the daemons ask each other for wrong and failed outlets (F10). */
+import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeId } from "../../consensus/core/types.ts";
 import type { OutletRecord } from "../../consensus/ledger/outlets.ts";
 import { SHOTS_FROM } from "../../consensus/ledger/shots.ts";
@@ -7,6 +8,7 @@ import { isHeard, namesOf } from "./outlets.ts";
 
 const FAILURES = "fence-failures";
 const PASSED = "fence-passed";
+const [TRIES, AGAIN_MS] = [20, 500];
 
 /** Returns the function that asks once. A daemon of 0.5.0 refuses both calls. */
 export function shareFindings(parts: NodeParts): () => Promise<void> {
@@ -25,6 +27,18 @@ export function shareFindings(parts: NodeParts): () => Promise<void> {
   calls.serve(FAILURES, () => findings.failures);
   calls.serve(PASSED, (_from, outlets) => findings.endFailures(outlets as OutletRecord[]));
   findings.announcePass = async (outlets) => {
+    // The tested node has just booted, and its stream may not be up yet.
+    const tested = outlets[0]?.node ?? parts.self;
+    for (let tries = tested === parts.self ? 0 : TRIES; tries > 0; tries--) {
+      if (
+        await calls.ask(tested, PASSED, outlets).then(
+          () => true,
+          () => false,
+        )
+      )
+        break;
+      await sleep(AGAIN_MS);
+    }
     await withPeers((peer) => calls.ask(peer, PASSED, outlets));
     findings.endFailures(outlets);
   };

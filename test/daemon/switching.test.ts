@@ -345,6 +345,16 @@ test("F10: below level 4, a node keeps the findings of a silent peer as its own"
   assert.deepEqual(findings.failures, [wrong]);
 });
 
+test("F10: below level 4, a pass waits for the stream of the tested node", async (t) => {
+  const asked: string[] = [];
+  const ask = async (peer: string) => assert.ok(asked.push(peer) > 1, "no stream");
+  const parts = Object.assign((await rack(t)).boot(), { calls: { serve() {}, ask } });
+  hear(parts, () => false);
+  shareFindings(parts);
+  await parts.fencing.findings.note(alpha, [outlet], "proven");
+  assert.deepEqual(asked, [alpha, alpha]);
+});
+
 test("F10: below level 4, a doubt follows a device to another name, and then to another address", async (t) => {
   const { ledger, boot } = await rack(t);
   const { findings } = boot().fencing;

@@ -286,6 +286,13 @@ test("options that would delay a shot or lose the password are refused", async (
   }
 });
 
+test("R8: plug_separator cannot put two outlets into one", async () => {
+  const device = deviceWith(
+    'type: agent, agent: fence_apc_snmp, address: 127.0.0.1, options: {plug_separator: "-"}',
+  );
+  assert.match(await answerOf(device, "4-5"), /only the first outlet/);
+});
+
 test("R8: an outlet that read as off while its node ran proves nothing until it has read as on", async () => {
   const code = fileWith("2");
   const { device } = scripted(`echo Status: OFF; exit $(cat ${code})`);

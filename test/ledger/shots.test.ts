@@ -206,7 +206,7 @@ test("F10: a removed node's wrong outlet does not pass to another system behind 
 test("F10: another spelling of an outlet ends no doubt", () => {
   const { find, known } = cluster(3);
   find("wrong");
-  assert.deepEqual([known("pdu", "01"), known("pdu", "2")], ["wrong", null]);
+  assert.deepEqual([known("pdu", "01"), known("pdu", "1:01"), known("pdu", "2")], ["wrong", "wrong", null]);
 });
 
 test("F10: a test proves neither one of two supplies nor shorter times, and a failed one counts again then", () => {

@@ -129,6 +129,12 @@ export function objectionsTo(
       field: ["options", "uuid"],
       text: "would replace every outlet; write it as each node's outlet",
     });
+  const separator = spec.options?.plug_separator;
+  if (separator && outlets.some((each) => each.includes(separator)))
+    found.push({
+      field: ["options", "plug_separator"],
+      text: "makes some agents switch only the first outlet (R8); leave it out, and list each in the node's power",
+    });
   const given = new Map<string, string>();
   for (const setting of settingsOf(spec, metadata)) {
     const { field, name } = setting;

@@ -46,7 +46,8 @@ def unreached(said):
         if re.search(pattern, said, re.IGNORECASE):
             refuse(cause)
     if re.search("closed by|reset by", said):
-        refuse("the device closes the connection; it may admit one session, and have another", EXIT_BUSY)
+        refuse("the device closes the connection; check the user, and the password or key, because sshd does that "
+               "after failed logins. Or it may admit one session, and have another", EXIT_BUSY)
     refuse("the connection has failed: " + said[-200:])
 
 
