@@ -80,5 +80,7 @@ test("X6: a node is unfit for a member once its link leads into the mount of ano
   assert.equal(await runner.probe(inner), null);
   await sh("mkdir -p outer.data/html; ln -s outer.data later");
   assert.match((await runner.probe(inner))?.why ?? "", /leads into .*, which outer mounts/);
+  await assert.rejects(start(inner), /leads into/);
+  await stop(inner);
   runner.retune([]);
 });

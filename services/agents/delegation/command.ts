@@ -126,7 +126,7 @@ const computesUnit = (step: string): boolean =>
   (STARTS.test(step) && /[$`{]|\bxargs\b/.test(step)) ||
   /\b(systemctl( +-\S+)*|(service|invoke-rc\.d) +\S+) +[$`]/.test(step);
 
-const isMachinesOwn = (unit: string, state: UnitState): boolean =>
+export const isMachinesOwn = (unit: string, state: UnitState): boolean =>
   (/^(systemd-(?!\w+spawn@)|dbus[-.]|polkit\.)/.test(unit) && !state.isSites) || startsAtBoot(state);
 
 /** As `systemctl.sh`, it lets a command restart a unit that the machine runs anyway. */

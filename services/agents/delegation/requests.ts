@@ -2,17 +2,20 @@
  * What a resource with hard proofs asks of other servers (G14). That is no fault, but its stop may forget a unit, and
  * its group may lose those proofs.
  */
+
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
-import { hasSystemd, systemctl } from "../systemctl.ts";
+import { hasOwnGuard } from "../reserved.ts";
+import { hasSystemd, isShuttingDown, systemctl } from "../systemctl.ts";
 import { tagOf } from "../tags.ts";
-import { startsAtBoot } from "../unitstate.ts";
-import { namesToStart, servicesAskedBy } from "./askedunits.ts";
-import { type UnitRuns, unitRuns, unitsAtWork, unitsBegunSince } from "./begununits.ts";
+import { monotonicNow, unitStates } from "../unit.ts";
+import { listProperty } from "../unitstate.ts";
+import { armedAmong, namesToStart, needsOf, servicesAskedBy } from "./askedunits.ts";
+import { serviceOf, type UnitRuns, unitRuns, unitsBegunSince } from "./begununits.ts";
 import { type Call, watchCalls } from "./calls.ts";
-import { asksFor } from "./command.ts";
+import { asksFor, isMachinesOwn } from "./command.ts";
 import { guestServerAskedBy } from "./guests.ts";
 import { LAUNCH_MS } from "./launchedwork.ts";
 import { launcherAskedBy } from "./launchers.ts";
@@ -20,22 +23,40 @@ import type { Trial } from "./resource.ts";
 
 const makesUnit = ([program = ""]: readonly string[]): boolean => program.endsWith("systemd-run");
 
-async function newUnitsOf(call: readonly string[], before: UnitRuns): Promise<string[]> {
+/** How long a shutdown waits for a unit's stop to begin. */
+const SHUTDOWN_MS: Millis = 5000;
+
+/** By the member: resolves when its requests so far are noted. */
+const noting = new Map<string, Promise<unknown>>();
+export const requestsNoted = (name: string) => noting.get(name);
+
+/** With what those pull in. `since` is by systemd's clock. */
+async function newUnitsOf(call: readonly string[], before: UnitRuns, since: Millis): Promise<string[]> {
   if (!hasSystemd()) return [];
-  if (!makesUnit(call)) return (await servicesAskedBy(call)).filter((unit) => !before.has(unit));
   await wait(LAUNCH_MS);
-  const begun = await unitsBegunSince(before);
-  return begun.filter((each) => each.isTransient && asksFor(call.join(" "), each)).map(({ unit }) => unit);
+  if (makesUnit(call)) {
+    const made = (await unitsBegunSince(before)).filter(
+      (each) => each.isTransient && asksFor(call.join(" "), each),
+    );
+    return made.flatMap(({ unit }) => [unit, serviceOf(unit)]);
+  }
+  const [asked, needs] = await Promise.all([servicesAskedBy(call), needsOf(call, since)]);
+  const needed = needs.services.length === 0 ? [] : [...(await unitStates(needs.services))];
+  const servers = needed.flatMap(([unit, { type }]) => (type === "oneshot" ? [] : unit));
+  const armed = (await armedAmong(needs.triggers, since)).flatMap(({ unit, starts }) => [unit, ...starts]);
+  return [...asked, ...servers, ...armed].filter((unit) => !before.has(unit));
 }
 
 /** `seen` gets each request, with the units that it starts. One may come after the start has ended. */
 export function watchRequests(
   trial: Trial,
   startTimeout: Millis,
+  ofOthers: readonly string[],
   over: AbortSignal,
   seen: (units: readonly string[]) => void,
 ): void {
-  const [before, until] = [unitRuns(), bootNow() + 2 * startTimeout];
+  const before = new Map([...unitRuns()].filter(([unit]) => !ofOthers.includes(unit)));
+  const [since, until] = [monotonicNow(), bootNow() + 2 * startTimeout];
   const listener = ({ words }: Call): void => {
     const isRequest =
       namesToStart(words).length > 0 ||
@@ -43,19 +64,47 @@ export function watchRequests(
       launcherAskedBy(words.join(" ")) ||
       guestServerAskedBy(words);
     if (!isRequest || bootNow() > until) return;
-    newUnitsOf(words, before)
+    const noted = newUnitsOf(words, before, since)
       .then(seen)
       .catch((error) => trial.warn(`what it has asked of ${words[0]} was not noted: ${messageOf(error)}`));
+    noting.set(
+      trial.name,
+      Promise.resolve(noting.get(trial.name)).then(() => noted),
+    );
   };
   const tag = tagOf(trial.runtimeDirectory, trial.name);
   if (!over.aborted) void watchCalls(trial.cgroup, { tag, youth: 0, until, listener }, over);
 }
 
-/** Stops those that still run, unless each node would run them anyway. Returns their names. */
+/** The active services and triggers that need or start a unit. */
+async function usersOf(unit: string): Promise<string[]> {
+  const ties = ["RequiredBy", "BoundBy", "TriggeredBy"];
+  const tied = listProperty(await systemctl(["show", `--property=${ties}`, "--", unit]), ...ties);
+  const users = tied.filter((each) => !each.endsWith(".target"));
+  return users.length === 0
+    ? []
+    : [...(await unitStates(users))].flatMap(([each, { active }]) => (active === "active" ? each : []));
+}
+
+/** Stops those that still run, unless the machine has a use of its own for them. Returns their names. */
 export async function stopLeftUnits(asked: readonly string[], timeout: Millis): Promise<string[]> {
-  const left = (await unitsAtWork(asked, new Map()))
-    .filter(({ state }) => state !== undefined && !startsAtBoot(state))
-    .map(({ unit }) => unit);
+  const others = asked.filter((unit) => !hasOwnGuard(unit));
+  if (others.length === 0) return [];
+  let left = [...(await unitStates(others))].flatMap(([unit, state]) =>
+    (state.busy || !["inactive", "failed"].includes(state.active)) && !isMachinesOwn(unit, state) ? unit : [],
+  );
+  const users = new Map(await Promise.all(left.map(async (unit) => [unit, await usersOf(unit)] as const)));
+  // What a spared unit needs is spared too.
+  for (const _ of users)
+    left = left.filter((unit, _, all) => users.get(unit)!.every((each) => all.includes(each)));
+  if (left.length === 0) return [];
+  // At a shutdown, systemd stops some units only after this daemon.
+  if (await isShuttingDown()) {
+    await systemctl(["stop", "--", ...left], SHUTDOWN_MS).catch(() => {});
+    left = [...(await unitStates(left))].flatMap(([unit, { active }]) =>
+      active === "deactivating" ? unit : [],
+    );
+  }
   if (left.length > 0) await systemctl(["stop", "--", ...left], timeout);
   return left;
 }

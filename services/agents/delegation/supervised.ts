@@ -115,7 +115,8 @@ export async function workOfOrder(order: Order, looks: number): Promise<OrderedW
     children.map(({ pid }) => textWithin(readFile(`/proc/${pid}/environ`, "utf8"))),
   );
   const begun = new Set(begunSince(all, since).filter(isForeign));
-  async function processesOf(service: string): Promise<Placed[]> {
+  /** Null if all that should run has run before. */
+  async function processesOf(service: string): Promise<Placed[] | null> {
     const named = children.filter((child, i) =>
       variables[i]!.match(NAME_VARIABLES)?.some((name) =>
         service === ALL ? begun.has(child) : name === service,
@@ -124,11 +125,15 @@ export async function workOfOrder(order: Order, looks: number): Promise<OrderedW
     if (named.length > 0) return named;
     // A server may overwrite its variables, as nginx does.
     if (launcher.name !== "supervisorctl") return children.filter(({ program }) => program === service);
-    const pid = Number(await ask(launcher.name, ["pid", service]).catch(() => ""));
-    return children.filter((each) => each.pid === pid);
+    // It exits with an error if any program is stopped.
+    const status: string = await ask(launcher.name, ["status", service]).catch((error) => error.stdout ?? "");
+    const running = children.filter(({ pid }) => status.includes(` pid ${pid},`));
+    if (service !== ALL) return running;
+    const fresh = running.filter((each) => begun.has(each));
+    return fresh.length > 0 || running.length === 0 || / (STARTING|BACKOFF) /.test(status) ? fresh : null;
   }
-  const started = (await Promise.all(services.map(processesOf))).filter((processes) =>
-    processes.every((each) => begun.has(each)),
+  const started = (await Promise.all(services.map(processesOf))).flatMap((processes) =>
+    processes?.every((each) => begun.has(each)) ? [processes] : [],
   );
   if (started.length === 0) return null;
   await wait(LASTS_MS);

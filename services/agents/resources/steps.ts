@@ -7,7 +7,7 @@ import { messageOf } from "../../../errors.ts";
 import { isStorage, mountedNameOf } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
 import { causeOf, isLasting, ResourceError, wrongHere } from "../../resources.ts";
-import { stopLeftUnits, watchRequests } from "../delegation/requests.ts";
+import { requestsNoted, stopLeftUnits, watchRequests } from "../delegation/requests.ts";
 import { refuse, suspectsOfStart, tryProcesses, trySuspects } from "../delegation/resource.ts";
 import { groupOf } from "../files.ts";
 import { bootId } from "../storage/kernelfiles.ts";
@@ -44,6 +44,14 @@ export const cgroupsOf = ({ home, runtimeDirectory }: StepDeps, name: string): s
   ...scopesOf(runtimeDirectory, name),
 ];
 
+/** A unit that several resources have asked for ends with the last. */
+const unitsOfOthers = ({ records }: StepDeps, name: string): string[] =>
+  records
+    .all()
+    .flatMap(({ spec, phase, askedUnits = [] }) =>
+      spec.name === name || phase === "stopping" ? [] : askedUnits,
+    );
+
 /** `earlier`: what its last run had. A start by hand may have won against this one, which then starts nothing. */
 export async function startResource(
   deps: StepDeps,
@@ -52,13 +60,16 @@ export async function startResource(
   earlier: Programs = {},
 ): Promise<void> {
   const { name, startTimeout: timeout, stopTimeout } = spec;
-  const record = (phase: ResourceRecord["phase"]) => deps.records.put({ spec, marks, phase });
+  let askedUnits: readonly string[] = [];
+  const record = (phase: ResourceRecord["phase"]) => deps.records.put({ spec, marks, phase, askedUnits });
   const missing = missingAgent(spec);
   if (missing !== null) throw wrongHere(missing);
   const cgroup = join(deps.home, name);
   const start = () =>
-    operate(deps, { name, action: "start", timeout, marks, cancel }, (operation) =>
-      agentOf(spec).start({
+    operate(deps, { name, action: "start", timeout, marks, cancel }, async (operation) => {
+      const nested = await deps.mountPoints.whyNested(spec, operation.run);
+      if (nested !== null) throw wrongHere(nested);
+      await agentOf(spec).start({
         ...operation,
         // A start that is refused before its first change leaves nothing to stop.
         launch: async (...program) => {
@@ -68,8 +79,8 @@ export async function startResource(
           await deps.freeDisks(groupOf(name));
           return operation.launch(...program);
         },
-      }),
-    );
+      });
+    });
   const stop = () =>
     operate(deps, { name, action: "stop", timeout: stopTimeout, marks, cancel }, agentOf(spec).stop);
   const trial = {
@@ -85,9 +96,8 @@ export async function startResource(
     warn: (text: string) => deps.onTrouble(name, text),
   };
   let mayHaveUnit = false;
-  let askedUnits: readonly string[] = [];
   if (!spec.reliesOnGuard)
-    watchRequests(trial, timeout, cancel, (units) => {
+    watchRequests(trial, timeout, unitsOfOthers(deps, name), cancel, (units) => {
       mayHaveUnit = true;
       // An agent of storage may bring up a daemon that serves the whole machine.
       if (!isStorage(spec)) askedUnits = [...new Set([...askedUnits, ...units])];
@@ -209,10 +219,14 @@ export async function stopResource(deps: StepDeps, name: string, timeout: Millis
   if (health.state !== "stopped" && !cannotSay)
     throw new Error(`it is still there after its stop: ${health.why}`);
   if (spec.onlyProcesses) await killProcesses();
-  for (const unit of await stopLeftUnits(deps.records.get(name)?.askedUnits ?? [], request.timeout))
+  await requestsNoted(name);
+  const asked = deps.records
+    .get(name)
+    ?.askedUnits?.filter((unit) => !unitsOfOthers(deps, name).includes(unit));
+  for (const unit of await stopLeftUnits(asked ?? [], request.timeout))
     deps.onTrouble(
       name,
-      `it has left ${unit} running, which is now stopped; enable that unit if each node may run it`,
+      `it has left ${unit} running, which is now stopped; start it at boot if each node may run it`,
     );
   deps.records.delete(name);
   deps.unstopped.delete(spec);

@@ -80,13 +80,31 @@ for (const [how, call] of [
     assert.equal((await driver.ask("kill")).ok, true);
   });
 
-test("G14: with hard proofs, a unit that the script's stop has forgotten is stopped too", async () => {
+for (const [unit, text, end] of [
+  ["front.service", "[Unit]\nRequires=demo.service\n[Service]\nExecStart=sleep 100\n", ":"],
+  ["soon.timer", "[Timer]\nOnActiveSec=1ms\nAccuracySec=1ms\nUnit=demo.service\n", ":"],
+  ["some.target", "[Unit]\nWants=demo.service\n", "sleep 2; exit 5"],
+] as const)
+  test(`G14: with hard proofs, what a script has started by ${unit} ends with it`, async () => {
+    await machine.write(`/etc/systemd/system/${unit}`, text);
+    await machine.run(["systemctl", "disable", "demo"]);
+    const [driver, [start, ...rest]] = [newDriver(), MARKING];
+    await driver.ask(
+      "start",
+      await script(`${start}; ${CALLS.replace("demo", unit)}; ${end}`, ...rest, "hard"),
+    );
+    await until("its unit", async () => (await property("ActiveState")) === "active");
+    await driver.ask("stop");
+    assert.equal(await property("ActiveState"), "inactive");
+  });
+
+test("G14: such a unit runs on while another unit requires it", async () => {
   await machine.run(["systemctl", "disable", "demo"]);
   const [driver, [start, ...rest]] = [newDriver(), MARKING];
   await driver.ask("start", await script(`${start}; ${CALLS}`, ...rest, "hard"));
-  assert.equal(await property("ActiveState"), "active");
+  await machine.run(["systemd-run", "-p", "Requires=demo.service", "sleep", "100"]);
   await driver.ask("stop");
-  assert.equal(await property("ActiveState"), "inactive");
+  assert.equal(await property("ActiveState"), "active");
 });
 
 test("G14: a resource that is restarted by hand fails without waiting for its next monitor", async () => {
