@@ -122,6 +122,7 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
     await noteOutlivedShots(parts);
     if (now() < replica.validUntil && replica.leader !== null) {
       parts.fencing.findings.followDocument();
+      parts.fencing.late.follow(replica.ledger);
       void parts.fencing.findings.record();
       void parts.fencing.readings.record();
     }

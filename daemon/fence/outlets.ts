@@ -138,8 +138,8 @@ export async function inspectOutlet(
 }
 
 const describeFailure = (node: NodeId): string =>
-  `did not switch ${node} off when it was told to. ` +
-  `Correct what \`leasehold fence history\` names, and prove that: leasehold fence test ${node} --really`;
+  `did not switch ${node} off when it was told to. Correct what \`leasehold fence history\` names, ` +
+  `or raise its timeout if it was only late, and prove that: leasehold fence test ${node} --really`;
 
 /** The newest answers, with what is known of each outlet now. A finding does not wait for the next query (F10). */
 export const outletsNow = ({ devices, fencing }: NodeParts): DeviceFacts[] =>

@@ -20,6 +20,7 @@ import { bootId } from "../../services/agents/storage/kernelfiles.ts";
 import { Controls, LATE_MS } from "./controls.ts";
 import { Findings, type FindingsDeps } from "./findings.ts";
 import { fireHeldUntil, keyOfOrder, readingsOff, unrecordedFailures } from "./journal.ts";
+import { Lateness } from "./lateness.ts";
 import { describeUnread, describeUnrecorded, Readings } from "./readings.ts";
 import { keepWishes, type Wishes } from "./wishes.ts";
 
@@ -66,6 +67,7 @@ interface Use {
 export interface Power extends Wishes {
   readonly journal: string;
   readonly findings: Findings;
+  readonly late: Lateness;
   readonly readings: Readings;
   readonly controls: Pick<Controls, "noteOff">;
   /** Nodes for which no device answered the newest order, with what the devices reported. */
@@ -170,6 +172,7 @@ export function createPower(deps: PowerDeps): Power {
     void findings.note(node, outlets, "wrong");
     return outlets;
   };
+  const late = new Lateness(deps.ledger, findings);
   const controls = new Controls(deps, findings);
   const readings = new Readings({
     ...deps,
@@ -284,6 +287,7 @@ export function createPower(deps: PowerDeps): Power {
     findings,
     readings,
     controls,
+    late,
     unanswered,
     readAsOff,
     obeyedAt,
@@ -395,6 +399,9 @@ export function createPower(deps: PowerDeps): Power {
         (deps.heardAt?.(node) ?? Number.NEGATIVE_INFINITY) > beganAt,
         asked,
       );
+      // A prompt "off" after a command that has timed out may mean that only its reply was lost.
+      if (action === "off" && askedAt !== null && !order.isTest)
+        late.note(node, { outlets, took: Math.min(askedAt, now() - LATE_MS) - beganAt, incarnation });
       const before = readingsOf(node);
       const isNew = !before.some((each) => isDeepStrictEqual(each.outlets, outlets));
       const isOff = askedAt !== null || isUnreadOff();

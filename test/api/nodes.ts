@@ -9,6 +9,7 @@ import type { ClusterDocument, GroupSpec } from "../../consensus/ledger/types.ts
 import { groupName, incarnation } from "../../consensus/ledger/types.ts";
 import { createReplica } from "../../consensus/replica.ts";
 import { Findings } from "../../daemon/fence/findings.ts";
+import { Lateness } from "../../daemon/fence/lateness.ts";
 import { Readings } from "../../daemon/fence/readings.ts";
 import { EventLoop } from "../../daemon/loop.ts";
 import { Deferred } from "../../daemon/operations/deferred.ts";
@@ -131,6 +132,7 @@ function open(
     fencing: {
       requested: new Map(),
       underWay: [],
+      late: new Lateness(undefined, new Findings({ document: () => null })),
       shotAt: () => 0,
       perform: () => {},
       journal: "",
