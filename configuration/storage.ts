@@ -11,7 +11,7 @@ const TIMES = { startTimeout: 60_000, stopTimeout: 60_000, restarts: { limit: 0,
 const SYSTEM_FOLDER = /^\/(?:|bin|boot|etc|lib|run|sbin|usr|var|var\/lib|(?:dev|proc|sys)(?:\/.*)?)$/;
 const EXPORT = ["clients", "options", "fsid"];
 /** Only the name of a folder may have a space. Elsewhere it stands for a forgotten comma. */
-const OPTIONS = /^\w(, +|[!-~]|(?<=(subvol|subdir)=[^,]*)[^\p{Cc}!-~])*$/u;
+const OPTIONS = /^\w(, +|[!-~]|(?<=(subvol|(?<!mk)dir)=[^,]*)[^\p{Cc}!-~])*$/u;
 const UUID = /^[0-9a-f]{8}(-?[0-9a-f]{4}){3}-?[0-9a-f]{12}$/i;
 
 export const filesystem: ResourceSyntax = {

@@ -22,7 +22,7 @@ export const describeMountStep = (step: string): string =>
 /** An option with which the next holder may lack writes, and no monitor would know (X5, X6). */
 export function optionFault(member: MemberSpec): string | null {
   if (member.type !== "resource" || mountOf(member) === null) return null;
-  if (/(^|,)degraded(,|$)/.test(member.parameters.options ?? ""))
+  if (/(^|,)degraded(,|$)/.test(member.parameters.options ?? member.args[3] ?? ""))
     return "with degraded, two nodes can each write to another half of a mirror; add --force only for a repair";
   return upperFolderOf(member) === undefined
     ? null

@@ -82,3 +82,10 @@ const isRefusing = (): Promise<boolean> =>
       resolve(false);
     });
   });
+
+/** `time` is by systemd's clock. */
+export async function hasBootedBy(time: number): Promise<boolean> {
+  const finishedAt =
+    Number(await systemctl(["show", "--value", "--property=FinishTimestampMonotonic"])) / 1000;
+  return finishedAt > 0 && finishedAt < time;
+}

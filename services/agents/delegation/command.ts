@@ -16,7 +16,7 @@ import { wrongHere } from "../../resources.ts";
 import { isPopulated, processesIn } from "../cgroup.ts";
 import { startingServices } from "../leftjobs.ts";
 import { standIns, suFolder } from "../resources/path.ts";
-import { hasSystemd, systemctl } from "../systemctl.ts";
+import { hasBootedBy, hasSystemd, systemctl } from "../systemctl.ts";
 import { memberOf, tagOf } from "../tags.ts";
 import { comesBack, containerStepsAmong, GUEST_PROGRAMS, RESTART_POLICY } from "../unguarded.ts";
 import { monotonicNow, type UnitState, unitStates } from "../unit.ts";
@@ -83,9 +83,15 @@ export function asksFor(step: string, { unit, isTransient, state }: BegunUnit): 
 const isTask = ({ unit, state }: BegunUnit): boolean =>
   !isTrigger(unit) && state?.type === "oneshot" && !state.exited;
 
+/** Where a resource's monitors run, until its stop does. */
+export interface Monitors {
+  readonly cgroup: string;
+  readonly over: AbortSignal;
+}
+
 export interface DelegationWatch {
   /** A resource's calls are judged from then on, because its start may be repeated as a trial. */
-  started(): void;
+  started(monitors: Monitors): void;
   /** Ends the watch with a last look. Resolves with the reason for a refusal, once its units are stopped. */
   end(): Promise<string | null>;
   /** It has found units and stops them, which may end the member. */
@@ -135,10 +141,11 @@ function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns
   const armedFrom = Math.max(calledAt, beganAt);
   const isStartedByCall = ({ active, startedAt, stoppedAt }: UnitState): boolean =>
     stoppedAt < beganAt && (startedAt > calledAt || ["inactive", "failed"].includes(active));
+  let hadBooted: boolean | undefined;
   // A script may ask for a unit that the boot has yet to reach, and a trial may have stopped any other.
   const isNew = (unit: string, state: UnitState): boolean =>
     watched.spec.type === "resource"
-      ? !isMachinesOwn(unit, state) || call.includes("enable") || (state.stoppedAt > 0 && startsAtBoot(state))
+      ? !isMachinesOwn(unit, state) || (hadBooted === true && startsAtBoot(state))
       : isStartedByCall(state);
   const isOwn = ({ unit, isRestart, state }: BegunUnit): boolean =>
     state !== undefined && (state.file === "disabled" || (!isRestart && isNew(unit, state)));
@@ -155,6 +162,7 @@ function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns
   let queued: readonly string[] = [];
   let tasksEndedAt = Number.POSITIVE_INFINITY;
   return async (isLast) => {
+    if (watched.spec.type === "resource") hadBooted ??= await hasBootedBy(beganAt);
     asked ??= await servicesAskedBy(call);
     needs ??= await needsOf(call, armedFrom);
     const steps = needs.steps.filter((step) => STARTS.test(step));
@@ -366,7 +374,12 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     .finally(() => over.abort());
   void verdict.then((why) => why !== null && watched.refused(why));
   return {
-    started() {
+    started(monitors) {
+      const listener = ({ words }: Call): void => {
+        if (namesToStart(words).length > 0) called({ words, phase: "start" });
+      };
+      if (!monitors.over.aborted)
+        void watchCalls(monitors.cgroup, { tag: 0, youth, until, listener }, monitors.over);
       [isOnTrial, startEnds] = [false, bootNow() + startTimeout];
       news.abort();
     },

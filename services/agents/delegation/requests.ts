@@ -13,7 +13,7 @@ import { tagOf } from "../tags.ts";
 import { monotonicNow, unitStates } from "../unit.ts";
 import { listProperty } from "../unitstate.ts";
 import { armedAmong, namesToStart, needsOf, servicesAskedBy } from "./askedunits.ts";
-import { serviceOf, type UnitRuns, unitRuns, unitsBegunSince } from "./begununits.ts";
+import { serviceOf, type UnitRuns, unitRuns, unitsAtWork, unitsBegunSince } from "./begununits.ts";
 import { type Call, watchCalls } from "./calls.ts";
 import { asksFor, isMachinesOwn } from "./command.ts";
 import { guestServerAskedBy } from "./guests.ts";
@@ -44,7 +44,11 @@ async function newUnitsOf(call: readonly string[], before: UnitRuns, since: Mill
   const needed = needs.services.length === 0 ? [] : [...(await unitStates(needs.services))];
   const servers = needed.flatMap(([unit, { type }]) => (type === "oneshot" ? [] : unit));
   const armed = (await armedAmong(needs.triggers, since)).flatMap(({ unit, starts }) => [unit, ...starts]);
-  return [...asked, ...servers, ...armed].filter((unit) => !before.has(unit));
+  // An earlier run of the script may have left it.
+  const disabled = (await unitsAtWork(asked, before)).flatMap(({ unit, state }) =>
+    state?.file === "disabled" ? unit : [],
+  );
+  return [...asked, ...servers, ...armed].filter((unit) => !before.has(unit) || disabled.includes(unit));
 }
 
 /** `seen` gets each request, with the units that it starts. One may come after the start has ended. */

@@ -10,7 +10,7 @@ import type { ServiceRunner, ServiceSpec } from "../../port.ts";
 import { type Cause, NotAdopted, unguarded } from "../../resources.ts";
 import { reopen } from "../activators.ts";
 import { createCgroup, isPopulated, killAll } from "../cgroup.ts";
-import { refusingPath } from "../delegation/command.ts";
+import { type Monitors, refusingPath } from "../delegation/command.ts";
 import { EscapeWatch } from "../escapewatch.ts";
 import { isAlive, type MainProcess, recallMain } from "../exec.ts";
 import { FOR_GUARD, groupOf, marksOf } from "../files.ts";
@@ -399,8 +399,8 @@ export class CgroupRunner implements ServiceRunner {
     await this.#queues.inTurn(name, this.#stops.beginKill(name));
   }
 
-  resourceStarted(name: string): void {
-    this.#services.get(name)?.delegation?.started();
+  resourceStarted(name: string, monitors: Monitors): void {
+    this.#services.get(name)?.delegation?.started(monitors);
   }
 
   running(): Promise<string[]> {

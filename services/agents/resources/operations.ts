@@ -43,7 +43,7 @@ export async function operate<T>(
   const files = filesOf(deps.runtimeDirectory, name);
   const guarded = join(deps.home, name);
   // A stop must work after the deadline, so it runs where the service guard does not kill.
-  const free = cgroupOf(deps, name);
+  const free = operationsCgroup(deps, name);
   // An earlier operation, also one of an earlier daemon, must be gone before the next begins.
   await emptyCgroup(free, KILL_MS);
   cancel?.throwIfAborted();
@@ -95,11 +95,12 @@ export async function operate<T>(
   }
 }
 
-const cgroupOf = ({ home }: OperationDeps, name: string): string => join(home, `@operation.${name}`);
+export const operationsCgroup = ({ home }: OperationDeps, name: string): string =>
+  join(home, `@operation.${name}`);
 
 /** Whether a program of an earlier operation has not died. */
 export const hasLeftovers = (deps: OperationDeps, name: string): boolean =>
-  processesIn(cgroupOf(deps, name)).length > 0;
+  processesIn(operationsCgroup(deps, name)).length > 0;
 
 /** Does not wait for a program once the operation is over: one that waits for a dead disk cannot be killed. */
 async function finished(start: Start, signal: AbortSignal): Promise<Omit<Ran, "output">> {

@@ -10,6 +10,7 @@ import { mountOf } from "../../disknames.ts";
 import type { ResourceSpec, ServiceRunner, ServiceSpec } from "../../port.ts";
 import { type Cause, causeOf, NotAdopted } from "../../resources.ts";
 import { isPopulated, watchEvents } from "../cgroup.ts";
+import type { Monitors } from "../delegation/command.ts";
 import { filesOf, groupOf, marksOf } from "../files.ts";
 import { Queues } from "../spawnqueue.ts";
 import { MountPoints } from "../storage/mountpoints.ts";
@@ -17,7 +18,7 @@ import { hasLostMount } from "../storage/ownmount.ts";
 import { ReservedDisks } from "../storage/reserveddisks.ts";
 import { works } from "./agent.ts";
 import { agentOf } from "./kinds.ts";
-import { type OperationDeps, operate } from "./operations.ts";
+import { type OperationDeps, operate, operationsCgroup } from "./operations.ts";
 import { objectionTo, type ProbeFinding, probeResource, type Surroundings, stopLeftover } from "./probe.ts";
 import { ResourceRecords } from "./records.ts";
 import { ReturnedDisks } from "./returneddisks.ts";
@@ -53,7 +54,7 @@ interface Wanted extends Marked {
   told: Set<string> | null;
 }
 
-type Processes = ServiceRunner & { resourceStarted(name: string): void };
+type Processes = ServiceRunner & { resourceStarted(name: string, monitors: Monitors): void };
 
 export class ResourceRunner implements ServiceRunner {
   readonly disks: ReservedDisks;
@@ -156,7 +157,10 @@ export class ResourceRunner implements ServiceRunner {
           if (causeOf(error) === "found-active") this.#returned.foundInUse(groupOf(name));
           throw error;
         });
-      this.#processes.resourceStarted(name);
+      this.#processes.resourceStarted(name, {
+        cgroup: operationsCgroup(this.#deps, name),
+        over: control.signal,
+      });
       this.#lastPrograms.delete(name);
       if (!adopt && agentOf(spec).announced) wanted.told = new Set();
       this.#monitorAfter(wanted, adopt || earlier !== undefined ? 0 : wanted.spec.monitor.every);

@@ -56,9 +56,9 @@ test("G14: a script without a process runs, also if a unit begins beside it", as
   const [start, ...rest] = MARKING;
   const unit = "[Service]\nExecStart=sleep 5432\n[Install]\nWantedBy=multi-user.target\n";
   await machine.write("/etc/systemd/system/needed.service", unit);
-  await machine.run(["systemctl", "enable", "needed"]);
+  await machine.run(["systemctl", "enable", "--now", "needed"]);
   assert.equal(
-    (await driver.ask("start", await script(`${start}; systemctl start needed`, ...rest))).ok,
+    (await driver.ask("start", await script(`${start}; systemctl restart needed`, ...rest))).ok,
     true,
   );
   await driver.ask("stop");
@@ -70,6 +70,7 @@ const CALLS = `for i in 1 2 3; do ${SYSTEMCTL} start demo; sleep 0.2; done`;
 for (const [how, call] of [
   ["its daemon starts a unit later", `(sleep 2; ${CALLS}; sleep 100) > /dev/null & :`],
   ["it starts a unit that its stop leaves running", CALLS],
+  ["it has enabled that unit first", `systemctl enable demo; ${CALLS}`],
 ])
   test(`G14: a script fails if ${how}`, async () => {
     await machine.run(["systemctl", "disable", "demo"]);
@@ -97,6 +98,18 @@ for (const [unit, text, end] of [
     await driver.ask("stop");
     assert.equal(await property("ActiveState"), "inactive");
   });
+
+test("G14: a script fails if its monitor starts a unit", async () => {
+  await machine.run(["systemctl", "disable", "demo"]);
+  const [driver, [start, stop, status]] = [newDriver(), MARKING];
+  await machine.run(["sh", "-c", stop]);
+  const { spec } = await script(start, stop, `${status} || exit 3; [ ! -e /run/heal ] || ${CALLS}`);
+  await driver.ask("start", { spec: { ...spec, monitor: { ...spec.monitor, every: 200 } } });
+  await machine.write("/run/heal", "");
+  await until("its refusal", () => driver.exits.length > 0);
+  assert.match(driver.exits[0]!.why, INSTEAD);
+  await driver.ask("kill");
+});
 
 test("G14: such a unit runs on while another unit requires it", async () => {
   await machine.run(["systemctl", "disable", "demo"]);
