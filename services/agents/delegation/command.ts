@@ -257,7 +257,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   const shellSteps = starting.flatMap(shellStepsOf);
   const asked: Asked = new Map();
   const watchedFrom = bootNow();
-  let isOnTrial = spec.type === "resource";
+  let isOnTrial = spec.type === "resource" && !isAdopted;
   let startEnds = isAdopted ? 0 : watchedFrom + startTimeout;
   const { isHard, hasStorage } = spec.type === "resource" ? { isHard: false, hasStorage: false } : spec;
   // `apply` has judged the guests that the text shows.
@@ -380,7 +380,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       };
       if (!monitors.over.aborted)
         void watchCalls(monitors.cgroup, { tag: 0, youth, until, listener }, monitors.over);
-      [isOnTrial, startEnds] = [false, bootNow() + startTimeout];
+      if (isOnTrial) [isOnTrial, startEnds] = [false, bootNow() + startTimeout];
       news.abort();
     },
     isRefusing: () => isRefusing,

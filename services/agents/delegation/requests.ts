@@ -9,7 +9,6 @@ import { messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { hasSystemd, isShuttingDown, systemctl } from "../systemctl.ts";
-import { tagOf } from "../tags.ts";
 import { monotonicNow, unitStates } from "../unit.ts";
 import { listProperty } from "../unitstate.ts";
 import { armedAmong, namesToStart, needsOf, servicesAskedBy } from "./askedunits.ts";
@@ -53,14 +52,14 @@ async function newUnitsOf(call: readonly string[], before: UnitRuns, since: Mill
 
 /** `seen` gets each request, with the units that it starts. One may come after the start has ended. */
 export function watchRequests(
-  trial: Trial,
-  startTimeout: Millis,
+  caller: Pick<Trial, "name" | "cgroup" | "warn"> & { readonly tag: number },
+  lasts: Millis,
   ofOthers: readonly string[],
   over: AbortSignal,
   seen: (units: readonly string[]) => void,
 ): void {
   const before = new Map([...unitRuns()].filter(([unit]) => !ofOthers.includes(unit)));
-  const [since, until] = [monotonicNow(), bootNow() + 2 * startTimeout];
+  const [since, until] = [monotonicNow(), bootNow() + lasts];
   const listener = ({ words }: Call): void => {
     const isRequest =
       namesToStart(words).length > 0 ||
@@ -70,14 +69,13 @@ export function watchRequests(
     if (!isRequest || bootNow() > until) return;
     const noted = newUnitsOf(words, before, since)
       .then(seen)
-      .catch((error) => trial.warn(`what it has asked of ${words[0]} was not noted: ${messageOf(error)}`));
+      .catch((error) => caller.warn(`what it has asked of ${words[0]} was not noted: ${messageOf(error)}`));
     noting.set(
-      trial.name,
-      Promise.resolve(noting.get(trial.name)).then(() => noted),
+      caller.name,
+      Promise.resolve(noting.get(caller.name)).then(() => noted),
     );
   };
-  const tag = tagOf(trial.runtimeDirectory, trial.name);
-  if (!over.aborted) void watchCalls(trial.cgroup, { tag, youth: 0, until, listener }, over);
+  if (!over.aborted) void watchCalls(caller.cgroup, { tag: caller.tag, youth: 0, until, listener }, over);
 }
 
 /** The active services and triggers that need or start a unit. */

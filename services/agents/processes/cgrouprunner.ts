@@ -148,8 +148,8 @@ export class CgroupRunner implements ServiceRunner {
     if (left !== null && spec.type !== "unit") void moveInside(cgroup);
     service.containers = this.#watches.containers(spec, service, state, left !== null);
     await service.containers.cover(cgroups);
-    if (spec.type === "resource" && spec.reliesOnGuard && left === null)
-      await this.#watches.delegation(spec, service, false);
+    if (spec.type === "resource" && spec.reliesOnGuard)
+      await this.#watches.delegation(spec, service, left !== null);
     if (spec.type === "resource") return; // its agent starts it
     try {
       if (left !== null && this.#endings.hasLapsed(spec.name)) throw new NotAdopted();

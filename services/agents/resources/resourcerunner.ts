@@ -30,6 +30,7 @@ import {
   startResource,
   stopResource,
   thawingIfSlow,
+  watchMonitors,
   whyUnguarded,
 } from "./steps.ts";
 import type { Programs } from "./strays.ts";
@@ -157,10 +158,9 @@ export class ResourceRunner implements ServiceRunner {
           if (causeOf(error) === "found-active") this.#returned.foundInUse(groupOf(name));
           throw error;
         });
-      this.#processes.resourceStarted(name, {
-        cgroup: operationsCgroup(this.#deps, name),
-        over: control.signal,
-      });
+      const monitors = { cgroup: operationsCgroup(this.#deps, name), over: control.signal };
+      this.#processes.resourceStarted(name, monitors);
+      watchMonitors(this.#deps, spec, monitors);
       this.#lastPrograms.delete(name);
       if (!adopt && agentOf(spec).announced) wanted.told = new Set();
       this.#monitorAfter(wanted, adopt || earlier !== undefined ? 0 : wanted.spec.monitor.every);

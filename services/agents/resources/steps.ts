@@ -7,6 +7,8 @@ import { messageOf } from "../../../errors.ts";
 import { isStorage, mountedNameOf } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
 import { causeOf, isLasting, ResourceError, wrongHere } from "../../resources.ts";
+import type { Monitors } from "../delegation/command.ts";
+import { watchEnabling } from "../delegation/enabledunits.ts";
 import { requestsNoted, stopLeftUnits, watchRequests } from "../delegation/requests.ts";
 import { refuse, suspectsOfStart, tryProcesses, trySuspects } from "../delegation/resource.ts";
 import { groupOf } from "../files.ts";
@@ -14,7 +16,7 @@ import { bootId } from "../storage/kernelfiles.ts";
 import type { MountPoints } from "../storage/mountpoints.ts";
 import { notedMount } from "../storage/ownmount.ts";
 import { thaw } from "../storage/preparations.ts";
-import { emptyMember, scopesOf } from "../tags.ts";
+import { emptyMember, scopesOf, tagOf } from "../tags.ts";
 import { type Health, works } from "./agent.ts";
 import { agentOf, missingAgent } from "./kinds.ts";
 import { lsbProgram } from "./lsb.ts";
@@ -51,6 +53,23 @@ const unitsOfOthers = ({ records }: StepDeps, name: string): string[] =>
     .flatMap(({ spec, phase, askedUnits = [] }) =>
       spec.name === name || phase === "stopping" ? [] : askedUnits,
     );
+
+function noteRequest({ records }: StepDeps, name: string, units: readonly string[]): void {
+  const record = records.get(name);
+  if (record === undefined) return;
+  const askedUnits = [...new Set([...(record.askedUnits ?? []), ...units])];
+  records.put({ ...record, mayHaveUnit: true, askedUnits });
+}
+
+/** With hard proofs, a unit that a monitor starts ends with the resource too (G14). */
+export function watchMonitors(deps: StepDeps, spec: ResourceSpec, { cgroup, over }: Monitors): void {
+  if (spec.reliesOnGuard || isStorage(spec)) return;
+  const { name } = spec;
+  const caller = { name, cgroup, tag: 0, warn: (text: string) => deps.onTrouble(name, text) };
+  watchRequests(caller, Number.POSITIVE_INFINITY, unitsOfOthers(deps, name), over, (units) => {
+    if (units.length > 0) noteRequest(deps, name, units);
+  });
+}
 
 /** `earlier`: what its last run had. A start by hand may have won against this one, which then starts nothing. */
 export async function startResource(
@@ -91,19 +110,21 @@ export async function startResource(
     cgroup,
     stopTimeout,
     reliesOnGuard: spec.reliesOnGuard === true,
+    tag: tagOf(deps.runtimeDirectory, name),
+    calls: [],
     start,
     stop,
     warn: (text: string) => deps.onTrouble(name, text),
   };
   let mayHaveUnit = false;
   if (!spec.reliesOnGuard)
-    watchRequests(trial, timeout, unitsOfOthers(deps, name), cancel, (units) => {
+    watchRequests(trial, 2 * timeout, unitsOfOthers(deps, name), cancel, (units) => {
       mayHaveUnit = true;
       // An agent of storage may bring up a daemon that serves the whole machine.
       if (!isStorage(spec)) askedUnits = [...new Set([...askedUnits, ...units])];
-      const now = deps.records.get(name);
-      if (now !== undefined) deps.records.put({ ...now, mayHaveUnit, askedUnits });
+      noteRequest(deps, name, askedUnits);
     });
+  const undoEnabling = isStorage(spec) ? undefined : await watchEnabling(trial);
   try {
     const { units, processes, launcher } = await suspectsOfStart(trial);
     if (spec.reliesOnGuard) {
@@ -116,6 +137,8 @@ export async function startResource(
     // The probe that follows may fail.
     if (causeOf(error) === "found-active") new Sightings(deps.runtimeDirectory, bootId()).add(spec);
     throw error;
+  } finally {
+    await undoEnabling?.();
   }
   deps.records.put({
     spec,

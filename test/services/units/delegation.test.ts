@@ -99,16 +99,39 @@ for (const [unit, text, end] of [
     assert.equal(await property("ActiveState"), "inactive");
   });
 
-test("G14: a script fails if its monitor starts a unit", async () => {
+test("G14: with hard proofs, a unit that a script has enabled neither outlasts it nor returns at boot", async () => {
+  await machine.run(["systemctl", "disable", "demo"]);
+  const [driver, [start, ...rest]] = [newDriver(), MARKING];
+  await driver.ask("start", await script(`${start}; systemctl enable demo; ${CALLS}`, ...rest, "hard"));
+  assert.deepEqual([await property("ActiveState"), await property("UnitFileState")], ["active", "disabled"]);
+  await driver.ask("stop");
+  assert.equal(await property("ActiveState"), "inactive");
+});
+
+/** Starts a script whose monitor starts a unit from then on. */
+async function startHealing(proofs: string) {
   await machine.run(["systemctl", "disable", "demo"]);
   const [driver, [start, stop, status]] = [newDriver(), MARKING];
-  await machine.run(["sh", "-c", stop]);
-  const { spec } = await script(start, stop, `${status} || exit 3; [ ! -e /run/heal ] || ${CALLS}`);
+  await machine.run(["sh", "-c", `${stop}; rm -f /run/heal /run/healed`]);
+  const monitor = `${status} || exit 3; [ ! -e /run/heal ] || { ${CALLS}; : > /run/healed; }`;
+  const { spec } = await script(start, stop, monitor, proofs);
   await driver.ask("start", { spec: { ...spec, monitor: { ...spec.monitor, every: 200 } } });
   await machine.write("/run/heal", "");
+  return driver;
+}
+
+test("G14: a script fails if its monitor starts a unit", async () => {
+  const driver = await startHealing("any");
   await until("its refusal", () => driver.exits.length > 0);
   assert.match(driver.exits[0]!.why, INSTEAD);
   await driver.ask("kill");
+});
+
+test("G14: with hard proofs, that unit ends with the script", async () => {
+  const driver = await startHealing("hard");
+  await until("the calls", async () => (await machine.tryRun(["test", "-e", "/run/healed"])).status === 0);
+  await driver.ask("stop");
+  assert.equal(await property("ActiveState"), "inactive");
 });
 
 test("G14: such a unit runs on while another unit requires it", async () => {
