@@ -9,7 +9,7 @@ import type { Command, FenceAttempt, NodeSpec } from "../../consensus/ledger/typ
 import { newestOf } from "../../consensus/sessions/liveness.ts";
 import { COMMIT_PATIENCE_MS } from "../../fencing/succession.ts";
 import type { NodeParts } from "../parts.ts";
-import { leftOff, unfinishedShots } from "./journal.ts";
+import { LANDING_MS, leftOff, unfinishedShots, yetToGoOff } from "./journal.ts";
 import { watchLeftTies } from "./leftties.ts";
 import { isHeard, keepsRunning } from "./outlets.ts";
 import { checkOwnOutlets } from "./ownoutlets.ts";
@@ -80,9 +80,11 @@ export async function recallByJournal(parts: NodeParts): Promise<boolean> {
   const { document } = replica.ledger;
   if (!switchesOn(document) || document?.arbitration?.switchOn === false) return true;
   const shot = await leftOff(fencing.journal, parts.wallClock() - RECALL_MS);
-  let isDone = true;
+  const pending = await yetToGoOff(fencing.journal, parts.wallClock() - LANDING_MS);
+  let isDone = pending.size === 0;
   for (const { name: node, voter, power = [] } of document?.nodes ?? []) {
-    if (!voter || isHeard(parts, node) || !(shot.has(node) || fencing.deserted.get(node)?.())) continue;
+    const isOwed = shot.has(node) || pending.has(node) || fencing.deserted.get(node)?.();
+    if (!voter || isHeard(parts, node) || !isOwed) continue;
     // A request that is under way does it itself.
     if (fencing.requested.has(node)) {
       isDone = false;

@@ -2,11 +2,27 @@
 
 import { open } from "node:fs/promises";
 import type { FenceRecord } from "../../api/fence.ts";
+import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import type { OutletRecord } from "../../consensus/ledger/outlets.ts";
 import type { FenceAttempt, Incarnation, Outlet } from "../../consensus/ledger/types.ts";
 import { includes } from "../../fencing/policy.ts";
 import { bootId } from "../../services/agents/storage/kernelfiles.ts";
 import { describeOutlet } from "./outlets.ts";
+
+/** How long a shot that has left its outlet on is still expected to land. */
+export const LANDING_MS: Millis = 5 * 60_000;
+
+export interface SlowShot {
+  readonly node: NodeId;
+  readonly outlets: readonly Outlet[];
+  readonly incarnation: Incarnation | undefined;
+  readonly targetBoot: string | undefined;
+  /** By the wall clock. */
+  readonly firedAt: number;
+  /** A document that allows for a longer time may be right again. */
+  readonly outlasted: Millis;
+  state: "sent" | "taken" | "failed";
+}
 
 interface Line {
   readonly at: number;
@@ -31,6 +47,8 @@ interface Line {
   readonly offUpTo?: Incarnation | null;
   /** The failed and wrong outlets that the ledger lacks (F10). Such a line is about no single node. */
   readonly failures?: readonly OutletRecord[];
+  /** Nor is one with the shots that may have been late. */
+  readonly slowShots?: readonly SlowShot[];
   /** Until when a shot may land on this machine, by the clock of that `boot` (F8). */
   readonly heldUntil?: number;
 }
@@ -86,6 +104,17 @@ export async function leftOff(path: string, since: number): Promise<Set<string>>
   return nodes;
 }
 
+/** Of those, the ones that a shot since `since` has left on. An "on" may have come before it lands (F9). */
+export async function yetToGoOff(path: string, since: number): Promise<Set<string>> {
+  const nodes = new Set<string>();
+  for (const { at, node, action, by = "", returns = by === "", outcome = [] } of await linesOf(path)) {
+    if (action !== "off") continue;
+    if (!returns) nodes.delete(node);
+    else if (at > since && outcome.some(({ status }) => status === "on")) nodes.add(node);
+  }
+  return nodes;
+}
+
 /** The last wish about each node. */
 export const wishesIn = async (path: string): Promise<Map<string, Incarnation | null>> =>
   new Map(
@@ -94,6 +123,9 @@ export const wishesIn = async (path: string): Promise<Map<string, Incarnation | 
 
 export const unrecordedFailures = async (path: string): Promise<readonly OutletRecord[]> =>
   (await linesOf(path)).findLast(({ failures }) => failures)?.failures ?? [];
+
+export const slowShotsIn = async (path: string): Promise<readonly SlowShot[]> =>
+  (await linesOf(path)).findLast(({ slowShots }) => slowShots)?.slowShots ?? [];
 
 export const fireHeldUntil = async (path: string): Promise<number> =>
   (await linesOf(path)).findLast(({ heldUntil, boot }) => heldUntil !== undefined && boot === bootId())

@@ -19,8 +19,8 @@ import type { FenceDevice } from "../../fencing/port.ts";
 import { bootId } from "../../services/agents/storage/kernelfiles.ts";
 import { Controls, LATE_MS } from "./controls.ts";
 import { Findings, type FindingsDeps } from "./findings.ts";
-import { fireHeldUntil, keyOfOrder, readingsOff, unrecordedFailures } from "./journal.ts";
-import { Lateness } from "./lateness.ts";
+import { fireHeldUntil, keyOfOrder, readingsOff, slowShotsIn, unrecordedFailures } from "./journal.ts";
+import { Lateness, type ShotWatch } from "./lateness.ts";
 import { describeUnread, describeUnrecorded, Readings } from "./readings.ts";
 import { keepWishes, type Wishes } from "./wishes.ts";
 
@@ -62,6 +62,7 @@ interface Use {
   readonly unread: Outlet[];
   /** Those that had it when the order began. A machine may boot while the device is busy with its shot. */
   readonly wereRead: readonly Outlet[];
+  readonly shot: ShotWatch | undefined;
 }
 
 export interface Power extends Wishes {
@@ -137,10 +138,11 @@ export function createPower(deps: PowerDeps): Power {
     return spec === undefined ? null : { device: openDeviceOf(document()!, spec), timeout: spec.timeout };
   };
   const findings = new Findings(deps, (failures) => write(deps, { action: "status", failures }));
-  const restored = unrecordedFailures(journal).then(
-    (failures) => findings.restore(failures),
-    () => {},
-  );
+  const late = new Lateness(deps, findings, (slowShots) => write(deps, { action: "status", slowShots }));
+  const restored = Promise.allSettled([
+    unrecordedFailures(journal).then((failures) => findings.restore(failures)),
+    slowShotsIn(journal).then((slow) => late.restore(slow)),
+  ]);
   /** One of two supplies may be off while the node runs. */
   const isLevel = (node: NodeId, outlets: readonly Outlet[]): boolean =>
     (document()?.nodes.find(({ name }) => name === node)?.power ?? []).some((level) =>
@@ -172,7 +174,6 @@ export function createPower(deps: PowerDeps): Power {
     void findings.note(node, outlets, "wrong");
     return outlets;
   };
-  const late = new Lateness(deps.ledger, findings);
   const controls = new Controls(deps, findings);
   const readings = new Readings({
     ...deps,
@@ -208,7 +209,7 @@ export function createPower(deps: PowerDeps): Power {
   };
   /** The devices as they may be used for one node. */
   const against =
-    ({ node, isTest, isOperators, isForced, isBarred, doubts, sent, unread, wereRead }: Use) =>
+    ({ node, isTest, isOperators, isForced, isBarred, doubts, sent, unread, wereRead, shot }: Use) =>
     (name: string) => {
       const [known, asked] = [device(name), document()];
       if (known === null) return null;
@@ -220,7 +221,7 @@ export function createPower(deps: PowerDeps): Power {
         if (doubt !== undefined) doubts.set(name, findings.describe(node, { device: name, outlet }, doubt));
         return doubt !== undefined;
       };
-      let overdue = false;
+      let [isAccepted, overdue] = [false, false];
       const wary: FenceDevice = {
         name,
         // A wrong outlet may feed another machine.
@@ -248,7 +249,7 @@ export function createPower(deps: PowerDeps): Power {
           const end = now() + timeout - TIMER_SLACK_MS;
           controls.noteCommand(action, { device: name, outlet });
           sent.push({ device: name, outlet });
-          const isAccepted = await command(outlet, action, timeout);
+          isAccepted = await command(outlet, action, timeout);
           overdue = !isAccepted && now() >= end;
           // The queries that follow would replace the reason.
           const trouble = isAccepted ? null : known.device.trouble();
@@ -266,6 +267,7 @@ export function createPower(deps: PowerDeps): Power {
             doubts.set(name, `it has read ${node} as off, and that proves nothing, because ${distrust}`);
             return null;
           }
+          if (read === "on" && (isAccepted || overdue)) shot?.taken();
           // The advice about a silent device would mislead.
           if (read === "on" && overdue)
             doubts.set(
@@ -358,6 +360,11 @@ export function createPower(deps: PowerDeps): Power {
       const key = keyOfOrder(node, action, cause?.by);
       underWay.push(key);
       if (action === "off") shots.underWay += 1;
+      if (action === "off" && order.isTest) late.forget(node);
+      const shot =
+        action === "off" && !order.isTest
+          ? late.watch({ node, outlets, incarnation, targetBoot })
+          : undefined;
       const { attempts, askedAt } = await carryOut(
         {
           device: against({
@@ -369,6 +376,7 @@ export function createPower(deps: PowerDeps): Power {
             doubts,
             sent,
             unread,
+            shot,
             wereRead: outlets.filter((each) => !readings.lacks(node, each)),
           }),
           now,
@@ -400,8 +408,9 @@ export function createPower(deps: PowerDeps): Power {
         asked,
       );
       // A prompt "off" after a command that has timed out may mean that only its reply was lost.
-      if (action === "off" && askedAt !== null && !order.isTest)
-        late.note(node, { outlets, took: Math.min(askedAt, now() - LATE_MS) - beganAt, incarnation });
+      shot?.end(
+        askedAt === null && !isUnreadOff() ? null : Math.min(askedAt ?? now(), now() - LATE_MS) - beganAt,
+      );
       const before = readingsOf(node);
       const isNew = !before.some((each) => isDeepStrictEqual(each.outlets, outlets));
       const isOff = askedAt !== null || isUnreadOff();
@@ -415,7 +424,7 @@ export function createPower(deps: PowerDeps): Power {
         { node, action, attempts },
         `power ${action} of ${node} was asked${off}${trouble && ` (${trouble})`}`,
       );
-      await findings.saved;
+      await Promise.all([findings.saved, askedAt === null && late.saved]);
       return { attempts, askedAt, trouble };
     },
   };

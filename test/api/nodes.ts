@@ -132,7 +132,7 @@ function open(
     fencing: {
       requested: new Map(),
       underWay: [],
-      late: new Lateness(undefined, new Findings({ document: () => null })),
+      late: new Lateness({ wallClock: Date.now }, new Findings({ document: () => null })),
       shotAt: () => 0,
       perform: () => {},
       journal: "",

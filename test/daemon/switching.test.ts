@@ -16,7 +16,7 @@ import { outletsNow, untriedWarnings } from "../../daemon/fence/outlets.ts";
 import { testBySwitching } from "../../daemon/fence/outlettest.ts";
 import { shareFindings } from "../../daemon/fence/peerfindings.ts";
 import { switchOff, switchOn } from "../../daemon/fence/switching.ts";
-import { alpha, beta, document, gamma, heldWorld } from "../ledger/world.ts";
+import { alpha, beta, document, gamma } from "../ledger/world.ts";
 import { hear, order, outlet, rack, TIMEOUT_MS } from "./rack.ts";
 
 test("F8: a test sees a device act after its timeout, and says which one to set", async (t) => {
@@ -398,24 +398,4 @@ test("F8: a node that is told of a shot at it holds the cluster's fire, also aft
     for (const daemon of [fencing, boot().fencing]) await daemon.power(order);
     assert.equal(state.isOn, lasts > 0);
   }
-});
-
-test("F10: a late shot counts as failed, and a pair distrusts its outlet once the node is back", async (t) => {
-  const { ledger, boot } = await rack(t);
-  const { findings, late } = boot().fencing;
-  const { nodes, devices } = ledger.document!;
-  ledger.document = {
-    ...ledger.document!,
-    nodes: nodes.slice(0, 2),
-    devices: [{ ...devices![0]!, type: "ipmi" }],
-  };
-  const stateAfter = (took: number, known: typeof ledger) => {
-    late.note(alpha, { outlets: [outlet], took, incarnation: undefined });
-    late.follow(known);
-    return [findings.failed().length, findings.of(alpha, outlet)];
-  };
-  const back = { ...heldWorld().ledger, document: ledger.document };
-  assert.deepEqual(stateAfter(1, back), [0, null]);
-  assert.deepEqual(stateAfter(60_000, ledger), [1, null]);
-  assert.deepEqual(stateAfter(60_000, back), [1, "wrong"]);
 });

@@ -53,8 +53,6 @@ export interface Trial {
   readonly stopTimeout: Millis;
   /** Otherwise it answers for its work by its stop (X1). */
   readonly reliesOnGuard: boolean;
-  /** Gets the calls of its first start. */
-  readonly calls: (readonly string[])[];
   start(): Promise<void>;
   /** Asks its monitor. */
   works(): Promise<boolean>;
@@ -104,7 +102,8 @@ async function processesSince({ name, runtimeDirectory }: Trial, since: Millis):
 
 /** Starts the resource, and returns the units and processes outside its guard that may be its own. */
 export async function suspectsOfStart(trial: Trial): Promise<Suspects> {
-  const { cgroup, calls, start, warn } = trial;
+  const { cgroup, start, warn } = trial;
+  const calls: (readonly string[])[] = [];
   const over = new AbortController();
   const tag = tagOf(trial.runtimeDirectory, trial.name);
   const listener = ({ words }: Call): void => void calls.push(words);
