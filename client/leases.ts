@@ -144,6 +144,9 @@ async function abandon(endpoints: Endpoints, index: number, request: AcquireRequ
 
 type Listener = (state: LeaseState) => void;
 
+/** A burst of calls may fill a share for a moment. */
+const REFUSED_MS = 5000;
+
 /** Continues at the next node when one fails. */
 async function follow(
   endpoints: Endpoints,
@@ -152,7 +155,10 @@ async function follow(
   signal: AbortSignal,
 ): Promise<void> {
   const thrown: unknown[] = [];
+  let [hasBegun, refusals] = [false, 0];
+  const patientUntil = performance.now() + REFUSED_MS;
   const guarded: Listener = (state) => {
+    hasBegun = true;
     try {
       if (thrown.length === 0) listener(state);
     } catch (error) {
@@ -167,6 +173,10 @@ async function follow(
     } catch (error) {
       if (thrown.length > 0) throw thrown[0];
       if (!isTransient(error)) throw error;
+      if (error.code === "busy") refusals += 1;
+      const isRefused =
+        error.code === "busy" && refusals > endpoints.count && performance.now() > patientUntil;
+      if (isRefused && !hasBegun) throw error;
     }
     // Pause after a clean end too: a node that is shutting down ends every watch at once.
     if (!signal.aborted) await pauseWithOthers(endpoints);

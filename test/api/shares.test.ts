@@ -4,6 +4,7 @@ import { after, test } from "node:test";
 import type { LeaseCall } from "../../api/messages.ts";
 import { CLUSTER, LEASES, type Method } from "../../api/methods.ts";
 import { Shares } from "../../api/shares.ts";
+import { connectLeases } from "../../client/index.ts";
 import { Wire } from "../../client/wire.ts";
 import type { LeaseholdError } from "../../errors.ts";
 import { makeClientCertificate } from "../../identity/authority.ts";
@@ -23,7 +24,7 @@ async function node() {
   const view = new FixedView();
   const { port, socket } = await serve(view);
   const as = (key: number): Wire => new Wire(`127.0.0.1:${port}`, keys[key]!, false);
-  return { view, as, others: [as(8), new Wire(`unix:${socket}`)] };
+  return { view, port, as, others: [as(8), new Wire(`unix:${socket}`)] };
 }
 
 /** Opens 512 streams, and resolves with the codes of the refusals when each has been answered. */
@@ -55,6 +56,16 @@ test("K6: of streams", async () => {
   const refusals = await takeStreams(() => as(1), LEASES.watch, { name: "" });
   for (const wire of others) await wire.unary(CLUSTER.stop, STOP);
   assert.deepEqual([...refusals], ["busy"]);
+});
+
+test("a new watch says when its key's share stays full", async () => {
+  const { port, as } = await node();
+  await takeStreams(() => as(0), LEASES.watch, { name: "" });
+  const client = connectLeases({ endpoints: [`127.0.0.1:${port}`], credentials: keys[0]! });
+  await assert.rejects(
+    client.watch("job", () => {}, AbortSignal.timeout(60_000)),
+    { code: "busy" },
+  );
 });
 
 test("K6: of watches of the status", async () => {
