@@ -286,6 +286,11 @@ test("options that would delay a shot or lose the password are refused", async (
   }
 });
 
+test("R8: an outlet that SNMP would read as octal is refused", async () => {
+  const device = deviceWith("type: agent, agent: fence_ibmblade, address: 127.0.0.1");
+  assert.match(await answerOf(device, "010"), /outlet 010 as octal/);
+});
+
 test("R8: plug_separator cannot put two outlets into one", async () => {
   const device = deviceWith(
     'type: agent, agent: fence_apc_snmp, address: 127.0.0.1, options: {plug_separator: "-"}',

@@ -103,12 +103,16 @@ export function plugOf(spec: RemoteDeviceSpec, { name, parameters }: Metadata): 
 
 /** The resolver reads 010 as 8, which is another device. */
 export function objectionsToAddress({ address = "" }: RemoteDeviceSpec): Objection[] {
-  const isOctal =
-    /^[\d.]+$/.test(address) && address.split(".").some((part) => part[0] === "0" && Number(part) > 7);
-  return isOctal
+  return isOctal(address)
     ? [{ field: ["address"], text: "would be read as octal; write it without leading zeros" }]
     : [];
 }
+
+const isOctal = (text: string): boolean =>
+  /^[\d.]+$/.test(text) && text.split(".").some((part) => part[0] === "0" && Number(part) > 7);
+
+/** These put the outlet into an OID as it is written. */
+const BUILDS_OID = /^fence_(emerson|ibmblade|intelmodular)$/;
 
 /** Why the agent cannot be used so. `outlets`: those that the document's nodes have on this device. */
 export function objectionsTo(
@@ -128,6 +132,12 @@ export function objectionsTo(
     found.push({
       field: ["options", "uuid"],
       text: "would replace every outlet; write it as each node's outlet",
+    });
+  const octal = BUILDS_OID.test(metadata.name) ? outlets.find(isOctal) : undefined;
+  if (octal !== undefined)
+    found.push({
+      field: [],
+      text: `${metadata.name} would read the outlet ${octal} as octal; write it without leading zeros`,
     });
   const separator = spec.options?.plug_separator;
   if (separator && outlets.some((each) => each.includes(separator)))
