@@ -2,8 +2,9 @@
 
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { messageOf } from "../../../errors.ts";
 import type { Resource } from "../../port.ts";
-import { PHRASES, ResourceError } from "../../resources.ts";
+import { footprintOf, PHRASES, ResourceError } from "../../resources.ts";
 import {
   type Health,
   type Operation,
@@ -13,6 +14,7 @@ import {
   succeed,
   works,
 } from "./agent.ts";
+import { removeStalePidFiles } from "./stalepids.ts";
 
 const ocfRoot = (): string => process.env.OCF_ROOT ?? "/usr/lib/ocf";
 
@@ -84,10 +86,16 @@ export function ocfAgent({ subject, parameters, monitor }: Resource): ResourceAg
     async start(operation) {
       const { run, launch } = operation;
       makeStateFolder();
+      const health = await examine(operation);
+      if (health.state === "failed" && footprintOf({ kind: "ocf", subject }) === "processes")
+        await removeStalePidFiles(subject.split(":")[1]!).catch((error) =>
+          operation.warn(`a stale pid file may be left: ${messageOf(error)}`),
+        );
       // What runs already has no guard, and the agent's start would leave it so.
-      if (works(await examine(operation))) await succeed(subject, call(launch, "stop", operation));
+      if (works(health)) await succeed(subject, call(launch, "stop", operation));
       const started = await call(launch, "start", operation);
       if (started.status === 0) return;
+      if (health.state === "failed") operation.warn(`before this start, ${health.why}`);
       // This only explains. Some agents, nginx among them, reject parameters with which they start well.
       const valid = await call(run, "validate-all", operation).catch(() => null);
       if (valid?.status && valid.status !== UNIMPLEMENTED) operation.warn(`${subject} ${valid.summary}`);

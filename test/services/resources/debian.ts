@@ -1,7 +1,7 @@
 /** The agents of the package resource-agents. With OCF_TESTER=1, its tester judges the same parameters first. */
 import assert from "node:assert/strict";
 import { execSync, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { isPopulated } from "../../../services/agents/cgroup.ts";
 import { ocfProgram } from "../../../services/agents/resources/ocf.ts";
@@ -88,3 +88,16 @@ for (const [type, { params, prepare = ":", look, breakIt, server }] of Object.en
     assert.deepEqual([found(look), await runner.running()], ["", []]);
   });
 }
+
+test("heartbeat:rsyncd starts although a killed server has left its pid file", async () => {
+  writeFileSync(`${WORK}/rsyncd.conf`, "pid file = /run/rsyncd.pid\n");
+  writeFileSync(`${WORK}/rsync`, "#!/bin/sh\n(sleep 100; :) > /dev/null & echo $! > /run/rsyncd.pid\n", {
+    mode: 0o755,
+  });
+  const dead = found("echo $$");
+  writeFileSync("/run/rsyncd.pid", dead);
+  const spec = specOf(`ocf: rsyncd, params: {binpath: ${WORK}/rsync, conffile: ${WORK}/rsyncd.conf}`);
+  await start(spec);
+  assert.notEqual(found("cat /run/rsyncd.pid"), dead);
+  await runner.stop(spec.name, 0);
+});
