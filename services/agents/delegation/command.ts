@@ -83,6 +83,12 @@ export function asksFor(step: string, { unit, isTransient, state }: BegunUnit): 
 const isTask = ({ unit, state }: BegunUnit): boolean =>
   !isTrigger(unit) && state?.type === "oneshot" && !state.exited;
 
+/** A monitor may also have systemd run a check, and wait for it. */
+const startsLastingWork = (call: readonly string[]): boolean =>
+  basename(call[0] ?? "") === "systemd-run"
+    ? !call.some((word) => /^(--(wait|pipe|pty|scope)|-q?P)$/.test(word))
+    : namesToStart(call).length > 0 || launcherAskedBy(call.join(" ")) !== undefined;
+
 /** Where a resource's monitors run, until its stop does. */
 export interface Monitors {
   readonly cgroup: string;
@@ -376,7 +382,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   return {
     started(monitors) {
       const listener = ({ words }: Call): void => {
-        if (namesToStart(words).length > 0) called({ words, phase: "start" });
+        if (startsLastingWork(words)) called({ words, phase: "start" });
       };
       if (!monitors.over.aborted)
         void watchCalls(monitors.cgroup, { tag: 0, youth, until, listener }, monitors.over);

@@ -1,42 +1,109 @@
-/** A unit that a resource enables would run at the next boot of a former holder, without a lease (G14). */
-import { readdir } from "node:fs/promises";
-import { basename, join } from "node:path";
+/**
+ * A unit that a member enables would run at the next boot of a former holder, without a lease (G14). Only its new
+ * links to the boot are removed, because `systemctl disable` would also take its aliases and a linked file.
+ */
+import { existsSync } from "node:fs";
+import { lstat, open, readdir, readFile, rename, unlink } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { setTimeout as wait } from "node:timers/promises";
+import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
+import { bootNow } from "../../../network/kernel/clock.ts";
 import { hasSystemd, systemctl } from "../systemctl.ts";
-import type { Trial } from "./resource.ts";
-import { scriptOf, stepsOf, textWithin } from "./texts.ts";
+import { isOfBoot } from "../unitstate.ts";
+import { namesToStart } from "./askedunits.ts";
+import { type Call, watchCalls } from "./calls.ts";
 
-const LINKS = "/etc/systemd/system";
+const UNITS = "/etc/systemd/system";
+const RUNLEVELS = [2, 3, 4, 5].map((level) => `/etc/rc${level}.d`);
+const ENABLES = /^((re)?enable|preset|add-(wants|requires))$/;
+const LOOK_MS: Millis = 100;
+/** A call has made its links by then, even if it still waits for its unit. */
+const CALL_MS: Millis = 30_000;
+/** A script may make a link itself, before its call or this long after it. */
+const BESIDE_MS: Millis = 2000;
+/** The times of processes and files are this coarse. */
+const TICK_MS: Millis = 20;
 
-const namesIn = (folder: string): Promise<string[]> => readdir(folder).catch(() => []);
-
-async function enabledUnits(): Promise<Set<string>> {
-  const folders = (await namesIn(LINKS)).filter((name) => /\.(wants|requires|upholds)$/.test(name));
-  return new Set((await Promise.all(folders.map((name) => namesIn(join(LINKS, name))))).flat());
+async function pathsIn(folders: readonly string[]): Promise<string[]> {
+  const lists = await Promise.all(folders.map((folder) => readdir(folder).catch(() => [])));
+  return lists.flatMap((names, i) => names.map((name) => join(folders[i]!, name)));
 }
 
-function enables(step: string, unit: string): boolean {
-  const words = step.split(/\s+/).map((word) => basename(word));
-  return (
-    words.some((word) => /^((re)?enable|preset|add-(wants|requires))$/.test(word)) &&
-    words.some((word) => [word, `${word}.service`].includes(unit))
+const isOfRunlevel = (link: string): boolean => RUNLEVELS.includes(dirname(link));
+const unitOf = (link: string): string =>
+  isOfRunlevel(link) ? `${basename(link).replace(/^S\d\d/, "")}.service` : basename(link);
+
+/** The links by which the boot starts these units and their `Also=`, if they were made since that wall time. */
+async function newLinksOf(names: readonly string[], since: number): Promise<string[]> {
+  const folders = (await pathsIn([UNITS])).filter((path) =>
+    isOfBoot(basename(path).replace(/\.(wants|requires|upholds)$/, "")),
   );
+  const all = await pathsIn([...folders, ...RUNLEVELS]);
+  const linksOf = (units: readonly string[]) =>
+    all.filter((link) => units.some((unit) => [unit, `${unit}.service`].includes(unitOf(link))));
+  const texts = await Promise.all(linksOf(names).map((link) => readFile(link, "utf8").catch(() => "")));
+  const also = [...texts.join("\n").matchAll(/^Also *=(.*)/gm)].flatMap((line) => line[1]!.split(/\s+/));
+  const links = linksOf([...names, ...also]);
+  const made = await Promise.all(links.map((link) => lstat(link).catch(() => null)));
+  return links.filter((_, i) => (made[i]?.ctimeMs ?? 0) >= since);
 }
 
-/** Call it before a start. Its result disables what that start has enabled. */
-export async function watchEnabling({ script, calls, warn }: Trial): Promise<() => Promise<void>> {
-  const before = hasSystemd() ? await enabledUnits() : null;
-  return async () => {
-    const added = before === null ? [] : [...(await enabledUnits())].filter((unit) => !before.has(unit));
-    if (added.length === 0) return;
-    // The watcher may miss a call.
-    const written = script === null ? [] : stepsOf(await textWithin(scriptOf([script], "")));
-    const steps = [...calls.map((call) => call.join(" ")), ...written];
-    for (const unit of added.filter((each) => steps.some((step) => enables(step, each))))
-      await systemctl(["disable", "--", unit]).then(
-        () =>
-          warn(`it has enabled ${unit}, which is disabled again; enable it yourself if each node may run it`),
-        (error) => warn(`it has enabled ${unit}; run: systemctl disable ${unit} (${messageOf(error)})`),
+async function removeLink(link: string): Promise<void> {
+  const removed = isOfRunlevel(link) ? rename(link, link.replace("/S", "/K")) : unlink(link);
+  await removed.catch((error) => error.code === "ENOENT" || Promise.reject(error));
+  const folder = await open(dirname(link)).catch(() => null);
+  await folder?.sync().finally(() => folder.close());
+}
+
+function unitsNamedBy(words: readonly string[]): string[] {
+  const verb = basename(words[0] ?? "") === "systemctl" ? words.findIndex((word) => ENABLES.test(word)) : -1;
+  return verb < 0 ? namesToStart(words) : words.slice(verb + 1).map((word) => basename(word));
+}
+
+export interface Enabler {
+  readonly cgroups: readonly string[];
+  readonly tag: number;
+  /** How long its calls count. */
+  readonly lasts: Millis;
+  /** Then only a link of the call itself counts, or an operator could never enable that unit. */
+  readonly repeatsCalls: boolean;
+  warn(text: string): void;
+}
+
+/** Until `over`, takes each unit out of the boot as soon as the member has enabled it. */
+export async function watchEnabling(member: Enabler, over: AbortSignal): Promise<void> {
+  if (!hasSystemd() || over.aborted) return;
+  const [beganAt, beside] = [bootNow(), member.repeatsCalls ? 0 : BESIDE_MS];
+  const until = beganAt + member.lasts;
+  const reported = new Set<string>();
+  async function undo(names: readonly string[], { pid, begunAt }: Call): Promise<void> {
+    const since =
+      Date.now() - bootNow() + (member.repeatsCalls ? Math.max(beganAt, begunAt - TICK_MS) : beganAt);
+    for (let end = bootNow() + CALL_MS, isLast = false; !isLast; await wait(LOOK_MS, null, { ref: false })) {
+      if (!existsSync(`/proc/${pid}`)) end = Math.min(end, bootNow() + beside);
+      isLast = bootNow() >= end || over.aborted;
+      const links = await newLinksOf(names, since);
+      if (links.length === 0) continue;
+      await Promise.all(links.map(removeLink));
+      for (const unit of links.map(unitOf)) {
+        if (!reported.has(unit))
+          member.warn(
+            `it has enabled ${unit}, which is disabled again; enable it yourself if each node may run it`,
+          );
+        reported.add(unit);
+      }
+      await systemctl(["daemon-reload"]);
+    }
+  }
+  const listener = (call: Call): void => {
+    const names = unitsNamedBy(call.words);
+    if (names.length > 0 && call.phase !== "stop" && bootNow() < until)
+      undo(names, call).catch((error) =>
+        member.warn(`what it has enabled may start at boot (${call.words.join(" ")}): ${messageOf(error)}`),
       );
   };
+  await Promise.all(
+    member.cgroups.map((cgroup) => watchCalls(cgroup, { tag: member.tag, youth: 0, until, listener }, over)),
+  );
 }

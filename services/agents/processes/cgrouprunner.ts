@@ -147,7 +147,10 @@ export class CgroupRunner implements ServiceRunner {
     this.#watches.sessions(spec, service, left !== null);
     if (left !== null && spec.type !== "unit") void moveInside(cgroup);
     service.containers = this.#watches.containers(spec, service, state, left !== null);
-    await service.containers.cover(cgroups);
+    await Promise.all([
+      service.containers.cover(cgroups),
+      this.#watches.enabling(spec, service, left !== null),
+    ]);
     if (spec.type === "resource" && spec.reliesOnGuard)
       await this.#watches.delegation(spec, service, left !== null);
     if (spec.type === "resource") return; // its agent starts it

@@ -1,7 +1,9 @@
+import { isStorage } from "../../disknames.ts";
 import type { ServiceSpec } from "../../port.ts";
 import { killAll } from "../cgroup.ts";
 import { type DelegationWatch, watchDelegation } from "../delegation/command.ts";
 import { ContainerWatch, containersNamedBy } from "../delegation/containerwatch.ts";
+import { watchEnabling } from "../delegation/enabledunits.ts";
 import { laterGuestIn } from "../delegation/laterguests.ts";
 import { SessionWatch } from "../delegation/sessions.ts";
 import type { EscapeWatch } from "../escapewatch.ts";
@@ -60,6 +62,22 @@ export class ServiceWatches {
       warn: (text) => this.#options.onTrouble(spec.name, text),
     });
     return service.delegation;
+  }
+
+  /** A unit or a resource may later run the work of others, as cron does. */
+  async enabling(spec: ServiceSpec, service: RunningService, isAdopted: boolean): Promise<void> {
+    const { name, type, startTimeout } = spec;
+    if ((spec.type === "resource" && isStorage(spec)) || (isAdopted && type !== "command")) return;
+    const over = new AbortController();
+    service.unwatch.push(() => over.abort());
+    const member = {
+      cgroups: service.cgroups,
+      tag: tagOf(this.#options.runtimeDirectory, name),
+      lasts: { command: Number.POSITIVE_INFINITY, unit: startTimeout, resource: 2 * startTimeout }[type],
+      repeatsCalls: type === "command",
+      warn: (text: string) => this.#options.onTrouble(name, text),
+    };
+    await watchEnabling(member, over.signal);
   }
 
   containers(

@@ -2,12 +2,14 @@
 import { existsSync } from "node:fs";
 import { messageOf } from "../../../errors.ts";
 import type { Resource } from "../../port.ts";
+import { enabledUnitsOf } from "../delegation/wrappedunits.ts";
 import { findProgram } from "../exec.ts";
 import { withMountsElsewhere } from "../storage/agentmounts.ts";
 import { filesystemAgent } from "../storage/filesystem.ts";
 import { needsServer } from "../storage/localfiles.ts";
 import { nfsAgent } from "../storage/nfs.ts";
 import { withVolumeGroupRules } from "../storage/volumegroup.ts";
+import { hasSystemd } from "../systemctl.ts";
 import type { ResourceAgent } from "./agent.ts";
 import { withLesserDepths } from "./depths.ts";
 import { lsbAgent, lsbProgram } from "./lsb.ts";
@@ -25,17 +27,39 @@ const AGENTS: Readonly<Record<Resource["kind"], (resource: Resource) => Resource
   nfs: nfsAgent,
 };
 
+const programOf = ({ kind, subject }: Resource): string =>
+  kind === "ocf" ? ocfProgram(subject) : lsbProgram(subject);
+
+/** The units of stock agents are known, and those of storage serve the whole machine. */
+function withWrappedUnits(resource: Resource, agent: ResourceAgent): ResourceAgent {
+  const { kind, subject } = resource;
+  const isOfSite = kind === "lsb" || (kind === "ocf" && !subject.startsWith("heartbeat:"));
+  if (!isOfSite || !hasSystemd()) return agent;
+  const program = programOf(resource);
+  return {
+    ...agent,
+    async objection(operation) {
+      const other = (await agent.objection?.(operation)) ?? null;
+      const [unit] = other === null ? await enabledUnitsOf([[program, "start"]], [[program, "stop"]]) : [];
+      return unit === undefined
+        ? other
+        : `${subject} runs ${unit}, which would also start at boot without a lease; run: systemctl disable ${unit}`;
+    },
+  };
+}
+
 export const agentOf = (resource: Resource): ResourceAgent =>
-  withPackageUnits(resource, AGENTS[resource.kind](resource));
+  withPackageUnits(resource, withWrappedUnits(resource, AGENTS[resource.kind](resource)));
 
 /** False for a script that may be on a file system that its group mounts. */
 export const belongsToSystem = ({ kind, subject }: Resource): boolean =>
   kind !== "lsb" || lsbProgram(subject).startsWith("/etc/");
 
 /** Why this machine cannot call the agent, or null. */
-export function missingAgent({ kind, subject }: Resource): string | null {
+export function missingAgent(resource: Resource): string | null {
+  const { kind, subject } = resource;
   if (kind !== "ocf" && kind !== "lsb") return null;
-  const program = kind === "ocf" ? ocfProgram(subject) : lsbProgram(subject);
+  const program = programOf(resource);
   const from = subject.startsWith("heartbeat:") ? "the package resource-agents" : "it";
   if (!needsServer(program) && !existsSync(program))
     return `${program} is not there; check its name, or install ${from}`;

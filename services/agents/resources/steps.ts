@@ -61,12 +61,15 @@ function noteRequest({ records }: StepDeps, name: string, units: readonly string
   records.put({ ...record, mayHaveUnit: true, askedUnits });
 }
 
-/** With hard proofs, a unit that a monitor starts ends with the resource too (G14). */
+/** No monitor enables a unit. With hard proofs, one that it starts ends with the resource (G14). */
 export function watchMonitors(deps: StepDeps, spec: ResourceSpec, { cgroup, over }: Monitors): void {
-  if (spec.reliesOnGuard || isStorage(spec)) return;
+  if (isStorage(spec)) return;
   const { name } = spec;
   const caller = { name, cgroup, tag: 0, warn: (text: string) => deps.onTrouble(name, text) };
-  watchRequests(caller, Number.POSITIVE_INFINITY, unitsOfOthers(deps, name), over, (units) => {
+  const lasts = Number.POSITIVE_INFINITY;
+  void watchEnabling({ ...caller, cgroups: [cgroup], lasts, repeatsCalls: true }, over);
+  if (spec.reliesOnGuard) return;
+  watchRequests(caller, lasts, unitsOfOthers(deps, name), over, (units) => {
     if (units.length > 0) noteRequest(deps, name, units);
   });
 }
@@ -111,7 +114,6 @@ export async function startResource(
     stopTimeout,
     reliesOnGuard: spec.reliesOnGuard === true,
     tag: tagOf(deps.runtimeDirectory, name),
-    calls: [],
     start,
     stop,
     warn: (text: string) => deps.onTrouble(name, text),
@@ -124,7 +126,6 @@ export async function startResource(
       if (!isStorage(spec)) askedUnits = [...new Set([...askedUnits, ...units])];
       noteRequest(deps, name, askedUnits);
     });
-  const undoEnabling = isStorage(spec) ? undefined : await watchEnabling(trial);
   try {
     const { units, processes, launcher } = await suspectsOfStart(trial);
     if (spec.reliesOnGuard) {
@@ -137,8 +138,6 @@ export async function startResource(
     // The probe that follows may fail.
     if (causeOf(error) === "found-active") new Sightings(deps.runtimeDirectory, bootId()).add(spec);
     throw error;
-  } finally {
-    await undoEnabling?.();
   }
   deps.records.put({
     spec,

@@ -99,21 +99,12 @@ for (const [unit, text, end] of [
     assert.equal(await property("ActiveState"), "inactive");
   });
 
-test("G14: with hard proofs, a unit that a script has enabled neither outlasts it nor returns at boot", async () => {
-  await machine.run(["systemctl", "disable", "demo"]);
-  const [driver, [start, ...rest]] = [newDriver(), MARKING];
-  await driver.ask("start", await script(`${start}; systemctl enable demo; ${CALLS}`, ...rest, "hard"));
-  assert.deepEqual([await property("ActiveState"), await property("UnitFileState")], ["active", "disabled"]);
-  await driver.ask("stop");
-  assert.equal(await property("ActiveState"), "inactive");
-});
-
 /** Starts a script whose monitor starts a unit from then on. */
-async function startHealing(proofs: string) {
+async function startHealing(proofs: string, calls = CALLS) {
   await machine.run(["systemctl", "disable", "demo"]);
   const [driver, [start, stop, status]] = [newDriver(), MARKING];
   await machine.run(["sh", "-c", `${stop}; rm -f /run/heal /run/healed`]);
-  const monitor = `${status} || exit 3; [ ! -e /run/heal ] || { ${CALLS}; : > /run/healed; }`;
+  const monitor = `${status} || exit 3; [ ! -e /run/heal ] || { ${calls}; : > /run/healed; }`;
   const { spec } = await script(start, stop, monitor, proofs);
   await driver.ask("start", { spec: { ...spec, monitor: { ...spec.monitor, every: 200 } } });
   await machine.write("/run/heal", "");
@@ -124,6 +115,13 @@ test("G14: a script fails if its monitor starts a unit", async () => {
   const driver = await startHealing("any");
   await until("its refusal", () => driver.exits.length > 0);
   assert.match(driver.exits[0]!.why, INSTEAD);
+  await driver.ask("kill");
+});
+
+test("G14: so it does if that unit is transient", async () => {
+  const driver = await startHealing("any", "/bin/systemd-run -u healer sleep 1234");
+  await until("its refusal", () => driver.exits.length > 0);
+  assert.match(driver.exits[0]!.why, /has systemd run healer/);
   await driver.ask("kill");
 });
 
@@ -263,6 +261,8 @@ test("G14: so does one that enables the timer, or starts it through a target or 
   const hard = await script(`${start}; ${SYSTEMCTL} start chore.timer`, ...rest, "hard");
   assert.equal((await driver.ask("start", hard)).ok, true, "with hard proofs");
   await driver.ask("stop");
+  // The node looks once more for links after the stop.
+  await machine.run(["sh", "-c", "sleep 1; systemctl enable --now chore.timer"]);
   assert.equal(
     (await driver.ask("start", await calling("restart chore.timer"))).ok,
     true,

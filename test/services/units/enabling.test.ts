@@ -1,0 +1,83 @@
+/** Members that enable a unit, which the next boot would run without a lease (G14). */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { machine, newDriver, until } from "./machine.ts";
+import { MARKING, SYSTEMCTL, script } from "./members.ts";
+
+const [START, STOP, STATUS] = MARKING;
+const WANTS = "/etc/systemd/system/multi-user.target.wants";
+const holds = async (line: string): Promise<boolean> =>
+  (await machine.tryRun(["sh", "-c", line])).status === 0;
+
+/** A linked unit with an alias. Its start takes a while, so no load hides the call. */
+async function install(name: string): Promise<void> {
+  const service = "[Service]\nExecStartPre=sleep 1\nExecStart=sleep 1000\n";
+  await machine.write(
+    `/run/${name}.service`,
+    `${service}[Install]\nWantedBy=multi-user.target\nAlias=${name}-too.service\n`,
+  );
+  await machine.run(["sh", "-c", `${STOP}; mkdir -p ${WANTS}; systemctl link /run/${name}.service`]);
+}
+
+const runsDisabled = (name: string) =>
+  until(`${name} to run, and not at boot`, () =>
+    holds(`systemctl is-active ${name} && [ ! -L ${WANTS}/${name}.service ]`),
+  );
+
+test("G14: a unit is out of the boot while its script still starts, and keeps its file and alias", async () => {
+  await install("early");
+  const driver = newDriver();
+  const start = `${SYSTEMCTL} enable --now early; until ${STATUS}; do sleep 0.1; done`;
+  const started = driver.ask("start", await script(start, STOP, STATUS, "hard"));
+  await runsDisabled("early");
+  await machine.run(["sh", "-c", START]);
+  assert.equal((await started).ok, true);
+  await driver.ask("stop");
+  assert.ok(await holds("! systemctl is-active early && systemctl cat early early-too"));
+});
+
+for (const [name, start, status] of [
+  ["daemon", `(sleep 1; ${SYSTEMCTL} enable --now daemon; sleep 100) > /dev/null & :`, ":"],
+  ["link", `ln -s /run/link.service ${WANTS}; ${SYSTEMCTL} start link`, ":"],
+  ["monitor", ":", `${SYSTEMCTL} is-active monitor || ${SYSTEMCTL} enable --now monitor`],
+] as const)
+  test(`G14: a unit that a script enables by its ${name} ends with it`, async () => {
+    await install(name);
+    const driver = newDriver();
+    const { spec } = await script(`${START}; ${start}`, STOP, `${STATUS} || exit 3; ${status}`, "hard");
+    await driver.ask("start", { spec: { ...spec, monitor: { ...spec.monitor, every: 200 } } });
+    await runsDisabled(name);
+    await driver.ask("stop");
+    assert.equal(await holds(`systemctl is-active ${name}`), false);
+  });
+
+test("G14: a unit without a process enables no other, and leaves the machine's own enabled", async () => {
+  for (const name of ["inner", "own"]) await install(name);
+  await machine.run(["systemctl", "enable", "own"]);
+  await machine.write(
+    "/etc/systemd/system/outer.service",
+    "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=systemctl enable --now inner own\n" +
+      "ExecStopPost=systemctl stop inner\n",
+  );
+  assert.equal((await newDriver().ask("start", { unit: "outer.service" })).ok, true);
+  await runsDisabled("inner");
+  assert.ok(await holds(`[ -L ${WANTS}/own.service ]`));
+});
+
+test("R15: a node is unfit for a script that starts and stops an enabled unit", async () => {
+  await install("packaged");
+  await machine.run(["systemctl", "enable", "packaged"]);
+  const driver = newDriver();
+  const found = async (start: string, stop: string) =>
+    JSON.stringify((await driver.ask("probe", await script(start, stop, STATUS, "hard"))).value ?? null);
+  for (const [start, stop] of [
+    ["systemctl start packaged", "systemctl stop packaged.service"],
+    ["service packaged $1", 'U=packaged; service "$U" "$1"'],
+  ] as const)
+    assert.match(await found(start, stop), /unfit.*run: systemctl disable packaged/);
+  const again = "systemctl stop packaged; systemctl start packaged";
+  assert.deepEqual(
+    [await found("systemctl start packaged", ":"), await found(again, again)],
+    ["null", "null"],
+  );
+});
