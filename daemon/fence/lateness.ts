@@ -87,14 +87,15 @@ export class Lateness {
       const { node, state, firedAt, targetBoot } = shot;
       const heard = incarnationOf?.(node);
       if (heard === undefined || currentSession(ledger, node)?.id.incarnation !== heard) continue;
+      const hasBooted = heard !== shot.incarnation && (!targetBoot || targetBoot !== bootOf?.(node));
       if (state !== "failed") {
-        // Otherwise the whole site may have lost power, and the device with it.
+        // An unanswered order may never have arrived, and a whole site may lose power.
         const wasFenced = ledger.stops.some(
           (stop) => stop.node === self && stop.kind === "fenced" && stop.at >= firedAt,
         );
         this.#drop(shot);
-        if (state === "taken" || wasFenced) this.#fail(shot, true);
-      } else if (heard !== shot.incarnation && (!targetBoot || targetBoot !== bootOf?.(node))) {
+        if (state === "taken" || (wasFenced && hasBooted)) this.#fail(shot, true);
+      } else if (hasBooted) {
         if (isPair && shot.outlasted >= reachOf(ledger, node))
           void this.#findings.note(node, shot.outlets, "wrong");
         this.#drop(shot);

@@ -3,9 +3,10 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 import { currentSession } from "../../consensus/ledger/query.ts";
+import type { StopRecord } from "../../consensus/ledger/types.ts";
 import { recallByJournal } from "../../daemon/fence/aftermath.ts";
 import { LANDING_MS, slowShotsIn } from "../../daemon/fence/journal.ts";
-import { alpha, heldWorld } from "../ledger/world.ts";
+import { alpha, beta, heldWorld } from "../ledger/world.ts";
 import { order, outlet, rack } from "./rack.ts";
 
 /** A pair whose device answers an "off" with that status, and stays on. */
@@ -36,7 +37,7 @@ async function afterShot(t: TestContext, status: number) {
     await fencing.late.saved;
     return fencing.findings.of(alpha, outlet);
   }
-  return { state, boot, journal, agent, foundAfter };
+  return { state, boot, together, journal, agent, foundAfter };
 }
 
 test("F10: a pair distrusts an outlet that has taken a shot and stayed on, once its node has booted", async (t) => {
@@ -49,6 +50,16 @@ test("F10: so it does if the shooter has lost power during its order", async (t)
   writeFileSync(journal, readFileSync(journal, "utf8").replace(/(?<="taken".*\n)[\s\S]*/, ""));
   assert.equal((await slowShotsIn(journal))[0]?.state, "taken");
   assert.equal(await foundAfter("second"), "wrong");
+});
+
+test("F10: an unanswered order of a fenced node counts only if its target has booted meanwhile", async (t) => {
+  async function found(firstHeard: string) {
+    const { journal, together, foundAfter } = await afterShot(t, 0);
+    writeFileSync(journal, readFileSync(journal, "utf8").replaceAll('"state":"failed"', '"state":"sent"'));
+    together.stops.push({ node: beta, kind: "fenced", at: 1 } as StopRecord);
+    return (await foundAfter(firstHeard)) ?? foundAfter("second");
+  }
+  assert.deepEqual(await Promise.all([found("first"), found("second")]), [null, "wrong"]);
 });
 
 test("F10: a boot shows nothing about a shot that was refused, or long outlived", async (t) => {

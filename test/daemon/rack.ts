@@ -69,6 +69,7 @@ export async function rack(t: TestContext) {
     const fencing = createPower({
       ...deps,
       journal,
+      self: beta,
       document: () => ledger.document,
       ledger: () => ledger,
       incarnationOf: () => incarnation(state.incarnation),
