@@ -2,7 +2,6 @@
 
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { messageOf } from "../../../errors.ts";
 import type { Resource } from "../../port.ts";
 import { footprintOf, PHRASES, ResourceError } from "../../resources.ts";
 import {
@@ -78,19 +77,23 @@ export function ocfAgent({ subject, parameters, monitor }: Resource): ResourceAg
     const cause = LASTING[ran.status ?? 1];
     return { ...ran, summary: `${action} ${said}${cause === undefined ? "" : `; ${PHRASES[cause]}`}`, cause };
   }
-  async function examine(operation: Operation): Promise<Health> {
+  async function ask(operation: Operation): Promise<Health> {
     const { status, summary, cause } = await call(operation.run, "monitor", operation);
     return { state: STATES[status ?? 1] ?? "failed", why: `${subject} ${summary}`, cause };
+  }
+  async function examine(operation: Operation): Promise<Health> {
+    const health = await ask(operation);
+    const mayBeStale =
+      health.state === "failed" && !operation.recurs && footprintOf({ kind: "ocf", subject }) === "processes";
+    // The agent's own words report a file that cannot be removed.
+    const wasStale = mayBeStale && (await removeStalePidFiles(subject.split(":")[1]!).catch(() => false));
+    return wasStale ? ask(operation) : health;
   }
   return {
     async start(operation) {
       const { run, launch } = operation;
       makeStateFolder();
       const health = await examine(operation);
-      if (health.state === "failed" && footprintOf({ kind: "ocf", subject }) === "processes")
-        await removeStalePidFiles(subject.split(":")[1]!).catch((error) =>
-          operation.warn(`a stale pid file may be left: ${messageOf(error)}`),
-        );
       // What runs already has no guard, and the agent's start would leave it so.
       if (works(health)) await succeed(subject, call(launch, "stop", operation));
       const started = await call(launch, "start", operation);

@@ -3,18 +3,21 @@ import { existsSync } from "node:fs";
 import { lstat, readdir, readFile, unlink } from "node:fs/promises";
 import { join } from "node:path";
 
-async function removeIfStale(path: string): Promise<void> {
-  if (!path.endsWith(".pid") || !(await lstat(path)).isFile()) return;
+async function isStale(path: string): Promise<boolean> {
+  if (!path.endsWith(".pid") || !(await lstat(path)).isFile()) return false;
   const pid = (await readFile(path, "utf8")).trim();
-  if (/^\d+$/.test(pid) && !existsSync(`/proc/${pid}`)) await unlink(path);
+  return /^\d+$/.test(pid) && !existsSync(`/proc/${pid}`);
 }
 
-/** Removes the pid files that have the server's name, or whose folder has, and whose process is gone. */
-export async function removeStalePidFiles(server: string): Promise<void> {
+/** Those that have the server's name, or whose folder has, and whose process is gone. Returns whether there was one. */
+export async function removeStalePidFiles(server: string): Promise<boolean> {
+  const stale: string[] = [];
   for (const entry of await readdir("/run", { withFileTypes: true })) {
     if (!entry.name.includes(server.toLowerCase().replace(/d$/, ""))) continue;
-    const path = join("/run", entry.name);
-    for (const name of entry.isDirectory() ? await readdir(path) : [""])
-      await removeIfStale(join(path, name));
+    const top = join("/run", entry.name);
+    for (const path of entry.isDirectory() ? (await readdir(top)).map((name) => join(top, name)) : [top])
+      if (await isStale(path)) stale.push(path);
   }
+  await Promise.all(stale.map((path) => unlink(path)));
+  return stale.length > 0;
 }

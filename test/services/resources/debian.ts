@@ -99,5 +99,7 @@ test("heartbeat:rsyncd starts although a killed server has left its pid file", a
   const spec = specOf(`ocf: rsyncd, params: {binpath: ${WORK}/rsync, conffile: ${WORK}/rsyncd.conf}`);
   await start(spec);
   assert.notEqual(found("cat /run/rsyncd.pid"), dead);
-  await runner.stop(spec.name, 0);
+  await runner.kill(spec.name);
+  writeFileSync("/run/rsyncd.pid", dead);
+  assert.equal(await runner.probe(spec), null);
 });
