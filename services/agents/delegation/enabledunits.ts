@@ -13,9 +13,11 @@ import { hasSystemd, systemctl } from "../systemctl.ts";
 import { isOfBoot } from "../unitstate.ts";
 import { namesToStart } from "./askedunits.ts";
 import { type Call, watchCalls } from "./calls.ts";
+import { bootStartersOf } from "./wrappedunits.ts";
 
 const UNITS = "/etc/systemd/system";
 const RUNLEVELS = [2, 3, 4, 5].map((level) => `/etc/rc${level}.d`);
+const OF_LINKS = /\.(wants|requires|upholds)$/;
 const ENABLES = /^((re)?enable|preset|add-(wants|requires))$/;
 const LOOK_MS: Millis = 100;
 /** A call has made its links by then, even if it still waits for its unit. */
@@ -36,9 +38,7 @@ const unitOf = (link: string): string =>
 
 /** The links by which the boot starts these units and their `Also=`, if they were made since that wall time. */
 async function newLinksOf(names: readonly string[], since: number): Promise<string[]> {
-  const folders = (await pathsIn([UNITS])).filter((path) =>
-    isOfBoot(basename(path).replace(/\.(wants|requires|upholds)$/, "")),
-  );
+  const folders = (await pathsIn([UNITS])).filter((path) => OF_LINKS.test(path));
   const all = await pathsIn([...folders, ...RUNLEVELS]);
   const linksOf = (units: readonly string[]) =>
     all.filter((link) => units.some((unit) => [unit, `${unit}.service`].includes(unitOf(link))));
@@ -46,7 +46,18 @@ async function newLinksOf(names: readonly string[], since: number): Promise<stri
   const also = [...texts.join("\n").matchAll(/^Also *=(.*)/gm)].flatMap((line) => line[1]!.split(/\s+/));
   const links = linksOf([...names, ...also]);
   const made = await Promise.all(links.map((link) => lstat(link).catch(() => null)));
-  return links.filter((_, i) => (made[i]?.ctimeMs ?? 0) >= since);
+  const added = links.filter((_, i) => (made[i]?.ctimeMs ?? 0) >= since);
+  const atBoot = await Promise.all(added.map(isFollowedAtBoot));
+  return added.filter((_, i) => atBoot[i]);
+}
+
+async function isFollowedAtBoot(link: string): Promise<boolean> {
+  const owner = basename(dirname(link)).replace(OF_LINKS, "");
+  return (
+    isOfRunlevel(link) ||
+    isOfBoot(owner) ||
+    (!owner.includes("@.") && (await bootStartersOf(owner)).length > 0)
+  );
 }
 
 async function removeLink(link: string): Promise<void> {

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { messageOf } from "../../../errors.ts";
 import type { Resource } from "../../port.ts";
-import { enabledUnitsOf } from "../delegation/wrappedunits.ts";
+import { describeStarters, enabledUnitsOf } from "../delegation/wrappedunits.ts";
 import { findProgram } from "../exec.ts";
 import { withMountsElsewhere } from "../storage/agentmounts.ts";
 import { filesystemAgent } from "../storage/filesystem.ts";
@@ -31,19 +31,20 @@ const programOf = ({ kind, subject }: Resource): string =>
   kind === "ocf" ? ocfProgram(subject) : lsbProgram(subject);
 
 /** The units of stock agents are known, and those of storage serve the whole machine. */
+export const mayWrapUnits = ({ kind, subject }: Resource): boolean =>
+  hasSystemd() && (kind === "lsb" || (kind === "ocf" && !subject.startsWith("heartbeat:")));
+
 function withWrappedUnits(resource: Resource, agent: ResourceAgent): ResourceAgent {
-  const { kind, subject } = resource;
-  const isOfSite = kind === "lsb" || (kind === "ocf" && !subject.startsWith("heartbeat:"));
-  if (!isOfSite || !hasSystemd()) return agent;
+  if (!mayWrapUnits(resource)) return agent;
   const program = programOf(resource);
   return {
     ...agent,
     async objection(operation) {
       const other = (await agent.objection?.(operation)) ?? null;
-      const [unit] = other === null ? await enabledUnitsOf([[program, "start"]], [[program, "stop"]]) : [];
-      return unit === undefined
-        ? other
-        : `${subject} runs ${unit}, which would also start at boot without a lease; run: systemctl disable ${unit}`;
+      if (other !== null) return other;
+      // The next probe asks again.
+      const starters = await enabledUnitsOf([[program, "start"]], [[program, "stop"]]).catch(() => []);
+      return starters.length === 0 ? null : describeStarters(starters);
     },
   };
 }

@@ -11,14 +11,16 @@ import type { Monitors } from "../delegation/command.ts";
 import { watchEnabling } from "../delegation/enabledunits.ts";
 import { requestsNoted, stopLeftUnits, watchRequests } from "../delegation/requests.ts";
 import { refuse, suspectsOfStart, tryProcesses, trySuspects } from "../delegation/resource.ts";
+import { tryEnabledUnits } from "../delegation/wrappedunits.ts";
 import { groupOf } from "../files.ts";
 import { bootId } from "../storage/kernelfiles.ts";
 import type { MountPoints } from "../storage/mountpoints.ts";
 import { notedMount } from "../storage/ownmount.ts";
 import { thaw } from "../storage/preparations.ts";
 import { emptyMember, scopesOf, tagOf } from "../tags.ts";
+import { monotonicNow } from "../unit.ts";
 import { type Health, works } from "./agent.ts";
-import { agentOf, missingAgent } from "./kinds.ts";
+import { agentOf, mayWrapUnits, missingAgent } from "./kinds.ts";
 import { lsbProgram } from "./lsb.ts";
 import { hasLeftovers, type OperationDeps, operate } from "./operations.ts";
 import type { ResourceRecord, ResourceRecords } from "./records.ts";
@@ -127,12 +129,16 @@ export async function startResource(
       noteRequest(deps, name, askedUnits);
     });
   try {
+    const startedAt = monotonicNow();
     const { units, processes, launcher } = await suspectsOfStart(trial);
     if (spec.reliesOnGuard) {
       if (launcher !== undefined) await refuse(trial, launcher);
       if (units.length > 0) await trySuspects(trial, units);
       if (processes.length > 0) await tryProcesses(trial, processes);
-    } else mayHaveUnit ||= launcher !== undefined || units.length + processes.length > 0;
+    } else {
+      mayHaveUnit ||= launcher !== undefined || units.length + processes.length > 0;
+      if (mayWrapUnits(spec)) await tryEnabledUnits(trial, units, startedAt);
+    }
   } catch (error) {
     if (deps.records.get(name) !== undefined && isLasting(causeOf(error))) record("refused");
     // The probe that follows may fail.

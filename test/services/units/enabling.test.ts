@@ -66,12 +66,14 @@ test("G14: a unit without a process enables no other, and leaves the machine's o
 
 test("R15: a node is unfit for a script that starts and stops an enabled unit", async () => {
   await install("packaged");
+  await machine.run(["mv", "/run/packaged.service", "/etc/systemd/system"]);
   await machine.run(["systemctl", "enable", "packaged"]);
   const driver = newDriver();
   const found = async (start: string, stop: string) =>
     JSON.stringify((await driver.ask("probe", await script(start, stop, STATUS, "hard"))).value ?? null);
   for (const [start, stop] of [
     ["systemctl start packaged", "systemctl stop packaged.service"],
+    ["for u in packaged-too; do systemctl start $u; done", "C=/bin/systemctl; $C stop packaged-too"],
     ["service packaged $1", 'U=packaged; service "$U" "$1"'],
   ] as const)
     assert.match(await found(start, stop), /unfit.*run: systemctl disable packaged/);
@@ -80,4 +82,21 @@ test("R15: a node is unfit for a script that starts and stops an enabled unit", 
     [await found("systemctl start packaged", ":"), await found(again, again)],
     ["null", "null"],
   );
+});
+
+test("R15: its start finds such a unit that no text names, and spares one that it only needs", async () => {
+  await install("hidden");
+  await machine.write("/etc/systemd/system/site.target", "[Install]\nWantedBy=multi-user.target\n");
+  await machine.run(["sh", "-c", "systemctl enable site.target; systemctl add-wants site.target hidden"]);
+  const [driver, start] = [newDriver(), `${START}; systemctl start $(echo hidden)`];
+  const own = await script(start, `${STOP}; systemctl stop $(echo hidden)`, STATUS, "hard");
+  assert.match(String((await driver.ask("start", own)).value), /run: systemctl disable hidden/);
+  assert.equal(await holds("systemctl is-active hidden"), false);
+  await driver.ask("stop");
+  assert.equal((await driver.ask("start", await script(start, STOP, STATUS, "hard"))).ok, true);
+  await driver.ask("stop");
+  await install("added");
+  const adding = `${START}; systemctl add-wants site.target added; systemctl start added`;
+  assert.equal((await driver.ask("start", await script(adding, STOP, STATUS, "hard"))).ok, true);
+  await until("its link to go", () => holds("[ ! -L /etc/systemd/system/site.target.wants/added.service ]"));
 });
