@@ -31,6 +31,17 @@ export function namesToStart([program = "", ...words]: readonly string[]): strin
   return words.slice(verb + 1).filter((word) => !/^-|^$|@(\.\w+)?$/.test(word));
 }
 
+const WAITS = /^(--(wait|pipe|pty|scope)$|-[qrdG]*[Pt])/;
+const HAS_VALUE =
+  /^(-[qrdG]*[upEMH]|--(unit|description|slice|[ug]id|nice|setenv|service-type|working-directory|[\w-]*property))$/;
+
+/** Whether this call of `systemd-run` lasts as long as its program, whose own options do not count. Pure. */
+export function waitsForItsUnit([, ...words]: readonly string[]): boolean {
+  for (let i = 0; words[i]?.startsWith("-"); i += HAS_VALUE.test(words[i]!) ? 2 : 1)
+    if (WAITS.test(words[i]!)) return true;
+  return false;
+}
+
 /** Neither a variable nor a template, which would make systemd refuse the whole question. */
 const SPELT_OUT = /^[\w:.\\-]+(@[\w:\\-][\w:.\\-]*)?$/;
 

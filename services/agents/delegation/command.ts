@@ -21,7 +21,14 @@ import { memberOf, tagOf } from "../tags.ts";
 import { comesBack, containerStepsAmong, GUEST_PROGRAMS, RESTART_POLICY } from "../unguarded.ts";
 import { monotonicNow, type UnitState, unitStates } from "../unit.ts";
 import { startsAtBoot } from "../unitstate.ts";
-import { type Needs, namesToStart, needsOf, servicesAskedBy, unitsStartedBy } from "./askedunits.ts";
+import {
+  type Needs,
+  namesToStart,
+  needsOf,
+  servicesAskedBy,
+  unitsStartedBy,
+  waitsForItsUnit,
+} from "./askedunits.ts";
 import {
   type BegunUnit,
   isTrigger,
@@ -86,7 +93,7 @@ const isTask = ({ unit, state }: BegunUnit): boolean =>
 /** A monitor may also have systemd run a check, and wait for it. */
 const startsLastingWork = (call: readonly string[]): boolean =>
   basename(call[0] ?? "") === "systemd-run"
-    ? !call.some((word) => /^(--(wait|pipe|pty|scope)|-q?P)$/.test(word))
+    ? !waitsForItsUnit(call)
     : namesToStart(call).length > 0 || launcherAskedBy(call.join(" ")) !== undefined;
 
 /** Where a resource's monitors run, until its stop does. */

@@ -40,7 +40,7 @@ export const describeStarters = (starters: readonly string[]): string =>
 /** Fills in the variables that the steps set to plain words, also by a loop. */
 function spelt(steps: readonly string[]): string[] {
   const settings = steps.flatMap((step) => [
-    ...step.matchAll(/^\s*(?:\w+ +)?(\w+)(?:=| in )([\w@.:/ -]+)$/g),
+    ...step.matchAll(/^\s*(?:\w+ +)?(\w+)(?:=| in )([\w@.:/ -]+|\$1)$/g),
   ]);
   const values = new Map(settings.map(([, name, value]) => [name, value]));
   return steps.map((step) => step.replace(/\$\{?(\w+)\}?/g, (whole, name) => values.get(name) ?? whole));

@@ -119,7 +119,10 @@ test("G14: a script fails if its monitor starts a unit", async () => {
 });
 
 test("G14: so it does if that unit is transient", async () => {
-  const driver = await startHealing("any", "/bin/systemd-run -u healer sleep 1234");
+  const driver = await startHealing(
+    "any",
+    "/bin/systemd-run -u check -qGP sleep 1; /bin/systemd-run -u healer sh -c 'sleep 1234' -P",
+  );
   await until("its refusal", () => driver.exits.length > 0);
   assert.match(driver.exits[0]!.why, /has systemd run healer/);
   await driver.ask("kill");
