@@ -9,8 +9,8 @@ import {
 } from "../../consensus/ledger/knowndisks.ts";
 import { currentSession } from "../../consensus/ledger/query.ts";
 import type { DiskIdentity, FoundDisk, GroupName, KnownDisk, Ledger } from "../../consensus/ledger/types.ts";
-
 import type { ProbeFinding } from "../../services/agents/resources/probe.ts";
+import { describeTaken } from "../../services/agents/storage/samedisk.ts";
 import type { Survey } from "../../services/agents/storage/survey.ts";
 import { describeDisk, describeOtherDisk, mountedNameOf } from "../../services/disknames.ts";
 import type { ResourceSpec } from "../../services/port.ts";
@@ -157,8 +157,5 @@ function whyTaken(
 ): ProbeFinding | null {
   const other = own?.fileSystem ? taken.find((each) => mayBeSame(each, own)) : undefined;
   if (other === undefined) return null;
-  const why =
-    `${name} is the same disk or file system as ${other.name} of the group ${other.group}; ` +
-    "keep it in one group, name disks by UUID= or /dev/disk/by-id, or give a clone a UUID of its own";
-  return { type: "unclear", why };
+  return { type: "unclear", why: describeTaken(name, other.name, other.group) };
 }

@@ -51,6 +51,11 @@ async function areOne(a: Identity, b: Identity, run: RunProgram): Promise<boolea
 const areNested = (a: string, b: string): boolean =>
   !a.startsWith("/") && (`${a}/`.startsWith(`${b}/`) || `${b}/`.startsWith(`${a}/`));
 
+/** A group keeps the disks of its earlier revisions until its lease ends. */
+export const describeTaken = (name: string, disk: string, group: string): string =>
+  `${name} is the same disk or file system as ${disk} of the group ${group}; if ${group} no longer names it, ` +
+  `stop and start ${group}. Otherwise keep it in one group, name it by UUID=, or give a clone a UUID of its own`;
+
 /** Says which of the others' disks `name` is, with the remedy; or null. */
 export async function takenBy(
   name: string,
@@ -62,10 +67,7 @@ export async function takenBy(
   for (const { group, disk } of others) {
     const other = own && (await identityOf(disk, run));
     if (areNested(name, disk) || (own && other && (await areOne(own, other, run))))
-      return (
-        `${name} is the same disk or file system as ${disk} of the group ${group}; ` +
-        "keep it in one group, or give a clone a UUID of its own"
-      );
+      return describeTaken(name, disk, group);
   }
   return null;
 }
