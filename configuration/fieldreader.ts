@@ -3,7 +3,7 @@
  * so one pass finds all problems, including conflicts between fields.
  */
 import type { Millis } from "../consensus/core/types.ts";
-import { DURATION_MAX_MS, lacksUnit, parseDuration, withoutUnit } from "./duration.ts";
+import { DURATION_MAX_MS, parseDuration, withoutUnit } from "./duration.ts";
 import { oddityOf } from "./lookalikes.ts";
 import { fieldName, inOrder, type PathSegment, type Problem, quoted, type Source } from "./yaml.ts";
 
@@ -156,7 +156,7 @@ export class FieldReader {
     if (!isGiven(at)) return otherwise;
     const ms = parseDuration(at.value);
     // `config` prints `timing` in milliseconds, and no profile has a time below 10.
-    if (lacksUnit(at.value) && (at.up?.key !== "timing" || at.value < 10))
+    if (typeof at.value === "number" && at.value > 0 && (at.up?.key !== "timing" || at.value < 10))
       this.doubt(at, withoutUnit(at.value));
     if (ms !== null && ms >= min && ms <= DURATION_MAX_MS) return ms;
     const seconds = /^\d{1,4}$/.test(`${at.value}`) && Number(at.value) > 0 ? at.value : 10;

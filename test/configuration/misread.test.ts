@@ -26,7 +26,7 @@ function applied(yaml: string, inForce?: string): string {
 test("apply warns of each number that looks like seconds, and keeps its meaning", () => {
   const yaml = `${withGroups(`  - name: db
     command: [/bin/sleep, "9"]
-    startTimeout: 60
+    startTimeout: 3000
     stopTimeout: 30
     restarts: {limit: 3, window: 3600}
     failback: {after: 300}
@@ -43,9 +43,9 @@ test("apply warns of each number that looks like seconds, and keeps its meaning"
   assert.equal(read(yaml).document.groups[0]?.failback?.after, 300);
 });
 
-test("units, zero, whole seconds and the times of a profile get no warning", () => {
+test("units, zero and the times of a profile get no warning", () => {
   const group =
-    "  - {name: db, command: [/bin/a], startTimeout: 30ms, stopTimeout: 30000, failback: {after: 0}}\n";
+    "  - {name: db, command: [/bin/a], startTimeout: 30ms, stopTimeout: 30s, failback: {after: 0}}\n";
   assert.equal(applied(`${withGroups(group)}timing: {ttl: 750}\n`), "");
 });
 
