@@ -11,6 +11,7 @@ import {
   describeRestarted,
   killContainers,
   secure,
+  UP_REFUSED,
 } from "./job/container.ts";
 import { ignoresHangup } from "./job/inherited.ts";
 import { startJob } from "./job/job.ts";
@@ -206,6 +207,10 @@ export async function supervise(
     onPodman: (...found) => void securePodman(containers!, ...found).then(warn),
     onRestarted: (id) => warn(describeRestarted(id)),
     onUnguarded: (program) => warn(describeGuest(program)),
+    onRefused: () => {
+      codeIfCut = EXIT.refused;
+      warn(`${UP_REFUSED}. It was told to stop; "compose down" removes what it has made`);
+    },
     onLeftovers: (names) => {
       leftovers = names;
       // A signal ends a script at once, while its worker still cleans up.

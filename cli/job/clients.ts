@@ -3,10 +3,11 @@
  * client knows: before it orders the start, it asks for the container's end, and that request stays in its memory.
  */
 import { DETACHES, IS_WHOLE } from "../../services/agents/delegation/namedcontainers.ts";
+import { AWAITS_NO_PROJECT } from "./container.ts";
 
 /** It fills the tables of `PERL_CONTAINER`. */
 export const PERL_CLIENTS = String.raw`
-# One container of Docker, other work, or nothing. What begins with -d is meant to stay.
+# One container of Docker, a project of Compose, other work, or nothing. What begins with -d is meant to stay.
 sub awaited_by {
   my ($program, @words) = @_;
   my $verb;
@@ -19,7 +20,10 @@ sub awaited_by {
   return grep(/^(-t?ft?|--follow)$/, @words) ? 'other' : '' if $verb eq 'logs';
   return 'other' if $verb =~ /^(wait|attach)$/;
   return '' if $verb eq 'start' && !grep { /^(-[ai]+|--attach|--interactive)(=true)?$/ } @words;
-  return grep(/^(-d|--detach|--wait)/, @words) ? '' : 'other' if $verb eq 'up';
+  if ($verb eq 'up') {
+    return '' if grep { m'${AWAITS_NO_PROJECT.source}' } @words;
+    return $program eq 'docker-compose' ? 'project' : 'other';
+  }
   while ((my $word = shift(@words)) =~ /^-/) {
     return '' if $word =~ m'${DETACHES.source}';
     # An option that is not known may be a flag.
@@ -67,6 +71,10 @@ sub look_at_client {
   my $awaited = awaited_by($program, @words) or return;
   my $since = \$client_since{"$pid " . birth_of($pid)};
   return if !($$since //= now());
+  if ($awaited eq 'project' && kill('TERM', $pid)) {
+    $$since = 0;
+    return report('refused');
+  }
   kill('STOP', $pid) if $is_last;
   my $id = $awaited eq 'container' && may_order($pid) ? container_of_client($pid) : undef;
   my $has_label = grep { $_ eq "--label=$ENV{LABEL}" } @words;

@@ -26,6 +26,13 @@ const WRAPS = /(^|\/)(timeout|nice|ionice|chronic|nohup|time)$/;
 const OF_WRAPPER = /^[-\dA-Z]/;
 const OF_ENGINE = /^(DOCKER_\w+|CONTAINER[DS]_\w+|PATH|HOME|XDG_\w+|SSH_AUTH_SOCK)$/;
 
+/** Options of `compose up`. */
+export const AWAITS_NO_PROJECT = /^(-[Vy]*[dh]|--(detach|wait|no-start|dry-run|help)(=true)?$)/;
+export const UP_REFUSED =
+  '"compose up" is refused, because its containers would outlive the lease; ' +
+  'use "compose run --rm SERVICE", or add -d if they are to stay';
+const COMPOSE_UP = /^(\S*\/)?docker[ -]compose( -\S+( [^-\s]\S*)?)* up( |$)/;
+
 export interface JobContainers {
   readonly command: readonly string[];
   readonly ofGuard: NodeJS.ProcessEnv;
@@ -48,6 +55,11 @@ export function containersOfJob(command: readonly string[], earlier: number): Jo
   const first = WRAPS.test(command[0] ?? "")
     ? command.findIndex((word) => !WRAPS.test(word) && !OF_WRAPPER.test(word))
     : 0;
+  if (
+    COMPOSE_UP.test(command.slice(first).join(" ")) &&
+    !command.some((word) => AWAITS_NO_PROJECT.test(word))
+  )
+    throw new LeaseholdError("invalid-argument", UP_REFUSED);
   const run = plainRunOf(command.slice(first));
   const isAwaited = run !== null && !detaches(run.options);
   const ofPodman = /(^|\/)podman$/.test(command[first] ?? "")

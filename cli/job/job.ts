@@ -11,6 +11,7 @@
  *                     container ID PID  this client has Docker run that container
  *                     podman ID PID 0|1 this conmon of the job watches that container; 1 if a client waits
  *                     unguarded PROGRAM a client waits for work that the guard cannot end
+ *                     refused           the guard has told a `compose up` to stop
  *                     exited NAME...    the command has exited, and these processes run on
  *                     survivors PID...  processes that SIGKILL has not ended; none for a container
  *                     ended CODE LATE   nothing is left; LATE is 1 after a kill at the deadline
@@ -51,6 +52,7 @@ export interface JobRequest {
   onPodman?(id: string, monitor: string, isAwaited: boolean): void;
   onRestarted?(id: string): void;
   onUnguarded?(program: string): void;
+  onRefused?(): void;
 }
 
 export interface JobEnd {
@@ -156,6 +158,7 @@ async function attend(
     onPodman,
     onRestarted,
     onUnguarded,
+    onRefused,
   }: JobRequest,
   killed: AbortSignal,
   onStarted: (send: (signal: NodeJS.Signals, isForced: boolean) => void) => void,
@@ -189,6 +192,7 @@ async function attend(
     if (type === "podman") onPodman?.(rest[0]!, rest[1]!, rest[2] === "1");
     if (type === "restarted") onRestarted?.(rest[0]!);
     if (type === "unguarded") onUnguarded?.(rest[0]!);
+    if (type === "refused") onRefused?.();
     if (type === "exited") onLeftovers(rest);
     if (type === "survivors") onSurvivors(rest.join(", "));
     if (type === "started") {

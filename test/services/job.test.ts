@@ -244,7 +244,7 @@ function engineFor(name: string) {
   for (const program of ["docker", "podman"]) writeFileSync(`${folder}/${program}`, engine, { mode: 0o755 });
   // mmap and read put the request where Go has its heap.
   const heap = "syscall(9, 0xc000000000, 4096, 3, 0x32, -1, 0); syscall(0, 0, 0xc000000000, 4096)";
-  for (const verb of ["run", "exec", "wait", "attach", "logs"])
+  for (const verb of ["run", "exec", "wait", "attach", "logs", "up"])
     writeFileSync(`${folder}/${verb}`, `${heap}; open(F, ">made"); sleep 60`);
   const client = (program: string, words: string, wrapper = ""): string =>
     `cd ${folder}; mkdir a; cp /usr/bin/perl a/${program}; ln -s ${program} a/link
@@ -366,6 +366,15 @@ test("G13: a detached container stays, and leasehold warns of work that it canno
     assert.ok(runs(), words);
   }
   assert.match(await shell("./leasehold lease unit -- ./systemd-run true 2>&1; true"), /add --scope/);
+});
+
+test("G13: compose up in the foreground is refused, also in a script", ON_X64, async () => {
+  const typed = ["lease", "box", "--", `${top}/docker`, "compose", "-f", "a.yaml", "up"];
+  await assert.rejects(promisify(execFile)(`${top}/leasehold`, typed), /"compose up" is refused/);
+  const { before, client } = engineFor("project");
+  const { exit, said } = lease("project", `${client("docker-compose", "up db")}; true`, before);
+  await until("the refusal", () => /"compose up" is refused/.test(said()));
+  assert.equal(await exit, 1);
 });
 
 test("the exit code is kept if the job ends while its guard waits for an answer", async () => {
