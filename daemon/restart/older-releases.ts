@@ -22,10 +22,13 @@ import { LeaseholdError } from "../../errors.ts";
 import { HARD_PROOFS } from "../../fencing/jeopardy.ts";
 import type { Identity } from "../../identity/identity.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
+import { homeOf } from "../../services/agents/cgroup.ts";
 import { ResourceRecords } from "../../services/agents/resources/records.ts";
+import { whyUntried } from "../../services/agents/resources/untried.ts";
 import { DETOUR, FAILBACK } from "../../services/placement/place.ts";
 import type { HandedOver } from "../../services/types.ts";
 import { list } from "../operations/names.ts";
+import { reliesOnGuard } from "../outliving/units.ts";
 import { unreachedPeers } from "./connections.ts";
 import { type Away, type Move, moveAll, returnsOf } from "./detour.ts";
 import { expectedGap, foreignShare, typicalOf } from "./estimate.ts";
@@ -81,6 +84,7 @@ export async function planForPrevious(
     if (status.session.validForMs <= 0) return UNPLANNED;
     const heldBack = await heldBackIn(cluster, status);
     if (heldBack !== undefined) throw new LeaseholdError("refused", describeHeldBack(file.node, heldBack));
+    await requireTriedScripts(cluster, file);
     const unreached = await unreachedPeers(file, identity, status);
     if (unreached.length > 0)
       throw new LeaseholdError(
@@ -195,6 +199,14 @@ async function giveWay(
   if (failure === undefined) return unfinished;
   await moveAll(move, returnsOf(away, self));
   throw refusal(`${failure[0]} cannot move (${failure[1]})`);
+}
+
+async function requireTriedScripts(cluster: ClusterClient, { runtime, node }: NodeFile): Promise<void> {
+  const records = new ResourceRecords(runtime).all();
+  if (records.length === 0) return;
+  const groups = (await documentInForce(cluster)).groups.filter(reliesOnGuard).map(({ name }) => name);
+  const why = await whyUntried(records, homeOf(node), groups);
+  if (why !== null) throw new LeaseholdError("refused", why);
 }
 
 /** A group that this node keeps from the others (X3). That release tells the cause only by a fixed phrase. */

@@ -59,9 +59,11 @@ function wrappedBy(startSteps: readonly string[], stopSteps: readonly string[]):
 }
 
 /** By the text of these commands, and of the shell scripts that they name. */
-export async function enabledUnitsOf(starts: Commands, stops: Commands): Promise<string[]> {
-  return startersOf(wrappedBy(await shellStepsIn(starts), await stopStepsIn(starts, stops)));
-}
+export const unitsWrappedBy = async (starts: Commands, stops: Commands): Promise<string[]> =>
+  wrappedBy(await shellStepsIn(starts), await stopStepsIn(starts, stops));
+
+export const enabledUnitsOf = async (starts: Commands, stops: Commands): Promise<string[]> =>
+  startersOf(await unitsWrappedBy(starts, stops));
 
 /**
  * For what no text shows. Throws, with the resource stopped, if a unit of the boot has begun with its start and ends

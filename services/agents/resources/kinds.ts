@@ -27,7 +27,7 @@ const AGENTS: Readonly<Record<Resource["kind"], (resource: Resource) => Resource
   nfs: nfsAgent,
 };
 
-const programOf = ({ kind, subject }: Resource): string =>
+export const programOf = ({ kind, subject }: Resource): string =>
   kind === "ocf" ? ocfProgram(subject) : lsbProgram(subject);
 
 /** The units of stock agents are known, and those of storage serve the whole machine. */
