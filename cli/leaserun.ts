@@ -79,7 +79,7 @@ export async function runWithLease(run: LeaseRun): Promise<number> {
     note: run.note,
     signal: interrupt.signal,
     onWaiting: reportOutage((why) =>
-      say("waiting", `still waiting; no node can tell who has ${run.name}: ${why}`),
+      say("waiting", `still waiting; no node can grant ${run.name}: ${why}`),
     ),
   });
   for (const signal of FORWARDED) process.removeListener(signal, giveUp);

@@ -313,7 +313,7 @@ test("a command that waits for a lease says so when no node can tell who has it"
     stdio: ["ignore", "inherit", "pipe"],
   });
   const [said] = (await once(child.stderr, "data")) as [Buffer];
-  assert.match(String(said), /still waiting; no node can tell who has job: there is no leader/);
+  assert.match(String(said), /still waiting; no node can grant job: there is no leader/);
   view.acquire = granted;
   assert.deepEqual(await once(child, "close"), [0, null]);
 });

@@ -399,3 +399,16 @@ test("G14: a script is also refused for the unit of its own name, which its prob
   assert.match(String((await driver.ask("start", spec)).value), /write \{unit: thing\.service\}/);
   assert.equal(await isRunning("sleep 3456"), false);
 });
+
+test("G14: a script of 0.5.0 is adopted only if its guard has its service, or it needs none", async () => {
+  const driver = newDriver();
+  const why = async (order: object) => String((await driver.ask("untried", order)).value);
+  const own = await script(`${MARKING[0]}; sleep 1000 > /dev/null 2>&1 & :`, MARKING[1], MARKING[2]);
+  assert.match(await why(own), /has no process under its guard/);
+  assert.equal(await why({ ...own, hard: true }), "null");
+  await driver.ask("start", own);
+  assert.equal(await why(own), "null");
+  await machine.run(["systemctl", "start", "demo"]);
+  assert.match(await why(await script(...DELEGATING)), INSTEAD);
+  await driver.ask("stop");
+});

@@ -100,3 +100,17 @@ test("R15: its start finds such a unit that no text names, and spares one that i
   assert.equal((await driver.ask("start", await script(adding, STOP, STATUS, "hard"))).ok, true);
   await until("its link to go", () => holds("[ ! -L /etc/systemd/system/site.target.wants/added.service ]"));
 });
+
+test("R15: a unit without a process counts as starting at boot if the unit that it wraps does", async () => {
+  await install("wrapped");
+  await machine.write(
+    "/etc/systemd/system/wrapper.service",
+    "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=systemctl start wrapped\n" +
+      "ExecStopPost=systemctl stop wrapped\n",
+  );
+  const driver = newDriver();
+  const starters = async () => (await driver.ask("boot-starters", { unit: "wrapper.service" })).value;
+  assert.deepEqual(await starters(), []);
+  await machine.run(["systemctl", "enable", "wrapped"]);
+  assert.deepEqual(await starters(), ["wrapped.service"]);
+});

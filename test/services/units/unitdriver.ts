@@ -7,6 +7,8 @@ import { createInterface } from "node:readline";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { activatorsOf } from "../../../services/agents/activators.ts";
 import { describeBlockedJobs } from "../../../services/agents/blockedunits.ts";
+import { homeOf } from "../../../services/agents/cgroup.ts";
+import { whyUntried } from "../../../services/agents/resources/untried.ts";
 import { neededMountStepOf, unitStatesWithMounts } from "../../../services/agents/storage/unitmounts.ts";
 import { foreignUnit, unitState } from "../../../services/agents/unit.ts";
 import type { ServiceSpec } from "../../../services/port.ts";
@@ -37,6 +39,8 @@ interface Order {
     | "findings"
     | "probe"
     | "jobs"
+    | "untried"
+    | "boot-starters"
     | "mounts"
     | "arms"
     | "delegations"
@@ -123,6 +127,17 @@ async function obey(order: Order): Promise<unknown> {
       return neededMountStepOf([order.unit ?? ""]);
     case "jobs":
       return order.spec?.type === "resource" && describeBlockedJobs([order.spec]);
+    case "boot-starters":
+      return (await unitStatesWithMounts([order.unit ?? ""])).get(order.unit ?? "")?.bootStarters;
+    case "untried":
+      return (
+        order.spec?.type === "resource" &&
+        whyUntried(
+          [{ spec: order.spec, marks: {}, phase: "up" }],
+          homeOf("unit-test"),
+          order.hard ? [] : ["group"],
+        )
+      );
     case "probe":
       return order.spec?.type === "resource" && runner.probe(order.spec, false);
     case "running":
