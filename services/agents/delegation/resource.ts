@@ -61,7 +61,7 @@ export interface Trial {
 }
 
 /** One at a time, or the units of one member would also follow the stop and start of another. */
-const trials = new Queues();
+export const trials = new Queues();
 
 /** How long a server may take to act on a request. A process that ends sooner is no service. */
 const SETTLE_MS: Millis = 1000;

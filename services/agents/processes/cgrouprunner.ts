@@ -10,6 +10,7 @@ import type { ServiceRunner, ServiceSpec } from "../../port.ts";
 import { type Cause, NotAdopted, unguarded } from "../../resources.ts";
 import { reopen } from "../activators.ts";
 import { createCgroup, isPopulated, killAll } from "../cgroup.ts";
+import { bootUnitsOfStart, tryBootUnits } from "../delegation/boottrial.ts";
 import { type Monitors, refusingPath } from "../delegation/command.ts";
 import { EscapeWatch } from "../escapewatch.ts";
 import { isAlive, type MainProcess, recallMain } from "../exec.ts";
@@ -91,7 +92,15 @@ export class CgroupRunner implements ServiceRunner {
   }
 
   start(spec: ServiceSpec, token: bigint, deadline: Millis, adopt: boolean): Promise<void> {
-    return this.#queues.inTurn(spec.name, () => this.#start(spec, token, deadline, adopt));
+    const { name } = spec;
+    const start = () => this.#start(spec, token, deadline, adopt);
+    return this.#queues.inTurn(name, async () => {
+      await start();
+      const { bootUnits = [], over } = this.#services.get(name) ?? {};
+      if (spec.type !== "unit" || adopt || over) return;
+      const stop = () => this.#stops.stop(name, this.#reservations.stopTimeoutOf(spec.unit) ?? KILL_MS);
+      await tryBootUnits({ start, stop }, bootUnits);
+    });
   }
 
   async #start(spec: ServiceSpec, token: bigint, deadline: Millis, adopt: boolean): Promise<void> {
@@ -160,6 +169,14 @@ export class CgroupRunner implements ServiceRunner {
         // What a unit without a process starts, its stop command ends (G8).
         const isWatched = state?.endsBy === undefined;
         if (isWatched && left === null) return await this.#runWatchedUnit(spec, deadline, service);
+        if (state !== null && left === null) {
+          const { starts = [], stops = [] } = state;
+          const member = { cgroup, tag: tagOf(this.#options.runtimeDirectory, spec.name), starts, stops };
+          service.bootUnits = await bootUnitsOfStart(member, () =>
+            this.#runUnit(spec, deadline, service, false),
+          );
+          return;
+        }
         if (isWatched)
           void this.#watches.delegation(spec, service, true).then(
             (watch) => (service.over ? watch.end() : null),

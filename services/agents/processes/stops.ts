@@ -38,6 +38,8 @@ export interface RunningService {
   mainPids: readonly number[];
   /** The unit's main process when its texts were last read. */
   readFor?: number | undefined;
+  /** For a unit without a process: the units of the boot that may be its service. */
+  bootUnits?: readonly string[];
   /** Null when adopted. */
   child: ChildProcess | null;
   delegation?: DelegationWatch;

@@ -7,20 +7,19 @@ import { messageOf } from "../../../errors.ts";
 import { isStorage, mountedNameOf } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
 import { causeOf, isLasting, ResourceError, wrongHere } from "../../resources.ts";
+import { bootUnitsOfStart, tryBootUnits } from "../delegation/boottrial.ts";
 import type { Monitors } from "../delegation/command.ts";
 import { watchEnabling } from "../delegation/enabledunits.ts";
 import { requestsNoted, stopLeftUnits, watchRequests } from "../delegation/requests.ts";
 import { refuse, suspectsOfStart, tryProcesses, trySuspects } from "../delegation/resource.ts";
-import { tryEnabledUnits } from "../delegation/wrappedunits.ts";
 import { groupOf } from "../files.ts";
 import { bootId } from "../storage/kernelfiles.ts";
 import type { MountPoints } from "../storage/mountpoints.ts";
 import { notedMount } from "../storage/ownmount.ts";
 import { thaw } from "../storage/preparations.ts";
 import { emptyMember, scopesOf, tagOf } from "../tags.ts";
-import { monotonicNow } from "../unit.ts";
 import { type Health, works } from "./agent.ts";
-import { agentOf, mayWrapUnits, missingAgent } from "./kinds.ts";
+import { agentOf, mayWrapUnits, missingAgent, programOf } from "./kinds.ts";
 import { lsbProgram } from "./lsb.ts";
 import { hasLeftovers, type OperationDeps, operate } from "./operations.ts";
 import type { ResourceRecord, ResourceRecords } from "./records.ts";
@@ -128,8 +127,7 @@ export async function startResource(
       if (!isStorage(spec)) askedUnits = [...new Set([...askedUnits, ...units])];
       noteRequest(deps, name, askedUnits);
     });
-  try {
-    const startedAt = monotonicNow();
+  const judgedStart = async (): Promise<void> => {
     const { units, processes, launcher } = await suspectsOfStart(trial);
     if (spec.reliesOnGuard) {
       if (launcher !== undefined) await refuse(trial, launcher);
@@ -137,8 +135,13 @@ export async function startResource(
       if (processes.length > 0) await tryProcesses(trial, processes);
     } else {
       mayHaveUnit ||= launcher !== undefined || units.length + processes.length > 0;
-      if (mayWrapUnits(spec)) await tryEnabledUnits(trial, units, startedAt);
     }
+  };
+  try {
+    if (mayWrapUnits(spec)) {
+      const member = { ...trial, starts: [[programOf(spec), "start"]], stops: [[programOf(spec), "stop"]] };
+      await tryBootUnits(trial, await bootUnitsOfStart(member, judgedStart));
+    } else await judgedStart();
   } catch (error) {
     if (deps.records.get(name) !== undefined && isLasting(causeOf(error))) record("refused");
     // The probe that follows may fail.

@@ -66,6 +66,7 @@ test("G14: a unit without a process enables no other, and leaves the machine's o
 
 test("R15: a node is unfit for a script that starts and stops an enabled unit", async () => {
   await install("packaged");
+  await machine.write("/etc/packaged", 'OWN="packaged"\n');
   await machine.run(["mv", "/run/packaged.service", "/etc/systemd/system"]);
   await machine.run(["systemctl", "enable", "packaged"]);
   const driver = newDriver();
@@ -74,6 +75,7 @@ test("R15: a node is unfit for a script that starts and stops an enabled unit", 
   for (const [start, stop] of [
     ["systemctl start packaged", "systemctl stop packaged.service"],
     ["for u in packaged-too; do systemctl start $u; done", "C=/bin/systemctl; $C stop packaged-too"],
+    ["A=packaged; for u in $A; do systemctl $1 $u; done", ". /etc/packaged; systemctl stop $OWN"],
     ["service packaged $1", 'U=packaged; service "$U" "$1"'],
   ] as const)
     assert.match(await found(start, stop), /unfit.*run: systemctl disable packaged/);
@@ -114,3 +116,37 @@ test("R15: a unit without a process counts as starting at boot if the unit that 
   await machine.run(["systemctl", "enable", "wrapped"]);
   assert.deepEqual(await starters(), ["wrapped.service"]);
 });
+
+test("R15: so does a script's unit that an enabled timer starts, or that pg_ctlcluster stands for", async () => {
+  await machine.write("/etc/systemd/system/postgresql@9-a.service", "[Service]\nExecStart=sleep 1000\n");
+  const timer = "[Timer]\nOnBootSec=1d\nUnit=postgresql@9-a.service\n[Install]\nWantedBy=multi-user.target\n";
+  await machine.write("/etc/systemd/system/late.timer", timer);
+  await machine.run(["sh", "-c", `${STOP}; systemctl enable late.timer`]);
+  const member = await script("pg_ctlcluster 9 a start", "pg_ctlcluster -m fast 9 a stop", STATUS, "hard");
+  assert.match(
+    JSON.stringify((await newDriver().ask("probe", member)).value),
+    /systemctl disable late.timer/,
+  );
+});
+
+for (const kind of ["script", "unit"])
+  test(`R15: a trial stop tells a running unit that a ${kind} needs from one that is its service`, async () => {
+    await install(`of-${kind}`);
+    await machine.run(["systemctl", "enable", "--now", `of-${kind}`]);
+    const [driver, call] = [newDriver(), (verb: string) => `echo of-${kind} | xargs systemctl ${verb}`];
+    async function started(stop: string) {
+      const member = await script(`${START}; ${call("restart")}`, `${STOP}; ${stop}`, STATUS, "hard");
+      await machine.write(
+        "/etc/systemd/system/stack.service",
+        "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/etc/init.d/thing start\n" +
+          "ExecStopPost=/etc/init.d/thing stop\n",
+      );
+      return driver.ask("start", kind === "unit" ? { unit: "stack.service" } : member);
+    }
+    assert.equal((await started(":")).ok, true);
+    assert.ok(await holds(STATUS));
+    await driver.ask("stop");
+    assert.match(String((await started(call("stop"))).value), new RegExp(`systemctl disable of-${kind}`));
+    assert.equal(await holds(STATUS), false);
+    await driver.ask("stop");
+  });
