@@ -59,7 +59,7 @@ sub look_at_client {
     # The monitor of an exec has another's container.
     return if "@words " =~ / --exec-process-spec /;
     $user_of_podman{$id} //= user_of($pid);
-    if ("@words " =~ / --rm /) { $of_podman{$id} = 1 if $is_last && may_order($pid) }
+    if ("@words " =~ / --rm /) { $of_podman{$id} = 1 }
     # One without a session of its own is about to fork and exit.
     elsif ((status_of($pid))[3] == $pid && !$client_since{$id}++) { push(@new_podmans, [$id, $pid]) }
     return;

@@ -193,8 +193,23 @@ sub secure_podmans {
   my %is_older = map { $_ => 1 } ask_engine(@list, "--filter=until=$ENV{BEGAN}");
   ask_engine('podman', 'update', '--restart=no', $_) for grep { $is_awaited{$_} || !$is_older{$_} } @ids;
 }
-# The kill has also ended the process that would have removed them, and their names would stay taken.
-sub remove_podmans {
-  my @ids = keys %of_podman or return;
-  for (1 .. 2) { ask_engine('podman', 'rm', '--force', '--time=0', @ids); last if !$? }
+sub podman_of {
+  return 'podman' if $_[0] == $>;
+  my ($group, $home) = (getpwuid($_[0]))[3, 7];
+  return if $> || !$home;
+  my @runtime = map { "XDG_RUNTIME_DIR=$_" } grep { -d } "/run/user/$_[0]";
+  my @user = ('setpriv', "--reuid=$_[0]", "--regid=$group", '--init-groups');
+  return (@user, qw(env -i -C / PATH=/usr/local/bin:/usr/bin), "HOME=$home", @runtime, 'podman');
+}
+# The kill has also ended their conmon. Podman would list them as running, refuse their start, and keep their names.
+sub tidy_podmans {
+  my %users = reverse(%user_of_podman);
+  for my $user (grep { /\d/ } keys %users) {
+    my @podman = podman_of($user) or next;
+    my $listed = sub { grep { $user_of_podman{$_} eq $user } ask_engine(@podman, qw(ps -q --no-trunc), @_) };
+    my @running = $listed->();
+    ask_engine(@podman, 'stop', '--time=0', @running) if @running;
+    my @spent = %of_podman ? grep { $of_podman{$_} } $listed->('-a') : () or next;
+    ask_engine(@podman, 'rm', '--force', '--time=0', @spent);
+  }
 }`;

@@ -143,7 +143,7 @@ sub end_job {
   }
   end_restarted_podmans();
   secure_podmans();
-  remove_podmans();
+  tidy_podmans();
 }
 
 my @CAUGHT = qw(INT TERM HUP QUIT USR1 USR2 ALRM PIPE);

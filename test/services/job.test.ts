@@ -234,7 +234,7 @@ function engineFor(name: string) {
     case $* in
     ps*until=*) [ ! -e ${folder}/older ] || echo ${ID};;
     ps*id=${ID}*status=*) [ ! -e ${folder}/made ] || echo ${ID};;
-    ps*id=${ID}*) echo ${ID};;
+    ps*id=${ID}* | "ps -q --no-trunc"*) echo ${ID};;
     stop*${ID}) rm ${folder}/queued;;
     update*${ID}) touch ${folder}/updated;;
     inspect*Created*) [ -e ${folder}/older ] && echo 0 || date +%s%3N;;
@@ -337,6 +337,19 @@ test("G13: a container of Podman that was restarted by hand ends with the job", 
   assert.deepEqual(await once(outside, "exit"), [9, null]);
   await until("the warning", () => /started again from outside/.test(said()));
 });
+
+test(
+  "G13: Podman learns that the guard has killed a container, so the next job can start it",
+  ON_X64,
+  async () => {
+    const { runs, before, monitor, folder } = engineFor("stale");
+    const { child } = lease("stale", monitor, before);
+    await until("its container", runs);
+    writeFileSync(`${folder}/queued`, "");
+    child.kill("SIGKILL");
+    await until("its stop", () => !existsSync(`${folder}/queued`));
+  },
+);
 
 test("G13: the pause process of rootless Podman is no leftover", async () => {
   const script = `perl -e '$0 = "podman pause"; fork and exit; sleep 20' </dev/null >/dev/null 2>&1`;
