@@ -22,9 +22,9 @@ import { LeaseholdError } from "../../errors.ts";
 import { HARD_PROOFS } from "../../fencing/jeopardy.ts";
 import type { Identity } from "../../identity/identity.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
-import { homeOf } from "../../services/agents/cgroup.ts";
+import { groupOf } from "../../services/agents/files.ts";
 import { ResourceRecords } from "../../services/agents/resources/records.ts";
-import { whyUntried } from "../../services/agents/resources/untried.ts";
+import { foreseenRefusalOf, untriedAmong } from "../../services/agents/resources/untried.ts";
 import { DETOUR, FAILBACK } from "../../services/placement/place.ts";
 import type { HandedOver } from "../../services/types.ts";
 import { list } from "../operations/names.ts";
@@ -84,7 +84,6 @@ export async function planForPrevious(
     if (status.session.validForMs <= 0) return UNPLANNED;
     const heldBack = await heldBackIn(cluster, status);
     if (heldBack !== undefined) throw new LeaseholdError("refused", describeHeldBack(file.node, heldBack));
-    await requireTriedScripts(cluster, file);
     const unreached = await unreachedPeers(file, identity, status);
     if (unreached.length > 0)
       throw new LeaseholdError(
@@ -137,8 +136,6 @@ async function giveWay(
     election: 0,
     opensAhead: false,
   });
-  const away: Away[] = [];
-  const unfinished = { ...UNPLANNED, away, expected };
   const busy = held.find((group) => hasOperation(group, file.runtime));
   if (busy !== undefined)
     throw new LeaseholdError(
@@ -151,12 +148,18 @@ async function giveWay(
       "refused",
       `${self} is not ready for the newest revision yet; reload afterwards`,
     );
-  if (ttl <= 0 || fits(expected, ttl)) return unfinished;
-  const refusal = (why: string): LeaseholdError =>
-    new LeaseholdError(
-      "refused",
-      `${describeGap(expected, ttl)}; ${why}. When an interruption suits you, run \`systemctl restart leaseholdd\``,
+  const untried = await untriedGroupsIn(cluster, file.runtime);
+  const afterMoving = async (moved: typeof held, reason: string): Promise<Unfinished> => ({
+    ...UNPLANNED,
+    expected,
+    away: moved.length === 0 ? [] : await moveAway(cluster, file, { ...status, groups: moved }, reason, log),
+  });
+  if (ttl <= 0 || fits(expected, ttl))
+    return afterMoving(
+      held.filter(({ name }) => untried.includes(name)),
+      UNTRIED,
     );
+  const refusal = (why: string): LeaseholdError => refusalFor(describeGap(expected, ttl), why);
   const document = await documentInForce(cluster);
   const starved = document.nodes.filter(
     ({ name, watchdog }) =>
@@ -169,20 +172,40 @@ async function giveWay(
     throw refusal(`${status.pair.peer} might switch ${self} off meanwhile`);
   if (needsVote(status) && !servesOn(status, document) && groups.some(({ holder }) => holder !== ""))
     throw refusal(`the other nodes have no majority without ${self}`);
-  if (held.length === 0) return unfinished;
+  return afterMoving(held, describeGap(expected, ttl));
+}
+
+const UNTRIED = "only a new start shows whether the service of a script ends with the lease";
+
+const refusalFor = (reason: string, why: string): LeaseholdError =>
+  new LeaseholdError(
+    "refused",
+    `${reason}; ${why}. When an interruption suits you, run \`systemctl restart leaseholdd\``,
+  );
+
+/** Moves all of these groups, or none. */
+async function moveAway(
+  cluster: ClusterClient,
+  file: NodeFile,
+  { node: self, groups: held, applied }: StatusReply,
+  reason: string,
+  log: Logger,
+): Promise<Away[]> {
+  const away: Away[] = [];
+  const refusal = (why: string): LeaseholdError => refusalFor(reason, why);
   const kept = held.find(({ maintained }) => maintained !== "");
   if (kept !== undefined) throw refusal(`${kept.name} cannot move (it is under maintenance)`);
   const ailing = held.find(({ trouble }) => trouble !== "");
   if (ailing !== undefined) throw refusal(`${ailing.name} cannot move (${ailing.trouble})`);
   const names = list(held.map(({ name }) => name));
-  log.info(`${describeGap(expected, ttl)}, so ${self} first moves ${names}`);
+  log.info(`${reason}, so ${self} first moves ${names}`);
   // That daemon kills this process after 20 s, and the moves go on.
   const unfinishedMoves =
     `${self} began to move ${names} for the restart, and the running daemon did not wait for that. Reload again, ` +
     `and then bring each group back: leasehold move GROUP ${self}`;
   noteOutcome(file.runtime, unfinishedMoves, "restart-unfinished");
   const move: Move = (request) => cluster.move(request, () => {});
-  const requestId = `${DETOUR}${self}-${status.applied}`;
+  const requestId = `${DETOUR}${self}-${applied}`;
   const toFittest: Move = async ({ group }) => {
     const { candidates } = await cluster.explain(group);
     const to = candidates.find(({ node, eligible }) => eligible && node !== self)?.node;
@@ -196,17 +219,20 @@ async function giveWay(
     toFittest,
     held.map(({ name }) => ({ group: name, to: "", requestId })),
   );
-  if (failure === undefined) return unfinished;
+  if (failure === undefined) return away;
   await moveAll(move, returnsOf(away, self));
   throw refusal(`${failure[0]} cannot move (${failure[1]})`);
 }
 
-async function requireTriedScripts(cluster: ClusterClient, { runtime, node }: NodeFile): Promise<void> {
+/** Their scripts must start anew under this release (G14). Throws if that is known to fail. */
+async function untriedGroupsIn(cluster: ClusterClient, runtime: string): Promise<string[]> {
   const records = new ResourceRecords(runtime).all();
-  if (records.length === 0) return;
+  if (records.length === 0) return [];
   const groups = (await documentInForce(cluster)).groups.filter(reliesOnGuard).map(({ name }) => name);
-  const why = await whyUntried(records, homeOf(node), groups);
-  if (why !== null) throw new LeaseholdError("refused", why);
+  const untried = untriedAmong(records, groups);
+  const why = (await Promise.all(untried.map(foreseenRefusalOf))).find(Boolean);
+  if (why) throw new LeaseholdError("refused", `${why}, and reload again`);
+  return untried.map(({ name }) => groupOf(name));
 }
 
 /** A group that this node keeps from the others (X3). That release tells the cause only by a fixed phrase. */

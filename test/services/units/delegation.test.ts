@@ -400,15 +400,11 @@ test("G14: a script is also refused for the unit of its own name, which its prob
   assert.equal(await isRunning("sleep 3456"), false);
 });
 
-test("G14: a script of 0.5.0 is adopted only if its guard has its service, or it needs none", async () => {
+test("G14: a script of 0.5.0 that relies on its guard must start anew, and its text may forbid that", async () => {
   const driver = newDriver();
-  const why = async (order: object) => String((await driver.ask("untried", order)).value);
-  const own = await script(`${MARKING[0]}; sleep 1000 > /dev/null 2>&1 & :`, MARKING[1], MARKING[2]);
-  assert.match(await why(own), /has no process under its guard/);
-  assert.equal(await why({ ...own, hard: true }), "null");
-  await driver.ask("start", own);
-  assert.equal(await why(own), "null");
+  const refusals = async (order: object) => (await driver.ask("untried", order)).value;
+  const own = await script(...MARKING);
+  assert.deepEqual([await refusals(own), await refusals({ ...own, hard: true })], [[null], []]);
   await machine.run(["systemctl", "start", "demo"]);
-  assert.match(await why(await script(...DELEGATING)), INSTEAD);
-  await driver.ask("stop");
+  assert.match(String(await refusals(await script(...DELEGATING))), INSTEAD);
 });

@@ -7,8 +7,7 @@ import { createInterface } from "node:readline";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { activatorsOf } from "../../../services/agents/activators.ts";
 import { describeBlockedJobs } from "../../../services/agents/blockedunits.ts";
-import { homeOf } from "../../../services/agents/cgroup.ts";
-import { whyUntried } from "../../../services/agents/resources/untried.ts";
+import { foreseenRefusalOf, untriedAmong } from "../../../services/agents/resources/untried.ts";
 import { neededMountStepOf, unitStatesWithMounts } from "../../../services/agents/storage/unitmounts.ts";
 import { foreignUnit, unitState } from "../../../services/agents/unit.ts";
 import type { ServiceSpec } from "../../../services/port.ts";
@@ -129,15 +128,11 @@ async function obey(order: Order): Promise<unknown> {
       return order.spec?.type === "resource" && describeBlockedJobs([order.spec]);
     case "boot-starters":
       return (await unitStatesWithMounts([order.unit ?? ""])).get(order.unit ?? "")?.bootStarters;
-    case "untried":
-      return (
-        order.spec?.type === "resource" &&
-        whyUntried(
-          [{ spec: order.spec, marks: {}, phase: "up" }],
-          homeOf("unit-test"),
-          order.hard ? [] : ["group"],
-        )
-      );
+    case "untried": {
+      const records =
+        order.spec?.type === "resource" ? [{ spec: order.spec, marks: {}, phase: "up" as const }] : [];
+      return Promise.all(untriedAmong(records, order.hard ? [] : ["group"]).map(foreseenRefusalOf));
+    }
     case "probe":
       return order.spec?.type === "resource" && runner.probe(order.spec, false);
     case "running":
