@@ -91,7 +91,7 @@ export async function withCompanions(
     const { unknown: _, ...reach } = walks.get(unit)!;
     const pulled = (state.onlyStarts ?? []).flatMap((each) => others.get(each) ?? []);
     const wrapped =
-      state.endsBy === undefined ? [] : await enabledUnitsOf(state.starts ?? [], state.stops ?? []);
+      state.endsBy === undefined ? [] : await enabledUnitsOf(state.starts ?? [], state.stops ?? [], unit);
     found.set(unit, {
       state: {
         ...state,

@@ -20,13 +20,12 @@ interface Member {
   readonly stops: Commands;
 }
 
-/** A task ends by itself. */
+/** Those that run or wait for their start. A task ends by itself. */
 async function lastingAmong(units: readonly string[]): Promise<string[]> {
-  return [...(await unitStates(units))].flatMap(([unit, { active, type }]) =>
-    active === "active" || active === "reloading" || (active === "activating" && type !== "oneshot")
-      ? unit
-      : [],
-  );
+  return [...(await unitStates(units))].flatMap(([unit, { active, type, busy }]) => {
+    const isComing = active === "activating" || (busy && active !== "deactivating");
+    return active === "active" || active === "reloading" || (isComing && type !== "oneshot") ? unit : [];
+  });
 }
 
 async function ofBootAmong(units: readonly string[]): Promise<string[]> {

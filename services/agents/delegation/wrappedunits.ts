@@ -38,13 +38,17 @@ async function spelt(steps: readonly string[]): Promise<string[]> {
     steps.map((step) => SOURCED.exec(step)?.[1]).map((file) => file && textWithin(headOf(file))),
   );
   const values = new Map<string, string>();
-  const fill = (step: string) => step.replace(/\$\{?(\w+)\}?/g, (whole, name) => values.get(name) ?? whole);
+  const fill = (step: string) =>
+    step.replace(/\$\{?(\w+(?:\[@\])?)\}?/g, (whole, name) => values.get(name) ?? whole);
   const inOrder = () =>
     steps.map((step, i) => {
       for (const each of [step, ...stepsOf(files[i] ?? "")]) {
         const [, name, value] = SETTING.exec(fill(each)) ?? [];
         if (name !== undefined) values.set(name, value!);
       }
+      // The words of an array are a step of their own.
+      const array = /(\w+)=$/.exec(step)?.[1];
+      if (array !== undefined) values.set(`${array}[@]`, steps[i + 1] ?? "");
       return fill(step);
     });
   // A function may stand before the settings that it uses.
@@ -64,10 +68,23 @@ const asCall = (step: string): string =>
 const asStart = (step: string): string =>
   step.replace(/ (stop|\$[1@*])(?= |$)/, " start").replace(" disable ", " enable ");
 
+/** A unit's variables, as steps. systemd is asked only if a call may need them. */
+async function settingsOf(unit: string | undefined, steps: readonly string[]): Promise<string[]> {
+  const text = steps.join("\n");
+  if (unit === undefined || !/systemctl|service|ctlcluster/.test(text) || !text.includes("$")) return [];
+  const shown = await systemctl(["show", "--property=Environment,EnvironmentFiles", "--", unit]);
+  return [
+    ...(property("Environment", shown).match(/"[^"]*"|\S+/g) ?? []).map((each) => each.replaceAll('"', "")),
+    ...[...shown.matchAll(/^EnvironmentFiles=(\S+)/gm)].map(([, file]) => `. ${file}`),
+  ].filter((step) => SETTING.test(step) || SOURCED.test(step));
+}
+
 /** By the text of these commands, and of the shell scripts that they name. */
-async function unitsIn(starts: Commands, stops: Commands) {
-  const ofStart = (await spelt(await shellStepsIn(starts))).map(asCall);
-  const ofStop = (await spelt(await stopStepsIn(starts, stops))).map(asCall);
+async function unitsIn(starts: Commands, stops: Commands, member?: string) {
+  const steps = await shellStepsIn(starts);
+  const settings = await settingsOf(member, steps);
+  const ofStart = (await spelt([...settings, ...steps])).map(asCall);
+  const ofStop = (await spelt([...settings, ...(await stopStepsIn(starts, stops))])).map(asCall);
   // A stop that starts the unit again only reconfigures it.
   const restarted = unitsStartedBy(ofStop);
   return {
@@ -79,8 +96,8 @@ async function unitsIn(starts: Commands, stops: Commands) {
   };
 }
 
-export async function unitsWrappedBy(starts: Commands, stops: Commands): Promise<string[]> {
-  const { started, stopped } = await unitsIn(starts, stops);
+export async function unitsWrappedBy(starts: Commands, stops: Commands, member?: string): Promise<string[]> {
+  const { started, stopped } = await unitsIn(starts, stops, member);
   return stopped.filter((unit) => started.includes(unit));
 }
 
@@ -90,5 +107,5 @@ export async function unitsNeededBy(starts: Commands, stops: Commands): Promise<
   return stopsAny ? [] : started;
 }
 
-export const enabledUnitsOf = async (starts: Commands, stops: Commands): Promise<string[]> =>
-  startersOf(await unitsWrappedBy(starts, stops));
+export const enabledUnitsOf = async (starts: Commands, stops: Commands, member?: string): Promise<string[]> =>
+  startersOf(await unitsWrappedBy(starts, stops, member));

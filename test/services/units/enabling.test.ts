@@ -107,13 +107,23 @@ test("R15: a unit without a process counts as starting at boot if the unit that 
   await install("wrapped");
   await machine.write(
     "/etc/systemd/system/wrapper.service",
-    "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=systemctl start wrapped\n" +
+    "[Service]\nType=oneshot\nRemainAfterExit=yes\nEnvironment=U=wrapped\nExecStart=systemctl start $U\n" +
       "ExecStopPost=systemctl stop wrapped\n",
   );
   const driver = newDriver();
   const starters = async () => (await driver.ask("boot-starters", { unit: "wrapper.service" })).value;
   assert.deepEqual(await starters(), []);
   await machine.run(["systemctl", "enable", "wrapped"]);
+  assert.deepEqual(await starters(), ["wrapped.service"]);
+  await machine.write(
+    "/run/stack",
+    `#!/bin/bash\nALL=(wrapped)\nfor u in "\${ALL[@]}"; do systemctl "$1" "$u"; done\n`,
+  );
+  await machine.run([
+    "sh",
+    "-c",
+    "sed -i s,systemctl,/run/stack, /etc/systemd/system/wrapper.service; systemctl daemon-reload",
+  ]);
   assert.deepEqual(await starters(), ["wrapped.service"]);
 });
 
@@ -150,3 +160,18 @@ for (const kind of ["script", "unit"])
     assert.equal(await holds(STATUS), false);
     await driver.ask("stop");
   });
+
+test("R15: the trial also finds a unit whose start is still queued", async () => {
+  await install("queued");
+  await machine.write(
+    "/etc/systemd/system/slow.service",
+    "[Unit]\nBefore=queued.service\n[Service]\nType=oneshot\nExecStart=sleep 100\n",
+  );
+  await machine.run(["sh", "-c", "systemctl enable queued; systemctl start --no-block slow"]);
+  // The call waits for a second, so no load hides it.
+  const start = `${START}; timeout 1 systemctl start $(echo queued); :`;
+  const member = await script(start, `${STOP}; systemctl stop $(echo queued)`, STATUS, "hard");
+  const driver = newDriver();
+  assert.match(String((await driver.ask("start", member)).value), /systemctl disable queued/);
+  await driver.ask("stop");
+});
