@@ -92,6 +92,8 @@ export function describeGuestOfJob(command: readonly string[]): string | null {
   if (/(^|\/)systemd-run$/.test(command[0] ?? "") && !command.includes("--scope"))
     return "what systemd-run starts here does not end with the lease; add --scope";
   const step = unendedAmong([command.join(" ")]);
+  // That is refused at its call, or starts nothing.
+  if (/\bdocker[ -]compose (.* )?up\b(?!.* (-\w*d|--detach|--wait)\b)/.test(step ?? "")) return null;
   const [call, rest = ""] =
     /\b(?:docker(?:-compose)?|nerdctl) (?:(?!exec )\S+ )*?(?:run (.*)|start (?:-a|--attach))/.exec(
       step ?? "",

@@ -220,7 +220,7 @@ test("G13: the container of docker run ends when leasehold or its guard is kille
   }
   const restarting = ["lease", "box", "--", `${top}/docker`, "run", "--restart", "always", "db"];
   await assert.rejects(promisify(execFile)(`${top}/leasehold`, restarting), /remove --restart/);
-  const { said } = lease("hidden", "exit; docker compose up db");
+  const { said } = lease("hidden", "exit; docker compose up -d db");
   await until("the warning", () => /what docker runs here does not end with the lease/.test(said()));
 });
 
