@@ -25,6 +25,7 @@ import {
   describeCleanup,
   describeFalseParts,
   describeRootlessPodman,
+  enabledUnitFault,
   groupWithTwinOf,
   type PeerUnits,
   reliesOnGuard,
@@ -164,6 +165,8 @@ export async function withOutlivingChecks(
       // `proofs: any` may have spared its containers these checks.
       const isChecked = isInForce && !(reliesOnGuard(was!) && asksForHardProofs(group));
       const steps = member.type === "command" && !isChecked ? await shellStepsIn([member.command]) : [];
+      const switched = force ? null : await enabledUnitFault(steps);
+      if (switched !== null) refuse(`${member.name}: ${switched}`);
       // Hard proofs wait for the stop command of a unit without a process.
       const servers =
         isChecked || !state ? [] : [state, ...state.parts.values()].filter((each) => !each.endsBy);

@@ -1,4 +1,5 @@
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
+import { startersOf, unitsSwitchedBy } from "../../services/agents/delegation/wrappedunits.ts";
 import { hasOwnGuard } from "../../services/agents/reserved.ts";
 import { lsbProgram } from "../../services/agents/resources/lsb.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
@@ -130,4 +131,15 @@ export const unitsOf = ({ groups }: Pick<ClusterDocument, "groups">): string[] =
 export function workOf(member: MemberSpec): string | null {
   if (member.type === "resource") return member.subject;
   return member.type === "unit" ? member.unit : member.type === "command" ? member.command.join(" ") : null;
+}
+
+/** For the steps of a command. Null also without an answer of systemd. */
+export async function enabledUnitFault(steps: readonly string[]): Promise<string | null> {
+  const [unit] = await unitsSwitchedBy(steps)
+    .then(startersOf)
+    .catch(() => []);
+  return unit === undefined
+    ? null
+    : `it starts and stops what ${unit} also starts at boot, without a lease; disable that, and make the unit a ` +
+        "member, or add --force if each node may run it";
 }

@@ -22,13 +22,10 @@ import { LeaseholdError } from "../../errors.ts";
 import { HARD_PROOFS } from "../../fencing/jeopardy.ts";
 import type { Identity } from "../../identity/identity.ts";
 import { bootNow } from "../../network/kernel/clock.ts";
-import { groupOf } from "../../services/agents/files.ts";
 import { ResourceRecords } from "../../services/agents/resources/records.ts";
-import { foreseenRefusalOf, untriedAmong } from "../../services/agents/resources/untried.ts";
 import { DETOUR, FAILBACK } from "../../services/placement/place.ts";
 import type { HandedOver } from "../../services/types.ts";
 import { list } from "../operations/names.ts";
-import { reliesOnGuard } from "../outliving/units.ts";
 import { unreachedPeers } from "./connections.ts";
 import { type Away, type Move, moveAll, returnsOf } from "./detour.ts";
 import { expectedGap, foreignShare, typicalOf } from "./estimate.ts";
@@ -38,6 +35,7 @@ import { describeForfeit, describeGap, fits, MARGIN } from "./plan.ts";
 import { timeSync } from "./preconditions.ts";
 import { differenceOf, settingsOf } from "./settings.ts";
 import { LEADER_MS, turnOf } from "./turn.ts";
+import { untriedGroupsOf } from "./untriedgroups.ts";
 
 type OwnMeasures = Pick<Readiness, "rehearsal" | "listing">;
 
@@ -148,7 +146,11 @@ async function giveWay(
       "refused",
       `${self} is not ready for the newest revision yet; reload afterwards`,
     );
-  const untried = await untriedGroupsIn(cluster, file.runtime);
+  const specs = services === 0 ? [] : (await documentInForce(cluster)).groups;
+  const untried = await untriedGroupsOf(
+    specs.filter((spec) => held.some(({ name }) => name === spec.name)),
+    file.runtime,
+  );
   const afterMoving = async (moved: typeof held, reason: string): Promise<Unfinished> => ({
     ...UNPLANNED,
     expected,
@@ -175,7 +177,7 @@ async function giveWay(
   return afterMoving(held, describeGap(expected, ttl));
 }
 
-const UNTRIED = "only a new start shows whether the service of a script ends with the lease";
+const UNTRIED = "only a new start shows whether all the work of a member ends with the lease";
 
 const refusalFor = (reason: string, why: string): LeaseholdError =>
   new LeaseholdError(
@@ -222,17 +224,6 @@ async function moveAway(
   if (failure === undefined) return away;
   await moveAll(move, returnsOf(away, self));
   throw refusal(`${failure[0]} cannot move (${failure[1]})`);
-}
-
-/** Their scripts must start anew under this release (G14). Throws if that is known to fail. */
-async function untriedGroupsIn(cluster: ClusterClient, runtime: string): Promise<string[]> {
-  const records = new ResourceRecords(runtime).all();
-  if (records.length === 0) return [];
-  const groups = (await documentInForce(cluster)).groups.filter(reliesOnGuard).map(({ name }) => name);
-  const untried = untriedAmong(records, groups);
-  const why = (await Promise.all(untried.map(foreseenRefusalOf))).find(Boolean);
-  if (why) throw new LeaseholdError("refused", `${why}, and reload again`);
-  return untried.map(({ name }) => groupOf(name));
 }
 
 /** A group that this node keeps from the others (X3). That release tells the cause only by a fixed phrase. */

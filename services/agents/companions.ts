@@ -4,7 +4,7 @@ import { type BootDoubt, bootDoubtOf } from "./delegation/bootguests.ts";
 import { choosesEngine } from "./delegation/engines.ts";
 import { containerNamedBy, isProvenRun, unendedAmong } from "./delegation/namedcontainers.ts";
 import { shellStepsIn, stopStepsIn } from "./delegation/texts.ts";
-import { enabledUnitsOf } from "./delegation/wrappedunits.ts";
+import { startersOf, unitsWrappedBy } from "./delegation/wrappedunits.ts";
 import { type Reached, walkFrom } from "./reach.ts";
 import { hasOwnGuard } from "./reserved.ts";
 import { comesBack, containerStepsAmong } from "./unguarded.ts";
@@ -90,15 +90,18 @@ export async function withCompanions(
   for (const [unit, state] of states) {
     const { unknown: _, ...reach } = walks.get(unit)!;
     const pulled = (state.onlyStarts ?? []).flatMap((each) => others.get(each) ?? []);
-    const wrapped =
-      state.endsBy === undefined ? [] : await enabledUnitsOf(state.starts ?? [], state.stops ?? [], unit);
+    const wrapped = await startersOf(
+      await unitsWrappedBy(state.starts ?? [], state.stops ?? [], [unit, ...state.names]),
+    );
     found.set(unit, {
       state: {
         ...state,
         ...reach,
         bootStarters: [
           ...reach.bootStarters,
-          ...wrapped.filter((each) => !state.parts.has(each) && !hasOwnGuard(each)),
+          ...wrapped.filter(
+            (each) => !state.names.includes(each) && !state.parts.has(each) && !hasOwnGuard(each),
+          ),
         ],
         ...(await delegationsOf(state)),
         bootDoubt: await bootDoubtAbout(state),

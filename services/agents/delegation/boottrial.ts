@@ -8,16 +8,16 @@ import { unitsStartedBy } from "./askedunits.ts";
 import { unitRuns, unitsBegunSince } from "./begununits.ts";
 import { type Call, watchCalls } from "./calls.ts";
 import { trials } from "./resource.ts";
-import { type Commands, describeStarters, startersOf, unitsNeededBy } from "./wrappedunits.ts";
+import { describeStarters, startersOf, withParts } from "./wrappedunits.ts";
 
 /** A link that the start has made itself is gone by then. */
 const UNDONE_MS: Millis = 1000;
+/** A stop may only send a signal. */
+const ENDING_MS: Millis = 3000;
 
 interface Member {
   readonly cgroup: string;
   readonly tag: number;
-  readonly starts: Commands;
-  readonly stops: Commands;
 }
 
 /** Those that run or wait for their start. A task ends by itself. */
@@ -45,15 +45,12 @@ export async function bootUnitsOfStart(member: Member, start: () => Promise<void
   const [before, startedAt] = [unitRuns(), monotonicNow()];
   await start().finally(() => over.abort());
   async function suspects(): Promise<string[]> {
-    const asked = unitsStartedBy(calls);
-    const needed = asked.length === 0 ? [] : await unitsNeededBy(member.starts, member.stops);
+    const asked = await withParts(unitsStartedBy(calls));
     const begun = (await unitsBegunSince(before, asked)).filter(
       (each) => !each.isRestart && !each.isTransient,
     );
     const afterBoot = begun.length > 0 && (await hasBootedBy(startedAt)) ? begun.map(({ unit }) => unit) : [];
-    const first = await ofBootAmong([
-      ...new Set([...asked.filter((unit) => !needed.includes(unit)), ...afterBoot]),
-    ]);
+    const first = await ofBootAmong([...new Set([...asked, ...afterBoot])]);
     if (first.length === 0) return [];
     await wait(UNDONE_MS);
     return ofBootAmong(await lastingAmong(first));
@@ -72,8 +69,10 @@ export async function tryBootUnits(
     // The trial of another member may have ended some.
     const running = await lastingAmong(units);
     await member.stop();
-    const left = await lastingAmong(units);
-    return running.filter((unit) => !left.includes(unit));
+    const endedByNow = () =>
+      lastingAmong(units).then((left) => running.filter((unit) => !left.includes(unit)));
+    if (running.length > 0 && (await endedByNow()).length === 0) await wait(ENDING_MS);
+    return endedByNow();
   });
   const starters = await startersOf(ended);
   if (starters.length > 0) throw wrongHere(describeStarters(starters));

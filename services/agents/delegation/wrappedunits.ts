@@ -1,11 +1,13 @@
 /** A unit that a member starts and stops is its service, so the boot must not start it (R15). */
+
+import { basename } from "node:path";
 import { hasOwnGuard } from "../reserved.ts";
 import { systemctl } from "../systemctl.ts";
 import { isOfBoot, listProperty, paragraphsIn, property } from "../unitstate.ts";
 import { unitsStartedBy } from "./askedunits.ts";
 import { headOf, shellStepsIn, stepsOf, stopStepsIn, textWithin } from "./texts.ts";
 
-export type Commands = readonly (readonly string[])[];
+type Commands = readonly (readonly string[])[];
 
 const PULLED_BY = ["WantedBy", "RequiredBy", "UpheldBy", "BoundBy", "TriggeredBy", "OnSuccessOf"];
 
@@ -27,7 +29,8 @@ export const startersOf = async (units: readonly string[]): Promise<string[]> =>
 ];
 
 export const describeStarters = (starters: readonly string[]): string =>
-  `its service would also start at boot, without a lease; on each node, run: systemctl disable ${starters.join(" ")}`;
+  `its service would also start at boot, without a lease; on each node, run: ` +
+  `systemctl disable --now ${starters.join(" ")}`;
 
 const SETTING = /^\s*(?:\w+ +)?(\w+)(?:=| in )([\w@.:/ -]+|\$1)$/;
 const SOURCED = /(?:^|\s)(?:\.|source) +(\/etc\/[\w./-]+)\s*$/;
@@ -56,13 +59,14 @@ async function spelt(steps: readonly string[]): Promise<string[]> {
   return inOrder();
 }
 
-/** Debian's own controls may run the server of these units without systemd. */
+/** Init scripts and Debian's own controls may run the server of these units without systemd. */
 const asCall = (step: string): string =>
   step
     .replace(
       /\bpg_ctlcluster (?:--?\S+ (?:fast )?)*(\d[\d.]*)[ /-](\w+) (\S+).*/,
       "systemctl $3 postgresql@$1-$2",
     )
+    .replace(/\/etc\/init\.d\/([\w.-]+?)(?:\.sh)? +(\S+).*/, "systemctl $2 $1")
     .replace(/\bapache2?ctl (?:-k )?(?:graceful-)?(\S+)\s*$/, "systemctl $1 apache2");
 
 const asStart = (step: string): string =>
@@ -79,33 +83,54 @@ async function settingsOf(unit: string | undefined, steps: readonly string[]): P
   ].filter((step) => SETTING.test(step) || SOURCED.test(step));
 }
 
-/** By the text of these commands, and of the shell scripts that they name. */
-async function unitsIn(starts: Commands, stops: Commands, member?: string) {
+/** A target or an umbrella stands for the units that start and stop with it. */
+export async function withParts(units: readonly string[]): Promise<string[]> {
+  const all = new Set(units);
+  for (const unit of all) {
+    const text = await systemctl([
+      "show",
+      "--property=Wants,Requires,ConsistsOf,BoundBy,PropagatesStopTo",
+      "--",
+      unit,
+    ]);
+    const stopped = listProperty(text, "ConsistsOf", "BoundBy", "PropagatesStopTo");
+    for (const part of listProperty(text, "Wants", "Requires")) if (stopped.includes(part)) all.add(part);
+  }
+  return [...all];
+}
+
+export const callsIn = async (steps: readonly string[]): Promise<string[]> =>
+  (await spelt(steps)).map(asCall);
+
+/** By the text of these commands, and of the shell scripts that they name. `names` are those of the member's unit. */
+export async function unitsWrappedBy(
+  starts: Commands,
+  stops: Commands,
+  names: readonly string[] = [],
+): Promise<string[]> {
+  if (stops.length === 0) return [];
   const steps = await shellStepsIn(starts);
-  const settings = await settingsOf(member, steps);
-  const ofStart = (await spelt([...settings, ...steps])).map(asCall);
-  const ofStop = (await spelt([...settings, ...(await stopStepsIn(starts, stops))])).map(asCall);
+  const settings = await settingsOf(names[0], steps);
+  const ofStart = await callsIn([...settings, ...steps]);
+  const ofStop = await callsIn([...settings, ...(await stopStepsIn(starts, stops))]);
+  const started = unitsStartedBy(ofStart.map((step) => step.replace(/ \$[1@*](?= |$)/, " start")));
   // A stop that starts the unit again only reconfigures it.
-  const restarted = unitsStartedBy(ofStop);
-  return {
-    started: unitsStartedBy(ofStart.map((step) => step.replace(/ \$[1@*](?= |$)/, " start"))),
-    stopsAny: ofStop.some((step) =>
-      /\b(systemctl|service|invoke-rc\.d)\b.* (stop|disable|kill|\$)|\$\S+ stop /.test(step),
+  const others = [...names, ...unitsStartedBy(ofStop)];
+  return withParts(
+    unitsStartedBy(ofStop.map(asStart)).filter((unit) => started.includes(unit) && !others.includes(unit)),
+  );
+}
+
+export const unitsOfScript = (program: string): Promise<string[]> =>
+  unitsWrappedBy([[program, "start"]], [[program, "stop"]]).then((units) =>
+    units.filter(
+      (unit) => !program.startsWith("/etc/init.d/") || unit !== `${basename(program, ".sh")}.service`,
     ),
-    stopped: unitsStartedBy(ofStop.map(asStart)).filter((unit) => !restarted.includes(unit)),
-  };
-}
+  );
 
-export async function unitsWrappedBy(starts: Commands, stops: Commands, member?: string): Promise<string[]> {
-  const { started, stopped } = await unitsIn(starts, stops, member);
-  return stopped.filter((unit) => started.includes(unit));
+/** A command has one text for both, so this also finds a unit that it only restarts. */
+export async function unitsSwitchedBy(steps: readonly string[]): Promise<string[]> {
+  const calls = await callsIn(steps);
+  const stopped = unitsStartedBy(calls.filter((call) => / stop\b/.test(call)).map(asStart));
+  return withParts(unitsStartedBy(calls).filter((unit) => stopped.includes(unit)));
 }
-
-/** Those that the text starts, if it stops no unit at all. */
-export async function unitsNeededBy(starts: Commands, stops: Commands): Promise<string[]> {
-  const { started, stopsAny } = await unitsIn(starts, stops);
-  return stopsAny ? [] : started;
-}
-
-export const enabledUnitsOf = async (starts: Commands, stops: Commands, member?: string): Promise<string[]> =>
-  startersOf(await unitsWrappedBy(starts, stops, member));

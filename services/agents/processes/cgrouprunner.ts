@@ -169,9 +169,8 @@ export class CgroupRunner implements ServiceRunner {
         // What a unit without a process starts, its stop command ends (G8).
         const isWatched = state?.endsBy === undefined;
         if (isWatched && left === null) return await this.#runWatchedUnit(spec, deadline, service);
-        if (state !== null && left === null) {
-          const { starts = [], stops = [] } = state;
-          const member = { cgroup, tag: tagOf(this.#options.runtimeDirectory, spec.name), starts, stops };
+        if (left === null) {
+          const member = { cgroup, tag: tagOf(this.#options.runtimeDirectory, spec.name) };
           service.bootUnits = await bootUnitsOfStart(member, () =>
             this.#runUnit(spec, deadline, service, false),
           );

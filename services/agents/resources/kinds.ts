@@ -2,7 +2,8 @@
 import { existsSync } from "node:fs";
 import { messageOf } from "../../../errors.ts";
 import type { Resource } from "../../port.ts";
-import { describeStarters, enabledUnitsOf } from "../delegation/wrappedunits.ts";
+import { unitsAtWork } from "../delegation/begununits.ts";
+import { describeStarters, startersOf, unitsOfScript } from "../delegation/wrappedunits.ts";
 import { findProgram } from "../exec.ts";
 import { withMountsElsewhere } from "../storage/agentmounts.ts";
 import { filesystemAgent } from "../storage/filesystem.ts";
@@ -10,11 +11,12 @@ import { needsServer } from "../storage/localfiles.ts";
 import { nfsAgent } from "../storage/nfs.ts";
 import { withVolumeGroupRules } from "../storage/volumegroup.ts";
 import { hasSystemd } from "../systemctl.ts";
-import type { ResourceAgent } from "./agent.ts";
+import type { Operation, ResourceAgent } from "./agent.ts";
 import { withLesserDepths } from "./depths.ts";
 import { lsbAgent, lsbProgram } from "./lsb.ts";
 import { ocfAgent, ocfProgram } from "./ocf.ts";
 import { withPackageUnits } from "./packageunit.ts";
+import { ResourceRecords } from "./records.ts";
 
 const AGENTS: Readonly<Record<Resource["kind"], (resource: Resource) => ResourceAgent>> = {
   ocf: (resource) =>
@@ -34,6 +36,23 @@ export const programOf = ({ kind, subject }: Resource): string =>
 export const mayWrapUnits = ({ kind, subject }: Resource): boolean =>
   hasSystemd() && (kind === "lsb" || (kind === "ocf" && !subject.startsWith("heartbeat:")));
 
+async function whyRunsWithoutLease(
+  program: string,
+  { runtimeDirectory, name }: Operation,
+): Promise<string | null> {
+  const units = await unitsOfScript(program);
+  if (units.length === 0) return null;
+  const starters = await startersOf(units);
+  if (starters.length > 0) return describeStarters(starters);
+  const active = (await unitsAtWork(units, new Map())).filter(({ state }) => state?.active === "active");
+  const records = new ResourceRecords(runtimeDirectory);
+  const asked = records.all().flatMap(({ askedUnits = [] }) => askedUnits);
+  const strays = active.flatMap(({ unit }) => (asked.includes(unit) ? [] : unit));
+  return strays.length === 0 || records.get(name) !== undefined
+    ? null
+    : `its service runs here without a lease; run: systemctl stop ${strays.join(" ")}`;
+}
+
 function withWrappedUnits(resource: Resource, agent: ResourceAgent): ResourceAgent {
   if (!mayWrapUnits(resource)) return agent;
   const program = programOf(resource);
@@ -43,8 +62,7 @@ function withWrappedUnits(resource: Resource, agent: ResourceAgent): ResourceAge
       const other = (await agent.objection?.(operation)) ?? null;
       if (other !== null) return other;
       // The next probe asks again.
-      const starters = await enabledUnitsOf([[program, "start"]], [[program, "stop"]]).catch(() => []);
-      return starters.length === 0 ? null : describeStarters(starters);
+      return whyRunsWithoutLease(program, operation).catch(() => null);
     },
   };
 }

@@ -19,7 +19,7 @@ import { notedMount } from "../storage/ownmount.ts";
 import { thaw } from "../storage/preparations.ts";
 import { emptyMember, scopesOf, tagOf } from "../tags.ts";
 import { type Health, works } from "./agent.ts";
-import { agentOf, mayWrapUnits, missingAgent, programOf } from "./kinds.ts";
+import { agentOf, mayWrapUnits, missingAgent } from "./kinds.ts";
 import { lsbProgram } from "./lsb.ts";
 import { hasLeftovers, type OperationDeps, operate } from "./operations.ts";
 import type { ResourceRecord, ResourceRecords } from "./records.ts";
@@ -138,10 +138,8 @@ export async function startResource(
     }
   };
   try {
-    if (mayWrapUnits(spec)) {
-      const member = { ...trial, starts: [[programOf(spec), "start"]], stops: [[programOf(spec), "stop"]] };
-      await tryBootUnits(trial, await bootUnitsOfStart(member, judgedStart));
-    } else await judgedStart();
+    if (mayWrapUnits(spec)) await tryBootUnits(trial, await bootUnitsOfStart(trial, judgedStart));
+    else await judgedStart();
   } catch (error) {
     if (deps.records.get(name) !== undefined && isLasting(causeOf(error))) record("refused");
     // The probe that follows may fail.
@@ -169,7 +167,9 @@ export function whyUnguarded(
 ): string | null {
   const record = deps.records.get(name);
   if (record === undefined || !reliesOnGuard) return null;
-  if (record.mayHaveUnit) return "its group no longer has hard proofs, so it must start under its guard";
+  // 0.5.0 has not looked.
+  if (record.mayHaveUnit ?? mayWrapUnits(record.spec))
+    return "its group no longer has hard proofs, so it must start under its guard";
   const programs = programsIn(cgroupsOf(deps, name));
   const stray = strayOf(record.programs ?? {}, programs);
   if (stray !== null)

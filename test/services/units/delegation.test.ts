@@ -407,4 +407,5 @@ test("G14: a script of 0.5.0 that relies on its guard must start anew, and its t
   assert.deepEqual([await refusals(own), await refusals({ ...own, hard: true })], [[null], []]);
   await machine.run(["systemctl", "start", "demo"]);
   assert.match(String(await refusals(await script(...DELEGATING))), INSTEAD);
+  assert.deepEqual(await refusals(command("systemctl start demo; sleep 9")), ["demo.service"]);
 });

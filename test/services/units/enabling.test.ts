@@ -66,6 +66,10 @@ test("G14: a unit without a process enables no other, and leaves the machine's o
 
 test("R15: a node is unfit for a script that starts and stops an enabled unit", async () => {
   await install("packaged");
+  await machine.write(
+    "/etc/systemd/system/whole.target",
+    "[Unit]\nWants=packaged.service\nPropagatesStopTo=packaged.service\n",
+  );
   await machine.write("/etc/packaged", 'OWN="packaged"\n');
   await machine.run(["mv", "/run/packaged.service", "/etc/systemd/system"]);
   await machine.run(["systemctl", "enable", "packaged"]);
@@ -76,13 +80,20 @@ test("R15: a node is unfit for a script that starts and stops an enabled unit", 
     ["systemctl start packaged", "systemctl stop packaged.service"],
     ["for u in packaged-too; do systemctl start $u; done", "C=/bin/systemctl; $C stop packaged-too"],
     ["A=packaged; for u in $A; do systemctl $1 $u; done", ". /etc/packaged; systemctl stop $OWN"],
+    ["/etc/init.d/packaged start", "/etc/init.d/packaged stop"],
+    ["systemctl start whole.target", "systemctl stop whole.target"],
     ["service packaged $1", 'U=packaged; service "$U" "$1"'],
   ] as const)
-    assert.match(await found(start, stop), /unfit.*run: systemctl disable packaged/);
+    assert.match(await found(start, stop), /unfit.*run: systemctl disable --now packaged/);
   const again = "systemctl stop packaged; systemctl start packaged";
   assert.deepEqual(
     [await found("systemctl start packaged", ":"), await found(again, again)],
     ["null", "null"],
+  );
+  await machine.run(["sh", "-c", "systemctl disable packaged; systemctl start packaged"]);
+  assert.match(
+    await found("systemctl start packaged", "systemctl stop packaged"),
+    /unfit.*systemctl stop packaged/,
   );
 });
 
@@ -92,7 +103,7 @@ test("R15: its start finds such a unit that no text names, and spares one that i
   await machine.run(["sh", "-c", "systemctl enable site.target; systemctl add-wants site.target hidden"]);
   const [driver, start] = [newDriver(), `${START}; systemctl start $(echo hidden)`];
   const own = await script(start, `${STOP}; systemctl stop $(echo hidden)`, STATUS, "hard");
-  assert.match(String((await driver.ask("start", own)).value), /run: systemctl disable hidden/);
+  assert.match(String((await driver.ask("start", own)).value), /run: systemctl disable --now hidden/);
   assert.equal(await holds("systemctl is-active hidden"), false);
   await driver.ask("stop");
   assert.equal((await driver.ask("start", await script(start, STOP, STATUS, "hard"))).ok, true);
@@ -135,7 +146,7 @@ test("R15: so does a script's unit that an enabled timer starts, or that pg_ctlc
   const member = await script("pg_ctlcluster 9 a start", "pg_ctlcluster -m fast 9 a stop", STATUS, "hard");
   assert.match(
     JSON.stringify((await newDriver().ask("probe", member)).value),
-    /systemctl disable late.timer/,
+    /systemctl disable --now late.timer/,
   );
 });
 
@@ -156,7 +167,10 @@ for (const kind of ["script", "unit"])
     assert.equal((await started(":")).ok, true);
     assert.ok(await holds(STATUS));
     await driver.ask("stop");
-    assert.match(String((await started(call("stop"))).value), new RegExp(`systemctl disable of-${kind}`));
+    assert.match(
+      String((await started(call("stop"))).value),
+      new RegExp(`systemctl disable --now of-${kind}`),
+    );
     assert.equal(await holds(STATUS), false);
     await driver.ask("stop");
   });
@@ -172,6 +186,22 @@ test("R15: the trial also finds a unit whose start is still queued", async () =>
   const start = `${START}; timeout 1 systemctl start $(echo queued); :`;
   const member = await script(start, `${STOP}; systemctl stop $(echo queued)`, STATUS, "hard");
   const driver = newDriver();
-  assert.match(String((await driver.ask("start", member)).value), /systemctl disable queued/);
+  assert.match(String((await driver.ask("start", member)).value), /systemctl disable --now queued/);
   await driver.ask("stop");
+});
+
+test("R15: a server's unit and a command do not start and stop an enabled unit either", async () => {
+  await install("beside");
+  await machine.write(
+    "/etc/systemd/system/front.service",
+    "[Service]\nExecStartPre=systemctl start beside\nExecStart=sleep 9\nExecStopPost=systemctl stop beside\n",
+  );
+  const driver = newDriver();
+  assert.equal((await driver.ask("switched", { unit: "beside" })).value, null);
+  await machine.run(["systemctl", "enable", "beside"]);
+  assert.match(
+    String((await driver.ask("switched", { unit: "beside" })).value),
+    /beside.service also starts at boot/,
+  );
+  assert.deepEqual((await driver.ask("boot-starters", { unit: "front.service" })).value, ["beside.service"]);
 });

@@ -4,10 +4,11 @@
  */
 import { existsSync } from "node:fs";
 import { createInterface } from "node:readline";
+import { enabledUnitFault } from "../../../daemon/outliving/units.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { activatorsOf } from "../../../services/agents/activators.ts";
 import { describeBlockedJobs } from "../../../services/agents/blockedunits.ts";
-import { foreseenRefusalOf, untriedAmong } from "../../../services/agents/resources/untried.ts";
+import { foreseenRefusalOf, untriedAmong, workOutside } from "../../../services/agents/resources/untried.ts";
 import { neededMountStepOf, unitStatesWithMounts } from "../../../services/agents/storage/unitmounts.ts";
 import { foreignUnit, unitState } from "../../../services/agents/unit.ts";
 import type { ServiceSpec } from "../../../services/port.ts";
@@ -39,6 +40,7 @@ interface Order {
     | "probe"
     | "jobs"
     | "untried"
+    | "switched"
     | "boot-starters"
     | "mounts"
     | "arms"
@@ -128,7 +130,10 @@ async function obey(order: Order): Promise<unknown> {
       return order.spec?.type === "resource" && describeBlockedJobs([order.spec]);
     case "boot-starters":
       return (await unitStatesWithMounts([order.unit ?? ""])).get(order.unit ?? "")?.bootStarters;
+    case "switched":
+      return enabledUnitFault(["stop", "start"].map((verb) => `systemctl ${verb} ${order.unit}`));
     case "untried": {
+      if (order.spec?.type === "command") return workOutside([order.spec.command]);
       const records =
         order.spec?.type === "resource" ? [{ spec: order.spec, marks: {}, phase: "up" as const }] : [];
       return Promise.all(untriedAmong(records, order.hard ? [] : ["group"]).map(foreseenRefusalOf));
