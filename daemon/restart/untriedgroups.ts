@@ -25,7 +25,7 @@ async function requireNoWorkOutside(held: readonly GroupSpec[]): Promise<void> {
       if (work.length > 0)
         throw new LeaseholdError(
           "refused",
-          `${name}.${member.name} may have work in ${work.join(" ")}, which the running daemon cannot end; run ` +
+          `the group ${name} may have work in ${work.join(" ")}, which the running daemon cannot end; run ` +
             `\`leasehold stop ${name}\`, end that work by \`systemctl stop\`, and start the group after the upgrade`,
         );
     }

@@ -2,7 +2,7 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { wrongHere } from "../../resources.ts";
-import { hasBootedBy } from "../systemctl.ts";
+import { hasBootedBy, systemctl } from "../systemctl.ts";
 import { monotonicNow, unitStates } from "../unit.ts";
 import { unitsStartedBy } from "./askedunits.ts";
 import { unitRuns, unitsBegunSince } from "./begununits.ts";
@@ -76,5 +76,7 @@ export async function tryBootUnits(
   });
   const starters = await startersOf(ended);
   if (starters.length > 0) throw wrongHere(describeStarters(starters));
+  // The trial must not use up their StartLimitBurst=.
+  await systemctl(["reset-failed", "--", ...units]).catch(() => {});
   await member.start();
 }

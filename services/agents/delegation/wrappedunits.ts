@@ -29,7 +29,7 @@ export const startersOf = async (units: readonly string[]): Promise<string[]> =>
 ];
 
 export const describeStarters = (starters: readonly string[]): string =>
-  `its service would also start at boot, without a lease; on each node, run: ` +
+  "its service would also start at boot, without a lease; on each node, run: " +
   `systemctl disable --now ${starters.join(" ")}`;
 
 const SETTING = /^\s*(?:\w+ +)?(\w+)(?:=| in )([\w@.:/ -]+|\$1)$/;
@@ -114,19 +114,19 @@ export async function unitsWrappedBy(
   const ofStart = await callsIn([...settings, ...steps]);
   const ofStop = await callsIn([...settings, ...(await stopStepsIn(starts, stops))]);
   const started = unitsStartedBy(ofStart.map((step) => step.replace(/ \$[1@*](?= |$)/, " start")));
+  // An instance such as apache2@shop calls the same control as the plain unit.
+  const own = names.flatMap((name) => [name, name.replace(/@.*\./, ".")]);
   // A stop that starts the unit again only reconfigures it.
-  const others = [...names, ...unitsStartedBy(ofStop)];
+  const others = [...own, ...unitsStartedBy(ofStop)];
   return withParts(
     unitsStartedBy(ofStop.map(asStart)).filter((unit) => started.includes(unit) && !others.includes(unit)),
   );
 }
 
-export const unitsOfScript = (program: string): Promise<string[]> =>
-  unitsWrappedBy([[program, "start"]], [[program, "stop"]]).then((units) =>
-    units.filter(
-      (unit) => !program.startsWith("/etc/init.d/") || unit !== `${basename(program, ".sh")}.service`,
-    ),
-  );
+export function unitsOfScript(program: string): Promise<string[]> {
+  const own = program.startsWith("/etc/init.d/") ? [`${basename(program, ".sh")}.service`] : [];
+  return unitsWrappedBy([[program, "start"]], [[program, "stop"]], own);
+}
 
 /** A command has one text for both, so this also finds a unit that it only restarts. */
 export async function unitsSwitchedBy(steps: readonly string[]): Promise<string[]> {
