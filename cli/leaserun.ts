@@ -78,9 +78,7 @@ export async function runWithLease(run: LeaseRun): Promise<number> {
     wait: run.wait,
     note: run.note,
     signal: interrupt.signal,
-    onWaiting: reportOutage((why) =>
-      say("waiting", `still waiting; no node can grant ${run.name}: ${why}`),
-    ),
+    onWaiting: reportOutage((why) => say("waiting", `still waiting; no node can grant ${run.name}: ${why}`)),
   });
   for (const signal of FORWARDED) process.removeListener(signal, giveUp);
   if (run.json) say("held", `${run.name} is held`, lease.token.toString());
