@@ -1,6 +1,7 @@
 /** Joins the runners of processes and of resources into the one that the daemon uses. */
 import type { Millis } from "../consensus/core/types.ts";
 import { keepBlocksOf } from "./agents/blockedunits.ts";
+import { startedUnitsIn } from "./agents/delegation/startedunits.ts";
 import { groupOf } from "./agents/files.ts";
 import { ServiceOutputs } from "./agents/output.ts";
 import { CgroupRunner, type RunnerOptions } from "./agents/processes/cgrouprunner.ts";
@@ -38,6 +39,8 @@ export interface Runner extends ServiceRunner, Pick<ResourceRunner, "probe" | "r
   readonly foreignUnits: (units: readonly string[], hasDisk?: boolean) => Promise<Record<string, string[]>>;
   /** Processes that services, even stopped ones, have started outside the guarded cgroups. */
   outsiders(): Promise<UnguardedProcess[]>;
+  /** The units that each running member has systemd start. */
+  readonly startedUnits: () => [string, string[]][];
   /** Calls back when a unit whose exit was reported runs again under the same guard. */
   onReturn(listener: (name: string) => void): void;
   close(): void;
@@ -102,6 +105,7 @@ export function createRunner(
       );
     },
     outsiders: () => places.outsiders(),
+    startedUnits: () => startedUnitsIn(options.runtimeDirectory),
     onReturn: (listener) => processes.onReturn(listener),
     close: () => {
       unnamed.close();

@@ -31,6 +31,7 @@ import { ResourceProbes } from "../resources/probes.ts";
 import { followSoughtDisks } from "../resources/soughtdisks.ts";
 import { disksTakenFrom } from "../resources/takendisks.ts";
 import type { Inheritance } from "../restart/nextprocess.ts";
+import { type BootUnitsDeps, watchBootUnits } from "./bootunits.ts";
 import { type FenceableDeps, watchFenceable } from "./fenceable.ts";
 import { reservationsOf, startPatrol } from "./foreign.ts";
 import type { OwnAddresses } from "./ownedaddresses.ts";
@@ -79,13 +80,14 @@ interface View {
   readonly ledger: Ledger;
   /** The deadline of this node's session, without jeopardy. */
   readonly validUntil: () => Millis;
+  readonly calls: BootUnitsDeps["calls"];
   readonly heeds: FenceableDeps["heeds"];
 }
 
 /** Starts the scans, and gives their findings to the holder. */
 export async function patrol(
   file: NodeFile,
-  { document, ledger, validUntil, heeds }: View,
+  { document, ledger, validUntil, heeds, calls }: View,
   thread: Pick<MachineThread, "call" | "onRestart">,
   ours: OwnAddresses,
   watched: () => Iterable<string>,
@@ -239,6 +241,13 @@ export async function patrol(
     report();
   };
   const outsiders = watchUnguarded({ outsiders: () => thread.call("outsiders") }, foundBy("unguarded"));
+  const bootUnits = watchBootUnits({
+    calls,
+    nodes: () => document().nodes,
+    startedUnits: () => thread.call("startedUnits"),
+    enabledAmong: (units) => thread.call("enabledAmong", units),
+    found: foundBy("boot"),
+  });
   const fenceable = await watchFenceable({
     self: file.node,
     document,
@@ -268,6 +277,7 @@ export async function patrol(
       reserved.close();
       probes.close();
       outsiders.close();
+      bootUnits.close();
       block.close();
     },
   };

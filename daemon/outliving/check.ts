@@ -165,8 +165,9 @@ export async function withOutlivingChecks(
       // `proofs: any` may have spared its containers these checks.
       const isChecked = isInForce && !(reliesOnGuard(was!) && asksForHardProofs(group));
       const steps = member.type === "command" && !isChecked ? await shellStepsIn([member.command]) : [];
-      const switched = force ? null : await enabledUnitFault(steps);
-      if (switched !== null) refuse(`${member.name}: ${switched}`);
+      const isJudged = force || isInForce || state?.bootStarters?.length;
+      const enabled = isJudged ? null : await enabledUnitFault(member, state);
+      if (enabled !== null) refuse(`${member.name}: ${enabled}`);
       // Hard proofs wait for the stop command of a unit without a process.
       const servers =
         isChecked || !state ? [] : [state, ...state.parts.values()].filter((each) => !each.endsBy);

@@ -1,7 +1,11 @@
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
-import { startersOf, unitsSwitchedBy } from "../../services/agents/delegation/wrappedunits.ts";
+import { unitsStartedBy } from "../../services/agents/delegation/askedunits.ts";
+import { enabledAmong } from "../../services/agents/delegation/startedunits.ts";
+import { callsOfStart } from "../../services/agents/delegation/wrappedunits.ts";
 import { hasOwnGuard } from "../../services/agents/reserved.ts";
+import { mayWrapUnits, programOf } from "../../services/agents/resources/kinds.ts";
 import { lsbProgram } from "../../services/agents/resources/lsb.ts";
+import { packageUnitsOf } from "../../services/agents/resources/packageunit.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
 import { CONNECTION } from "../../services/agents/unitstate.ts";
 
@@ -133,13 +137,24 @@ export function workOf(member: MemberSpec): string | null {
   return member.type === "unit" ? member.unit : member.type === "command" ? member.command.join(" ") : null;
 }
 
-/** For the steps of a command. Null also without an answer of systemd. */
-export async function enabledUnitFault(steps: readonly string[]): Promise<string | null> {
-  const [unit] = await unitsSwitchedBy(steps)
-    .then(startersOf)
+export const IF_ONLY_NEEDED = "If it only needs that unit, remove the call, or write try-restart";
+
+function startCallsOf(member: MemberSpec, state: UnitState | undefined): Promise<string[]> {
+  if (member.type === "command") return callsOfStart([member.command]);
+  if (member.type === "resource" && mayWrapUnits(member)) return callsOfStart([[programOf(member), "start"]]);
+  // Without a stop command, a unit cannot end another, which is then the machine's.
+  return callsOfStart(state?.stops?.length ? (state.starts ?? []) : [], state?.names[0]);
+}
+
+/** No text shows whether a stop ends that unit, so each start counts. Without an answer, the holder reports it. */
+export async function enabledUnitFault(member: MemberSpec, state?: UnitState): Promise<string | null> {
+  // The node is unfit while the script's own unit is enabled.
+  const own = member.type === "resource" ? packageUnitsOf(member).map((unit) => `${unit}.service`) : [];
+  const enabled = await startCallsOf(member, state)
+    .then((calls) => enabledAmong(unitsStartedBy(calls).filter((unit) => !own.includes(unit))))
     .catch(() => []);
-  return unit === undefined
+  return enabled.length === 0
     ? null
-    : `it starts and stops what ${unit} also starts at boot, without a lease; disable that, and make the unit a ` +
-        "member, or add --force if each node may run it";
+    : "it starts a unit that also starts at boot, without a lease. If that is its service, run on each node: " +
+        `systemctl disable --now ${enabled.join(" ")}. ${IF_ONLY_NEEDED}, or add --force`;
 }

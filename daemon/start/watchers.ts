@@ -56,6 +56,7 @@ export async function startWatchers(deps: StartDeps, opened: Opened, parts: Node
     {
       document,
       ledger: replica.ledger,
+      calls: opened.transports.calls,
       validUntil: () => replica.confirmedUntil,
       heeds: (device, isHeeded) =>
         void parts.fencing.findings.note(

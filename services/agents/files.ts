@@ -25,12 +25,15 @@ export interface ServiceFiles {
   readonly runs: string;
   /** The containers that its calls have named. */
   readonly containers: string;
+  /** The units that it has systemd start, a line each. */
+  readonly startedUnits: string;
   /** The identity of the main process. */
   readonly main: string;
   /** The named pipe for stdout and stderr. */
   readonly output: string;
 }
 
+export const STARTED_UNITS = ".started-units";
 export const CONTAINERS = ".containers";
 /** After that file's name: the list for the guard, with `ENGINE NAME-OR-ID PID` in each line. */
 export const FOR_GUARD = "-guarded";
@@ -53,6 +56,7 @@ export function filesOf(folder: string, name: string): ServiceFiles {
     direct: `${path}.direct`,
     runs: `${path}.runs`,
     containers: path + CONTAINERS,
+    startedUnits: path + STARTED_UNITS,
     main: `${path}.main`,
     output: `${path}.output`,
   };

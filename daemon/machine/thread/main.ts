@@ -14,6 +14,7 @@ import { ProvisionalAddresses } from "../../../network/provisional.ts";
 import { Upkeep } from "../../../network/upkeep/upkeep.ts";
 import { activatorsOf } from "../../../services/agents/activators.ts";
 import { createCheckRunner } from "../../../services/agents/checkrunner.ts";
+import { cachedEnabledAmong } from "../../../services/agents/delegation/startedunits.ts";
 import { unitStatesWithMounts } from "../../../services/agents/storage/unitmounts.ts";
 import { createRunner } from "../../../services/runner.ts";
 import type { HolderEvent } from "../../../services/types.ts";
@@ -137,6 +138,8 @@ function open(
     reorder: order.came,
     unitStates: unitStatesWithMounts,
     activatorsOf,
+    startedUnits: runner.startedUnits,
+    enabledAmong: cachedEnabledAmong(),
     prepare: (ip) => machine.prepare(ip),
     ownersOf: (ips, neighbours) => machine.ownersOf(ips, neighbours),
   };

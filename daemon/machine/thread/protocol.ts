@@ -38,6 +38,8 @@ export interface MachineCalls
   readonly poll: PolledInterfaces["poll"];
   readonly unitStates: typeof unitStates;
   readonly activatorsOf: typeof activatorsOf;
+  startedUnits(): [string, string[]][];
+  enabledAmong(units: readonly string[]): Promise<string[]>;
   orderPort(): number;
   reorder(iface: string, ip: string): void | Promise<void>;
   prepare(ip: string): void;

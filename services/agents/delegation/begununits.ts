@@ -1,5 +1,5 @@
 /** The units that have begun while a member started. The member may have asked systemd for them (G14). */
-import { existsSync, readdirSync, readlinkSync } from "node:fs";
+import { existsSync, lstatSync, readdirSync, readlinkSync } from "node:fs";
 import { join } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { hasOwnGuard } from "../reserved.ts";
@@ -40,6 +40,12 @@ export function unitRuns(): UnitRuns {
   }
   return runs;
 }
+
+/** By the wall clock. Undefined unless the unit runs. */
+export const beginningOf = (unit: string): number | undefined =>
+  lstatSync(unit.endsWith(".service") ? join(RUNS, RUN_PREFIX + unit) : join(TRANSIENT, unit), {
+    throwIfNoEntry: false,
+  })?.mtimeMs;
 
 /** Logins come and go at any time. A member's own session is under its guard, and has a unit that orders it. */
 const isLogin = (unit: string): boolean =>

@@ -79,6 +79,8 @@ export interface Enabler {
   readonly lasts: Millis;
   /** Then only a link of the call itself counts, or an operator could never enable that unit. */
   readonly repeatsCalls: boolean;
+  /** Gets each call that counts. */
+  called(line: string): void;
   warn(text: string): void;
 }
 
@@ -109,10 +111,11 @@ export async function watchEnabling(member: Enabler, over: AbortSignal): Promise
   }
   const listener = (call: Call): void => {
     const names = unitsNamedBy(call.words);
-    if (names.length > 0 && call.phase !== "stop" && bootNow() < until)
-      undo(names, call).catch((error) =>
-        member.warn(`what it has enabled may start at boot (${call.words.join(" ")}): ${messageOf(error)}`),
-      );
+    if (names.length === 0 || call.phase === "stop" || bootNow() >= until) return;
+    member.called(call.words.join(" "));
+    undo(names, call).catch((error) =>
+      member.warn(`what it has enabled may start at boot (${call.words.join(" ")}): ${messageOf(error)}`),
+    );
   };
   await Promise.all(
     member.cgroups.map((cgroup) => watchCalls(cgroup, { tag: member.tag, youth: 0, until, listener }, over)),

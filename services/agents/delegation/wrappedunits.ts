@@ -99,8 +99,21 @@ export async function withParts(units: readonly string[]): Promise<string[]> {
   return [...all];
 }
 
-export const callsIn = async (steps: readonly string[]): Promise<string[]> =>
-  (await spelt(steps)).map(asCall);
+const callsIn = async (steps: readonly string[]): Promise<string[]> => (await spelt(steps)).map(asCall);
+
+/** Such a call is for another systemd. */
+const ELSEWHERE = /(^|[\s/])(ssh|docker|podman|lxc\S*|incus|nsenter|machinectl) .*\b(systemctl|service) /;
+
+/** The steps of these start commands and of their shell scripts, with variables and arguments filled in. */
+export async function callsOfStart(starts: Commands, unit?: string): Promise<string[]> {
+  const steps = await shellStepsIn(starts);
+  const calls = await callsIn([...(await settingsOf(unit, steps)), ...steps]);
+  // An instance such as apache2@shop calls the same control as the plain unit.
+  const plain = unit?.replace(/@.*\./, ".");
+  return calls
+    .map((call) => call.replace(/ \$[1@*](?= |$)/, " start"))
+    .filter((call) => !ELSEWHERE.test(call) && unitsStartedBy([call]).join() !== plain);
+}
 
 /** By the text of these commands, and of the shell scripts that they name. `names` are those of the member's unit. */
 export async function unitsWrappedBy(
@@ -109,15 +122,12 @@ export async function unitsWrappedBy(
   names: readonly string[] = [],
 ): Promise<string[]> {
   if (stops.length === 0) return [];
-  const steps = await shellStepsIn(starts);
-  const settings = await settingsOf(names[0], steps);
-  const ofStart = await callsIn([...settings, ...steps]);
-  const ofStop = await callsIn([...settings, ...(await stopStepsIn(starts, stops))]);
-  const started = unitsStartedBy(ofStart.map((step) => step.replace(/ \$[1@*](?= |$)/, " start")));
-  // An instance such as apache2@shop calls the same control as the plain unit.
-  const own = names.flatMap((name) => [name, name.replace(/@.*\./, ".")]);
+  const started = unitsStartedBy(await callsOfStart(starts, names[0]));
+  if (started.length === 0) return [];
+  const steps = await stopStepsIn(starts, stops);
+  const ofStop = await callsIn([...(await settingsOf(names[0], steps)), ...steps]);
   // A stop that starts the unit again only reconfigures it.
-  const others = [...own, ...unitsStartedBy(ofStop)];
+  const others = [...names, ...unitsStartedBy(ofStop)];
   return withParts(
     unitsStartedBy(ofStop.map(asStart)).filter((unit) => started.includes(unit) && !others.includes(unit)),
   );
@@ -126,11 +136,4 @@ export async function unitsWrappedBy(
 export function unitsOfScript(program: string): Promise<string[]> {
   const own = program.startsWith("/etc/init.d/") ? [`${basename(program, ".sh")}.service`] : [];
   return unitsWrappedBy([[program, "start"]], [[program, "stop"]], own);
-}
-
-/** A command has one text for both, so this also finds a unit that it only restarts. */
-export async function unitsSwitchedBy(steps: readonly string[]): Promise<string[]> {
-  const calls = await callsIn(steps);
-  const stopped = unitsStartedBy(calls.filter((call) => / stop\b/.test(call)).map(asStart));
-  return withParts(unitsStartedBy(calls).filter((unit) => stopped.includes(unit)));
 }

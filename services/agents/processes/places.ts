@@ -85,6 +85,7 @@ export class ServicePlaces {
   /** Call when the service's cgroups are empty. `place` is that of a unit. */
   forget(name: string, place: UnitCgroup | undefined): void {
     for (const end of [FOR_GUARD, ""]) rmSync(this.files(name).containers + end, { force: true });
+    rmSync(this.files(name).startedUnits, { force: true });
     if (place === undefined) {
       removeCgroup(this.cgroups(name)[0]);
       forgetMain(this.files(name).main);

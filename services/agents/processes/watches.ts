@@ -6,9 +6,12 @@ import { ContainerWatch, containersNamedBy } from "../delegation/containerwatch.
 import { watchEnabling } from "../delegation/enabledunits.ts";
 import { laterGuestIn } from "../delegation/laterguests.ts";
 import { SessionWatch } from "../delegation/sessions.ts";
+import { noteStartedUnits } from "../delegation/startedunits.ts";
+import { callsOfStart } from "../delegation/wrappedunits.ts";
 import type { EscapeWatch } from "../escapewatch.ts";
 import { recallMain } from "../exec.ts";
 import { groupOf } from "../files.ts";
+import { hasSystemd } from "../systemctl.ts";
 import { tagOf } from "../tags.ts";
 import { type UnitState, unitState } from "../unit.ts";
 import type { RunnerOptions } from "./cgrouprunner.ts";
@@ -70,7 +73,15 @@ export class ServiceWatches {
     if ((spec.type === "resource" && isStorage(spec)) || (isAdopted && type !== "command")) return;
     const over = new AbortController();
     service.unwatch.push(() => over.abort());
+    const note = (calls: readonly string[]): void => {
+      if (!over.signal.aborted) noteStartedUnits(this.#options.runtimeDirectory, name, calls);
+    };
+    // A script may skip its call while the unit runs. If its text cannot be read, the calls themselves remain.
+    const starts =
+      spec.type === "command" ? [spec.command] : service.callers.flatMap(({ starts = [] }) => starts);
+    if (hasSystemd()) void callsOfStart(starts, service.callers[0]?.names[0]).then(note, () => {});
     const member = {
+      called: (line: string) => note([line]),
       cgroups: service.cgroups,
       tag: tagOf(this.#options.runtimeDirectory, name),
       lasts: { command: Number.POSITIVE_INFINITY, unit: startTimeout, resource: 2 * startTimeout }[type],

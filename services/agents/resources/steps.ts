@@ -12,6 +12,8 @@ import type { Monitors } from "../delegation/command.ts";
 import { watchEnabling } from "../delegation/enabledunits.ts";
 import { requestsNoted, stopLeftUnits, watchRequests } from "../delegation/requests.ts";
 import { refuse, suspectsOfStart, tryProcesses, trySuspects } from "../delegation/resource.ts";
+import { noteStartedUnits } from "../delegation/startedunits.ts";
+import { callsOfStart } from "../delegation/wrappedunits.ts";
 import { groupOf } from "../files.ts";
 import { bootId } from "../storage/kernelfiles.ts";
 import type { MountPoints } from "../storage/mountpoints.ts";
@@ -19,7 +21,7 @@ import { notedMount } from "../storage/ownmount.ts";
 import { thaw } from "../storage/preparations.ts";
 import { emptyMember, scopesOf, tagOf } from "../tags.ts";
 import { type Health, works } from "./agent.ts";
-import { agentOf, mayWrapUnits, missingAgent } from "./kinds.ts";
+import { agentOf, mayWrapUnits, missingAgent, programOf } from "./kinds.ts";
 import { lsbProgram } from "./lsb.ts";
 import { hasLeftovers, type OperationDeps, operate } from "./operations.ts";
 import type { ResourceRecord, ResourceRecords } from "./records.ts";
@@ -68,7 +70,8 @@ export function watchMonitors(deps: StepDeps, spec: ResourceSpec, { cgroup, over
   const { name } = spec;
   const caller = { name, cgroup, tag: 0, warn: (text: string) => deps.onTrouble(name, text) };
   const lasts = Number.POSITIVE_INFINITY;
-  void watchEnabling({ ...caller, cgroups: [cgroup], lasts, repeatsCalls: true }, over);
+  const called = (line: string) => noteStartedUnits(deps.runtimeDirectory, name, [line]);
+  void watchEnabling({ ...caller, called, cgroups: [cgroup], lasts, repeatsCalls: true }, over);
   if (spec.reliesOnGuard) return;
   watchRequests(caller, lasts, unitsOfOthers(deps, name), over, (units) => {
     if (units.length > 0) noteRequest(deps, name, units);
@@ -138,8 +141,10 @@ export async function startResource(
     }
   };
   try {
-    if (mayWrapUnits(spec)) await tryBootUnits(trial, await bootUnitsOfStart(trial, judgedStart));
-    else await judgedStart();
+    if (mayWrapUnits(spec)) {
+      await tryBootUnits(trial, await bootUnitsOfStart(trial, judgedStart));
+      noteStartedUnits(deps.runtimeDirectory, name, await callsOfStart([[programOf(spec), "start"]]));
+    } else await judgedStart();
   } catch (error) {
     if (deps.records.get(name) !== undefined && isLasting(causeOf(error))) record("refused");
     // The probe that follows may fail.

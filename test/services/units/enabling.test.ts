@@ -197,11 +197,55 @@ test("R15: a server's unit and a command do not start and stop an enabled unit e
     "[Service]\nExecStartPre=systemctl start beside\nExecStart=sleep 9\nExecStopPost=systemctl stop beside\n",
   );
   const driver = newDriver();
-  assert.equal((await driver.ask("switched", { unit: "beside" })).value, null);
+  const member = '{name: c, command: [sh, -c, "systemctl start beside; sleep 9"]}';
+  assert.equal((await driver.ask("enabled-fault", { member })).value, null);
   await machine.run(["systemctl", "enable", "beside"]);
   assert.match(
-    String((await driver.ask("switched", { unit: "beside" })).value),
-    /beside.service also starts at boot/,
+    String((await driver.ask("enabled-fault", { member })).value),
+    /systemctl disable --now beside.service/,
   );
   assert.deepEqual((await driver.ask("boot-starters", { unit: "front.service" })).value, ["beside.service"]);
 });
+
+test("G14: a new script that starts an enabled server needs --force, whatever its stop does", async () => {
+  await install("needed");
+  await machine.write(
+    "/etc/systemd/system/chore.service",
+    "[Service]\nType=oneshot\nExecStart=true\n[Install]\nWantedBy=multi-user.target\n",
+  );
+  await machine.run(["systemctl", "enable", "needed", "chore"]);
+  const driver = newDriver();
+  async function faultOf(start: string) {
+    await script(start, "pkill needed", STATUS, "hard");
+    return (await driver.ask("enabled-fault", { member: "{lsb: thing}" })).value;
+  }
+  assert.match(
+    String(await faultOf("pgrep needed || systemctl start needed")),
+    /disable --now needed.*--force/,
+  );
+  for (const start of [
+    "systemctl try-restart needed",
+    "systemctl start chore",
+    "ssh db systemctl start needed",
+  ])
+    assert.equal(await faultOf(start), null, start);
+});
+
+for (const [name, call] of [
+  ["seen", "systemctl start $(echo seen)"],
+  ["skipped", "true || systemctl start skipped"],
+] as const)
+  test(`G14: the holder knows the unit of a ${name} call until the member's stop`, async () => {
+    await install(name);
+    const driver = newDriver();
+    const enabled = async () => (await driver.ask("enabled-started")).value;
+    await driver.ask("start", await script(`${START}; ${call}`, STOP, STATUS, "hard"));
+    assert.deepEqual(await enabled(), []);
+    // Just after a call, the node takes a new link for the member's, and removes it.
+    await until("the unit to be named", async () => {
+      await machine.run(["systemctl", "enable", name]);
+      return String(await enabled()) === `${name}.service`;
+    });
+    await driver.ask("stop");
+    assert.deepEqual(await enabled(), []);
+  });

@@ -8,11 +8,13 @@ import { enabledUnitFault } from "../../../daemon/outliving/units.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { activatorsOf } from "../../../services/agents/activators.ts";
 import { describeBlockedJobs } from "../../../services/agents/blockedunits.ts";
+import { enabledAmong } from "../../../services/agents/delegation/startedunits.ts";
 import { foreseenRefusalOf, untriedAmong, workOutside } from "../../../services/agents/resources/untried.ts";
 import { neededMountStepOf, unitStatesWithMounts } from "../../../services/agents/storage/unitmounts.ts";
 import { foreignUnit, unitState } from "../../../services/agents/unit.ts";
 import type { ServiceSpec } from "../../../services/port.ts";
 import { createRunner } from "../../../services/runner.ts";
+import { groupWith } from "../resources/documents.ts";
 
 const say = (line: object): void => {
   process.stdout.write(`${JSON.stringify(line)}\n`);
@@ -40,7 +42,8 @@ interface Order {
     | "probe"
     | "jobs"
     | "untried"
-    | "switched"
+    | "enabled-fault"
+    | "enabled-started"
     | "boot-starters"
     | "mounts"
     | "arms"
@@ -56,6 +59,10 @@ interface Order {
   readonly deadline?: number;
   readonly timeout?: number;
   readonly besideDisk?: boolean;
+  /** As the document writes it. */
+  readonly member?: string;
+  /** When it has started. */
+  readonly at?: number;
   readonly hard?: boolean;
   readonly mounts?: readonly string[];
   readonly adopt?: boolean;
@@ -130,10 +137,13 @@ async function obey(order: Order): Promise<unknown> {
       return order.spec?.type === "resource" && describeBlockedJobs([order.spec]);
     case "boot-starters":
       return (await unitStatesWithMounts([order.unit ?? ""])).get(order.unit ?? "")?.bootStarters;
-    case "switched":
-      return enabledUnitFault(["stop", "start"].map((verb) => `systemctl ${verb} ${order.unit}`));
+    case "enabled-fault":
+      return enabledUnitFault(groupWith(order.member ?? "").members[0]!);
+    case "enabled-started":
+      return enabledAmong(runner.startedUnits().flatMap(([, units]) => units));
     case "untried": {
-      if (order.spec?.type === "command") return workOutside([order.spec.command]);
+      if (order.spec?.type === "command")
+        return workOutside({ ...order.spec, starts: [order.spec.command], at: order.at });
       const records =
         order.spec?.type === "resource" ? [{ spec: order.spec, marks: {}, phase: "up" as const }] : [];
       return Promise.all(untriedAmong(records, order.hard ? [] : ["group"]).map(foreseenRefusalOf));

@@ -1,0 +1,54 @@
+/** A unit that a member starts on its holder, and a boot on any node (G14). */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type NodeId, nodeId } from "../../consensus/core/types.ts";
+import { PeerCalls } from "../../consensus/transport/calls.ts";
+import { BootUnits } from "../../daemon/machine/bootunits.ts";
+
+/** alpha is the holder, and gamma a witness. */
+function cluster(enabledOn: Set<string>) {
+  const nodes = [
+    { name: nodeId("alpha") },
+    { name: nodeId("beta") },
+    { name: nodeId("gamma"), role: "witness" },
+  ];
+  const peers = new Map<NodeId, PeerCalls>();
+  const found = nodes.map(() => "");
+  const watches = nodes.map(({ name: self }, i) => {
+    const calls = new PeerCalls({
+      self,
+      level: () => 4,
+      send: (to, call) => peers.get(to)!.receive(self, call),
+    });
+    peers.set(self, calls);
+    return new BootUnits({
+      calls,
+      nodes: () => nodes,
+      startedUnits: async () => (self === "alpha" ? [["shop.app", ["redis.service"]]] : []),
+      enabledAmong: async (units) => (enabledOn.has(self) ? [...units] : []),
+      found: (findings) => {
+        found[i] = findings.map(({ text }) => text).join();
+      },
+    });
+  });
+  return { holder: watches[0]!, standby: watches[1]!, found };
+}
+
+test("G14: each node names a unit that is enabled only on a standby, until it is disabled", async () => {
+  const enabledOn = new Set(["beta", "gamma"]);
+  const { holder, found } = cluster(enabledOn);
+  await holder.look();
+  for (const text of found) assert.match(text, /^shop\.app .* boot of beta, .*disable --now redis\.service/);
+  enabledOn.delete("beta");
+  await holder.look();
+  assert.deepEqual(found, ["", "", ""]);
+});
+
+test("G14: what a holder no longer repeats is forgotten", async () => {
+  const { holder, standby, found } = cluster(new Set(["beta"]));
+  await holder.look();
+  await standby.look();
+  assert.notEqual(found[1], "");
+  for (let looks = 0; looks < 3; looks++) await standby.look();
+  assert.equal(found[1], "");
+});
