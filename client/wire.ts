@@ -287,7 +287,7 @@ export class Wire {
     const hint = isForeign
       ? "this key is of another cluster, or of a former authority; make a new one: leasehold keys add"
       : isEnded
-        ? "a node ends connections when it stops, when they come too fast, and beyond the 64 that one key may have. " +
+        ? "a node ends connections when it stops, when they come too fast, and beyond one key's share. " +
           "Its log says why"
         : "is leaseholdd running there, and may you open it?";
     // A name with several addresses fails once for each.

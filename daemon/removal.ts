@@ -8,7 +8,7 @@ export const isRemoved = (ledger: Ledger, self: NodeId): boolean => ledger.retir
 
 export const describeRemoval = (self: NodeId): string =>
   `${self} was removed from the cluster: it holds nothing and is given nothing any more; ` +
-  "stop this daemon for good (systemctl disable --now leaseholdd), " +
+  "once `node remove` has ended, stop this daemon for good (systemctl disable --now leaseholdd), " +
   "or give this machine a new name and an empty data folder and add it";
 
 /** Calls back once, when the node is removed. Returns a function that stops listening. */

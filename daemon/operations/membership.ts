@@ -13,6 +13,7 @@ import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
 import type { LevelState } from "../../consensus/levels.ts";
 import { LeaseholdError, messageOf } from "../../errors.ts";
 import { changesBetween, describeEdit } from "../paths/stalefiles.ts";
+import { list } from "./names.ts";
 import { checkAddresses, pathAddress } from "./nodeaddress.ts";
 import { type Proposer, proposeAndWait, refusalIn } from "./proposal.ts";
 import { tooOldWarnings } from "./upgrade.ts";
@@ -104,6 +105,14 @@ async function perform(
   }
 }
 
+/** Why the cluster cannot do without that node's vote now, or null. The change would never be committed. Pure. */
+export function neededVoteFault(ledger: Ledger, node: NodeId): string | null {
+  const voters = ledger.document?.nodes.flatMap(({ name, voter }) => (voter ? name : [])) ?? [];
+  const away = voters.filter((name) => currentSession(ledger, name) === null);
+  if (!voters.includes(node) || away.includes(node) || 2 * away.length < voters.length - 1) return null;
+  return `without ${node}, too few voters would take part for a majority; first bring back or remove ${list(away)}`;
+}
+
 class MembershipChange {
   readonly #context: MembershipContext;
   readonly #by: string;
@@ -175,6 +184,8 @@ class MembershipChange {
       if (!nodes.some(({ name }) => name === node)) throw new Refusal(`${node} is not a node of the cluster`);
       if (!nodes.some(({ voter }) => voter))
         throw new Refusal(`${node} is the last voter: promote another node first`);
+      const fault = votes ? null : neededVoteFault(this.#ledger, node);
+      if (fault !== null) throw new Refusal(fault);
       return this.#spec(node)?.voter === votes ? null : { ...document, nodes };
     });
     this.#say(
@@ -231,7 +242,10 @@ class MembershipChange {
         throw new Refusal(`${node} is the last voter: promote another node first`);
       const current = this.#ledger.document!;
       const without = { ...current, nodes: current.nodes.filter((each) => each !== spec) };
-      const fault = activeFault(this.#ledger, without) ?? shotFault(this.#ledger, without);
+      const fault =
+        activeFault(this.#ledger, without) ??
+        shotFault(this.#ledger, without) ??
+        neededVoteFault(this.#ledger, node);
       if (fault !== null) throw new Refusal(fault);
       const verdict = await proposeAndWait(this.#context.proposer, [
         { type: "standby", node, on: true, by: this.#by },
