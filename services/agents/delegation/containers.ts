@@ -27,6 +27,8 @@ export interface Container {
   readonly Config: {
     readonly Image: string;
     readonly Labels: Readonly<Record<string, string>> | null;
+    /** Only of Podman. */
+    readonly CreateCommand?: readonly string[];
     readonly Cmd?: readonly string[] | null;
   };
 }

@@ -5,6 +5,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { LeaseholdError, messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
+import { cgroupMount } from "../cgroup.ts";
 import { CONTAINERS, FOR_GUARD } from "../files.ts";
 import { textOf } from "../storage/kernelfiles.ts";
 import { type Container, identitiesOf, nameOf } from "./containers.ts";
@@ -129,6 +130,32 @@ export const containersOfOthers = (record: string): string[] =>
 /** Each engine names a container's cgroup after its id. */
 const stillRuns = ({ id, pid }: Running): boolean => textOf(`/proc/${pid}/cgroup`).includes(id);
 
+function isPaused({ pid }: Running): boolean {
+  const cgroup = /^0::(.*)/m.exec(textOf(`/proc/${pid}/cgroup`))?.[1];
+  return cgroup !== undefined && /^frozen 1/m.test(textOf(join(cgroupMount(), cgroup, "cgroup.events")));
+}
+
+/** Call it before an orderly stop, which Podman refuses for a paused container. Never rejects: a kill follows. */
+export async function unpauseContainers(own: OwnContainers): Promise<void> {
+  for (const [engine, { running }] of Object.entries(own))
+    for (const { id } of running.filter(isPaused)) await ask(engine, ["unpause", id]).catch(() => {});
+}
+
+/** Podman cannot remove a container that was killed while paused until the next boot, and `run` needs its name. */
+async function freeStuckNames(
+  engine: string,
+  ended: readonly Running[],
+  all: readonly Container[],
+): Promise<void> {
+  for (const { id, name } of ended) {
+    const { State, Config } = all.find(({ Id }) => Id === id)!;
+    const isMadeAnew = Config.CreateCommand?.some((word) => /^--(replace|rm)$/.test(word));
+    // Otherwise the next start reports it.
+    if (State.Status === "paused" && isMadeAnew)
+      await ask(engine, ["rename", id, `${name}-${id.slice(0, 12)}`]).catch(() => {});
+  }
+}
+
 /** The end of its first process ends all others. */
 async function kill(container: Running): Promise<void> {
   for (const end = bootNow() + KILL_MS; stillRuns(container); await wait(KILL_PAUSE_MS)) {
@@ -213,6 +240,7 @@ export async function endContainers(
           grace,
         );
       await Promise.all(left.map(kill));
+      if (!isSilent) await freeStuckNames(engine, left, answer);
     }
     if (!isSilent) await removeUnstarted(engine, known, answer);
     else if (known.isHard && (await mayRunUnseen(record, known, answer === "hangs")))

@@ -7,7 +7,7 @@ import { close } from "../activators.ts";
 import { emptyCgroup, isPopulated, killAll, processesIn, signalAll, waitEmpty } from "../cgroup.ts";
 import type { DelegationWatch } from "../delegation/command.ts";
 import type { ContainerWatch } from "../delegation/containerwatch.ts";
-import { endContainers, recallContainers } from "../delegation/owncontainers.ts";
+import { endContainers, recallContainers, unpauseContainers } from "../delegation/owncontainers.ts";
 import { endEscapees, relaysAmong } from "../escapees.ts";
 import type { EscapeWatch } from "../escapewatch.ts";
 import { endOtherGuards, type ServiceGuard } from "../guard.ts";
@@ -100,6 +100,7 @@ export class ServiceStops {
     const tagged = this.#escapes.look();
     this.retire(name);
     await tagged;
+    await unpauseContainers(recallContainers(this.#places.files(name).containers));
     const unit = this.#places.unitOf(name)?.unit;
     const service = this.#services.get(name);
     const scopes = () => [...this.#places.scopes(name), ...(service?.untagged ?? [])];

@@ -247,6 +247,18 @@ test("the engine stops a command's container before its client gets a signal", a
   assert.match(await machine.run(["cat", "/run/clients"]), /^1\n/);
 });
 
+test("a paused container goes on before its stop, and one that stays paused gives its name up", async () => {
+  await runContainer({});
+  const driver = await startNamed("case $1 in unpause|stop|rename) echo $1 >>/run/orders;; esac");
+  await isNoted();
+  const paused = `s/"State":{/&"Status":"paused",/; s/"Config":{/&"CreateCommand":["--replace"],/`;
+  await machine.run(["sed", "-i", paused, "/run/containers"]);
+  const freeze = "echo 1 >$(find /sys/fs/cgroup -path '*/id-of-own.service/cgroup.freeze')";
+  await machine.run(["sh", "-c", `rm -f /run/orders; ${freeze}`]);
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.match(await machine.run(["cat", "/run/orders"]), /^unpause\n(stop\n)+rename/);
+});
+
 test("G14: an engine's answer in another form is a warning", async () => {
   await machine.write("/run/containers", "[{}]");
   const driver = newDriver();
