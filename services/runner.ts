@@ -1,7 +1,8 @@
 /** Joins the runners of processes and of resources into the one that the daemon uses. */
 import type { Millis } from "../consensus/core/types.ts";
 import { keepBlocksOf } from "./agents/blockedunits.ts";
-import { startedUnitsIn } from "./agents/delegation/startedunits.ts";
+import { startedUnitsIn, straysAmong, unleasedUnitsIn } from "./agents/delegation/startedunits.ts";
+import { unitsWrappedByUnit } from "./agents/delegation/wrappedunits.ts";
 import { groupOf } from "./agents/files.ts";
 import { ServiceOutputs } from "./agents/output.ts";
 import { CgroupRunner, type RunnerOptions } from "./agents/processes/cgrouprunner.ts";
@@ -37,10 +38,14 @@ export interface Runner extends ServiceRunner, Pick<ResourceRunner, "probe" | "r
   units(): ReadonlySet<string>;
   /** Those of these units that have not stopped, and that Leasehold has not started. Each has its active parts. */
   readonly foreignUnits: (units: readonly string[], hasDisk?: boolean) => Promise<Record<string, string[]>>;
+  /** For each of these units whose stop ends others: those that run here without it. */
+  readonly wrappedUnits: (units: readonly string[]) => Promise<Record<string, string[]>>;
   /** Processes that services, even stopped ones, have started outside the guarded cgroups. */
   outsiders(): Promise<UnguardedProcess[]>;
   /** The units that each running member has systemd start. */
   readonly startedUnits: () => [string, string[]][];
+  /** Those of a holder's that are enabled or run here without a lease. */
+  readonly unleasedAmong: (units: readonly string[]) => Promise<string[]>;
   /** Calls back when a unit whose exit was reported runs again under the same guard. */
   onReturn(listener: (name: string) => void): void;
   close(): void;
@@ -92,6 +97,17 @@ export function createRunner(
       ]);
     },
     units: () => places.units(),
+    async wrappedUnits(units) {
+      const found: Record<string, string[]> = {};
+      const ours = places.units();
+      for (const [unit, state] of hasSystemd() ? await unitStates(units) : []) {
+        const wrapped = await unitsWrappedByUnit(unit, state);
+        if (wrapped.length === 0) continue;
+        const strays = ours.has(unit) ? [] : await straysAmong(options.runtimeDirectory, wrapped);
+        found[unit] = places.units().has(unit) ? [] : strays;
+      }
+      return found;
+    },
     async foreignUnits(units, hasDisk) {
       // Before and after the question, because a start or a stop may end meanwhile.
       const others = hasSystemd() ? units.filter((unit) => !places.units().has(unit)) : [];
@@ -105,6 +121,7 @@ export function createRunner(
       );
     },
     outsiders: () => places.outsiders(),
+    unleasedAmong: unleasedUnitsIn(options.runtimeDirectory),
     startedUnits: () => startedUnitsIn(options.runtimeDirectory),
     onReturn: (listener) => processes.onReturn(listener),
     close: () => {

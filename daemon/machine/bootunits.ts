@@ -1,4 +1,4 @@
-/** Reports the units that a member starts here, and that the boot of any node starts without a lease (G14). */
+/** Reports the units that a member starts here, and that any node runs or would run at boot without a lease (G14). */
 import { isDeepStrictEqual } from "node:util";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import { groupName } from "../../consensus/ledger/types.ts";
@@ -20,7 +20,8 @@ export interface BootUnitsDeps {
   nodes(): readonly { readonly name: NodeId; readonly role?: string | undefined }[];
   /** By running member. */
   startedUnits(): Promise<[string, string[]][]>;
-  enabledAmong(units: readonly string[]): Promise<string[]>;
+  /** What to disable or stop here. */
+  unleasedAmong(units: readonly string[]): Promise<string[]>;
   found(findings: readonly Finding[]): void;
 }
 
@@ -34,7 +35,7 @@ export class BootUnits {
 
   constructor(deps: BootUnitsDeps) {
     this.#deps = deps;
-    deps.calls.serve(ENABLED, (_, units) => deps.enabledAmong(units as string[]));
+    deps.calls.serve(ENABLED, (_, units) => deps.unleasedAmong(units as string[]));
     deps.calls.serve(FOUND, (holder, findings) => {
       this.#told.set(holder, { findings: findings as Finding[], look: this.#looks });
       this.#report();
@@ -64,7 +65,7 @@ export class BootUnits {
     const where = nodes.filter((_, i) => answers[i]!.length > 0);
     if (where.length === 0) return [];
     const text =
-      `${member} starts a unit that also starts at the boot of ${list(where)}, without a lease. If that is its ` +
+      `${member} starts a unit that is enabled or runs on ${list(where)}, without a lease. If that is its ` +
       `service, run there: systemctl disable --now ${[...new Set(answers.flat())].join(" ")}. ${IF_ONLY_NEEDED}`;
     return [{ group: groupName(groupOf(member)), text, advice: true }];
   }

@@ -118,6 +118,7 @@ export async function patrol(
     self: file.node,
     probe: (...asked) => thread.call("probe", ...asked),
     foreignUnits: (...asked) => thread.call("foreignUnits", ...asked),
+    wrappedUnits: (units) => thread.call("wrappedUnits", units),
     takenFrom: (group) => disksTakenFrom(ledger, group),
     disks: watchDisks(
       ledger,
@@ -245,7 +246,7 @@ export async function patrol(
     calls,
     nodes: () => document().nodes,
     startedUnits: () => thread.call("startedUnits"),
-    enabledAmong: (units) => thread.call("enabledAmong", units),
+    unleasedAmong: (units) => thread.call("unleasedAmong", units),
     found: foundBy("boot"),
   });
   const fenceable = await watchFenceable({

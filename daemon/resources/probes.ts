@@ -33,6 +33,8 @@ export interface ProbeDeps {
     units: readonly string[],
     hasDisk: boolean,
   ) => Promise<Readonly<Record<string, readonly string[]>>>;
+  /** For each of the units whose stop ends others: those that run here without it. */
+  readonly wrappedUnits?: (units: readonly string[]) => Promise<Readonly<Record<string, readonly string[]>>>;
   readonly disks?: DiskWatch;
   readonly incarnation: number;
   /** Whether an earlier daemon has run since the boot. */
@@ -311,22 +313,27 @@ export class ResourceProbes {
     if (units.length === 0 || this.#isWitness || watched.areUnitsStopped) return [];
     const names = units.map(({ unit }) => unit);
     const hasDisk = watched.specs.some((spec) => mountedNameOf(spec) !== "");
-    const foreign = (await this.#deps.foreignUnits?.(names, hasDisk).catch(messageOf)) ?? {};
-    if (typeof foreign === "string") {
+    const { foreignUnits, wrappedUnits } = this.#deps;
+    const answer = await Promise.all([foreignUnits?.(names, hasDisk), wrappedUnits?.(names)]).catch(
+      messageOf,
+    );
+    if (typeof answer === "string") {
       // Without rounds, only a probe that has not ended holds the group back.
-      if (!this.#deps.takenFrom?.(group)) throw new Error(foreign);
+      if (!this.#deps.takenFrom?.(group)) throw new Error(answer);
       // A failure does not end a report, also not that of an earlier daemon.
       const reported = units.find(({ name }) => name === this.#deps.reportOf(group)?.member);
-      const why = `(systemd does not answer: ${foreign}); mend that`;
+      const why = `(systemd does not answer: ${answer}); mend that`;
       return reported === undefined
         ? [{ group, text: `${names.join(", ")} may be running ${why}`, cause: "not-clear" }]
         : [{ group, text: `${reported.name} ${PHRASES["found-active"]} ${why}`, cause: "found-active" }];
     }
-    watched.areUnitsStopped = Object.keys(foreign).length === 0;
+    const [foreign = {}, wrapped = {}] = answer;
+    // A wrapped unit is not reserved, so anybody may start it later.
+    watched.areUnitsStopped = Object.keys({ ...foreign, ...wrapped }).length === 0;
     return units
-      .filter(({ unit }) => unit in foreign)
+      .filter(({ unit }) => unit in foreign || wrapped[unit]?.length)
       .map(({ name, unit }) => {
-        const all = [unit, ...foreign[unit]!].join(" ");
+        const all = [unit, ...(foreign[unit] ?? []), ...(wrapped[unit] ?? [])].join(" ");
         const text =
           `${name} ${PHRASES["found-active"]}; run: systemctl disable ${unit}; systemctl stop ${all}. ` +
           `If its stop has failed, clean up, and run: systemctl reset-failed ${all}. ` +

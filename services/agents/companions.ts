@@ -4,7 +4,7 @@ import { type BootDoubt, bootDoubtOf } from "./delegation/bootguests.ts";
 import { choosesEngine } from "./delegation/engines.ts";
 import { containerNamedBy, isProvenRun, unendedAmong } from "./delegation/namedcontainers.ts";
 import { shellStepsIn, stopStepsIn } from "./delegation/texts.ts";
-import { startersOf, unitsWrappedBy } from "./delegation/wrappedunits.ts";
+import { startersOf, unitsWrappedByUnit } from "./delegation/wrappedunits.ts";
 import { type Reached, walkFrom } from "./reach.ts";
 import { hasOwnGuard } from "./reserved.ts";
 import { comesBack, containerStepsAmong } from "./unguarded.ts";
@@ -90,9 +90,7 @@ export async function withCompanions(
   for (const [unit, state] of states) {
     const { unknown: _, ...reach } = walks.get(unit)!;
     const pulled = (state.onlyStarts ?? []).flatMap((each) => others.get(each) ?? []);
-    const wrapped = await startersOf(
-      await unitsWrappedBy(state.starts ?? [], state.stops ?? [], [unit, ...state.names]),
-    );
+    const wrapped = await startersOf(await unitsWrappedByUnit(unit, state));
     found.set(unit, {
       state: {
         ...state,

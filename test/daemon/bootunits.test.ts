@@ -25,7 +25,7 @@ function cluster(enabledOn: Set<string>) {
       calls,
       nodes: () => nodes,
       startedUnits: async () => (self === "alpha" ? [["shop.app", ["redis.service"]]] : []),
-      enabledAmong: async (units) => (enabledOn.has(self) ? [...units] : []),
+      unleasedAmong: async (units) => (enabledOn.has(self) ? [...units] : []),
       found: (findings) => {
         found[i] = findings.map(({ text }) => text).join();
       },
@@ -38,7 +38,7 @@ test("G14: each node names a unit that is enabled only on a standby, until it is
   const enabledOn = new Set(["beta", "gamma"]);
   const { holder, found } = cluster(enabledOn);
   await holder.look();
-  for (const text of found) assert.match(text, /^shop\.app .* boot of beta, .*disable --now redis\.service/);
+  for (const text of found) assert.match(text, /^shop\.app .* on beta, .*disable --now redis\.service/);
   enabledOn.delete("beta");
   await holder.look();
   assert.deepEqual(found, ["", "", ""]);

@@ -14,7 +14,6 @@ import { ProvisionalAddresses } from "../../../network/provisional.ts";
 import { Upkeep } from "../../../network/upkeep/upkeep.ts";
 import { activatorsOf } from "../../../services/agents/activators.ts";
 import { createCheckRunner } from "../../../services/agents/checkrunner.ts";
-import { cachedEnabledAmong } from "../../../services/agents/delegation/startedunits.ts";
 import { unitStatesWithMounts } from "../../../services/agents/storage/unitmounts.ts";
 import { createRunner } from "../../../services/runner.ts";
 import type { HolderEvent } from "../../../services/types.ts";
@@ -128,6 +127,7 @@ function open(
     reserveDisks: runner.reserveDisks,
     seekDisks: runner.seekDisks,
     units: () => runner.units(),
+    wrappedUnits: runner.wrappedUnits,
     foreignUnits: runner.foreignUnits,
     outsiders: () => runner.outsiders(),
     probe: runner.probe,
@@ -139,7 +139,7 @@ function open(
     unitStates: unitStatesWithMounts,
     activatorsOf,
     startedUnits: runner.startedUnits,
-    enabledAmong: cachedEnabledAmong(),
+    unleasedAmong: runner.unleasedAmong,
     prepare: (ip) => machine.prepare(ip),
     ownersOf: (ips, neighbours) => machine.ownersOf(ips, neighbours),
   };

@@ -30,6 +30,7 @@ export interface MachineCalls
     | "seekDisks"
     | "units"
     | "foreignUnits"
+    | "wrappedUnits"
     | "outsiders"
     | "probe"
     | "survey"
@@ -39,7 +40,7 @@ export interface MachineCalls
   readonly unitStates: typeof unitStates;
   readonly activatorsOf: typeof activatorsOf;
   startedUnits(): [string, string[]][];
-  enabledAmong(units: readonly string[]): Promise<string[]>;
+  unleasedAmong(units: readonly string[]): Promise<string[]>;
   orderPort(): number;
   reorder(iface: string, ip: string): void | Promise<void>;
   prepare(ip: string): void;

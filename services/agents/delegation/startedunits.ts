@@ -4,11 +4,11 @@
  */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { filesOf, STARTED_UNITS } from "../files.ts";
-import { hasSystemd, lastReload, systemctl } from "../systemctl.ts";
+import { hasSystemd, lastReload } from "../systemctl.ts";
 import { attempt } from "../tags.ts";
-import { property } from "../unitstate.ts";
 import { unitsStartedBy } from "./askedunits.ts";
-import { startersOf, withParts } from "./wrappedunits.ts";
+import { unitRuns, unitsAtWork } from "./begununits.ts";
+import { isLasting, startersOf, withParts } from "./wrappedunits.ts";
 
 /** A command may ask for a new instance with each request that it serves. */
 const NOTED_MAX = 100;
@@ -31,12 +31,6 @@ export const startedUnitsIn = (folder: string): [string, string[]][] =>
     .map((file) => file.slice(0, -STARTED_UNITS.length))
     .map((member) => [member, namesIn(filesOf(folder, member).startedUnits)]);
 
-async function isLasting(unit: string): Promise<boolean> {
-  if (!unit.endsWith(".service")) return /\.(socket|timer|path)$/.test(unit);
-  const text = await systemctl(["show", "--property=Type,RemainAfterExit", "--", unit]);
-  return property("Type", text) !== "oneshot" || property("RemainAfterExit", text) === "yes";
-}
-
 /** What to disable so that this machine's boot starts none of these units and their parts. Tasks do not count. */
 export async function enabledAmong(units: readonly string[]): Promise<string[]> {
   const enabled: string[] = [];
@@ -45,16 +39,29 @@ export async function enabledAmong(units: readonly string[]): Promise<string[]> 
   return [...new Set(enabled)];
 }
 
-/** `enabledAmong` for regular questions. It asks systemd again only after a reload. */
-export function cachedEnabledAmong(): typeof enabledAmong {
-  const answers = new Map<string, string[]>();
-  let reload = 0;
+/** Those of the units that run here, although they are no members and no running member has asked for them. */
+export async function straysAmong(folder: string, units: readonly string[]): Promise<string[]> {
+  const active = (await unitsAtWork(units, new Map())).filter(
+    ({ unit, state }) => state?.active === "active" && !/\.(target|mount)$/.test(unit),
+  );
+  if (active.length === 0) return [];
+  const asked = await withParts(startedUnitsIn(folder).flatMap(([, started]) => started));
+  return active.flatMap(({ unit, state }) => (state?.names.some((name) => asked.includes(name)) ? [] : unit));
+}
+
+/** `enabledAmong` and `straysAmong` for regular questions. It asks systemd again only after a change. */
+export function unleasedUnitsIn(folder: string): typeof enabledAmong {
+  let known = { version: "", answers: new Map<string, string[]>() };
   return async (units) => {
-    if (reload !== lastReload()) answers.clear();
-    reload = lastReload();
-    const key = `${reload} ${units}`;
-    const answer = answers.get(key) ?? (await enabledAmong(units));
-    answers.set(key, answer);
+    if (!hasSystemd()) return [];
+    const version = `${lastReload()} ${[...unitRuns().keys()]} ${startedUnitsIn(folder)}`;
+    if (version !== known.version) known = { version, answers: new Map() };
+    const { answers } = known;
+    const answer = answers.get(`${units}`) ?? [
+      ...(await enabledAmong(units)),
+      ...(await straysAmong(folder, await withParts(units))),
+    ];
+    answers.set(`${units}`, answer);
     return answer;
   };
 }

@@ -27,7 +27,7 @@ export const stepsOf = (text: string): string[] =>
     .replace(COMMENTS, "")
     .replaceAll("\\\n", " ")
     // What a script prints is no step of it.
-    .replace(/\b(echo|printf)( +-\w+)* +("[^"\n]*"|'[^'\n]*')/g, "echo")
+    .replace(/\b(echo|printf|logger|log\w*_msg|die)( +-\w+)* +("[^"\n]*"|'[^'\n]*')/g, "echo")
     .replace(/["']/g, "")
     .split(/[\n;&|()]/);
 

@@ -1,10 +1,10 @@
-/** A unit that a member starts and stops is its service, so the boot must not start it (R15). */
+/** A server that a member stops is its service, so the boot must not start it (R15). */
 
 import { basename } from "node:path";
 import { hasOwnGuard } from "../reserved.ts";
 import { systemctl } from "../systemctl.ts";
-import { isOfBoot, listProperty, paragraphsIn, property } from "../unitstate.ts";
-import { unitsStartedBy } from "./askedunits.ts";
+import { isOfBoot, listProperty, paragraphsIn, property, type UnitState } from "../unitstate.ts";
+import { needsOf, unitsStartedBy } from "./askedunits.ts";
 import { headOf, shellStepsIn, stepsOf, stopStepsIn, textWithin } from "./texts.ts";
 
 type Commands = readonly (readonly string[])[];
@@ -75,12 +75,19 @@ const asStart = (step: string): string =>
 /** A unit's variables, as steps. systemd is asked only if a call may need them. */
 async function settingsOf(unit: string | undefined, steps: readonly string[]): Promise<string[]> {
   const text = steps.join("\n");
-  if (unit === undefined || !/systemctl|service|ctlcluster/.test(text) || !text.includes("$")) return [];
+  if (unit === undefined || !/ctl|service/.test(text) || !/\$|apache/.test(text)) return [];
   const shown = await systemctl(["show", "--property=Environment,EnvironmentFiles", "--", unit]);
   return [
     ...(property("Environment", shown).match(/"[^"]*"|\S+/g) ?? []).map((each) => each.replaceAll('"', "")),
     ...[...shown.matchAll(/^EnvironmentFiles=(\S+)/gm)].map(([, file]) => `. ${file}`),
   ].filter((step) => SETTING.test(step) || SOURCED.test(step));
+}
+
+/** A task ends by itself. */
+export async function isLasting(unit: string): Promise<boolean> {
+  if (!unit.endsWith(".service")) return /\.(socket|timer|path)$/.test(unit);
+  const text = await systemctl(["show", "--property=Type,RemainAfterExit", "--", unit]);
+  return property("Type", text) !== "oneshot" || property("RemainAfterExit", text) === "yes";
 }
 
 /** A target or an umbrella stands for the units that start and stop with it. */
@@ -99,41 +106,64 @@ export async function withParts(units: readonly string[]): Promise<string[]> {
   return [...all];
 }
 
-const callsIn = async (steps: readonly string[]): Promise<string[]> => (await spelt(steps)).map(asCall);
-
 /** Such a call is for another systemd. */
-const ELSEWHERE = /(^|[\s/])(ssh|docker|podman|lxc\S*|incus|nsenter|machinectl) .*\b(systemctl|service) /;
+const ELSEWHERE = /(^|[\s/])(ssh|docker|podman|lxc\S*|incus|nsenter) (.*[ /])?(service |init\.d\/|\w+ctl)/;
+const OTHER_APACHE = /\bAPACHE_(CONFDIR|ENVVARS)=(?!\/etc\/apache2(\/|\/envvars)?(\s|$))\/[^\s$]*(\s|$)/;
+
+async function callsIn(steps: readonly string[]): Promise<string[]> {
+  const all = (await spelt(steps)).filter((step) => !ELSEWHERE.test(step));
+  // With settings of its own, the same control runs a second instance.
+  const isOtherApache = all.some((step) => OTHER_APACHE.test(step));
+  return all.map(asCall).filter((call) => !isOtherApache || !/\bsystemctl \S+ apache2(\s|$)/.test(call));
+}
+
+/** An instance such as postfix@out may call the same control as the plain unit. */
+const plainOf = (unit: string): string => unit.replace(/@.*\./, ".");
 
 /** The steps of these start commands and of their shell scripts, with variables and arguments filled in. */
 export async function callsOfStart(starts: Commands, unit?: string): Promise<string[]> {
   const steps = await shellStepsIn(starts);
-  const calls = await callsIn([...(await settingsOf(unit, steps)), ...steps]);
-  // An instance such as apache2@shop calls the same control as the plain unit.
-  const plain = unit?.replace(/@.*\./, ".");
-  return calls
+  const calls = (await callsIn([...(await settingsOf(unit, steps)), ...steps]))
     .map((call) => call.replace(/ \$[1@*](?= |$)/, " start"))
-    .filter((call) => !ELSEWHERE.test(call) && unitsStartedBy([call]).join() !== plain);
+    .filter((call) => unit === undefined || unitsStartedBy([call]).join() !== plainOf(unit));
+  // What the start pulls in counts as called, if the same text stops it.
+  const started = unitsStartedBy(calls);
+  const stopped = unitsStartedBy(calls.map(asStart)).filter((each) => !started.includes(each));
+  if (stopped.length === 0) return calls;
+  const { services } = await needsOf(["systemctl", "start", ...started], 0);
+  return [...calls, ...stopped.flatMap((each) => (services.includes(each) ? `systemctl start ${each}` : []))];
 }
 
 /** By the text of these commands, and of the shell scripts that they name. `names` are those of the member's unit. */
-export async function unitsWrappedBy(
+async function unitsWrappedBy(
   starts: Commands,
   stops: Commands,
   names: readonly string[] = [],
 ): Promise<string[]> {
   if (stops.length === 0) return [];
-  const started = unitsStartedBy(await callsOfStart(starts, names[0]));
-  if (started.length === 0) return [];
   const steps = await stopStepsIn(starts, stops);
   const ofStop = await callsIn([...(await settingsOf(names[0], steps)), ...steps]);
   // A stop that starts the unit again only reconfigures it.
-  const others = [...names, ...unitsStartedBy(ofStop)];
-  return withParts(
-    unitsStartedBy(ofStop.map(asStart)).filter((unit) => started.includes(unit) && !others.includes(unit)),
-  );
+  const others = [...names, ...names.map(plainOf), ...unitsStartedBy(ofStop)];
+  const stopped = unitsStartedBy(ofStop.map(asStart)).filter((unit) => !others.includes(unit));
+  if (stopped.length === 0) return [];
+  // A server counts however it has begun. A stop may also cut a task of the machine short.
+  const started = unitsStartedBy(await callsOfStart(starts, names[0]));
+  const all = await withParts(stopped);
+  const counts = await Promise.all(all.map((unit) => started.includes(unit) || isLasting(unit)));
+  return all.filter((_, i) => counts[i]);
 }
 
 export function unitsOfScript(program: string): Promise<string[]> {
   const own = program.startsWith("/etc/init.d/") ? [`${basename(program, ".sh")}.service`] : [];
   return unitsWrappedBy([[program, "start"]], [[program, "stop"]], own);
+}
+
+/** Also by the parts that start with it. */
+export async function unitsWrappedByUnit(unit: string, state: UnitState): Promise<string[]> {
+  const all = [[unit, state] as const, ...[...state.parts].filter(([, { isOnDemand }]) => !isOnDemand)];
+  const wrapped = await Promise.all(
+    all.map(([name, { starts = [], stops = [], names }]) => unitsWrappedBy(starts, stops, [name, ...names])),
+  );
+  return [...new Set(wrapped.flat())];
 }

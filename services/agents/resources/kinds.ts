@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { messageOf } from "../../../errors.ts";
 import type { Resource } from "../../port.ts";
-import { unitsAtWork } from "../delegation/begununits.ts";
+import { straysAmong } from "../delegation/startedunits.ts";
 import { describeStarters, startersOf, unitsOfScript } from "../delegation/wrappedunits.ts";
 import { findProgram } from "../exec.ts";
 import { withMountsElsewhere } from "../storage/agentmounts.ts";
@@ -11,7 +11,7 @@ import { needsServer } from "../storage/localfiles.ts";
 import { nfsAgent } from "../storage/nfs.ts";
 import { withVolumeGroupRules } from "../storage/volumegroup.ts";
 import { hasSystemd } from "../systemctl.ts";
-import type { Operation, ResourceAgent } from "./agent.ts";
+import type { ResourceAgent } from "./agent.ts";
 import { withLesserDepths } from "./depths.ts";
 import { lsbAgent, lsbProgram } from "./lsb.ts";
 import { ocfAgent, ocfProgram } from "./ocf.ts";
@@ -36,21 +36,17 @@ export const programOf = ({ kind, subject }: Resource): string =>
 export const mayWrapUnits = ({ kind, subject }: Resource): boolean =>
   hasSystemd() && (kind === "lsb" || (kind === "ocf" && !subject.startsWith("heartbeat:")));
 
-async function whyRunsWithoutLease(
-  program: string,
-  { runtimeDirectory, name }: Operation,
-): Promise<string | null> {
-  const units = await unitsOfScript(program);
-  if (units.length === 0) return null;
-  const starters = await startersOf(units);
-  if (starters.length > 0) return describeStarters(starters);
-  const active = (await unitsAtWork(units, new Map())).filter(({ state }) => state?.active === "active");
-  const records = new ResourceRecords(runtimeDirectory);
-  const asked = records.all().flatMap(({ askedUnits = [] }) => askedUnits);
-  const strays = active.flatMap(({ unit }) => (asked.includes(unit) ? [] : unit));
-  return strays.length === 0 || records.get(name) !== undefined
+/** Its own `status` may read only a lock file (X3). Null also without an answer, and the next probe asks again. */
+export async function whyWrappedRuns(resource: Resource, runtimeDirectory: string): Promise<string | null> {
+  if (!mayWrapUnits(resource)) return null;
+  const running = await unitsOfScript(programOf(resource))
+    .then((units) => straysAmong(runtimeDirectory, units))
+    .catch(() => []);
+  const asked = new ResourceRecords(runtimeDirectory).all().flatMap(({ askedUnits = [] }) => askedUnits);
+  const strays = running.filter((unit) => !asked.includes(unit));
+  return strays.length === 0
     ? null
-    : `its service runs here without a lease; run: systemctl stop ${strays.join(" ")}`;
+    : `a unit that it stops runs here; run: systemctl disable --now ${strays.join(" ")}`;
 }
 
 function withWrappedUnits(resource: Resource, agent: ResourceAgent): ResourceAgent {
@@ -62,7 +58,10 @@ function withWrappedUnits(resource: Resource, agent: ResourceAgent): ResourceAge
       const other = (await agent.objection?.(operation)) ?? null;
       if (other !== null) return other;
       // The next probe asks again.
-      return whyRunsWithoutLease(program, operation).catch(() => null);
+      const starters = await unitsOfScript(program)
+        .then(startersOf)
+        .catch(() => []);
+      return starters.length === 0 ? null : describeStarters(starters);
     },
   };
 }

@@ -7,7 +7,7 @@ import { isLasting } from "../../resources.ts";
 import { mountOfDisk } from "../storage/disks.ts";
 import { takenBy } from "../storage/samedisk.ts";
 import { type Health, type StartOperation, works } from "./agent.ts";
-import { agentOf, missingAgent } from "./kinds.ts";
+import { agentOf, missingAgent, whyWrappedRuns } from "./kinds.ts";
 import { operate } from "./operations.ts";
 import type { StepDeps } from "./steps.ts";
 
@@ -74,6 +74,8 @@ export function probeResource(
     const { state, why, isBlind } = health;
     if (works(health) || health.isInUse || (state === "failed" && spec.kind === "filesystem"))
       return { type: "active", why: setting === null ? why : `${why}; ${setting}` };
+    const wrapped = await whyWrappedRuns(spec, deps.runtimeDirectory);
+    if (wrapped !== null) return { type: "active", why: wrapped };
     if (wasActive && (state === "failed" || isBlind)) return inDoubt(why);
     const taken = await takenBy(diskNameOf(spec), around?.taken ?? [], operation.run);
     if (taken !== null) return { type: "unclear", why: taken };

@@ -143,7 +143,12 @@ export async function startResource(
   try {
     if (mayWrapUnits(spec)) {
       await tryBootUnits(trial, await bootUnitsOfStart(trial, judgedStart));
-      noteStartedUnits(deps.runtimeDirectory, name, await callsOfStart([[programOf(spec), "start"]]));
+      // Without an answer of systemd, the calls themselves remain.
+      noteStartedUnits(
+        deps.runtimeDirectory,
+        name,
+        await callsOfStart([[programOf(spec), "start"]]).catch(() => []),
+      );
     } else await judgedStart();
   } catch (error) {
     if (deps.records.get(name) !== undefined && isLasting(causeOf(error))) record("refused");

@@ -80,6 +80,7 @@ test("R15: a node is unfit for a script that starts and stops an enabled unit", 
     ["systemctl start packaged", "systemctl stop packaged.service"],
     ["for u in packaged-too; do systemctl start $u; done", "C=/bin/systemctl; $C stop packaged-too"],
     ["A=packaged; for u in $A; do systemctl $1 $u; done", ". /etc/packaged; systemctl stop $OWN"],
+    ["systemctl start front", "systemctl stop front packaged"],
     ["/etc/init.d/packaged start", "/etc/init.d/packaged stop"],
     ["systemctl start whole.target", "systemctl stop whole.target"],
     ["service packaged $1", 'U=packaged; service "$U" "$1"'],
@@ -93,7 +94,7 @@ test("R15: a node is unfit for a script that starts and stops an enabled unit", 
   await machine.run(["sh", "-c", "systemctl disable packaged; systemctl start packaged"]);
   assert.match(
     await found("systemctl start packaged", "systemctl stop packaged"),
-    /unfit.*systemctl stop packaged/,
+    /"active".*systemctl disable --now packaged/,
   );
 });
 
@@ -249,3 +250,37 @@ for (const [name, call] of [
     await driver.ask("stop");
     assert.deepEqual(await enabled(), []);
   });
+
+test("X3: a unit counts as active while one that its stop ends runs without it", async () => {
+  await install("stray");
+  await machine.write(
+    "/etc/systemd/system/around.service",
+    "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=systemctl start stray\n" +
+      "ExecStopPost=systemctl stop stray\n",
+  );
+  const [driver, unit] = [newDriver(), "around.service"];
+  const found = async () => (await driver.ask("wrapped", { unit })).value;
+  assert.deepEqual(await found(), { [unit]: [] });
+  await machine.run(["systemctl", "start", "stray"]);
+  assert.deepEqual(await found(), { [unit]: ["stray.service"] });
+  await driver.ask("start", { unit });
+  assert.deepEqual(await found(), { [unit]: [] });
+  await driver.ask("stop");
+});
+
+test("R15: apachectl stands for the machine's Apache, unless it has settings of its own", async () => {
+  await install("apache2");
+  await machine.run(["systemctl", "enable", "apache2"]);
+  const driver = newDriver();
+  async function startersWith(folder: string) {
+    await machine.write(
+      "/etc/systemd/system/shop.service",
+      `[Service]\nEnvironment=APACHE_CONFDIR=${folder}\n` +
+        "ExecStart=/opt/apachectl start\nExecStop=/opt/apachectl stop\n",
+    );
+    await machine.run(["systemctl", "daemon-reload"]);
+    return (await driver.ask("boot-starters", { unit: "shop.service" })).value;
+  }
+  assert.deepEqual(await startersWith("/etc/apache2"), ["apache2.service"]);
+  assert.deepEqual(await startersWith("/etc/apache2-shop"), []);
+});

@@ -42,6 +42,7 @@ interface Order {
     | "probe"
     | "jobs"
     | "untried"
+    | "wrapped"
     | "enabled-fault"
     | "enabled-started"
     | "boot-starters"
@@ -137,6 +138,8 @@ async function obey(order: Order): Promise<unknown> {
       return order.spec?.type === "resource" && describeBlockedJobs([order.spec]);
     case "boot-starters":
       return (await unitStatesWithMounts([order.unit ?? ""])).get(order.unit ?? "")?.bootStarters;
+    case "wrapped":
+      return runner.wrappedUnits([order.unit ?? ""]);
     case "enabled-fault":
       return enabledUnitFault(groupWith(order.member ?? "").members[0]!);
     case "enabled-started":
