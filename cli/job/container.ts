@@ -203,6 +203,12 @@ sub podman_of {
   my @user = ('setpriv', "--reuid=$_[0]", "--regid=$group", '--init-groups');
   return (@user, qw(env -i -C / PATH=/usr/local/bin:/usr/bin), "HOME=$home", @runtime, 'podman');
 }
+# One that was killed while paused cannot be removed until the next boot, and the next run needs its name.
+sub free_name {
+  my ($id, @podman) = @_;
+  my $if_made_anew = qq({{range .Config.CreateCommand}}{{if eq . "--rm" "--replace"}}{{println "$id"}}{{end}}{{end}});
+  ask_engine(@podman, 'rename', $id, "ended-$id") if ask_engine(@podman, 'inspect', "--format=$if_made_anew", $id);
+}
 # The kill has also ended their conmon. Podman would list them as running, refuse their start, and keep their names.
 sub tidy_podmans {
   my %users = reverse(%user_of_podman);
@@ -211,6 +217,7 @@ sub tidy_podmans {
     my $listed = sub { grep { $user_of_podman{$_} eq $user } ask_engine(@podman, qw(ps -q --no-trunc), @_) };
     my @running = $listed->();
     ask_engine(@podman, 'stop', '--time=0', @running) if @running;
+    free_name($_, @podman) for $listed->('-a', '--filter=status=paused');
     my @spent = %of_podman ? grep { $of_podman{$_} } $listed->('-a') : () or next;
     ask_engine(@podman, 'rm', '--force', '--time=0', @spent);
   }

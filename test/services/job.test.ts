@@ -232,6 +232,8 @@ function engineFor(name: string) {
   const folder = mkdtempSync(`${top}/${name}-`);
   const engine = `#!/bin/sh
     case $* in
+    "ps -q "*=paused | inspect*CreateCommand*) [ ! -e ${folder}/paused ] || echo ${ID};;
+    rename*) rm ${folder}/paused;;
     ps*until=*) [ ! -e ${folder}/older ] || echo ${ID};;
     ps*id=${ID}*status=*) [ ! -e ${folder}/made ] || echo ${ID};;
     ps*id=${ID}* | "ps -q --no-trunc"*) echo ${ID};;
@@ -346,8 +348,10 @@ test(
     const { child } = lease("stale", monitor, before);
     await until("its container", runs);
     writeFileSync(`${folder}/queued`, "");
+    writeFileSync(`${folder}/paused`, "");
     child.kill("SIGKILL");
     await until("its stop", () => !existsSync(`${folder}/queued`));
+    await until("a paused one to give its name up", () => !existsSync(`${folder}/paused`));
   },
 );
 
