@@ -50,7 +50,7 @@ import {
   NOT_ANNOUNCED,
 } from "./member.ts";
 import type { ServiceSpec } from "./port.ts";
-import { clearedDiskOf, followGoal, freesDisks, isCleared } from "./proberounds.ts";
+import { beginsWithRound, clearedDiskOf, followGoal, isCleared } from "./proberounds.ts";
 import { resourceSpecOf } from "./resources.ts";
 import { beginMaking, isGone, isQuiet } from "./resourcestate.ts";
 import type { StartKind } from "./startlimits.ts";
@@ -360,7 +360,7 @@ function run(local: LocalGroup, member: LocalService, context: GroupContext): Ho
   const first = resource.presence === "left" ? null : stopDependents(local, member, context);
   if (first !== null) return first;
   const isNewResource = member.spec.type === "resource" && resource.presence !== "left";
-  const needsRound = isNewResource || freesDisks(local);
+  const needsRound = isNewResource || beginsWithRound(local);
   if (needsRound && !isCleared(local, member.spec, context)) return [];
   if (!context.mayBegin("service")) return [];
   if (isNewResource) local.round?.started.add(member.name);

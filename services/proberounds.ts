@@ -23,9 +23,13 @@ import { openRecord } from "./view.ts";
 type Round = NonNullable<LocalGroup["round"]>;
 type Basis = Pick<GroupContext, "view" | "session">;
 
-/** Whether the next start is the group's first, which ends the reservation of its disks here (X11). */
-export const freesDisks = ({ spec, members }: LocalGroup): boolean =>
-  mountsDisk(spec) && members.every((member) => isAddress(member) || isGone(member.resource));
+/**
+ * Whether the next start is the group's first, and needs a round even if it is no resource's. It ends the reservation
+ * of the disks here (X11), and a unit may wrap one that is not reserved (G14).
+ */
+export const beginsWithRound = ({ spec, members }: LocalGroup): boolean =>
+  (mountsDisk(spec) || members.some((member) => member.spec?.type === "unit")) &&
+  members.every((member) => isAddress(member) || isGone(member.resource));
 
 /** Whether `member` may start now. Asks for a round if none covers that start. */
 export function isCleared(local: LocalGroup, member: MemberSpec, context: GroupContext): boolean {

@@ -218,9 +218,9 @@ test("X3: a group that is granted after the end of the daemon that found it acti
 });
 
 /** A holder at level 4 beside one other node, with the means to answer its rounds. */
-function withRounds(members: string) {
+function withRounds(members: string, more = "") {
   const world = new World();
-  const wanted = groupWith(members);
+  const wanted = groupWith(members, more);
   world.commit({ type: "raise-level", to: 4, by: "" });
   world.configure(wanted);
   world.start();
@@ -257,6 +257,10 @@ test("X9: a start waits for a probe of each live node that began after the holde
   answerThere();
   assert.equal(steps(world), "start volume start disk");
   assert.equal(round(), undefined);
+});
+
+test("X9: so does the first start of a group that has only a unit", () => {
+  assert.equal(withRounds("{unit: app.service}", "proofs: hard").answer(), "start app");
 });
 
 test("X9: after a probe that fails, a holder that has started nothing gives the lease back", () => {

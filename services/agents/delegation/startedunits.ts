@@ -4,11 +4,14 @@
  */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { filesOf, STARTED_UNITS } from "../files.ts";
-import { hasSystemd, lastReload } from "../systemctl.ts";
+import { hasOwnGuard } from "../reserved.ts";
+import { hasSystemd, lastReload, systemctl } from "../systemctl.ts";
 import { attempt } from "../tags.ts";
+import { unitStates } from "../unit.ts";
+import { property } from "../unitstate.ts";
 import { unitsStartedBy } from "./askedunits.ts";
-import { unitRuns, unitsAtWork } from "./begununits.ts";
-import { isLasting, startersOf, withParts } from "./wrappedunits.ts";
+import { unitRuns } from "./begununits.ts";
+import { startersOf, withParts } from "./wrappedunits.ts";
 
 /** A command may ask for a new instance with each request that it serves. */
 const NOTED_MAX = 100;
@@ -31,6 +34,13 @@ export const startedUnitsIn = (folder: string): [string, string[]][] =>
     .map((file) => file.slice(0, -STARTED_UNITS.length))
     .map((member) => [member, namesIn(filesOf(folder, member).startedUnits)]);
 
+/** A task ends by itself. */
+async function isLasting(unit: string): Promise<boolean> {
+  if (!unit.endsWith(".service")) return /\.(socket|timer|path)$/.test(unit);
+  const text = await systemctl(["show", "--property=Type,RemainAfterExit", "--", unit]);
+  return property("Type", text) !== "oneshot" || property("RemainAfterExit", text) === "yes";
+}
+
 /** What to disable so that this machine's boot starts none of these units and their parts. Tasks do not count. */
 export async function enabledAmong(units: readonly string[]): Promise<string[]> {
   const enabled: string[] = [];
@@ -41,12 +51,15 @@ export async function enabledAmong(units: readonly string[]): Promise<string[]> 
 
 /** Those of the units that run here, although they are no members and no running member has asked for them. */
 export async function straysAmong(folder: string, units: readonly string[]): Promise<string[]> {
-  const active = (await unitsAtWork(units, new Map())).filter(
-    ({ unit, state }) => state?.active === "active" && !/\.(target|mount)$/.test(unit),
+  const others = units.filter((unit) => !hasOwnGuard(unit) && !/\.(target|mount)$/.test(unit));
+  if (others.length === 0) return [];
+  // A server also works while it starts or stops.
+  const active = [...(await unitStates(others))].filter(
+    ([, { active, busy }]) => busy || !/^(inactive|failed)$/.test(active),
   );
   if (active.length === 0) return [];
   const asked = await withParts(startedUnitsIn(folder).flatMap(([, started]) => started));
-  return active.flatMap(({ unit, state }) => (state?.names.some((name) => asked.includes(name)) ? [] : unit));
+  return active.flatMap(([unit, { names }]) => (names.some((name) => asked.includes(name)) ? [] : unit));
 }
 
 /** `enabledAmong` and `straysAmong` for regular questions. It asks systemd again only after a change. */

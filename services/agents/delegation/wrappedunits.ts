@@ -1,4 +1,4 @@
-/** A server that a member stops is its service, so the boot must not start it (R15). */
+/** A unit that a member starts and stops is its service, so the boot must not start it (R15). */
 
 import { basename } from "node:path";
 import { hasOwnGuard } from "../reserved.ts";
@@ -69,8 +69,11 @@ const asCall = (step: string): string =>
     .replace(/\/etc\/init\.d\/([\w.-]+?)(?:\.sh)? +(\S+).*/, "systemctl $2 $1")
     .replace(/\bapache2?ctl (?:-k )?(?:graceful-)?(\S+)\s*$/, "systemctl $1 apache2");
 
+/** Turns a stop into the start of the same units. Some signals only ask for a reload. */
 const asStart = (step: string): string =>
-  step.replace(/ (stop|\$[1@*])(?= |$)/, " start").replace(" disable ", " enable ");
+  /\b(SIG)?(HUP|USR\d)\b/.test(step)
+    ? step
+    : step.replace(/ (stop|kill|\$[1@*])(?= |$)/, " start").replace(" disable ", " enable ");
 
 /** A unit's variables, as steps. systemd is asked only if a call may need them. */
 async function settingsOf(unit: string | undefined, steps: readonly string[]): Promise<string[]> {
@@ -81,13 +84,6 @@ async function settingsOf(unit: string | undefined, steps: readonly string[]): P
     ...(property("Environment", shown).match(/"[^"]*"|\S+/g) ?? []).map((each) => each.replaceAll('"', "")),
     ...[...shown.matchAll(/^EnvironmentFiles=(\S+)/gm)].map(([, file]) => `. ${file}`),
   ].filter((step) => SETTING.test(step) || SOURCED.test(step));
-}
-
-/** A task ends by itself. */
-export async function isLasting(unit: string): Promise<boolean> {
-  if (!unit.endsWith(".service")) return /\.(socket|timer|path)$/.test(unit);
-  const text = await systemctl(["show", "--property=Type,RemainAfterExit", "--", unit]);
-  return property("Type", text) !== "oneshot" || property("RemainAfterExit", text) === "yes";
 }
 
 /** A target or an umbrella stands for the units that start and stop with it. */
@@ -134,24 +130,42 @@ export async function callsOfStart(starts: Commands, unit?: string): Promise<str
   return [...calls, ...stopped.flatMap((each) => (services.includes(each) ? `systemctl start ${each}` : []))];
 }
 
-/** By the text of these commands, and of the shell scripts that they name. `names` are those of the member's unit. */
+/** By a pattern, or by a name that the text does not spell out. */
+const STOPS_UNNAMED = /\bsystemctl .*\b(stop|kill) .*[*$`]/;
+
+/** Whether the calls stop some of these units in favour of others, as a change of roles does. Pure. */
+function swaps(calls: readonly string[], units: readonly string[]): boolean {
+  const firsts = units.map(
+    (unit) => calls.find((call) => unitsStartedBy([asStart(call)]).includes(unit)) ?? "",
+  );
+  return new Set(firsts.map((call) => asStart(call) === call)).size > 1;
+}
+
+/** What these commands and their shell scripts both start and stop. `names` are those of the member's unit. */
 async function unitsWrappedBy(
   starts: Commands,
   stops: Commands,
   names: readonly string[] = [],
 ): Promise<string[]> {
-  if (stops.length === 0) return [];
-  const steps = await stopStepsIn(starts, stops);
+  const steps = stops.length === 0 ? [] : await stopStepsIn(starts, stops);
   const ofStop = await callsIn([...(await settingsOf(names[0], steps)), ...steps]);
-  // A stop that starts the unit again only reconfigures it.
-  const others = [...names, ...names.map(plainOf), ...unitsStartedBy(ofStop)];
-  const stopped = unitsStartedBy(ofStop.map(asStart)).filter((unit) => !others.includes(unit));
-  if (stopped.length === 0) return [];
-  // A server counts however it has begun. A stop may also cut a task of the machine short.
-  const started = unitsStartedBy(await callsOfStart(starts, names[0]));
-  const all = await withParts(stopped);
-  const counts = await Promise.all(all.map((unit) => started.includes(unit) || isLasting(unit)));
-  return all.filter((_, i) => counts[i]);
+  const stopped = unitsStartedBy(ofStop.filter((call) => asStart(call) !== call).map(asStart));
+  const stopsUnnamed = ofStop.some((call) => STOPS_UNNAMED.test(call.replace(/>.*/, "")));
+  if (stopped.length === 0 && !stopsUnnamed) return [];
+  const called = unitsStartedBy(await callsOfStart(starts, names[0])).filter((unit) => !names.includes(unit));
+  const started = [...called, ...(await needsOf(["systemctl", "start", ...called], 0)).services];
+  const both = stopped.filter((unit) => started.includes(unit) && !names.includes(unit));
+  // A stop that starts a unit again may only reconfigure it. One that no boot starts is not the machine's, though.
+  const again = unitsStartedBy(ofStop);
+  const doubtful = [
+    ...(swaps(ofStop, both) ? [] : both.filter((unit) => again.includes(unit))),
+    ...(stopsUnnamed ? called.filter((unit) => !again.includes(unit)) : []),
+  ];
+  const starters = await Promise.all(doubtful.map((unit) => withParts([unit]).then(startersOf)));
+  return withParts([
+    ...both.filter((unit) => !again.includes(unit)),
+    ...doubtful.filter((_, i) => starters[i]!.length === 0),
+  ]);
 }
 
 export function unitsOfScript(program: string): Promise<string[]> {

@@ -409,7 +409,7 @@ test("G14: a script of 0.5.0 that relies on its guard must start anew, and its t
   assert.match(String(await refusals(await script(...DELEGATING))), INSTEAD);
   assert.deepEqual(await refusals(command("systemctl start demo; sleep 9")), ["demo.service"]);
   const at = Date.now();
-  await machine.run(["systemctl", "restart", "demo"]);
-  assert.deepEqual(await refusals({ ...command("opaque"), at }), ["demo.service"]);
+  await machine.run(["systemd-run", "--unit=unexplained", "sleep", "100"]);
+  assert.match(String(await refusals({ ...command("opaque"), at })), /unexplained\.service/);
   assert.deepEqual(await refusals({ ...command("opaque"), at: at + 3_600_000 }), []);
 });

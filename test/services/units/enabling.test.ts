@@ -70,6 +70,7 @@ test("R15: a node is unfit for a script that starts and stops an enabled unit", 
     "/etc/systemd/system/whole.target",
     "[Unit]\nWants=packaged.service\nPropagatesStopTo=packaged.service\n",
   );
+  await machine.write("/etc/systemd/system/puller.target", "[Unit]\nWants=packaged.service\n");
   await machine.write("/etc/packaged", 'OWN="packaged"\n');
   await machine.run(["mv", "/run/packaged.service", "/etc/systemd/system"]);
   await machine.run(["systemctl", "enable", "packaged"]);
@@ -80,7 +81,7 @@ test("R15: a node is unfit for a script that starts and stops an enabled unit", 
     ["systemctl start packaged", "systemctl stop packaged.service"],
     ["for u in packaged-too; do systemctl start $u; done", "C=/bin/systemctl; $C stop packaged-too"],
     ["A=packaged; for u in $A; do systemctl $1 $u; done", ". /etc/packaged; systemctl stop $OWN"],
-    ["systemctl start front", "systemctl stop front packaged"],
+    ["systemctl start puller.target", "systemctl stop packaged"],
     ["/etc/init.d/packaged start", "/etc/init.d/packaged stop"],
     ["systemctl start whole.target", "systemctl stop whole.target"],
     ["service packaged $1", 'U=packaged; service "$U" "$1"'],
@@ -88,13 +89,28 @@ test("R15: a node is unfit for a script that starts and stops an enabled unit", 
     assert.match(await found(start, stop), /unfit.*run: systemctl disable --now packaged/);
   const again = "systemctl stop packaged; systemctl start packaged";
   assert.deepEqual(
-    [await found("systemctl start packaged", ":"), await found(again, again)],
-    ["null", "null"],
+    [
+      await found("systemctl start packaged", ":"),
+      await found(again, again),
+      await found(":", ":;; purge) systemctl stop packaged"),
+    ],
+    ["null", "null", "null"],
   );
   await machine.run(["sh", "-c", "systemctl disable packaged; systemctl start packaged"]);
   assert.match(
     await found("systemctl start packaged", "systemctl stop packaged"),
     /"active".*systemctl disable --now packaged/,
+  );
+  assert.match(
+    await found("systemctl start packaged", `systemctl stop packaged;; backup) ${again}`),
+    /"active"/,
+  );
+  for (const stop of ["systemctl kill packaged", "systemctl stop 'pack*'"])
+    assert.match(await found("systemctl start packaged", stop), /"active"/);
+  const swap = (from: string, to: string) => `systemctl stop ${from}; systemctl start ${to}`;
+  assert.equal(
+    await found(":", `${swap("primary", "packaged")};; promote) ${swap("packaged", "primary")}`),
+    "null",
   );
 });
 
@@ -252,7 +268,8 @@ for (const [name, call] of [
   });
 
 test("X3: a unit counts as active while one that its stop ends runs without it", async () => {
-  await install("stray");
+  const slowStop = 'ExecStop=sh -c "until [ -e /run/may-end ]; do sleep 0.1; done"';
+  await machine.write("/etc/systemd/system/stray.service", `[Service]\nExecStart=sleep 1000\n${slowStop}\n`);
   await machine.write(
     "/etc/systemd/system/around.service",
     "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=systemctl start stray\n" +
@@ -263,6 +280,9 @@ test("X3: a unit counts as active while one that its stop ends runs without it",
   assert.deepEqual(await found(), { [unit]: [] });
   await machine.run(["systemctl", "start", "stray"]);
   assert.deepEqual(await found(), { [unit]: ["stray.service"] });
+  await machine.run(["systemctl", "stop", "--no-block", "stray"]);
+  assert.deepEqual(await found(), { [unit]: ["stray.service"] }, "while it stops");
+  await machine.write("/run/may-end", "");
   await driver.ask("start", { unit });
   assert.deepEqual(await found(), { [unit]: [] });
   await driver.ask("stop");
