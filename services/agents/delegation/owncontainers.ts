@@ -16,6 +16,8 @@ import { allProcesses } from "./launchers.ts";
 /** At least, if the member's processes have used up its `stopTimeout`. */
 const GRACE_MS: Millis = 3000;
 const KILL_MS: Millis = 5000;
+/** A `run` starts its container this soon after it has made it. */
+const RUN_MS: Millis = 10_000;
 const KILL_PAUSE_MS: Millis = 50;
 
 /** A member has started the containers with this id, or this name, service or compose file. */
@@ -148,8 +150,11 @@ async function freeStuckNames(
   all: readonly Container[],
 ): Promise<void> {
   for (const { id, name } of ended) {
-    const { State, Config } = all.find(({ Id }) => Id === id)!;
-    const isMadeAnew = Config.CreateCommand?.some((word) => /^--(replace|rm)$/.test(word));
+    const { State, Config, Created } = all.find(({ Id }) => Id === id)!;
+    const isFirstRun = Date.parse(State.StartedAt) - Date.parse(Created) < RUN_MS;
+    const isMadeAnew = Config.CreateCommand?.some(
+      (word) => /^--(replace|rm)$/.test(word) || (word === "run" && isFirstRun),
+    );
     // Otherwise the next start reports it.
     if (State.Status === "paused" && isMadeAnew)
       await ask(engine, ["rename", id, `${name}-${id.slice(0, 12)}`]).catch(() => {});
