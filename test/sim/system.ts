@@ -2,7 +2,8 @@
 
 import type { Configuration, Millis, NodeId } from "../../consensus/core/types.ts";
 import type { DiskStatus } from "../../consensus/diskcertification.ts";
-import type { ClusterDocument, Ledger, SessionId, Timing } from "../../consensus/ledger/types.ts";
+import { openRound } from "../../consensus/ledger/rounds.ts";
+import type { ClusterDocument, Ledger, ProbeRound, SessionId, Timing } from "../../consensus/ledger/types.ts";
 import { createReplica, type Replica } from "../../consensus/replica.ts";
 import type {
   ArbitrationState,
@@ -16,6 +17,7 @@ import type { PairHandover } from "../../fencing/pair-handover.ts";
 import type { NetworkInterface } from "../../network/port.ts";
 import { advance, createHolder } from "../../services/holder.ts";
 import { createPlanner } from "../../services/placement/planner.ts";
+import { resourcesIn } from "../../services/resources.ts";
 import type { Bulk } from "../../services/state.ts";
 import type { HolderAction, HolderEvent } from "../../services/types.ts";
 
@@ -59,6 +61,11 @@ export interface System {
   createHolder(start: HolderStart): SimulatedHolder;
 }
 
+const roundsIn = (ledger: Ledger): ProbeRound[] =>
+  (ledger.document ? resourcesIn(ledger.document) : []).flatMap(
+    ({ group }) => openRound(ledger, group) ?? [],
+  );
+
 export const production: System = {
   createReplica,
   createPlanner,
@@ -73,6 +80,17 @@ export const production: System = {
     // A simulated machine runs no unit of its own accord, so its probes have nothing to find.
     holding.probed = Object.assign(new Set<string>(), { has: () => true });
     const hasBacklog = (): boolean => holding.dirty.backlog.size > 0;
-    return Object.assign((event: HolderEvent, now: Millis) => advance(holding, event, now), { hasBacklog });
+    const rounds = new Map<string, ProbeRound>();
+    function step(event: HolderEvent, now: Millis): readonly HolderAction[] {
+      const actions = advance(holding, event, now);
+      const asked = event.type === "ledger" ? roundsIn(event.ledger) : [];
+      if (asked.every(({ group, id }) => rounds.get(group)?.id === id)) return actions;
+      for (const round of asked) rounds.set(round.group, round);
+      return [
+        ...actions,
+        ...advance(holding, { type: "foreign", findings: [], answered: [...rounds.values()] }, now),
+      ];
+    }
+    return Object.assign(step, { hasBacklog });
   },
 };
