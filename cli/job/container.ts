@@ -204,10 +204,11 @@ sub podman_of {
   return (@user, qw(env -i -C / PATH=/usr/local/bin:/usr/bin), "HOME=$home", @runtime, 'podman');
 }
 # One that was killed while paused cannot be removed until the next boot, and the next run needs its name.
+# One that is older than the job is started by that name.
 sub free_name {
   my ($id, @podman) = @_;
-  my $if_made_anew = qq({{range .Config.CreateCommand}}{{if eq . "--rm" "--replace"}}{{println "$id"}}{{end}}{{end}});
-  ask_engine(@podman, 'rename', $id, "ended-$id") if ask_engine(@podman, 'inspect', "--format=$if_made_anew", $id);
+  return if ask_engine(@podman, qw(ps -aq --no-trunc), "--filter=id=$id", "--filter=until=$ENV{BEGAN}");
+  ask_engine(@podman, 'rename', $id, "ended-$id");
 }
 # The kill has also ended their conmon. Podman would list them as running, refuse their start, and keep their names.
 sub tidy_podmans {

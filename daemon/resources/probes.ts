@@ -336,6 +336,7 @@ export class ResourceProbes {
         const all = [unit, ...(foreign[unit] ?? []), ...(wrapped[unit] ?? [])].join(" ");
         const text =
           `${name} ${PHRASES["found-active"]}; run: systemctl disable ${unit}; systemctl stop ${all}. ` +
+          "End the processes that `systemctl status` still shows. " +
           `If its stop has failed, clean up, and run: systemctl reset-failed ${all}. ` +
           "If it runs outside systemd, `leasehold doctor` there names the process";
         return { group, text, cause: "found-active" };

@@ -167,6 +167,8 @@ export const mayBeActive = (state: UnitState, hasDisk = false): boolean =>
     (own) =>
       runs(own) ||
       own.active === "deactivating" ||
+      // With KillMode=process or SendSIGKILL=no, a process outlasts the stop.
+      isPopulated(own.cgroup) ||
       (!hasDisk && own.strayPid !== undefined) ||
       mayHaveLeftWork(own),
   );

@@ -232,7 +232,7 @@ function engineFor(name: string) {
   const folder = mkdtempSync(`${top}/${name}-`);
   const engine = `#!/bin/sh
     case $* in
-    "ps -q "*=paused | inspect*CreateCommand*) [ ! -e ${folder}/paused ] || echo ${ID};;
+    "ps -q "*=paused) [ ! -e ${folder}/paused ] || echo ${ID};;
     rename*) rm ${folder}/paused;;
     ps*until=*) [ ! -e ${folder}/older ] || echo ${ID};;
     ps*id=${ID}*status=*) [ ! -e ${folder}/made ] || echo ${ID};;

@@ -3,6 +3,7 @@
  * service, so each one counts that a boot starts too (G14).
  */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { isPopulated } from "../cgroup.ts";
 import { filesOf, STARTED_UNITS } from "../files.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { hasSystemd, lastReload, systemctl } from "../systemctl.ts";
@@ -53,9 +54,9 @@ export async function enabledAmong(units: readonly string[]): Promise<string[]> 
 export async function straysAmong(folder: string, units: readonly string[]): Promise<string[]> {
   const others = units.filter((unit) => !hasOwnGuard(unit) && !/\.(target|mount)$/.test(unit));
   if (others.length === 0) return [];
-  // A server also works while it starts or stops.
+  // A server also works while it starts or stops, and may outlast its stop.
   const active = [...(await unitStates(others))].filter(
-    ([, { active, busy }]) => busy || !/^(inactive|failed)$/.test(active),
+    ([, { active, busy, cgroup }]) => busy || isPopulated(cgroup) || !/^(inactive|failed)$/.test(active),
   );
   if (active.length === 0) return [];
   const asked = await withParts(startedUnitsIn(folder).flatMap(([, started]) => started));

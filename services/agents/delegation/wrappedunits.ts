@@ -130,8 +130,12 @@ export async function callsOfStart(starts: Commands, unit?: string): Promise<str
   return [...calls, ...stopped.flatMap((each) => (services.includes(each) ? `systemctl start ${each}` : []))];
 }
 
-/** By a pattern, or by a name that the text does not spell out. */
-const STOPS_UNNAMED = /\bsystemctl .*\b(stop|kill) .*[*$`]/;
+/** The patterns by which the calls stop units. Pure. */
+const stopPatternsIn = (calls: readonly string[]): RegExp[] =>
+  calls
+    .flatMap((call) => /\bsystemctl .*\b(?:stop|kill) (.*)/.exec(call)?.[1]?.split(" ") ?? [])
+    .filter((word) => /^[\w@.*-]+$/.test(word) && word.includes("*"))
+    .map((word) => new RegExp(`^${word.replaceAll(".", "\\.").replace(/\*+/g, ".*")}$`));
 
 /** Whether the calls stop some of these units in favour of others, as a change of roles does. Pure. */
 function swaps(calls: readonly string[], units: readonly string[]): boolean {
@@ -141,7 +145,7 @@ function swaps(calls: readonly string[], units: readonly string[]): boolean {
   return new Set(firsts.map((call) => asStart(call) === call)).size > 1;
 }
 
-/** What these commands and their shell scripts both start and stop. `names` are those of the member's unit. */
+/** What these commands and their shell scripts stop as their service. `names` are those of the member's unit. */
 async function unitsWrappedBy(
   starts: Commands,
   stops: Commands,
@@ -150,22 +154,26 @@ async function unitsWrappedBy(
   const steps = stops.length === 0 ? [] : await stopStepsIn(starts, stops);
   const ofStop = await callsIn([...(await settingsOf(names[0], steps)), ...steps]);
   const stopped = unitsStartedBy(ofStop.filter((call) => asStart(call) !== call).map(asStart));
-  const stopsUnnamed = ofStop.some((call) => STOPS_UNNAMED.test(call.replace(/>.*/, "")));
-  if (stopped.length === 0 && !stopsUnnamed) return [];
-  const called = unitsStartedBy(await callsOfStart(starts, names[0])).filter((unit) => !names.includes(unit));
+  const patterns = stopPatternsIn(ofStop);
+  if (stopped.length + patterns.length === 0) return [];
+  const called = unitsStartedBy(await callsOfStart(starts, names[0]));
   const started = [...called, ...(await needsOf(["systemctl", "start", ...called], 0)).services];
-  const both = stopped.filter((unit) => started.includes(unit) && !names.includes(unit));
-  // A stop that starts a unit again may only reconfigure it. One that no boot starts is not the machine's, though.
+  const matching = started.filter((unit) => patterns.some((pattern) => pattern.test(unit)));
+  const own = [...names, ...names.map(plainOf)];
+  const ended = [...stopped, ...matching].filter((unit) => !own.includes(unit));
   const again = unitsStartedBy(ofStop);
-  const doubtful = [
-    ...(swaps(ofStop, both) ? [] : both.filter((unit) => again.includes(unit))),
-    ...(stopsUnnamed ? called.filter((unit) => !again.includes(unit)) : []),
-  ];
-  const starters = await Promise.all(doubtful.map((unit) => withParts([unit]).then(startersOf)));
-  return withParts([
-    ...both.filter((unit) => !again.includes(unit)),
-    ...doubtful.filter((_, i) => starters[i]!.length === 0),
-  ]);
+  const isSwap = swaps(
+    ofStop,
+    stopped.filter((unit) => again.includes(unit)),
+  );
+  const wrapped: string[] = [];
+  for (const unit of ended.filter((each) => !isSwap || !again.includes(each))) {
+    const all = await withParts([unit]);
+    const isSure = all.some((each) => started.includes(each)) && !again.includes(unit);
+    // Otherwise the text may only reconfigure or uninstall a unit of the machine, which the boot would start.
+    if (isSure || (await startersOf(all)).length === 0) wrapped.push(...all);
+  }
+  return [...new Set(wrapped)];
 }
 
 export function unitsOfScript(program: string): Promise<string[]> {

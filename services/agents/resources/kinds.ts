@@ -46,7 +46,7 @@ export async function whyWrappedRuns(resource: Resource, runtimeDirectory: strin
   const strays = running.filter((unit) => !asked.includes(unit));
   return strays.length === 0
     ? null
-    : `a unit that it stops runs here; run: systemctl disable --now ${strays.join(" ")}`;
+    : `a unit that it stops runs here; run: systemctl disable --now ${strays.join(" ")}, and end its processes`;
 }
 
 function withWrappedUnits(resource: Resource, agent: ResourceAgent): ResourceAgent {

@@ -107,6 +107,8 @@ test("R15: a node is unfit for a script that starts and stops an enabled unit", 
   );
   for (const stop of ["systemctl kill packaged", "systemctl stop 'pack*'"])
     assert.match(await found("systemctl start packaged", stop), /"active"/);
+  assert.match(await found("helper", "systemctl stop packaged-too packaged"), /"active"/);
+  assert.equal(await found("systemctl start packaged w@1", "systemctl stop 'w@*'"), "null");
   const swap = (from: string, to: string) => `systemctl stop ${from}; systemctl start ${to}`;
   assert.equal(
     await found(":", `${swap("primary", "packaged")};; promote) ${swap("packaged", "primary")}`),
@@ -303,4 +305,16 @@ test("R15: apachectl stands for the machine's Apache, unless it has settings of 
   }
   assert.deepEqual(await startersWith("/etc/apache2"), ["apache2.service"]);
   assert.deepEqual(await startersWith("/etc/apache2-shop"), []);
+});
+
+test("X3: a unit is active while a process outlasts its stop", async () => {
+  const [driver, unit] = [newDriver(), "leaky.service"];
+  await machine.write(
+    `/etc/systemd/system/${unit}`,
+    "[Service]\nType=exec\nKillMode=none\nExecStart=sleep 4711\n",
+  );
+  await machine.run(["sh", "-c", `systemctl start ${unit}; systemctl stop ${unit}`]);
+  assert.deepEqual((await driver.ask("foreign", { unit })).value, [unit]);
+  await machine.run(["pkill", "-fx", "sleep 4711"]);
+  await until("its end", async () => String((await driver.ask("foreign", { unit })).value) === "");
 });
