@@ -17,6 +17,7 @@ import { ignoresHangup } from "./job/inherited.ts";
 import { startJob } from "./job/job.ts";
 import { securePodman } from "./job/podman.ts";
 import { stopOfUnit } from "./job/scope.ts";
+import { endUnits } from "./job/units.ts";
 import { ABSENCE_MS, lookAtLease } from "./leasewatch.ts";
 import { EXIT } from "./output.ts";
 
@@ -45,7 +46,7 @@ const GRACE_MS = 5000;
 const SIGNAL_EXIT_BASE = 128;
 /** The job is killed this long before the lease ends, so that it is gone in time. */
 const KILL_BEFORE_MS = 50;
-/** An engine gets up to this much more to end a container. */
+/** An engine or systemd gets up to this much more to end its part of the job. */
 const ENGINE_MS = 2000;
 const BEFORE_UNIT_KILL_MS = 10_000;
 const TIMER_MS_MAX = 2 ** 31 - 1;
@@ -150,13 +151,15 @@ export async function supervise(
     if (wait < TIMER_MS_MAX) setTimeout(() => job.kill(), wait).unref();
   };
   const ids: string[] = [];
+  /** The guard's newest report of each unit. */
+  const units = new Map<string, string>();
   let early: NodeJS.Timeout | undefined;
-  /** The guard kills earlier for a container, so SIGTERM must come earlier too. */
+  /** The guard kills earlier for a container or a unit, so SIGTERM must come earlier too. */
   const stopEarlier = (): void => {
     const wait = timeLeft() - 1.5 * earlier;
     early = setTimeout(wait > 0 ? stopEarlier : stop, Math.max(0, wait));
   };
-  const expectContainers = (): void => {
+  const expectServer = (): void => {
     if (early !== undefined) return;
     stopEarlier();
     if (process.getuid?.() !== 0) unitStop = stopOfUnit();
@@ -188,7 +191,7 @@ export async function supervise(
   for (const signal of FORWARDED) process.on(signal, forward);
   const job = startJob({
     command: containers?.command ?? command,
-    ofGuard: containers?.ofGuard,
+    ofGuard: containers?.ofGuard ?? { EARLIER: String(earlier) },
     variables: { LEASEHOLD_LEASE: name, LEASEHOLD_TOKEN: lease.token.toString() },
     timeLeft,
     onWeakGuard: (why) => say("warning", `${why}, so only the command's process group ends with the lease`),
@@ -199,10 +202,14 @@ export async function supervise(
       ),
     onContainer: (id, client) => {
       ids.push(id);
-      expectContainers();
+      expectServer();
       void secure(containers!, id, client).then(warn);
     },
     onPodman: (...found) => void securePodman(containers!, ...found).then(warn),
+    onUnit: (report) => {
+      units.set(report.split(" ", 2).join(), report);
+      expectServer();
+    },
     onRestarted: (id) => warn(describeRestarted(id)),
     onUnguarded: (program) => warn(describeGuest(program)),
     onRefused: () => {
@@ -235,7 +242,7 @@ export async function supervise(
   // This process may have been paused since it acquired the lease.
   if (lost.aborted) stop();
   else lost.addEventListener("abort", stop);
-  if (containers?.ofGuard.ENGINE !== undefined) expectContainers();
+  if (containers?.ofGuard.ENGINE !== undefined) expectServer();
   try {
     const { code, atDeadline } = await job.ended;
     if (atDeadline && !lease.signal.aborted && last === undefined)
@@ -243,6 +250,7 @@ export async function supervise(
     return code || codeIfCut;
   } catch (error) {
     if (ids.length > 0) await killContainers(containers!, ids);
+    if (units.size > 0) await endUnits([...units.values()]);
     throw error;
   } finally {
     clearTimeout(early);

@@ -96,10 +96,12 @@ sub look_at_client {
 sub look_at_clients {
   my ($until, $is_last) = @_;
   $awaits_podman = 0;
-  my @pids = $ENV{LABEL} ? ($$) : ();
+  forget_ended_units();
+  my @pids = $ENV{LABEL} || -d '/run/systemd/system' ? ($$) : ();
   for (my $i = 0; $i < @pids && ($i < 100 || now() < $until); $i++) {
     my $pid = $pids[$i];
     my $names = get("/proc/$pid/comm") . (readlink("/proc/$pid/exe") =~ s{.*/}{}sr);
+    look_at_caller($pid, "$1", $is_last) if $names =~ /^(systemctl|systemd-run)$/m;
     look_at_client($pid, "$1", $is_last) if $names =~ /^(docker(-compose)?|nerdctl|podman(-remote)?|conmon)$/m;
     opendir(my $threads, "/proc/$pid/task") or next;
     push(@pids, map { split(' ', get("/proc/$pid/task/$_/children")) } grep { /\d/ } readdir($threads));

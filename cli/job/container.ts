@@ -13,6 +13,7 @@ import {
   unendedAmong,
 } from "../../services/agents/delegation/namedcontainers.ts";
 import { containerOf } from "../../services/agents/unguarded.ts";
+import { WAITS } from "./units.ts";
 
 const ENGINES = ["docker", "nerdctl", "podman"];
 export const ASK_MS = 10_000;
@@ -81,7 +82,10 @@ export function containersOfJob(command: readonly string[], earlier: number): Jo
 }
 
 export const describeGuest = (program: string): string =>
-  `what ${program} runs here does not end with the lease; a plain "docker run" without -d does`;
+  `what ${program} runs here does not end with the lease; ` +
+  (program.startsWith("system")
+    ? 'run "leasehold lease" as the user, and on the machine, that it runs for'
+    : 'a plain "docker run" without -d does');
 
 export const describeRestarted = (id: string): string =>
   `the container ${id.slice(0, 12)} was started again from outside, and ends with the job that has run it. ` +
@@ -89,8 +93,11 @@ export const describeRestarted = (id: string): string =>
 
 /** A warning about work of a server that the command line shows, or null. Only its call shows whether a `run` is. */
 export function describeGuestOfJob(command: readonly string[]): string | null {
-  if (/(^|\/)systemd-run$/.test(command[0] ?? "") && !command.includes("--scope"))
-    return "what systemd-run starts here does not end with the lease; add --scope";
+  if (
+    /(^|\/)systemd-run$/.test(command[0] ?? "") &&
+    !command.some((word) => word === "--scope" || WAITS.test(word))
+  )
+    return "what systemd-run starts here does not end with the lease; add --scope or --wait";
   const step = unendedAmong([command.join(" ")]);
   // That is refused at its call, or starts nothing.
   if (/\bdocker[ -]compose (.* )?up\b(?!.* (-\w*d|--detach|--wait)\b)/.test(step ?? "")) return null;

@@ -10,10 +10,11 @@
  *                     confined PID      the guard cannot leave its cgroup
  *                     container ID PID  this client has Docker run that container
  *                     podman ID PID 0|1 this conmon of the job watches that container; 1 if a client waits
+ *                     unit WORDS        a client waits for a unit of systemd
  *                     unguarded PROGRAM a client waits for work that the guard cannot end
  *                     refused           the guard has told a `compose up` to stop
  *                     exited NAME...    the command has exited, and these processes run on
- *                     survivors PID...  processes that SIGKILL has not ended; none for a container
+ *                     survivors PID...  processes or units that SIGKILL has not ended; none for a container
  *                     ended CODE LATE   nothing is left; LATE is 1 after a kill at the deadline
  *
  * A deadline is the guard's own reading plus the time that is left afterwards. A pause of either process thus only
@@ -50,6 +51,7 @@ export interface JobRequest {
   onConfined(): void;
   onContainer?(id: string, client: string): void;
   onPodman?(id: string, monitor: string, isAwaited: boolean): void;
+  onUnit?(report: string): void;
   onRestarted?(id: string): void;
   onUnguarded?(program: string): void;
   onRefused?(): void;
@@ -156,6 +158,7 @@ async function attend(
     onConfined,
     onContainer,
     onPodman,
+    onUnit,
     onRestarted,
     onUnguarded,
     onRefused,
@@ -190,6 +193,7 @@ async function attend(
     if (type === "confined") void outlastUnit(rest[0]!, () => tag?.limit, deadline, onConfined);
     if (type === "container") onContainer?.(rest[0]!, rest[1]!);
     if (type === "podman") onPodman?.(rest[0]!, rest[1]!, rest[2] === "1");
+    if (type === "unit") onUnit?.(rest.join(" "));
     if (type === "restarted") onRestarted?.(rest[0]!);
     if (type === "unguarded") onUnguarded?.(rest[0]!);
     if (type === "refused") onRefused?.();

@@ -10,6 +10,7 @@
 import { PERL_CGROUPS, PERL_CLOCK, SYSTEM_CALLS } from "../../services/agents/perl.ts";
 import { PERL_CLIENTS } from "./clients.ts";
 import { PERL_CONTAINER } from "./container.ts";
+import { PERL_UNITS } from "./units.ts";
 
 /**
  * Its arguments are its two descriptors, the job's cgroup, the cgroup for guards, the job's action for SIGHUP, and
@@ -24,6 +25,7 @@ $0 = 'job-guard';
 ${PERL_CLOCK}
 ${PERL_CGROUPS}
 ${PERL_CONTAINER}
+${PERL_UNITS}
 ${PERL_CLIENTS}
 sub now { return clock() * 10 }
 sub adopt_orphans { return syscall($prctl, $PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) == 0 }
@@ -137,8 +139,8 @@ sub end_job {
     report('survivors', @left) if $is_left && @left && now() > $began + 2000 && !$has_reported++;
   }
   remove_cgroup($cgroup) if $cgroup;
-  for (my $tries = 1; has_containers_left(); $tries++) {
-    report('survivors') if $tries == 3;
+  for (my $tries = 1; (my @units = units_left()) + has_containers_left(); $tries++) {
+    report('survivors', @units) if $tries == 3;
     sleep(1) if $tries > 1;
   }
   end_restarted_podmans();
@@ -188,7 +190,7 @@ if ($guard) {
 close($signals);
 adopt_orphans();
 my ($input, $deadline, $is_asking, $ask_at, $is_ordered, @words) = ('', 0, 0, 0, 0);
-sub kill_at { return $deadline - (has_containers() ? $ENV{EARLIER} : 0) }
+sub kill_at { return $deadline - (has_containers() || has_units() ? $ENV{EARLIER} : 0) }
 sub listen_until {
   if (!$is_asking && now() >= $ask_at) { $is_asking = 1; report('now', int(now())) }
   my $wait = (!$is_asking && $ask_at < $_[0] ? $ask_at : $_[0]) - now();

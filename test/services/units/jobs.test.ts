@@ -1,6 +1,7 @@
 /** A job under a lease that a unit runs (G13). */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setTimeout as wait } from "node:timers/promises";
 import { built, has, machine, until } from "./machine.ts";
 
 const LEASEHOLD = `
@@ -70,4 +71,81 @@ test("G13: so does a user's job that has gone to a scope of that user's manager"
   await machine.tryRun(["systemctl", "kill", "-sKILL", "enters"]);
   await until("the job's end", async () => !/^sleep 778/m.test(await sleepers()));
   assert.match(await sleepers(), /sleep 777/);
+});
+
+/** Runs its arguments as a job under a lease that never ends by itself. SIGUSR2 takes the lease away. */
+const SUPERVISING = `
+import { supervise } from "${built}/cli/leaserun.js";
+const lost = new AbortController();
+let end = Infinity;
+process.on("SIGUSR2", () => { end = performance.now() + 2000; lost.abort(new Error("gone")); });
+const lease = { token: 1n, signal: lost.signal, timeToStop: () => Math.min(8000, end - performance.now()) };
+await supervise(lease, { name: "job", command: process.argv.slice(2) }, () => {});
+`;
+const WORK = "/usr/bin/sleep 4711";
+const works = async (): Promise<boolean> => (await machine.tryRun(["pgrep", "-fx", WORK])).status === 0;
+
+/** Resolves once the guard has had several looks at the job. */
+async function startJob(line: string): Promise<void> {
+  await machine.write("/run/supervising.mjs", SUPERVISING);
+  await machine.run([
+    "systemd-run",
+    "-G",
+    "-u",
+    "waiter",
+    process.execPath,
+    "/run/supervising.mjs",
+    "sh",
+    "-c",
+    line,
+  ]);
+  await until("the work", works);
+  await wait(1500);
+}
+
+async function endJob(signal: string): Promise<void> {
+  await machine.run(["systemctl", "kill", "--kill-whom=main", `-s${signal}`, "waiter"]);
+  await until(
+    "the end of leasehold",
+    async () => (await machine.tryRun(["pgrep", "-f", "supervising"])).status !== 0,
+  );
+  await until("the end of its unit", async () => !(await has("/run/systemd/transient/waiter.service")));
+}
+
+const install = (name: string, type: string) =>
+  machine.write(`/etc/systemd/system/${name}.service`, `[Service]\nType=${type}\nExecStart=${WORK}\n`);
+
+for (const call of [`systemd-run --wait ${WORK}`, `systemd-run -qP -u named ${WORK}`, "systemctl start task"])
+  test(`G13: the unit of "${call}" ends with the job`, async () => {
+    await install("task", "oneshot");
+    for (const signal of ["USR2", "KILL"]) {
+      await startJob(`${call}; true`);
+      await endJob(signal);
+      await until(`the work's end after ${signal}`, async () => !(await works()));
+    }
+    await startJob(`exec ${call}`);
+    await machine.run(["pkill", "-KILL", "-n", "-x", "job-guard"]);
+    await until("the work's end after a kill of the guard", async () => !(await works()));
+    await until("the end of its unit", async () => !(await has("/run/systemd/transient/waiter.service")));
+  });
+
+test("G13: a server that a job has started stays, and so does a later run of its task", async () => {
+  await machine.write(
+    "/etc/systemd/system/server.service",
+    `[Service]\nExecStart=${WORK}\nExecStartPost=sleep 3\n`,
+  );
+  await startJob("systemctl start server; sleep 1000");
+  await endJob("USR2");
+  assert.ok(await works());
+  await machine.run(["systemctl", "stop", "server"]);
+
+  await install("task", "oneshot");
+  await startJob("systemctl start task; : >/run/awaited; sleep 1000");
+  await machine.run(["systemctl", "stop", "task"]);
+  await until("the client's end", () => has("/run/awaited"));
+  await machine.run(["systemctl", "start", "--no-block", "task"]);
+  await until("the later run", works);
+  await endJob("USR2");
+  assert.ok(await works());
+  await machine.run(["systemctl", "stop", "task"]);
 });
