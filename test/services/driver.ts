@@ -18,6 +18,8 @@ const runner = createRunner({
 });
 runner.onExit((group, why) => say({ type: "exit", group, why }));
 const later = (): number => bootNow() + Number(window);
+// As a daemon does, also during the start, which a busy machine draws out.
+setInterval(() => runner.extend("web", later()), 20);
 await runner.start(
   { type: "command", name: "web", command, environment: {}, startTimeout: 10_000 },
   7n,
@@ -25,4 +27,3 @@ await runner.start(
   adopt === "adopt",
 );
 say({ type: "started" });
-setInterval(() => runner.extend("web", later()), 20);

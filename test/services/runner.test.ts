@@ -264,7 +264,8 @@ test("an exit is explained by the last line of output, or as a move into the bac
 });
 
 test("the guard kills at the deadline, and extensions move the deadline", async () => {
-  await start(SLEEP, WINDOW);
+  const renewing = setInterval(() => runner.extend("web", bootNow() + WINDOW), 20);
+  await start(SLEEP, WINDOW).finally(() => clearInterval(renewing));
   const first = bootNow() + WINDOW;
   while (bootNow() < first + 300) {
     runner.extend("web", bootNow() + WINDOW);
