@@ -23,6 +23,7 @@ import { neededMountOf, optionFault, selfMountFault } from "./mounts.ts";
 import {
   type AskUnits,
   describeCleanup,
+  describeCutStop,
   describeFalseParts,
   describeRootlessPodman,
   enabledUnitFault,
@@ -142,8 +143,10 @@ export async function withOutlivingChecks(
       const option = optionFault(member);
       if (option !== null && !force && !wasSame((_, old) => optionFault(old)))
         refuse(`${member.name}: ${option}`);
-      if (saysAny) continue;
       const state = member.type === "unit" ? states.get(member.unit) : undefined;
+      const cut = state && member.type === "unit" && !isInForce && describeCutStop(member, state);
+      if (cut) warnings.push(`group ${group.name}: ${cut}`);
+      if (saysAny) continue;
       for (const describe of [describeFalseParts, describeRootlessPodman]) {
         const advice = state && describe(workOf(member)!, state);
         if (advice) warnings.push(`group ${group.name}: ${advice}`);

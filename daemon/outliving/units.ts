@@ -1,3 +1,6 @@
+import { formatDuration } from "../../configuration/duration.ts";
+import { DEFAULTS } from "../../configuration/members.ts";
+import type { UnitMember } from "../../consensus/ledger/spec.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { unitsStartedBy } from "../../services/agents/delegation/askedunits.ts";
 import { enabledAmong } from "../../services/agents/delegation/startedunits.ts";
@@ -64,6 +67,17 @@ export function describeCleanup({ proofs }: GroupSpec, unit: string, state: Unit
   return proofs === "hard"
     ? `a failed ExecStopPost= of ${unit} keeps its group down; if it need not, write ExecStopPost=-COMMAND`
     : `a takeover does not wait for the ExecStopPost= of ${unit}; if it must, write proofs: hard`;
+}
+
+/** A server that asks for a long stop may save its data in it, and `stopTimeout` replaces that time. Pure. */
+export function describeCutStop({ unit, stopTimeout }: UnitMember, state: UnitState): string | null {
+  const [name, { longStop } = state] =
+    [[unit, state] as const, ...state.parts].find(([, each]) => each.longStop && !each.isOnDemand) ?? [];
+  if (longStop === undefined || stopTimeout !== DEFAULTS.stopTimeout) return null;
+  return (
+    `${name} has TimeoutStopSec=${longStop}, but a move kills it after ${formatDuration(stopTimeout)}; ` +
+    "if it saves data when it stops, write its stopTimeout"
+  );
 }
 
 export type AskUnits = (units: readonly string[]) => Promise<UnitStates>;

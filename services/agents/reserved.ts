@@ -23,7 +23,7 @@ import { bootMarkIn, filesOf, groupOf } from "./files.ts";
 import { listMounts } from "./storage/mounts.ts";
 import { hasSystemd, RUNTIME_UNITS } from "./systemctl.ts";
 import { tagOf } from "./tags.ts";
-import { reloadSystemd, type UnitState, unitStates } from "./unit.ts";
+import { isOver, reloadSystemd, type UnitState, unitStates } from "./unit.ts";
 import { behindDaemon } from "./unitorder.ts";
 
 export interface Reservation {
@@ -62,6 +62,9 @@ function withPresentMounts(reservation: Reservation): Reservation {
     text.includes(assertionOf(at)) || listMounts().some((mount) => mount.at === at);
   return { ...reservation, mounts: mounts.filter(isPresent) };
 }
+
+/** A run from before the reservation may need its own timeouts, and an operator is asked to stop it. */
+const withOwnTimes = (reservation: Reservation): Reservation => ({ ...reservation, times: null });
 
 /** `first` orders the unit before the daemon, so that a shutdown stops the daemon first. */
 function dropIn(runtimeDirectory: string, { name, times, mounts = [] }: Reservation, first: boolean): string {
@@ -133,7 +136,13 @@ export class Reservations {
     if (!hasSystemd()) return;
     for (const each of units) if (!each.hasHardProofs) this.#noteCleanup(each.unit, undefined);
     // Write before asking systemd, because an activator could start the units meanwhile.
-    const due = (each: Reservation) => (inUse.has(each.unit) ? withPresentMounts(each) : each);
+    const due = (each: Reservation, state?: UnitState): Reservation => {
+      if (inUse.has(each.unit)) return withPresentMounts(each);
+      // A start may have begun since `inUse` was read.
+      if (existsSync(filesOf(this.#runtimeDirectory, each.name).permit)) return each;
+      const mayRun = state === undefined ? !hasTimes(each.unit) : !isOver({ ...state, busy: false });
+      return mayRun ? withOwnTimes(each) : each;
+    };
     let changed = units.filter((each) => this.#write(due(each))).length > 0;
     const states =
       units.length === 0 ? new Map<string, UnitState>() : await unitStates([...this.#wanted.keys()]);
@@ -147,7 +156,10 @@ export class Reservations {
     this.#wanted = new Map([...parts, ...units].map((each) => [each.unit, each]));
     const all = new Map([...states].flatMap(([unit, state]) => [[unit, state] as const, ...state.parts]));
     this.#behind = await behindDaemon(all, unitStates).catch(() => null);
-    for (const each of this.#wanted.values()) if (this.#write(due(each), all.get(each.unit))) changed = true;
+    for (const each of this.#wanted.values()) {
+      const state = all.get(each.unit);
+      if (this.#write(due(each, state), state)) changed = true;
+    }
     for (const { unit, file } of dropInsWith(`ConditionPathExists=${this.#runtimeDirectory}/`)) {
       if (this.#wanted.has(unit) || inUse.has(unit)) continue;
       removeDropIn(file);
@@ -255,6 +267,9 @@ function partsToReserve(whole: Reservation, state: UnitState | undefined): Reser
 }
 
 const fileIn = (folder: string, unit: string): string => join(folder, `${unit}.d`, DROP_IN);
+
+const hasTimes = (unit: string): boolean =>
+  FOLDERS.some((folder) => readText(fileIn(folder, unit))?.includes("\nTimeoutStopSec="));
 
 export const isReserved = (unit: string): boolean =>
   FOLDERS.some((folder) => existsSync(fileIn(folder, unit)));

@@ -228,7 +228,7 @@ export async function stateWithin(unit: string, patience: Millis): Promise<UnitS
 }
 
 /** Nothing of it runs, and nothing is about to. */
-const isOver = ({ active, busy }: Pick<UnitState, "active" | "busy">): boolean =>
+export const isOver = ({ active, busy }: Pick<UnitState, "active" | "busy">): boolean =>
   (active === "inactive" || active === "failed") && !busy;
 
 /** Includes a unit that is active without a process (RemainAfterExit=). */

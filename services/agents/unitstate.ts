@@ -42,6 +42,8 @@ export interface UnitState {
   readonly file: string;
   readonly loaded: boolean;
   readonly refusesStop: boolean;
+  /** Its TimeoutStopSec= as systemd prints it, if that is two minutes or more. systemd's default is less. */
+  readonly longStop?: string | undefined;
   /** Where its processes are, whether it runs now or not. */
   readonly cgroup: string;
   /** The unit has a pending job, such as the start that follows the stop in a restart. */
@@ -111,6 +113,7 @@ export const PROPERTIES = [
   "MainPID",
   "ExecMainCode",
   "RefuseManualStop",
+  "TimeoutStopUSec",
   "UnitFileState",
   "LoadState",
   "ControlGroup",
@@ -299,6 +302,8 @@ function pidFilesOf(unit: string, named: string): string[] {
   return [...new Set([named, `/run/${name}.pid`, `/run/${name}/${name}.pid`])].filter(Boolean);
 }
 
+const LONG_SPAN = /^(infinity|\d+(y|month|w|d|h)\b|([2-9]|\d\d)min)/;
+
 /** The ExecStart= of a unit that only brings up others. */
 const DOES_NOTHING = /^ExecStart=\{ path=(\S*\/)?true ;/;
 
@@ -339,6 +344,7 @@ export function stateOf(
     file: value("UnitFileState"),
     loaded: value("LoadState") === "loaded",
     refusesStop: value("RefuseManualStop") === "yes",
+    longStop: LONG_SPAN.exec(value("TimeoutStopUSec"))?.input,
     cgroup: join(mount, value("ControlGroup") || join(root, place)),
     busy: value("Job") !== "",
     startedAt: Number(value("InactiveExitTimestampMonotonic")) / 1000,

@@ -455,3 +455,10 @@ for (const option of ["upperdir=/srv/b", "degraded"])
       [false, true, true],
     );
   });
+
+test("a new unit that asks for a long stop is told that the default stopTimeout cuts it", async () => {
+  for (const time of ["infinity", "1h", "15min", "2min 30s"])
+    assert.match(await said(`TimeoutStopUSec=${time}\n`, "any"), /a move kills it after 10s; .*stopTimeout/);
+  for (const time of ["1min 30s", "5s", "500ms"]) assert.equal(await said(`TimeoutStopUSec=${time}\n`), "");
+  assert.equal(await said("TimeoutStopUSec=1h\n", "", ""), "");
+});

@@ -386,3 +386,21 @@ test("X3: with hard proofs, a stop fails while the server runs outside its unit"
   await machine.run(["systemctl", "stop", "hand"]);
   assert.equal((await driver.ask("stop")).value, null);
 });
+
+test("a unit that runs from before its reservation keeps its own time for the stop", async () => {
+  await machine.write(
+    "/etc/systemd/system/saving.service",
+    "[Service]\nExecStart=sleep 1000\nTimeoutStopSec=1h\n",
+  );
+  await machine.run(["systemctl", "start", "saving"]);
+  const timeout = () => machine.run(["systemctl", "show", "--value", "-pTimeoutStopUSec", "saving"]);
+  const [driver, unit] = [newDriver(), { unit: "saving.service" }];
+  await driver.ask("reserve", unit);
+  assert.match(await machine.run(["systemctl", "cat", "saving"]), /Written by Leasehold/);
+  assert.equal(await timeout(), "1h\n");
+  await machine.run(["systemctl", "stop", "saving"]);
+  assert.equal((await driver.ask("start", unit)).value, null);
+  assert.equal(await timeout(), "15s\n");
+  await driver.ask("reserve", unit);
+  assert.equal(await timeout(), "15s\n");
+});
