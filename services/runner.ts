@@ -1,7 +1,8 @@
 /** Joins the runners of processes and of resources into the one that the daemon uses. */
 import type { Millis } from "../consensus/core/types.ts";
 import { keepBlocksOf } from "./agents/blockedunits.ts";
-import { startedUnitsIn, straysAmong, unleasedUnitsIn } from "./agents/delegation/startedunits.ts";
+import { straysAmong, unleasedUnitsIn } from "./agents/delegation/startedunits.ts";
+import { ToldUnits } from "./agents/delegation/toldunits.ts";
 import { unitsWrappedByUnit } from "./agents/delegation/wrappedunits.ts";
 import { groupOf } from "./agents/files.ts";
 import { ServiceOutputs } from "./agents/output.ts";
@@ -44,6 +45,10 @@ export interface Runner extends ServiceRunner, Pick<ResourceRunner, "probe" | "r
   outsiders(): Promise<UnguardedProcess[]>;
   /** The units that each running member has systemd start. */
   readonly startedUnits: () => [string, string[]][];
+  /** Keeps a holder's answer to that. */
+  readonly keepStartedUnits: ToldUnits["keep"];
+  /** For each of these members: those of the kept units that run here without it. */
+  readonly startedStrays: ToldUnits["straysOf"];
   /** Those of a holder's that are enabled or run here without a lease. */
   readonly unleasedAmong: (units: readonly string[]) => Promise<string[]>;
   /** Calls back when a unit whose exit was reported runs again under the same guard. */
@@ -68,13 +73,16 @@ export function createRunner(
     hasServices: (group) => places.hasServicesOf(group),
   });
   const survey = createSurveyor({ ...options, home: places.home, outputs });
+  const told = new ToldUnits(options.runtimeDirectory, options.dataDirectory);
+  const end = (name: string, isKilled: boolean, stop: () => Promise<void>): Promise<void> =>
+    unnamed.ending(name, isKilled, stop).then(() => told.stopped(name));
   return {
     start: (spec, token, deadline, adopt) =>
       unnamed.during(spec, adopt === true, () => services.start(spec, token, deadline, adopt)),
     extend: (name, deadline) => services.extend(name, deadline),
     announced: (group, ip) => services.announced(group, ip),
-    stop: (name, timeout) => unnamed.ending(name, false, () => services.stop(name, timeout)),
-    kill: (name) => unnamed.ending(name, true, () => services.kill(name)),
+    stop: (name, timeout) => end(name, false, () => services.stop(name, timeout)),
+    kill: (name) => end(name, true, () => services.kill(name)),
     running: () => services.running(),
     onExit: (listener) => services.onExit(listener),
     probe: (...asked) => services.probe(...asked),
@@ -122,7 +130,9 @@ export function createRunner(
     },
     outsiders: () => places.outsiders(),
     unleasedAmong: unleasedUnitsIn(options.runtimeDirectory),
-    startedUnits: () => startedUnitsIn(options.runtimeDirectory),
+    startedUnits: () => told.toTell(),
+    keepStartedUnits: (member, units) => told.keep(member, units),
+    startedStrays: (members) => told.straysOf(members),
     onReturn: (listener) => processes.onReturn(listener),
     close: () => {
       unnamed.close();

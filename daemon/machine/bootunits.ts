@@ -9,6 +9,7 @@ import { list } from "../operations/names.ts";
 import { IF_ONLY_NEEDED } from "../outliving/units.ts";
 
 const ENABLED = "enabled-units";
+const STARTED = "started-units";
 const FOUND = "enabled-units-found";
 const LOOK_MS: Millis = 5000;
 /** A holder's findings last for so many looks, unless it repeats them. */
@@ -20,6 +21,8 @@ export interface BootUnitsDeps {
   nodes(): readonly { readonly name: NodeId; readonly role?: string | undefined }[];
   /** By running member. */
   startedUnits(): Promise<[string, string[]][]>;
+  /** For this node's probes of that member. */
+  keep(member: string, units: readonly string[]): Promise<void>;
   /** What to disable or stop here. */
   unleasedAmong(units: readonly string[]): Promise<string[]>;
   found(findings: readonly Finding[]): void;
@@ -36,6 +39,7 @@ export class BootUnits {
   constructor(deps: BootUnitsDeps) {
     this.#deps = deps;
     deps.calls.serve(ENABLED, (_, units) => deps.unleasedAmong(units as string[]));
+    deps.calls.serve(STARTED, (_, told) => deps.keep(...(told as [string, string[]])));
     deps.calls.serve(FOUND, (holder, findings) => {
       this.#told.set(holder, { findings: findings as Finding[], look: this.#looks });
       this.#report();
@@ -51,6 +55,10 @@ export class BootUnits {
       const { calls, nodes, startedUnits } = this.#deps;
       const started = await startedUnits();
       if (started.length === 0) return;
+      // A witness may be promoted. A node that has missed it is told at the next look.
+      await Promise.allSettled(
+        nodes().flatMap(({ name }) => started.map((each) => calls.ask(name, STARTED, each))),
+      );
       const findings = (await Promise.all(started.map((each) => this.#findingsOf(...each)))).flat();
       await Promise.allSettled(nodes().map(({ name }) => calls.ask(name, FOUND, findings)));
     } finally {

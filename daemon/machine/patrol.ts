@@ -119,6 +119,7 @@ export async function patrol(
     probe: (...asked) => thread.call("probe", ...asked),
     foreignUnits: (...asked) => thread.call("foreignUnits", ...asked),
     wrappedUnits: (units) => thread.call("wrappedUnits", units),
+    startedStrays: (members) => thread.call("startedStrays", members),
     takenFrom: (group) => disksTakenFrom(ledger, group),
     disks: watchDisks(
       ledger,
@@ -246,6 +247,7 @@ export async function patrol(
     calls,
     nodes: () => document().nodes,
     startedUnits: () => thread.call("startedUnits"),
+    keep: (member, units) => thread.call("keepStartedUnits", member, units),
     unleasedAmong: (units) => thread.call("unleasedAmong", units),
     found: foundBy("boot"),
   });

@@ -35,6 +35,10 @@ export interface ProbeDeps {
   ) => Promise<Readonly<Record<string, readonly string[]>>>;
   /** For each of the units whose stop ends others: those that run here without it. */
   readonly wrappedUnits?: (units: readonly string[]) => Promise<Readonly<Record<string, readonly string[]>>>;
+  /** For each of the members: the units that a holder has seen it start, and that run here without it. */
+  readonly startedStrays?: (
+    members: readonly string[],
+  ) => Promise<Readonly<Record<string, readonly string[]>>>;
   readonly disks?: DiskWatch;
   readonly incarnation: number;
   /** Whether an earlier daemon has run since the boot. */
@@ -303,8 +307,26 @@ export class ResourceProbes {
         active.unshift({ group, text, cause: "found-active" });
       }
     }
+    active.push(...(await this.#activeUnits(watched)));
+    if (taken && active.length === 0 && !this.#isWitness) active.push(...(await this.#startedUnits(watched)));
     // Only the first finding of a group reaches the ledger.
-    return [...active, ...(await this.#activeUnits(watched)), ...unclear, ...unfit];
+    return [...active, ...unclear, ...unfit];
+  }
+
+  /** A member's text may not show the unit that is its service (G14). */
+  async #startedUnits({ group, specs, units }: Watched): Promise<Finding[]> {
+    const members = [...specs, ...units].map(({ name }) => name);
+    const strays = (await this.#deps.startedStrays?.(members).catch(messageOf)) ?? {};
+    if (typeof strays === "string") {
+      const text = `a unit of ${group} may be running (systemd does not answer: ${strays}); mend that`;
+      return [{ group, text, cause: "not-clear" }];
+    }
+    return Object.entries(strays).map(([name, running]) => {
+      const text =
+        `${name} ${PHRASES["found-active"]} (a unit that it starts runs here); ` +
+        `run: systemctl stop ${running.join(" ")}. If each node may run that unit, enable it`;
+      return { group, text, cause: "found-active" };
+    });
   }
 
   /** A unit that was found stopped is reserved (R15), so a round of probes need not wait for systemd. */

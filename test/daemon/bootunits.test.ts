@@ -14,6 +14,7 @@ function cluster(enabledOn: Set<string>) {
   ];
   const peers = new Map<NodeId, PeerCalls>();
   const found = nodes.map(() => "");
+  const kept: string[] = [];
   const watches = nodes.map(({ name: self }, i) => {
     const calls = new PeerCalls({
       self,
@@ -25,13 +26,14 @@ function cluster(enabledOn: Set<string>) {
       calls,
       nodes: () => nodes,
       startedUnits: async () => (self === "alpha" ? [["shop.app", ["redis.service"]]] : []),
+      keep: async (member, units) => void kept.push(`${self} ${member} ${units}`),
       unleasedAmong: async (units) => (enabledOn.has(self) ? [...units] : []),
       found: (findings) => {
         found[i] = findings.map(({ text }) => text).join();
       },
     });
   });
-  return { holder: watches[0]!, standby: watches[1]!, found };
+  return { holder: watches[0]!, standby: watches[1]!, found, kept };
 }
 
 test("G14: each node names a unit that is enabled only on a standby, until it is disabled", async () => {
@@ -51,4 +53,13 @@ test("G14: what a holder no longer repeats is forgotten", async () => {
   assert.notEqual(found[1], "");
   for (let looks = 0; looks < 3; looks++) await standby.look();
   assert.equal(found[1], "");
+});
+
+test("G14: each node learns from the holder which units a member starts", async () => {
+  const { holder, kept } = cluster(new Set());
+  await holder.look();
+  assert.deepEqual(
+    kept.toSorted(),
+    ["alpha", "beta", "gamma"].map((node) => `${node} shop.app redis.service`),
+  );
 });

@@ -350,3 +350,29 @@ test("X3: a daemon that stops reports a mount before a slow agent has answered",
   await settle();
   assert.equal(probes.findings[0]?.cause, "found-active");
 });
+
+test("G14: with hard proofs, a member is active while a unit that it starts runs here", async (t) => {
+  const document = documentOf(yamlWith("{lsb: thing, name: app}", "proofs: hard"));
+  async function causeWith(startedStrays: NonNullable<ProbeDeps["startedStrays"]>) {
+    const probes = new ResourceProbes({
+      self: document.nodes[0]!.name,
+      probe: async () => null,
+      startedStrays,
+      takenFrom: () => [],
+      ...FIRST_OF_BOOT,
+      sightings: new Sightings(runtimeFolder(t), "boot"),
+      retune: () => {},
+      changed: () => {},
+    });
+    t.after(() => probes.close());
+    probes.follow(document);
+    await settle();
+    return probes.findings.map(({ cause, text }) => `${cause} ${text}`).join();
+  }
+  assert.equal(await causeWith(async () => ({})), "");
+  assert.match(
+    await causeWith(async ([member]) => ({ [member!]: ["redis.service"] })),
+    /^found-active web\.app .*systemctl stop redis\.service/,
+  );
+  assert.match(await causeWith(() => Promise.reject(new Error("busy"))), /^not-clear /);
+});

@@ -139,6 +139,8 @@ function open(
     unitStates: unitStatesWithMounts,
     activatorsOf,
     startedUnits: runner.startedUnits,
+    keepStartedUnits: runner.keepStartedUnits,
+    startedStrays: runner.startedStrays,
     unleasedAmong: runner.unleasedAmong,
     prepare: (ip) => machine.prepare(ip),
     ownersOf: (ips, neighbours) => machine.ownersOf(ips, neighbours),

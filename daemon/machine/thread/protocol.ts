@@ -31,6 +31,8 @@ export interface MachineCalls
     | "units"
     | "foreignUnits"
     | "wrappedUnits"
+    | "keepStartedUnits"
+    | "startedStrays"
     | "outsiders"
     | "probe"
     | "survey"

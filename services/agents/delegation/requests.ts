@@ -79,7 +79,7 @@ export function watchRequests(
 }
 
 /** The active services and triggers that need or start a unit. */
-async function usersOf(unit: string): Promise<string[]> {
+export async function usersOf(unit: string): Promise<string[]> {
   const ties = ["RequiredBy", "BoundBy", "TriggeredBy"];
   const tied = listProperty(await systemctl(["show", `--property=${ties}`, "--", unit]), ...ties);
   const users = tied.filter((each) => !each.endsWith(".target"));

@@ -36,7 +36,7 @@ export const startedUnitsIn = (folder: string): [string, string[]][] =>
     .map((member) => [member, namesIn(filesOf(folder, member).startedUnits)]);
 
 /** A task ends by itself. */
-async function isLasting(unit: string): Promise<boolean> {
+export async function isLasting(unit: string): Promise<boolean> {
   if (!unit.endsWith(".service")) return /\.(socket|timer|path)$/.test(unit);
   const text = await systemctl(["show", "--property=Type,RemainAfterExit", "--", unit]);
   return property("Type", text) !== "oneshot" || property("RemainAfterExit", text) === "yes";

@@ -36,12 +36,10 @@ export const programOf = ({ kind, subject }: Resource): string =>
 export const mayWrapUnits = ({ kind, subject }: Resource): boolean =>
   hasSystemd() && (kind === "lsb" || (kind === "ocf" && !subject.startsWith("heartbeat:")));
 
-/** Its own `status` may read only a lock file (X3). Null also without an answer, and the next probe asks again. */
+/** Its own `status` may read only a lock file (X3). Throws if systemd does not answer. */
 export async function whyWrappedRuns(resource: Resource, runtimeDirectory: string): Promise<string | null> {
   if (!mayWrapUnits(resource)) return null;
-  const running = await unitsOfScript(programOf(resource))
-    .then((units) => straysAmong(runtimeDirectory, units))
-    .catch(() => []);
+  const running = await straysAmong(runtimeDirectory, await unitsOfScript(programOf(resource)));
   const asked = new ResourceRecords(runtimeDirectory).all().flatMap(({ askedUnits = [] }) => askedUnits);
   const strays = running.filter((unit) => !asked.includes(unit));
   return strays.length === 0

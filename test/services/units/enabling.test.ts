@@ -318,3 +318,52 @@ test("X3: a unit is active while a process outlasts its stop", async () => {
   await machine.run(["pkill", "-fx", "sleep 4711"]);
   await until("its end", async () => String((await driver.ask("foreign", { unit })).value) === "");
 });
+
+test("G14: a unit that a holder has seen its script start is found when it runs without the script", async () => {
+  await install("unspelt");
+  const call = (verb: string) => `echo unspelt | xargs systemctl ${verb}`;
+  const member = await script(`${START}; ${call("start")}`, `${STOP}; ${call("stop")}`, STATUS, "hard");
+  const [first, { name }] = [newDriver(), member.spec];
+  await first.ask("start", member);
+  await until("the holder's word", async () => (await first.ask("tell")).value === 1);
+  assert.deepEqual((await first.ask("told-strays", { name })).value, [], "under the member");
+  await first.ask("stop", { name });
+  const driver = newDriver();
+  const strays = async () => (await driver.ask("told-strays", { name })).value;
+  assert.deepEqual(await strays(), []);
+  await machine.run(["systemctl", "start", "unspelt"]);
+  assert.deepEqual(await strays(), ["unspelt.service"]);
+  await machine.run(["systemctl", "enable", "unspelt"]);
+  assert.deepEqual(await strays(), [], "as the machine's own");
+  await machine.run(["sh", "-c", `rm ${WANTS}/unspelt.service /etc/systemd/system/unspelt-too.service`]);
+  await machine.run(["systemctl", "daemon-reload"]);
+  await driver.ask("start", await script(START, STOP, STATUS, "hard"));
+  await driver.ask("tell");
+  await driver.ask("stop", { name });
+  assert.deepEqual(await strays(), [], "once the script starts it no more");
+});
+
+test("G14: the run of a unit that a member has left behind does not keep that member from starting", async () => {
+  await install("helper");
+  await machine.write(
+    "/etc/systemd/system/needy.service",
+    "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=systemctl start helper\nExecStopPost=sync\n",
+  );
+  const driver = newDriver();
+  await driver.ask("start", { unit: "needy.service" });
+  await until("the holder's word", async () => (await driver.ask("tell")).value === 1);
+  await driver.ask("stop");
+  assert.deepEqual((await driver.ask("told-strays")).value, []);
+  await machine.run(["systemctl", "restart", "helper"]);
+  assert.deepEqual((await driver.ask("told-strays")).value, ["helper.service"]);
+});
+
+test("X3: a probe that systemd does not answer finds a script's unit neither stopped nor running", async () => {
+  await install("unasked");
+  const member = await script("systemctl start unasked", "systemctl stop unasked", STATUS, "hard");
+  const driver = newDriver();
+  assert.equal((await driver.ask("probe", member)).value, null);
+  await machine.run(["mount", "--bind", "/bin/false", "/bin/systemctl"]);
+  const found = await driver.ask("probe", member).finally(() => machine.run(["umount", "/bin/systemctl"]));
+  assert.match(JSON.stringify(found.value), /systemctl show/);
+});

@@ -43,6 +43,8 @@ interface Order {
     | "jobs"
     | "untried"
     | "wrapped"
+    | "tell"
+    | "told-strays"
     | "enabled-fault"
     | "enabled-started"
     | "boot-starters"
@@ -140,6 +142,10 @@ async function obey(order: Order): Promise<unknown> {
       return (await unitStatesWithMounts([order.unit ?? ""])).get(order.unit ?? "")?.bootStarters;
     case "wrapped":
       return runner.wrappedUnits([order.unit ?? ""]);
+    case "tell":
+      return runner.startedUnits().map((told) => runner.keepStartedUnits(...told)).length;
+    case "told-strays":
+      return Object.values(await runner.startedStrays([name])).flat();
     case "enabled-fault":
       return enabledUnitFault(groupWith(order.member ?? "").members[0]!);
     case "enabled-started":
