@@ -153,6 +153,7 @@ export function takeRecord(ledger: Ledger, wire: Wire): void {
         group: groupName(name(found.group, "a group's name")),
         node: nodeId(name(found.node, "a node's name")),
         incarnation: incarnation(fromUint64(found.incarnation, "an incarnation")),
+        ...(found.isUnreserved && { isUnreserved: true as const }),
       };
       const freedAt = logIndex(fromUint64(found.freedAt, "a log index"));
       ledger.active = [...ledger.active, freedAt === 0 ? record : { ...record, freedAt }];

@@ -150,7 +150,8 @@ function reconcile(
   // No probe might end such a record.
   forgetActive(
     ledger,
-    ({ group, freedAt }) => freedAt !== undefined && !mountsDisk(groupSpecOf(ledger, group)),
+    ({ group, freedAt, isUnreserved }) =>
+      (freedAt !== undefined || isUnreserved === true) && !mountsDisk(groupSpecOf(ledger, group)),
   );
   events.push(...closeFormer(ledger, nodes));
   return events;

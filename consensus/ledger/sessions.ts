@@ -1,7 +1,7 @@
 /** Sessions in the ledger: admitted, ready, suspected, cleared, ended (N2, N5, N7). */
 
 import type { LogIndex, NodeId } from "../core/types.ts";
-import { recordActive } from "./activemembers.ts";
+import { recordActive, recordUnreserved } from "./activemembers.ts";
 import { isDisk } from "./disks.ts";
 import { dropClaims, forgetTimings } from "./forget.ts";
 import { recordDisks } from "./knowndisks.ts";
@@ -83,13 +83,15 @@ export function closeSuperseded(ledger: Ledger, node: NodeId): LedgerEvent[] {
     .sort((a, b) => compareSessions(a.id, b.id));
   if (older.length === 0) return events;
   let noneOlder = true;
-  for (const { id } of older) {
+  for (const record of older) {
+    const { id } = record;
     if (heldBy(ledger, id).length > 0 || promisedTo(ledger, id).length > 0) {
       // `ended` also covers all older sessions, so it must stay below every live one.
       noneOlder = false;
       continue;
     }
     ledger.sessions.delete(sessionKey(id));
+    recordUnreserved(ledger, record);
     if (noneOlder) ledger.ended.set(node, id);
     events.push({ type: "closed", session: id });
   }
@@ -220,6 +222,7 @@ export function expire(ledger: Ledger, at: EntryPosition, command: CommandOf<"ex
   for (const session of ending) {
     for (const lease of heldBy(ledger, session.id))
       events.push(...vacate(ledger, at, command, session, lease));
+    recordUnreserved(ledger, session);
   }
   dropClaims(ledger);
   forgetTimings(ledger);

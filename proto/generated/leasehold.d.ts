@@ -9482,6 +9482,9 @@ export namespace leasehold {
                 /** ActiveMember freedAt. */
                 freedAt: Long;
 
+                /** ActiveMember isUnreserved. */
+                isUnreserved: boolean;
+
                 /**
                  * Creates a new ActiveMember instance using the specified properties.
                  * @param [properties] Properties to set
@@ -9546,6 +9549,9 @@ export namespace leasehold {
 
                     /** ActiveMember freedAt */
                     freedAt?: Long;
+
+                    /** ActiveMember isUnreserved */
+                    isUnreserved?: boolean;
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

@@ -28118,6 +28118,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {string} [node] ActiveMember node
                  * @property {Long} [incarnation] ActiveMember incarnation
                  * @property {Long} [freedAt] ActiveMember freedAt
+                 * @property {boolean} [isUnreserved] ActiveMember isUnreserved
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
 
@@ -28182,6 +28183,14 @@ export const leasehold = $root.leasehold = (() => {
                 ActiveMember.prototype.freedAt = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
 
                 /**
+                 * ActiveMember isUnreserved.
+                 * @member {boolean} isUnreserved
+                 * @memberof leasehold.v1.LedgerStateRecord.ActiveMember
+                 * @instance
+                 */
+                ActiveMember.prototype.isUnreserved = false;
+
+                /**
                  * Creates a new ActiveMember instance using the specified properties.
                  * @function create
                  * @memberof leasehold.v1.LedgerStateRecord.ActiveMember
@@ -28221,6 +28230,8 @@ export const leasehold = $root.leasehold = (() => {
                         writer.uint32(/* id 3, wireType 0 =*/24).uint64(message.incarnation);
                     if (message.freedAt != null && $Object.hasOwnProperty.call(message, "freedAt") && (typeof message.freedAt === "object" ? message.freedAt.low || message.freedAt.high : message.freedAt !== 0))
                         writer.uint32(/* id 4, wireType 0 =*/32).uint64(message.freedAt);
+                    if (message.isUnreserved != null && $Object.hasOwnProperty.call(message, "isUnreserved") && message.isUnreserved !== false)
+                        writer.uint32(/* id 5, wireType 0 =*/40).bool(message.isUnreserved);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -28301,6 +28312,15 @@ export const leasehold = $root.leasehold = (() => {
                                     delete message.freedAt;
                                 continue;
                             }
+                        case 5: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.bool())
+                                    message.isUnreserved = value;
+                                else
+                                    delete message.isUnreserved;
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -28362,6 +28382,9 @@ export const leasehold = $root.leasehold = (() => {
                                 message.freedAt = object.freedAt;
                             else if (typeof object.freedAt === "object")
                                 message.freedAt = new $util.LongBits(object.freedAt.low >>> 0, object.freedAt.high >>> 0).toNumber(true);
+                    if (object.isUnreserved != null)
+                        if (object.isUnreserved)
+                            message.isUnreserved = $Boolean(object.isUnreserved);
                     return message;
                 };
 
@@ -28395,6 +28418,7 @@ export const leasehold = $root.leasehold = (() => {
                             object.freedAt = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
                         } else
                             object.freedAt = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                        object.isUnreserved = false;
                     }
                     if (message.group != null && $Object.hasOwnProperty.call(message, "group"))
                         object.group = message.group;
@@ -28414,6 +28438,8 @@ export const leasehold = $root.leasehold = (() => {
                             object.freedAt = options.longs === $String ? $String(message.freedAt) : message.freedAt;
                         else
                             object.freedAt = options.longs === $String ? $util.Long.prototype.toString.call(message.freedAt) : options.longs === $Number ? new $util.LongBits(message.freedAt.low >>> 0, message.freedAt.high >>> 0).toNumber(true) : message.freedAt;
+                    if (message.isUnreserved != null && $Object.hasOwnProperty.call(message, "isUnreserved"))
+                        object.isUnreserved = message.isUnreserved;
                     return object;
                 };
 

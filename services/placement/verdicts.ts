@@ -64,8 +64,13 @@ const describeLeft = ({ active }: Ledger, { name }: GroupSpec, node: NodeId): st
 /** What `node` has reported that keeps the group from the others; or null. */
 function reportAgainst(ledger: Ledger, spec: GroupSpec, node: NodeId): string | null {
   const record = currentSession(ledger, node);
-  if (holdsBack(ledger, spec, node))
-    return record === null ? describeLeft(ledger, spec, node) : `a member is active on ${node}`;
+  if (holdsBack(ledger, spec, node)) {
+    if (record === null) return describeLeft(ledger, spec, node);
+    const isUnprobed = ledger.active.some(
+      (each) => each.group === spec.name && each.node === node && each.isUnreserved,
+    );
+    return isUnprobed ? `${node} has not probed its new disk yet` : `a member is active on ${node}`;
+  }
   const doubt = doubtOf(spec, record);
   return doubt === undefined ? null : `on ${node}, ${doubt}`;
 }

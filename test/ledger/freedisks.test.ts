@@ -167,3 +167,45 @@ test("X11: a daemon that stops gives the disk back, and the next one needs a rec
   standby(true);
   assert.deepEqual(freeOn(), [beta]);
 });
+
+/** The group's disk is new, and each node has seen it. */
+function newDisk() {
+  const world = new World();
+  const { ledger } = world;
+  world.done({ type: "raise-level", to: 4, by: "" });
+  world.configure(document({ groups: [spec] }));
+  world.join(a, b, c);
+  const ready = (session: SessionId, more: object = {}) => {
+    const disks = [{ group, name: "/dev/sdb", fileSystem: "", medium: "", ...more }];
+    world.done({ type: "ready", session, revision: ledger.revision, guard: true, reason: "", disks });
+  };
+  for (const each of [a, b, c]) ready(each);
+  return { world, ledger, ready, objection: () => probeObjection(ledger, spec, alpha, () => true) };
+}
+
+test("X11: a first mount waits for a node that has fallen silent since it saw the disk", async () => {
+  const { world, ledger, ready, objection } = newDisk();
+  assert.equal(objection(), null);
+  world.expire(c);
+  assert.match(objection() ?? "", /free for work by hand on gamma .*fence confirm gamma/);
+  assert.deepEqual((await decodeLedger(Readable.from(encodeLedger(ledger)))).active, ledger.active);
+  const next = { ...c, incarnation: incarnation(2) };
+  world.open(next);
+  ready(next);
+  assert.equal(objection(), null);
+});
+
+test("X11: so it does if that node's next daemon ends before its first probe", () => {
+  const { world, objection } = newDisk();
+  const next = { ...c, incarnation: incarnation(2) };
+  world.open(next);
+  world.expire(next);
+  assert.match(objection() ?? "", /free for work by hand on gamma/);
+});
+
+test("X11: once the disk has its record, a silent node holds nothing up", () => {
+  const { world, ready, objection } = newDisk();
+  ready(a, { fileSystem: "ext4 1111", chosen: true });
+  world.expire(c);
+  assert.equal(objection(), null);
+});
