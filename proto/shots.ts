@@ -62,6 +62,7 @@ function copyTest(test: TestTerms | null | undefined) {
   const optional = {
     ...(test.alternatives?.length && { alternatives: [...test.alternatives] }),
     ...(test.patience && { patience: duration(test.patience, "the timeout of a trial") }),
+    ...(test.readers?.length && { readers: [...test.readers] }),
     ...(test.digest && { digest: test.digest }),
   };
   return { test: { outlets: test.outlets, settle, reach, hadFailed: test.hadFailed, ...optional } };

@@ -153,7 +153,7 @@ export function takeRecord(ledger: Ledger, wire: Wire): void {
         group: groupName(name(found.group, "a group's name")),
         node: nodeId(name(found.node, "a node's name")),
         incarnation: incarnation(fromUint64(found.incarnation, "an incarnation")),
-        ...(found.isUnreserved && { isUnreserved: true as const }),
+        ...(found.isUncleared && { isUncleared: true as const }),
       };
       const freedAt = logIndex(fromUint64(found.freedAt, "a log index"));
       ledger.active = [...ledger.active, freedAt === 0 ? record : { ...record, freedAt }];
@@ -307,6 +307,7 @@ function sessionStateToWire(record: SessionRecord): leasehold.v1.LedgerStateReco
     session: sessionToWire(id),
     bootId,
     openedAt: toUint64(openedAt, "a session's index"),
+    ...(record.owed && { owed: [...record.owed] }),
     ready:
       ready === null
         ? null
@@ -335,6 +336,7 @@ function sessionStateFromWire(wire: leasehold.v1.LedgerStateRecord.SessionState)
     id: sessionFromWire(wire.session),
     bootId: wire.bootId,
     openedAt: logIndex(fromUint64(wire.openedAt, "a session's index")),
+    ...(wire.owed.length > 0 && { owed: wire.owed.map((each) => groupName(name(each, "a group's name"))) }),
     ready: ready
       ? {
           revision: fromUint64(ready.revision, "a revision"),

@@ -4,15 +4,7 @@
  */
 import type { LogIndex, NodeId } from "../core/types.ts";
 import { CAUSES_FROM, hasCause, memberFoundActive } from "./causes.ts";
-import { knownDiskOf } from "./knowndisks.ts";
-import {
-  currentSession,
-  groupSpecOf,
-  isProvenStopped,
-  isWitness,
-  maintainedBy,
-  nodeSpecOf,
-} from "./query.ts";
+import { currentSession, groupSpecOf, isProvenStopped, isWitness, nodeSpecOf } from "./query.ts";
 import { shapeOf } from "./resources.ts";
 import { knownTies } from "./ties.ts";
 import {
@@ -38,8 +30,8 @@ export interface ActiveRecord {
   readonly member?: string;
   /** The entry since which the group's disks are free on that node, so that one may be in use (X11). */
   readonly freedAt?: LogIndex;
-  /** Nothing was found, but the node has fallen silent with a disk that had no reservation yet (X11). */
-  readonly isUnreserved?: true;
+  /** Nothing was found, but the node has fallen silent while a disk or a service was new (X3, X11). */
+  readonly isUncleared?: true;
 }
 
 type FreeRecord = ActiveRecord & { readonly freedAt: LogIndex };
@@ -90,17 +82,6 @@ export function recordStart(ledger: Ledger, group: GroupName, { node, incarnatio
   );
   if (!isKnown && groupSpecOf(ledger, group)?.proofs === "hard")
     ledger.active = [...ledger.active, { group, node, incarnation }];
-}
-
-/** Follows the end of a session without a proof. Before its first mount, an operator may work on a disk anywhere. */
-export function recordUnreserved(ledger: Ledger, { id: { node, incarnation }, ready }: SessionRecord): void {
-  for (const { group, name } of ready?.disks ?? []) {
-    const lease = ledger.leases.get(group);
-    if (lease === undefined || knownDiskOf(lease, name) !== undefined) continue;
-    if (lease.report?.state === "running" && maintainedBy(ledger, group) === null) continue;
-    if (!ledger.active.some((each) => each.node === node && each.group === group))
-      ledger.active = [...ledger.active, { group, node, incarnation, isUnreserved: true }];
-  }
 }
 
 /** Keeps only what the sessions tell, on which all nodes agree at any level. */
@@ -178,9 +159,11 @@ export function holdsBack(ledger: Ledger, { name, proofs }: GroupSpec, node: Nod
 
 export function describeLeftActive(node: NodeId, records: readonly ActiveRecord[] = []): string {
   const own = records.filter((each) => each.node === node);
-  const isOnlyFree = own.length > 0 && own.every((each) => each.freedAt !== undefined || each.isUnreserved);
+  const isOnlyFree = own.length > 0 && own.every(({ freedAt }) => freedAt !== undefined);
+  const isOnlyNew = own.length > 0 && own.every(({ isUncleared }) => isUncleared);
+  const what = isOnlyNew ? "a new disk or service of it may have been in use" : "a member was active";
   return (
-    `${isOnlyFree ? "its disks were free for work by hand" : "a member was active"} on ${node} ` +
+    `${isOnlyFree ? "its disks were free for work by hand" : what} on ${node} ` +
     `when it was last heard (start its daemon; if it is off: leasehold fence confirm ${node})`
   );
 }

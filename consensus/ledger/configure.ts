@@ -24,6 +24,7 @@ import {
   type LedgerEvent,
   NO_TOKEN,
 } from "./types.ts";
+import { hasHardProbes, oweProbes } from "./uncleared.ts";
 
 /** How many documents the ledger remembers. */
 export const REVISION_LIMIT = 20;
@@ -148,12 +149,13 @@ function reconcile(
   forgetActive(ledger, ({ node, group }) => !nodes.has(node) || !ledger.leases.has(group));
   forgetMounts(ledger, ({ node }) => !nodes.has(node));
   // No probe might end such a record.
-  forgetActive(
-    ledger,
-    ({ group, freedAt, isUnreserved }) =>
-      (freedAt !== undefined || isUnreserved === true) && !mountsDisk(groupSpecOf(ledger, group)),
+  forgetActive(ledger, ({ group, freedAt, isUncleared }) =>
+    isUncleared
+      ? !hasHardProbes(ledger, group)
+      : freedAt !== undefined && !mountsDisk(groupSpecOf(ledger, group)),
   );
   events.push(...closeFormer(ledger, nodes));
+  oweProbes(ledger, before.document);
   return events;
 }
 

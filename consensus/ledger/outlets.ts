@@ -53,6 +53,8 @@ export interface TestTerms {
   readonly patience?: Millis;
   /** Of that agent's file. Another file has had no trials, but its outlet is still the right one. */
   readonly digest?: string;
+  /** The nodes that have read it as off. A name or an agent may lead any other to another device. */
+  readonly readers?: readonly string[];
 }
 
 export type OutletCommand = { readonly type: "outlet" } & OutletRecord;

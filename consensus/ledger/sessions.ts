@@ -1,7 +1,7 @@
 /** Sessions in the ledger: admitted, ready, suspected, cleared, ended (N2, N5, N7). */
 
 import type { LogIndex, NodeId } from "../core/types.ts";
-import { recordActive, recordUnreserved } from "./activemembers.ts";
+import { recordActive } from "./activemembers.ts";
 import { isDisk } from "./disks.ts";
 import { dropClaims, forgetTimings } from "./forget.ts";
 import { recordDisks } from "./knowndisks.ts";
@@ -37,12 +37,14 @@ import {
   sameSession,
   sessionKey,
 } from "./types.ts";
+import { recordUncleared, stillOwed } from "./uncleared.ts";
 
 /** Adds or replaces a session's record. */
 const putSession = (ledger: Ledger, record: SessionRecord): void => {
-  const { id, bootId, openedAt, ready, suspect } = record;
+  const { id, bootId, openedAt, ready, suspect, owed } = record;
   // These records are read at every event. Listing the fields gives them all one hidden class in V8.
-  ledger.sessions.set(sessionKey(id), { id, bootId, openedAt, ready, suspect });
+  const listed = { id, bootId, openedAt, ready, suspect };
+  ledger.sessions.set(sessionKey(id), owed?.length ? { ...listed, owed } : listed);
 };
 
 export function open(ledger: Ledger, at: EntryPosition, command: CommandOf<"open">): LedgerEvent[] {
@@ -91,7 +93,7 @@ export function closeSuperseded(ledger: Ledger, node: NodeId): LedgerEvent[] {
       continue;
     }
     ledger.sessions.delete(sessionKey(id));
-    recordUnreserved(ledger, record);
+    recordUncleared(ledger, record);
     if (noneOlder) ledger.ended.set(node, id);
     events.push({ type: "closed", session: id });
   }
@@ -133,7 +135,8 @@ export function ready(ledger: Ledger, command: CommandOf<"ready">): LedgerEvent[
     ...(answered && { answered }),
     ...(disks && { disks }),
   };
-  putSession(ledger, { ...record, ready: { revision, guard, reason, ...said, ...leaving } });
+  const owed = stillOwed(record, unfit);
+  putSession(ledger, { ...record, owed, ready: { revision, guard, reason, ...said, ...leaving } });
   recordActive(ledger, record.id, unfit, answered);
   if (command.leaving) excuseBystander(ledger, record.id.node);
   if (disks) recordDisks(ledger, record.id.node, disks);
@@ -222,7 +225,7 @@ export function expire(ledger: Ledger, at: EntryPosition, command: CommandOf<"ex
   for (const session of ending) {
     for (const lease of heldBy(ledger, session.id))
       events.push(...vacate(ledger, at, command, session, lease));
-    recordUnreserved(ledger, session);
+    recordUncleared(ledger, session);
   }
   dropClaims(ledger);
   forgetTimings(ledger);

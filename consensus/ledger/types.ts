@@ -38,6 +38,8 @@ export interface SessionRecord {
   readonly ready: Readiness | null;
   /** The open Suspect on this session, if any: its entry's index and term (N7). */
   readonly suspect: { readonly index: LogIndex; readonly term: Term; readonly reason: string } | null;
+  /** The groups whose new members no probe of it has cleared yet (X3). Only from level 4 on, and never empty. */
+  readonly owed?: readonly GroupName[];
 }
 
 /** The session that a Promise names as the next holder. */

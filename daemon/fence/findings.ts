@@ -134,18 +134,23 @@ export class Findings {
 
   /**
    * Counts on this node at once. Resolves with whether the ledger has all findings; each call tries again. `asked`
-   * is the document by which the devices were asked.
+   * is the document by which the devices were asked. `readers` are those of a pass.
    */
   async note(
     node: NodeId,
     outlets: readonly Outlet[],
     finding: Finding,
     asked = this.#deps.document(),
+    readers: readonly NodeId[] = [],
   ): Promise<boolean> {
     const { document } = this.#deps;
     const termsOf = (spec: FenceDeviceSpec, outlet: Outlet) => {
       const alternatives = keysBeside(asked, node, outlet);
-      return { ...trialsOf(spec), ...(alternatives.length > 0 && { alternatives }) };
+      return {
+        ...trialsOf(spec),
+        ...(alternatives.length > 0 && { alternatives }),
+        ...(readers.length > 0 && { readers }),
+      };
     };
     if (finding === "proven" && this.announcePass !== null && !this.#hasRecords)
       await this.announcePass(outlets.map((outlet) => recordOf(asked, node, outlet, finding)));
@@ -242,7 +247,15 @@ export class Findings {
     );
   }
 
-  /** The nodes with a real outlet that no test has proven. Below level 4 a restart would forget the test. */
+  /** Whether a node may fire by the outlet that was away at its test, or has joined since. */
+  #hasNewShooter(node: NodeId, outlet: Outlet): boolean {
+    const document = this.#deps.document();
+    const readers = testOf(this.#all(), document, recordOf(document, node, outlet, "on"))?.readers;
+    const shooters = document?.nodes.filter(({ name, role }) => name !== node && role !== "witness") ?? [];
+    return readers !== undefined && shooters.some(({ name }) => !readers.includes(name));
+  }
+
+  /** The nodes with a real outlet that no test has proven for all. Below level 4 a restart would forget the test. */
   unproven(): NodeId[] {
     const { nodes = [], devices = [] } = this.#deps.document() ?? {};
     if (!this.#hasRecords) return [];
@@ -253,7 +266,11 @@ export class Findings {
         power
           .flat()
           .some(
-            (each) => isReal(each) && (this.of(name, each) === null || this.#isUntestedSupply(name, each)),
+            (each) =>
+              isReal(each) &&
+              (this.of(name, each) === null ||
+                this.#isUntestedSupply(name, each) ||
+                this.#hasNewShooter(name, each)),
           ),
       )
       .map(({ name }) => name);

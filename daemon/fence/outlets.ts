@@ -184,7 +184,7 @@ export function cablingAdvice({ fencing: { findings } }: NodeParts): string[] {
   const nodes = findings.unproven().filter((name) => !findings.untried().some(({ node }) => node === name));
   if (nodes.length === 0) return [];
   return [
-    `no test has shown that the outlets of ${nodes.join(", ")} are the right ones, and act in time. ` +
+    `no test has shown that the outlets of ${nodes.join(", ")} are the right ones from each node, and act in time. ` +
       "A wrong one can give a false proof, and a late one can leave two machines off. " +
       "Once for each, on standby: leasehold fence test NODE --really",
   ];

@@ -1,5 +1,7 @@
 /** `leasehold fence test`: whether a node's outlets are the right ones. */
 
+import { setTimeout as sleep } from "node:timers/promises";
+import type { NodeId } from "../../consensus/core/types.ts";
 import { currentSession } from "../../consensus/ledger/query.ts";
 import type { Outlet } from "../../consensus/ledger/types.ts";
 import { heardOf } from "../../consensus/sessions/liveness.ts";
@@ -17,6 +19,9 @@ import { awaitTakeover, switchOff, switchOn } from "./switching.ts";
 const BOOT_MS = 15 * 60_000;
 const LOOK_MS = 10;
 const REJOIN_MS = 30_000;
+/** A device may be busy, or show a cut late. */
+const READ_TRIES = 4;
+const READ_PAUSE_MS = 1000;
 
 /** Switches nothing. Returns what the readings show, and throws if they contradict the document. */
 export async function testByReading({ parts, node, report, isTest }: Switching): Promise<string> {
@@ -61,8 +66,9 @@ export async function testBySwitching(switching: Switching): Promise<string> {
   await testByReading(switching);
   await refuseLiars(switching);
   for (const advice of ownLoginAdvice(document)) report("wanted", advice);
+  const readers = new Map<readonly Outlet[], NodeId[]>();
   const pass = async (level: readonly Outlet[]): Promise<void> => {
-    if (!(await parts.fencing.findings.note(node, level, "proven", document)))
+    if (!(await parts.fencing.findings.note(node, level, "proven", document, readers.get(level))))
       report("wanted", "the cluster cannot record this result yet, so a restart of this daemon forgets it");
   };
   const leftOnBy = (level: readonly Outlet[]) =>
@@ -80,6 +86,7 @@ export async function testBySwitching(switching: Switching): Promise<string> {
     parts.replica.outletsUnderTest = level;
     try {
       await switchOff({ ...switching, objection: () => whyUnwanted(switching) }, [level]);
+      readers.set(level, await readersOfOff(switching, level));
       // The cluster neither uses nor believes such outlets, so a pair would wait in vain (F10).
       if (!level.every((outlet) => parts.fencing.findings.of(node, outlet) === "wrong")) {
         await awaitTakeover(switching);
@@ -134,6 +141,31 @@ export async function testBySwitching(switching: Switching): Promise<string> {
   // One of two supplies passes alone while the other is broken.
   for (const level of levels) if (leftOnBy(level).length > 0) await pass(level);
   return `${node} went off and came back with its outlets. It stays on standby until: leasehold online ${node}`;
+}
+
+/** Call it while the level is off. A name, a route or an agent's file may lead another node elsewhere (F10). */
+async function readersOfOff({ parts, node }: Switching, level: readonly Outlet[]): Promise<NodeId[]> {
+  const peers = shootersAt(parts, node);
+  for (const peer of peers)
+    for (const outlet of level) {
+      let read = await inspectFrom(parts, peer, outlet);
+      for (let tries = 1; read.status !== "off" && tries < READ_TRIES; tries++)
+        read = await sleep(READ_PAUSE_MS).then(() => inspectFrom(parts, peer, outlet));
+      if (read.status === "off") continue;
+      const which = describeOutlet(outlet);
+      if (read.status === null)
+        throw new Error(
+          `${peer} could not read ${which} while it was off (${read.trouble}); repeat the test`,
+        );
+      if ((await inspectHere(parts, outlet)).status !== "off")
+        throw new Error(`${which} has not stayed off, so this test shows nothing; repeat it`);
+      await parts.fencing.findings.note(node, [outlet], "wrong");
+      throw new Error(
+        `${peer} reads ${which} as on while it is off, so it reaches another device. Compare the device's address ` +
+          `there (getent hosts NAME), its route and its agent. The outlet is not used until this test has passed`,
+      );
+    }
+  return [parts.self, ...peers];
 }
 
 /** While its other supply is off, one supply stops a machine. */

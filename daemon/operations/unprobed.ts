@@ -1,21 +1,11 @@
 /** Finds what a revision adds that a silent node or a witness may run now, or start at its boot (X3). */
-import { allDisksOf } from "../../consensus/ledger/disks.ts";
 import { currentSession, nodeSpecOf } from "../../consensus/ledger/query.ts";
 import type { ClusterDocument, GroupSpec, Ledger, NodeSpec } from "../../consensus/ledger/types.ts";
+import { startableIn } from "../../consensus/ledger/uncleared.ts";
 import { mayBeActive } from "../../services/agents/processless.ts";
 import { packageUnitsOf } from "../../services/agents/resources/packageunit.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
 import type { AskUnits } from "./peerunits.ts";
-
-/** A command is left out: nothing but Leasehold knows it. */
-const startableIn = (group: GroupSpec): string[] => [
-  ...allDisksOf(group),
-  ...group.members.flatMap((member) => {
-    if (member.type === "unit") return `unit ${member.unit}`;
-    const isNamedByDisk = allDisksOf({ ...group, members: [member] }).length > 0;
-    return member.type === "resource" && !isNamedByDisk ? `${member.kind} member ${member.subject}` : [];
-  }),
-];
 
 const unitsIn = ({ members }: GroupSpec): string[] =>
   members.flatMap((member) => {

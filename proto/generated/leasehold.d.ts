@@ -6578,6 +6578,9 @@ export namespace leasehold {
                 /** Test alternatives. */
                 alternatives: string[];
 
+                /** Test readers. */
+                readers: string[];
+
                 /**
                  * Creates a new Test instance using the specified properties.
                  * @param [properties] Properties to set
@@ -6651,6 +6654,9 @@ export namespace leasehold {
 
                     /** Test alternatives */
                     alternatives?: string[];
+
+                    /** Test readers */
+                    readers?: string[];
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];
@@ -9482,8 +9488,8 @@ export namespace leasehold {
                 /** ActiveMember freedAt. */
                 freedAt: Long;
 
-                /** ActiveMember isUnreserved. */
-                isUnreserved: boolean;
+                /** ActiveMember isUncleared. */
+                isUncleared: boolean;
 
                 /**
                  * Creates a new ActiveMember instance using the specified properties.
@@ -9550,8 +9556,8 @@ export namespace leasehold {
                     /** ActiveMember freedAt */
                     freedAt?: Long;
 
-                    /** ActiveMember isUnreserved */
-                    isUnreserved?: boolean;
+                    /** ActiveMember isUncleared */
+                    isUncleared?: boolean;
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];
@@ -10409,6 +10415,9 @@ export namespace leasehold {
                 /** SessionState suspect. */
                 suspect: (leasehold.v1.LedgerStateRecord.Suspicion|null);
 
+                /** SessionState owed. */
+                owed: string[];
+
                 /**
                  * Creates a new SessionState instance using the specified properties.
                  * @param [properties] Properties to set
@@ -10476,6 +10485,9 @@ export namespace leasehold {
 
                     /** SessionState suspect */
                     suspect?: (leasehold.v1.LedgerStateRecord.Suspicion.$Properties|null);
+
+                    /** SessionState owed */
+                    owed?: string[];
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

@@ -19353,6 +19353,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {number} [patience] Test patience
                  * @property {string} [digest] Test digest
                  * @property {Array.<string>} [alternatives] Test alternatives
+                 * @property {Array.<string>} [readers] Test readers
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
 
@@ -19379,6 +19380,7 @@ export const leasehold = $root.leasehold = (() => {
                  */
                 const Test = function (properties) {
                     this.alternatives = [];
+                    this.readers = [];
                     if (properties)
                         for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                             if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -19442,6 +19444,14 @@ export const leasehold = $root.leasehold = (() => {
                 Test.prototype.alternatives = $util.emptyArray;
 
                 /**
+                 * Test readers.
+                 * @member {Array.<string>} readers
+                 * @memberof leasehold.v1.LedgerOutletRecord.Test
+                 * @instance
+                 */
+                Test.prototype.readers = $util.emptyArray;
+
+                /**
                  * Creates a new Test instance using the specified properties.
                  * @function create
                  * @memberof leasehold.v1.LedgerOutletRecord.Test
@@ -19488,6 +19498,9 @@ export const leasehold = $root.leasehold = (() => {
                     if (message.alternatives != null && message.alternatives.length)
                         for (let i = 0; i < message.alternatives.length; ++i)
                             writer.uint32(/* id 7, wireType 2 =*/58).string(message.alternatives[i]);
+                    if (message.readers != null && message.readers.length)
+                        for (let i = 0; i < message.readers.length; ++i)
+                            writer.uint32(/* id 8, wireType 2 =*/66).string(message.readers[i]);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -19594,6 +19607,14 @@ export const leasehold = $root.leasehold = (() => {
                                 message.alternatives.push(reader.stringVerify());
                                 continue;
                             }
+                        case 8: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.readers && message.readers.length))
+                                    message.readers = [];
+                                message.readers.push(reader.stringVerify());
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -19654,6 +19675,13 @@ export const leasehold = $root.leasehold = (() => {
                         for (let i = 0; i < object.alternatives.length; ++i)
                             message.alternatives[i] = $String(object.alternatives[i]);
                     }
+                    if (object.readers) {
+                        if (!$Array.isArray(object.readers))
+                            throw $TypeError(".leasehold.v1.LedgerOutletRecord.Test.readers: array expected");
+                        message.readers = $Array(object.readers.length);
+                        for (let i = 0; i < object.readers.length; ++i)
+                            message.readers[i] = $String(object.readers[i]);
+                    }
                     return message;
                 };
 
@@ -19674,8 +19702,10 @@ export const leasehold = $root.leasehold = (() => {
                     if (_depth > $util.recursionLimit)
                         throw $Error("max depth exceeded");
                     let object = {};
-                    if (options.arrays || options.defaults)
+                    if (options.arrays || options.defaults) {
                         object.alternatives = [];
+                        object.readers = [];
+                    }
                     if (options.defaults) {
                         object.outlets = 0;
                         object.settle = 0;
@@ -19700,6 +19730,11 @@ export const leasehold = $root.leasehold = (() => {
                         object.alternatives = $Array(message.alternatives.length);
                         for (let j = 0; j < message.alternatives.length; ++j)
                             object.alternatives[j] = message.alternatives[j];
+                    }
+                    if (message.readers && message.readers.length) {
+                        object.readers = $Array(message.readers.length);
+                        for (let j = 0; j < message.readers.length; ++j)
+                            object.readers[j] = message.readers[j];
                     }
                     return object;
                 };
@@ -28118,7 +28153,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {string} [node] ActiveMember node
                  * @property {Long} [incarnation] ActiveMember incarnation
                  * @property {Long} [freedAt] ActiveMember freedAt
-                 * @property {boolean} [isUnreserved] ActiveMember isUnreserved
+                 * @property {boolean} [isUncleared] ActiveMember isUncleared
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
 
@@ -28183,12 +28218,12 @@ export const leasehold = $root.leasehold = (() => {
                 ActiveMember.prototype.freedAt = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
 
                 /**
-                 * ActiveMember isUnreserved.
-                 * @member {boolean} isUnreserved
+                 * ActiveMember isUncleared.
+                 * @member {boolean} isUncleared
                  * @memberof leasehold.v1.LedgerStateRecord.ActiveMember
                  * @instance
                  */
-                ActiveMember.prototype.isUnreserved = false;
+                ActiveMember.prototype.isUncleared = false;
 
                 /**
                  * Creates a new ActiveMember instance using the specified properties.
@@ -28230,8 +28265,8 @@ export const leasehold = $root.leasehold = (() => {
                         writer.uint32(/* id 3, wireType 0 =*/24).uint64(message.incarnation);
                     if (message.freedAt != null && $Object.hasOwnProperty.call(message, "freedAt") && (typeof message.freedAt === "object" ? message.freedAt.low || message.freedAt.high : message.freedAt !== 0))
                         writer.uint32(/* id 4, wireType 0 =*/32).uint64(message.freedAt);
-                    if (message.isUnreserved != null && $Object.hasOwnProperty.call(message, "isUnreserved") && message.isUnreserved !== false)
-                        writer.uint32(/* id 5, wireType 0 =*/40).bool(message.isUnreserved);
+                    if (message.isUncleared != null && $Object.hasOwnProperty.call(message, "isUncleared") && message.isUncleared !== false)
+                        writer.uint32(/* id 5, wireType 0 =*/40).bool(message.isUncleared);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -28316,9 +28351,9 @@ export const leasehold = $root.leasehold = (() => {
                                 if (wireType !== 0)
                                     break;
                                 if (value = reader.bool())
-                                    message.isUnreserved = value;
+                                    message.isUncleared = value;
                                 else
-                                    delete message.isUnreserved;
+                                    delete message.isUncleared;
                                 continue;
                             }
                         }
@@ -28382,9 +28417,9 @@ export const leasehold = $root.leasehold = (() => {
                                 message.freedAt = object.freedAt;
                             else if (typeof object.freedAt === "object")
                                 message.freedAt = new $util.LongBits(object.freedAt.low >>> 0, object.freedAt.high >>> 0).toNumber(true);
-                    if (object.isUnreserved != null)
-                        if (object.isUnreserved)
-                            message.isUnreserved = $Boolean(object.isUnreserved);
+                    if (object.isUncleared != null)
+                        if (object.isUncleared)
+                            message.isUncleared = $Boolean(object.isUncleared);
                     return message;
                 };
 
@@ -28418,7 +28453,7 @@ export const leasehold = $root.leasehold = (() => {
                             object.freedAt = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
                         } else
                             object.freedAt = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
-                        object.isUnreserved = false;
+                        object.isUncleared = false;
                     }
                     if (message.group != null && $Object.hasOwnProperty.call(message, "group"))
                         object.group = message.group;
@@ -28438,8 +28473,8 @@ export const leasehold = $root.leasehold = (() => {
                             object.freedAt = options.longs === $String ? $String(message.freedAt) : message.freedAt;
                         else
                             object.freedAt = options.longs === $String ? $util.Long.prototype.toString.call(message.freedAt) : options.longs === $Number ? new $util.LongBits(message.freedAt.low >>> 0, message.freedAt.high >>> 0).toNumber(true) : message.freedAt;
-                    if (message.isUnreserved != null && $Object.hasOwnProperty.call(message, "isUnreserved"))
-                        object.isUnreserved = message.isUnreserved;
+                    if (message.isUncleared != null && $Object.hasOwnProperty.call(message, "isUncleared"))
+                        object.isUncleared = message.isUncleared;
                     return object;
                 };
 
@@ -30834,6 +30869,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {Long} [openedAt] SessionState openedAt
                  * @property {leasehold.v1.LedgerStateRecord.Readiness.$Properties|null} [ready] SessionState ready
                  * @property {leasehold.v1.LedgerStateRecord.Suspicion.$Properties|null} [suspect] SessionState suspect
+                 * @property {Array.<string>} [owed] SessionState owed
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
 
@@ -30859,6 +30895,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
                 const SessionState = function (properties) {
+                    this.owed = [];
                     if (properties)
                         for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                             if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -30904,6 +30941,14 @@ export const leasehold = $root.leasehold = (() => {
                  * @instance
                  */
                 SessionState.prototype.suspect = null;
+
+                /**
+                 * SessionState owed.
+                 * @member {Array.<string>} owed
+                 * @memberof leasehold.v1.LedgerStateRecord.SessionState
+                 * @instance
+                 */
+                SessionState.prototype.owed = $util.emptyArray;
 
                 // OneOf field names bound to virtual getters and setters
                 let $oneOfFields;
@@ -30962,6 +31007,9 @@ export const leasehold = $root.leasehold = (() => {
                         $root.leasehold.v1.LedgerStateRecord.Readiness.encode(message.ready, writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
                     if (message.suspect != null && $Object.hasOwnProperty.call(message, "suspect"))
                         $root.leasehold.v1.LedgerStateRecord.Suspicion.encode(message.suspect, writer.uint32(/* id 5, wireType 2 =*/42).fork(), _depth + 1).ldelim();
+                    if (message.owed != null && message.owed.length)
+                        for (let i = 0; i < message.owed.length; ++i)
+                            writer.uint32(/* id 6, wireType 2 =*/50).string(message.owed[i]);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -31044,6 +31092,14 @@ export const leasehold = $root.leasehold = (() => {
                                 message._suspect = "suspect";
                                 continue;
                             }
+                        case 6: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.owed && message.owed.length))
+                                    message.owed = [];
+                                message.owed.push(reader.stringVerify());
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -31107,6 +31163,13 @@ export const leasehold = $root.leasehold = (() => {
                             throw $TypeError(".leasehold.v1.LedgerStateRecord.SessionState.suspect: object expected");
                         message.suspect = $root.leasehold.v1.LedgerStateRecord.Suspicion.fromObject(object.suspect, _depth + 1);
                     }
+                    if (object.owed) {
+                        if (!$Array.isArray(object.owed))
+                            throw $TypeError(".leasehold.v1.LedgerStateRecord.SessionState.owed: array expected");
+                        message.owed = $Array(object.owed.length);
+                        for (let i = 0; i < object.owed.length; ++i)
+                            message.owed[i] = $String(object.owed[i]);
+                    }
                     return message;
                 };
 
@@ -31127,6 +31190,8 @@ export const leasehold = $root.leasehold = (() => {
                     if (_depth > $util.recursionLimit)
                         throw $Error("max depth exceeded");
                     let object = {};
+                    if (options.arrays || options.defaults)
+                        object.owed = [];
                     if (options.defaults) {
                         object.session = null;
                         object.bootId = "";
@@ -31151,6 +31216,11 @@ export const leasehold = $root.leasehold = (() => {
                         object.ready = $root.leasehold.v1.LedgerStateRecord.Readiness.toObject(message.ready, options, _depth + 1);
                     if (message.suspect != null && $Object.hasOwnProperty.call(message, "suspect"))
                         object.suspect = $root.leasehold.v1.LedgerStateRecord.Suspicion.toObject(message.suspect, options, _depth + 1);
+                    if (message.owed && message.owed.length) {
+                        object.owed = $Array(message.owed.length);
+                        for (let j = 0; j < message.owed.length; ++j)
+                            object.owed[j] = message.owed[j];
+                    }
                     return object;
                 };
 

@@ -67,9 +67,9 @@ function reportAgainst(ledger: Ledger, spec: GroupSpec, node: NodeId): string | 
   if (holdsBack(ledger, spec, node)) {
     if (record === null) return describeLeft(ledger, spec, node);
     const isUnprobed = ledger.active.some(
-      (each) => each.group === spec.name && each.node === node && each.isUnreserved,
+      (each) => each.group === spec.name && each.node === node && each.isUncleared,
     );
-    return isUnprobed ? `${node} has not probed its new disk yet` : `a member is active on ${node}`;
+    return isUnprobed ? `${node} has not probed the new members yet` : `a member is active on ${node}`;
   }
   const doubt = doubtOf(spec, record);
   return doubt === undefined ? null : `on ${node}, ${doubt}`;

@@ -12,7 +12,7 @@ import { watchBystanders } from "../../daemon/fence/bystanders.ts";
 import { clearShot } from "../../daemon/fence/clearance.ts";
 import { awaitLateShot } from "../../daemon/fence/lateshots.ts";
 import type { Switching } from "../../daemon/fence/operator.ts";
-import { outletsNow, untriedWarnings } from "../../daemon/fence/outlets.ts";
+import { INSPECT, outletsNow, untriedWarnings } from "../../daemon/fence/outlets.ts";
 import { testBySwitching } from "../../daemon/fence/outlettest.ts";
 import { shareFindings } from "../../daemon/fence/peerfindings.ts";
 import { switchOff, switchOn } from "../../daemon/fence/switching.ts";
@@ -101,6 +101,33 @@ test("F10: --really fails if the node returns without a boot, or if another goes
     await assert.rejects(testBySwitching(switching as unknown as Switching), said);
     assert.deepEqual([parts.fencing.findings.of(alpha, outlet), state.isOn], ["wrong", true]);
   }
+});
+
+test("F10: --really fails if another node that may fire reads the outlet as on meanwhile", async (t) => {
+  const { state, ledger, boot } = await rack(t);
+  const parts = boot();
+  ledger.standby.set(alpha, {} as never);
+  hear(parts, (node) => state.isOn || node !== alpha);
+  const ask = async (_: NodeId, topic: string) => (topic === INSPECT ? { status: "on" } : []);
+  Object.assign(parts, { calls: { isAllowed: true, ask } });
+  Object.assign(ledger.document!.devices![0]!, { bound: 60_000, timeout: 60_000 });
+  const switching = { parts, node: alpha, levels: [[outlet]], cause: {}, ...ATTENDED };
+  await assert.rejects(
+    testBySwitching(switching as unknown as Switching),
+    /gamma reads pdu \(1\) as on while/,
+  );
+  assert.deepEqual([parts.fencing.findings.of(alpha, outlet), state.isOn], ["wrong", true]);
+});
+
+test("F10: doctor asks for another test if a node may fire that has not seen the outlet go off", async (t) => {
+  const { ledger, boot } = await rack(t);
+  ledger.level = 4;
+  Object.assign(ledger.document!.devices![0]!, { type: "ipmi", address: "bmc-alpha" });
+  const { findings } = boot().fencing;
+  await findings.note(alpha, [outlet], "proven", ledger.document, [beta]);
+  assert.deepEqual([findings.of(alpha, outlet), findings.unproven()], ["proven", [alpha]]);
+  await findings.note(alpha, [outlet], "proven", ledger.document, [beta, gamma]);
+  assert.deepEqual(findings.unproven(), []);
 });
 
 test("F10: a test that cannot switch an outlet off ends its pass, and is named until one passes", async (t) => {

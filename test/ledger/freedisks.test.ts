@@ -187,7 +187,7 @@ test("X11: a first mount waits for a node that has fallen silent since it saw th
   const { world, ledger, ready, objection } = newDisk();
   assert.equal(objection(), null);
   world.expire(c);
-  assert.match(objection() ?? "", /free for work by hand on gamma .*fence confirm gamma/);
+  assert.match(objection() ?? "", /may have been in use on gamma .*fence confirm gamma/);
   assert.deepEqual((await decodeLedger(Readable.from(encodeLedger(ledger)))).active, ledger.active);
   const next = { ...c, incarnation: incarnation(2) };
   world.open(next);
@@ -200,7 +200,7 @@ test("X11: so it does if that node's next daemon ends before its first probe", (
   const next = { ...c, incarnation: incarnation(2) };
   world.open(next);
   world.expire(next);
-  assert.match(objection() ?? "", /free for work by hand on gamma/);
+  assert.match(objection() ?? "", /may have been in use on gamma/);
 });
 
 test("X11: once the disk has its record, a silent node holds nothing up", () => {
@@ -208,4 +208,23 @@ test("X11: once the disk has its record, a silent node holds nothing up", () => 
   ready(a, { fileSystem: "ext4 1111", chosen: true });
   world.expire(c);
   assert.equal(objection(), null);
+});
+
+test("X3: a new disk waits for a node whose session ends before a probe has cleared it", async () => {
+  const doubts = ["not-probed", "not-clear"] as const;
+  for (const said of [null, ...doubts, "clear"] as const) {
+    const world = new World();
+    const { ledger } = world;
+    world.done({ type: "raise-level", to: 4, by: "" });
+    world.configure(document({ groups: [] }));
+    world.join(a, b, c);
+    world.configure(document({ groups: [spec] }));
+    for (const each of [a, b]) world.ready(each);
+    const unfit = doubts.flatMap((cause) => (cause === said ? { group, reason: cause, cause } : []));
+    if (said !== null) world.done({ type: "ready", session: c, revision: 2, guard: true, reason: "", unfit });
+    assert.deepEqual((await decodeLedger(Readable.from(encodeLedger(ledger)))).sessions, ledger.sessions);
+    world.expire(c);
+    const objection = probeObjection(ledger, spec, alpha, () => true) ?? "";
+    assert.equal(/may have been in use on gamma/.test(objection), said !== "clear", `${said}`);
+  }
 });
