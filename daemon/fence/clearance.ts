@@ -54,6 +54,16 @@ function requireWanted({ withdrawal, objection }: Switching): void {
   if (why !== null) throw new Error(why);
 }
 
+/** A node that is cut off may have missed the key's revocation (K5). */
+function requireKnownKey({ parts: { replica, self }, node, hasKey }: Switching): void {
+  if (!hasKey || replica.leader !== null) return;
+  if (replica.arbitration.peer !== null && replica.arbitration.eligible.ok) return;
+  throw new Error(
+    `${node} is not switched off: ${self} knows no leader, and cannot tell whether this key is revoked. ` +
+      `Ask another node, or run the command as root on ${self}`,
+  );
+}
+
 /** Resolves with the latest start of the off order. Throws if the shot could leave a majority off. */
 export async function clearShot(switching: Switching, outlets: readonly Outlet[]): Promise<Millis> {
   const { parts, node, report } = switching;
@@ -67,6 +77,7 @@ export async function clearShot(switching: Switching, outlets: readonly Outlet[]
   }
   const cleared = turn === null ? await awaitRecord(switching) : (turn.doubt ?? turn.at);
   requireWanted(switching);
+  requireKnownKey(switching);
   if (typeof cleared === "number") return cleared;
   if (switching.force) return now() + JOURNAL_MS;
   // An order for a machine without power changes nothing.

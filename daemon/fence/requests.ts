@@ -168,6 +168,7 @@ export class FenceRequests {
       staysOff: action === "off",
       force,
       isSeenOff: force && action === "on",
+      hasKey: "askedWith" in request,
       isAttended,
       isTest: action === "test-really",
       withdrawal: control.signal,

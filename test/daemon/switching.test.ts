@@ -218,6 +218,20 @@ test("R11: an operator's shot that could cross the peer's needs --force", async 
   assert.ok((await clear(true)) > 0);
 });
 
+test("K5: a node that may have missed a revocation switches nothing off for a key", async (t) => {
+  const parts = (await rack(t)).boot();
+  function clear(hasKey: boolean, replica: object) {
+    const cutOff = { leader: null, arbitration: { peer: null }, turnAgainst: () => ({ mine: true, at: 1 }) };
+    Object.assign(parts.replica, cutOff, replica);
+    return clearShot({ parts, node: alpha, force: true, hasKey } as Switching, [outlet]);
+  }
+  const pair = (ok: boolean) => ({ arbitration: { peer: alpha, eligible: { ok } } });
+  for (const replica of [{}, pair(false)])
+    await assert.rejects(clear(true, replica), /key is revoked.*as root on beta/);
+  for (const replica of [{ leader: gamma }, pair(true)]) assert.equal(await clear(true, replica), 1);
+  assert.equal(await clear(false, {}), 1);
+});
+
 test("R8: a test of one alternative is refused while the other, perhaps a second supply, is off", async (t) => {
   const { ledger, boot } = await rack(t);
   const folder = mkdtempSync(join(tmpdir(), "supplies-"));
