@@ -66,6 +66,7 @@ function inputsChanged(holder: Holder, now: Millis): boolean {
   const probes = view.document !== null && resourcesIn(view.document).length > 0;
   record(inputs, down || probes || dirty.unwell.size > 0 ? view.peers : null);
   record(inputs, probes ? view.sessions : null);
+  record(inputs, probes ? holder.foreign : null);
   record(inputs, view.active);
   record(inputs, view.mounts);
   record(inputs, holder.mounts);

@@ -1,7 +1,7 @@
 /** What the holder proposes about each group, in batches: Release and Report. Pure. */
 
 import type { Millis } from "../consensus/core/types.ts";
-import { CAUSES_FROM, type Cause, causeAt, hasCause } from "../consensus/ledger/causes.ts";
+import { CAUSES_FROM, type Cause, causeAt, hasCause, PHRASES } from "../consensus/ledger/causes.ts";
 import { FAILING_FROM, LEAVING_FROM } from "../consensus/ledger/levels.ts";
 import { needsGuard } from "../consensus/ledger/query.ts";
 import type { Handoff } from "../consensus/ledger/types.ts";
@@ -16,6 +16,7 @@ import {
 import { brokenInterface, describeInterface } from "./interfaces.ts";
 import { isStopped, type LocalGroup, note, PASSING_TTLS } from "./localgroup.ts";
 import { isPending, type ProposalItem, proposeTogether, settled, underWay } from "./pendingproposals.ts";
+import { resourcesIn } from "./resources.ts";
 import {
   isInherited,
   isOfAnotherBoot,
@@ -181,10 +182,12 @@ function releaseOf(
   if (!isOnRecord(holder, group) || (endsPromise && !mayEndPromise)) return null;
   // The planner must first learn that the interface is down, or it would place the group here again.
   if (leave.card !== null && isKnownUp(basis, leave.card)) return null;
-  const evidence =
-    local.token === lease.token && local.evidence.length > 0
-      ? local.evidence.join("; ")
-      : "nothing of it was on this machine";
+  const hasStopped = local.token === lease.token && local.evidence.length > 0;
+  const left = hasStopped || mayEndPromise ? null : leftByPredecessor(holder, group);
+  // A shutdown cannot wait for a probe, so it reports what none has ruled out.
+  if (left === "unknown" && !basis.draining) return null;
+  const found = left === null ? "nothing of it was on this machine" : `a member ${PHRASES["found-active"]}`;
+  const evidence = hasStopped ? local.evidence.join("; ") : found;
   const release: Command = {
     type: "release",
     group,
@@ -192,7 +195,7 @@ function releaseOf(
     token: lease.token,
     failed: leave.failed,
     evidence: `${evidence}; ${leave.why}`,
-    ...causeOfRelease(basis.view, endsPromise ? "not-clear" : leave.cause),
+    ...causeOfRelease(basis.view, endsPromise ? "not-clear" : left === null ? leave.cause : "found-active"),
   };
   const record = openRecord(basis.view, basis.session);
   const regranted = basis.draining && holder.drainTokens?.get(group) !== lease.token;
@@ -202,6 +205,19 @@ function releaseOf(
   // that loop. The other leases must be released first, or they could be orphaned.
   if ((holder.drainTokens?.size ?? 0) > 0) return null;
   return [readyForNothing(basis.view, record), release];
+}
+
+/** The records of an earlier daemon may be lost, so only a probe shows what it has left (X1). */
+function leftByPredecessor(
+  { basis, probed, foreign }: Holder,
+  group: GroupName,
+): "active" | "unknown" | null {
+  const { document, groups } = basis.view;
+  if (document === null || groups.get(group)?.proofs !== "hard") return null;
+  const key = resourcesIn(document).find((each) => each.group === group)?.key;
+  const causes = foreign.flatMap((each) => (each.group === group ? (each.cause ?? []) : []));
+  if (causes.includes("found-active")) return "active";
+  return key !== undefined && (!probed.has(key) || causes.includes("not-clear")) ? "unknown" : null;
 }
 
 /** A group that needs no guard must be named. What the node has found stays on record (X3). */

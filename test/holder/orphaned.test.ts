@@ -1,6 +1,9 @@
 /** A holder that returns can release its orphaned group, which supplies the missing proof. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { type Cause, hasCause } from "../../consensus/ledger/causes.ts";
+import { resourcesIn } from "../../services/resources.ts";
+import { groupWith } from "../services/resources/documents.ts";
 import { serving } from "./serving.ts";
 import { spec, TTL, World } from "./world.ts";
 
@@ -92,4 +95,35 @@ test("a later process releases nothing if the group does not accept a reboot as 
   world.pass(2 * TTL);
   assert.ok(!released(world));
   assert.equal(world.lease().state, "orphaned");
+});
+
+test("X1: a daemon without records releases a disk only after its probe, and says what that found", () => {
+  for (const cause of [undefined, "found-active"] as const) {
+    const group = groupWith("{filesystem: /dev/sdb, at: /srv/data}");
+    const world = new World();
+    world.commit({ type: "raise-level", to: 4, by: "" });
+    world.configure(group);
+    world.start();
+    world.contact();
+    function probe(cause?: Cause): void {
+      const probed = new Set(resourcesIn(world.ledger.document!).map(({ key }) => key));
+      const findings = cause === undefined ? [] : [{ group: group.name, text: "it is mounted", cause }];
+      world.feed({ type: "foreign", findings, probed });
+      world.pass(20);
+    }
+    probe();
+    world.grant();
+    world.pass(TTL + 20, false);
+    world.expire();
+    world.restart();
+    world.contact();
+    world.pass(20);
+    assert.equal(world.lease().state, "orphaned");
+    probe("not-clear");
+    assert.equal(world.lease().state, "orphaned");
+    probe(cause);
+    const { stopped } = world.lease();
+    assert.ok(stopped?.kind === "released");
+    assert.equal(hasCause(stopped, "found-active"), cause !== undefined);
+  }
 });

@@ -61,13 +61,14 @@ export async function takenBy(
   name: string,
   others: readonly { readonly group: string; readonly disk: string }[],
   run: RunProgram,
+  describe = describeTaken,
 ): Promise<string | null> {
   if (name === "" || others.length === 0) return null;
   const own = await identityOf(name, run);
   for (const { group, disk } of others) {
     const other = own && (await identityOf(disk, run));
     if (areNested(name, disk) || (own && other && (await areOne(own, other, run))))
-      return describeTaken(name, disk, group);
+      return describe(name, disk, group);
   }
   return null;
 }
