@@ -5,7 +5,7 @@ import { fieldName, type Problem, type Source } from "../../configuration/yaml.t
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import type { RunProgram } from "../../services/agents/resources/agent.ts";
 import { takenBy } from "../../services/agents/storage/samedisk.ts";
-import { diskNameOf } from "../../services/disknames.ts";
+import { diskNameOf, mountedNameOf } from "../../services/disknames.ts";
 import { mountsIn, type NestedMount, nestedMounts } from "../../services/nestedmounts.ts";
 
 const LOOK_MS = 5000;
@@ -28,9 +28,14 @@ const disksIn = (document: ClusterDocument | null) =>
   (document?.groups ?? []).flatMap(({ name: group, members }, at) =>
     members.flatMap((member, index) => {
       const disk = member.type === "resource" ? diskNameOf(member) : "";
-      return disk === "" ? [] : { group, disk, path: ["groups", at, "members", index] };
+      const isMounted = member.type === "resource" && mountedNameOf(member) !== "";
+      return disk === "" ? [] : { group, disk, isMounted, path: ["groups", at, "members", index] };
     }),
   );
+
+const describeMountedTwice = (name: string, disk: string): string =>
+  `${name} is the same disk or file system as ${disk} of this group; for a second place, use options: bind, ` +
+  "and for subvolumes of Btrfs, one name";
 
 /** Looks only at the disks that are new in their groups. */
 export async function disksNamedTwice(
@@ -44,7 +49,14 @@ export async function disksNamedTwice(
   const problems: Problem[] = [];
   for (const each of disks.filter((disk) => !earlier.includes(disk))) {
     const others = earlier.filter(({ group }) => group !== each.group);
-    const text = await takenBy(each.disk, others, run).catch(() => undefined);
+    // A group may name a volume group beside its volume, and one name for each subvolume.
+    const own = earlier.filter(
+      ({ group, disk, isMounted }) =>
+        group === each.group && disk !== each.disk && isMounted && each.isMounted,
+    );
+    const text = await takenBy(each.disk, others, run)
+      .then((taken) => taken ?? takenBy(each.disk, own, run, describeMountedTwice))
+      .catch(() => undefined);
     if (text === undefined) break;
     if (text !== null) problems.push({ line: source.lineOf(each.path), field: fieldName(each.path), text });
     earlier.push(each);

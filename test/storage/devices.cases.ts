@@ -175,6 +175,9 @@ test("X8: another group's disk is known under any name, and its clone is another
     const yaml = yamlWith(`{filesystem: ${device}, at: /srv/a}`) + two;
     const problems = await disksNamedTwice(documentOf(yaml), parseYaml("c.yaml", yaml), null);
     assert.equal(problems.length, isSame ? 1 : 0, name);
+    const inOne = yamlWith(`{filesystem: ${device}, at: /srv/a}, {filesystem: ${name}, at: /srv/b}`);
+    const [twice] = await disksNamedTwice(documentOf(inOne), parseYaml("c.yaml", inOne), null);
+    assert.equal(/of this group/.test(twice?.text ?? ""), isSame, name);
   }
 });
 
