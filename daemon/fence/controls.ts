@@ -55,6 +55,8 @@ export class Controls {
   /** The queries whose shot is yet to be fired. */
   readonly #prepared = new Map<string, FirstQuery>();
   readonly #landsBy = new Map<string, Millis>();
+  /** The outlets whose newest "off" was not accepted. */
+  readonly #refused = new Set<string>();
 
   constructor(deps: ControlsDeps, findings: Findings) {
     this.#deps = deps;
@@ -105,6 +107,11 @@ export class Controls {
     this.#prepared.delete(key);
   }
 
+  noteAnswer(action: "on" | "off", outlet: Outlet, isAccepted: boolean): void {
+    if (this.#agentOf(outlet) === null) return;
+    this.#refused[action === "off" && !isAccepted ? "add" : "delete"](this.#keyOf(outlet));
+  }
+
   /** Unlike Debian's, such an agent may send "off" to an outlet that is off, and no reading shows that land (F9). */
   async awaitLanding(outlets: readonly Outlet[]): Promise<void> {
     const wait =
@@ -142,11 +149,12 @@ export class Controls {
       (isUntried ? await whyUntried(document, outlet) : null);
     if (objection !== null) return objection;
     if (shot !== undefined) shot.offAt ??= this.#deps.now();
-    if (shot !== undefined || !(await mayHideFailedLogin(document, outlet))) return null;
-    return (
-      "it did not read as on before the shot, and its agent may say so after a failed login. " +
-      `If ${node} is off: leasehold fence confirm ${node}`
-    );
+    if (shot !== undefined) return null;
+    // A device that is in trouble may give a state that the agent takes for "off".
+    const isRefused = this.#refused.has(this.#keyOf(outlet));
+    if (!isRefused && !(await mayHideFailedLogin(document, outlet))) return null;
+    const doubt = isRefused ? "its agent has refused the order" : "its agent may say so after a failed login";
+    return `it did not read as on before the shot, and ${doubt}. If ${node} is off: leasehold fence confirm ${node}`;
   }
 
   /** The shot from here that found the outlet on, unless it has failed to act in time, or the node has run since. */

@@ -237,7 +237,7 @@ export async function exposeLiar(
   fencing.findings.lies.set(
     agent,
     `${describeAgent(nameOfAgent(agent))} has read a machine as off when it could not reach its device, ` +
-      "or was turned away; let it exit with 1 then, on every node",
+      "was turned away, or got an unknown answer; let it exit with 1 then, on every node",
   );
   await Promise.all(
     (document?.nodes ?? []).map(({ name, power = [] }) => {

@@ -250,6 +250,7 @@ export function createPower(deps: PowerDeps): Power {
           controls.noteCommand(action, { device: name, outlet });
           sent.push({ device: name, outlet });
           isAccepted = await command(outlet, action, timeout);
+          controls.noteAnswer(action, { device: name, outlet }, isAccepted);
           overdue = !isAccepted && now() >= end;
           // The queries that follow would replace the reason.
           const trouble = isAccepted ? null : known.device.trouble();

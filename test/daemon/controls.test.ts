@@ -116,6 +116,13 @@ test(
   },
 );
 
+test("R8: an outlet that was not seen to go off is no proof after a refused order", AS_ROOT, async (t) => {
+  const sick = "[ ! -e $plug.sick ] || { [ $action = status ] || exit 1; off; }";
+  const { ask, touch } = await bmcs(t, `[ $password = secret ] || exit 1; ${sick}`);
+  touch("alpha.sick");
+  for (const action of ["off", "status"] as const) assert.equal((await ask(action)).askedAt, null, action);
+});
+
 test("R8: another outlet that reads as on says nothing of the login for this one", AS_ROOT, async (t) => {
   const { ask, touch } = await bmcs(t, "[ ! -e $plug.rotated ] || off", { isOneDevice: true });
   touch("alpha.rotated");

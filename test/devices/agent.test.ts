@@ -355,6 +355,7 @@ test("R8: an agent meets each outage under its device's name, and leaves no lock
     unplugged: "none",
     refusing: "Connection refused",
     denying: "401 Unauthorized",
+    confused: "^Unknown",
     vanished: "No route to host",
     silent: "",
   };
@@ -368,7 +369,7 @@ test("R8: an agent meets each outage under its device's name, and leaves no lock
     );
     return readingIn({ outage, files: "own" }, spec, "1");
   });
-  assert.deepEqual(await Promise.all(verdicts), [null, "off", "off", "off", "off"]);
+  assert.deepEqual(await Promise.all(verdicts), [null, "off", "off", "off", "off", "off"]);
   assert.equal(existsSync(lock), false);
 });
 

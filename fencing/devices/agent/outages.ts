@@ -19,16 +19,17 @@ while (my $client = recv($server, my $query, 512, 0)) {
   my $answer = $type eq "\0\1" ? pack("n3 N n C*", 0xc00c, 1, 1, 0, 4, 192, 0, 0, 9) : "";
   send($server, $id . pack("n5", 0x8180, 1, $answer ? 1 : 0, 0, 0) . $question . $answer, 0, $client);
 }`;
-/** Answers as a web server does after its password was changed. */
-const DENIER = String.raw`
-for my $port (@ARGV) {
+/** Its arguments are the status of HTTP, the text of each answer, and the ports. */
+const WEB_SERVER = String.raw`
+my ($status, $text, @ports) = @ARGV;
+for my $port (@ports) {
   socket(my $server, 2, 1, 0) or die "$!$/";
   bind($server, pack("S n x12", 2, $port)) && listen($server, 8) or next;
   fork and next;
   close($_) for STDIN, STDOUT, STDERR;
   while (accept(my $client, $server)) {
     sysread($client, my $request, 65536);
-    syswrite($client, "HTTP/1.0 401 Unauthorized\r\nContent-Length: 12\r\n\r\nUnauthorized");
+    syswrite($client, "HTTP/1.0 $status\r\nContent-Length: " . length($text) . "\r\n\r\n$text");
   }
   exit;
 }`;
@@ -42,7 +43,9 @@ echo nameserver 127.0.0.1 >${SCRATCH}/resolv.conf
 const OUTAGES = {
   unplugged: ":",
   refusing: `${WITH_NAMES}\n${ALL_LOCAL}`,
-  denying: `${WITH_NAMES}\n${ALL_LOCAL}\nperl -e '${DENIER}' $2`,
+  denying: `${WITH_NAMES}\n${ALL_LOCAL}\nperl -e '${WEB_SERVER}' "401 Unauthorized" Unauthorized $2`,
+  // As a device answers while it starts.
+  confused: `${WITH_NAMES}\n${ALL_LOCAL}\nperl -e '${WEB_SERVER}' "200 OK" Unknown $2`,
   vanished: `${WITH_NAMES}\n${lan("on")}`,
   silent: `${WITH_NAMES}\n${lan("off")}`,
 } as const;
