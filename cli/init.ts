@@ -38,6 +38,8 @@ export function addInit(program: Command): void {
     .option("--force", "only warn of a member whose work may outlive its lease")
     .action(async (options: { cluster: string; out: string; client: string; force?: boolean }) => {
       const { authorityIn, issueClient, issueNode, makeIssuer } = await import("../identity/issuing.ts");
+      const { checkName } = await import("../identity/authority.ts");
+      checkName("a client's name", options.client);
       const { clientLine } = await import("./keys/issue.ts");
       const { writePermit } = await import("../identity/permit.ts");
       const { document, warnings } = await check(options.cluster, options.force === true);

@@ -157,7 +157,7 @@ function makePrivateKey(): string {
   }).privateKey;
 }
 
-function checkName(what: string, name: string): void {
+export function checkName(what: string, name: string): void {
   if (NAME.test(name)) return;
   throw new LeaseholdError(
     "invalid-argument",

@@ -25,9 +25,10 @@ function run(argv: readonly string[], env: NodeJS.ProcessEnv = process.env) {
 
 before(() => {
   writeFileSync(cluster, "cluster: shop\nnodes:\n  - {name: alpha, addresses: [10.0.0.1]}\n");
-  // An attempt that fails for a missing program must not block the next one.
+  // An attempt that fails for a missing program or a wrong name must not block the next one.
   const poor = run(["init", "--cluster", cluster, "--out", out], { PATH: folder });
   assert.match(poor.err, /apt-get install openssl/);
+  assert.match(run(["init", "--cluster", cluster, "--out", out, "--client", "Admin"]).err, /lower-case/);
   const made = run(["init", "--cluster", cluster, "--out", out]);
   assert.equal(made.code, 0, made.err);
 });
