@@ -7,6 +7,7 @@ import type { Outlet } from "../../consensus/ledger/types.ts";
 import { heardOf } from "../../consensus/sessions/liveness.ts";
 import { ALL_OUTAGES } from "../../fencing/devices/agent/outages.ts";
 import { suppliesBeside } from "../../fencing/devices/supplies.ts";
+import type { Inspection } from "../../fencing/port.ts";
 import { canSpare } from "./clearance.ts";
 import { adviceAboutOff } from "./findings.ts";
 import { watchSecondShot } from "./lateshots.ts";
@@ -143,21 +144,25 @@ export async function testBySwitching(switching: Switching): Promise<string> {
   return `${node} went off and came back with its outlets. It stays on standby until: leasehold online ${node}`;
 }
 
+/** An agent may say so by its exit code alone. */
+const isOff = (read: Inspection): boolean =>
+  read.status === null ? read.mayBeOff === true : read.status === "off";
+
 /** Call it while the level is off. A name, a route or an agent's file may lead another node elsewhere (F10). */
 async function readersOfOff({ parts, node }: Switching, level: readonly Outlet[]): Promise<NodeId[]> {
   const peers = shootersAt(parts, node);
   for (const peer of peers)
     for (const outlet of level) {
       let read = await inspectFrom(parts, peer, outlet);
-      for (let tries = 1; read.status !== "off" && tries < READ_TRIES; tries++)
+      for (let tries = 1; !isOff(read) && tries < READ_TRIES; tries++)
         read = await sleep(READ_PAUSE_MS).then(() => inspectFrom(parts, peer, outlet));
-      if (read.status === "off") continue;
+      if (isOff(read)) continue;
       const which = describeOutlet(outlet);
       if (read.status === null)
         throw new Error(
           `${peer} could not read ${which} while it was off (${read.trouble}); repeat the test`,
         );
-      if ((await inspectHere(parts, outlet)).status !== "off")
+      if (!isOff(await inspectHere(parts, outlet)))
         throw new Error(`${which} has not stayed off, so this test shows nothing; repeat it`);
       await parts.fencing.findings.note(node, [outlet], "wrong");
       throw new Error(
