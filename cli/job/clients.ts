@@ -101,7 +101,7 @@ sub look_at_clients {
   for (my $i = 0; $i < @pids && ($i < 100 || now() < $until); $i++) {
     my $pid = $pids[$i];
     my $names = get("/proc/$pid/comm") . (readlink("/proc/$pid/exe") =~ s{.*/}{}sr);
-    look_at_caller($pid, "$1", $is_last) if $names =~ /^(systemctl|systemd-run)$/m;
+    look_at_caller($pid, "$1", $is_last) if $names =~ /^(systemctl|systemd-run|run0)$/m;
     look_at_client($pid, "$1", $is_last) if $names =~ /^(docker(-compose)?|nerdctl|podman(-remote)?|conmon)$/m;
     opendir(my $threads, "/proc/$pid/task") or next;
     push(@pids, map { split(' ', get("/proc/$pid/task/$_/children")) } grep { /\d/ } readdir($threads));

@@ -83,7 +83,7 @@ export function containersOfJob(command: readonly string[], earlier: number): Jo
 
 export const describeGuest = (program: string): string =>
   `what ${program} runs here does not end with the lease; ` +
-  (program.startsWith("system")
+  (/^(system|run0)/.test(program)
     ? 'run "leasehold lease" as the user, and on the machine, that it runs for'
     : 'a plain "docker run" without -d does');
 

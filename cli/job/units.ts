@@ -6,43 +6,70 @@ const LAST_RESORT_MS = 30_000;
 /** Options of systemd-run. */
 export const WAITS = /^(--(wait|pipe|pty|shell)|-[qrdG]*[PtS]\w*)$/;
 const OTHER_MACHINE = /^(--(host|machine|capsule)\b|-[HMC])/;
-/** Options of systemctl whose value may be the next word. */
-const HAS_VALUE = /^(-[ptsno]|--(job-mode|property|type|state|signal|lines|output|kill-whom))$/;
+/** The options whose value may be the next word: of systemctl, of systemd-run, and further ones of run0. */
+const HAS_VALUE =
+  /^(-[ptsnoHMC]|--(job-mode|property|type|state|signal|lines|output|kill-whom|host|machine))$/;
+const RUNNERS_VALUE =
+  /^(-[qrdGPt]*[upEHMC]|--(unit|[\w-]*(property|directory|type)|description|slice|[ug]id|nice))$/;
+const OTHER_VALUE =
+  /^(-[gD]|--(setenv|host|machine|capsule|job-mode|background|group|chdir|on-\w+(-\w+)?(?<!change)))$/;
 
-/** A table has, by "MANAGER UNIT", whether any type of unit is awaited, and the id of its run or "-". */
+/** A table has, by "MANAGER UNIT", whether the client waits beyond the start, and the id of the run or "-". */
 const PERL_ENDING = String.raw`
-my %of_systemd;
+my (%of_systemd, %is_killed);
 sub runtime_of { return $_[0] eq '--user' ? "/run/user/$>/systemd" : '/run/systemd' }
 sub run_of { return readlink(runtime_of($_[0]) . "/units/invocation:$_[1]") || '-' }
 sub ask_systemd {
-  local $ENV{XDG_RUNTIME_DIR} = "/run/user/$>";
+  local ($ENV{XDG_RUNTIME_DIR}, $/) = ("/run/user/$>", undef);
   my @call = ('systemctl', '--no-ask-password', @_);
-  open(my $answer, '-|', 'sh', '-c', 'exec timeout -s KILL 10 "$@" 2>&1 </dev/null', 'sh', @call) or return;
-  return map { /^(\w+)=(.*)/ } <$answer>;
+  open(my $answer, '-|', 'sh', '-c', 'exec timeout -s KILL 10 "$@" 2>&1 </dev/null', 'sh', @call) or return '';
+  return <$answer> // '';
+}
+sub states_of {
+  my ($manager, @units) = @_;
+  my $names = '-pId,Type,RemainAfterExit,ActiveState,InvocationID,Job,UnitFileState,DefaultDependencies';
+  my @paragraphs = split(/\n\n/, ask_systemd($manager, 'show', $names, '--', @units));
+  return grep { $_->{Id} } map { +{ /^(\w+)=(.*)/mg } } @paragraphs;
+}
+sub is_over { return $_[0]{ActiveState} =~ /^(inactive|failed)$/ && !$_[0]{Job} }
+sub is_machines { return $_[0]{UnitFileState} =~ /^enabled/ || $_[0]{DefaultDependencies} eq 'no' }
+sub is_at_work { return $_[0]{Type} eq 'oneshot' && $_[0]{Job} && $_[0]{ActiveState} ne 'active' }
+# A start also waits for the tasks that it has brought up. Those of the boot are the machine's.
+sub tasks_before {
+  my ($manager, $unit) = @_;
+  my %is_starting = map { $_ => 1 } ask_systemd($manager, 'list-jobs', '--full') =~ /(\S+\.service) +(?:re)?start /g;
+  my @needed = ask_systemd($manager, qw(list-dependencies --all --plain --full --), $unit) =~ /\s(\S+\.service)$/mg;
+  @needed = grep { $_ ne $unit && delete $is_starting{$_} } @needed or return;
+  return grep { is_at_work($_) && !is_machines($_) } states_of($manager, @needed);
+}
+sub awaited_of {
+  my ($manager, $state, $awaits_end, $run) = @_;
+  # A later run is another's, such as a timer's.
+  return if is_over($state) || $run ne '-' && $run ne $state->{InvocationID};
+  my $is_task = is_at_work($state) && ($state->{RemainAfterExit} eq 'no' || !is_machines($state));
+  return ($state->{Job} ? tasks_before($manager, $state->{Id}) : (), $awaits_end || $is_task ? $state : ());
 }
 # Kills those that still run, and returns their names.
 sub units_left {
-  my @left;
+  my (@left, %doomed);
   for my $key (keys %of_systemd) {
-    my (($manager, $unit), $is_any, $run, $is_killed) = (split(' ', $key), @{$of_systemd{$key}});
-    my %state = ask_systemd($manager, 'show', '-pType,RemainAfterExit,ActiveState,InvocationID,Job', '--', $unit);
-    my $is_task = $state{Type} eq 'oneshot' && $state{RemainAfterExit} eq 'no';
-    my $is_over = $state{ActiveState} =~ /^(inactive|failed)$/ && !$state{Job};
-    # A later run is another's, such as a timer's.
-    my $is_awaited = ($is_any || $is_task) && ($run eq '-' || $run eq $state{InvocationID});
-    if (%state ? $is_over || !$is_awaited : $run eq '-' || $run ne run_of($manager, $unit)) {
-      # A failed unit of systemd-run would keep its name from the next job.
-      ask_systemd($manager, 'reset-failed', '--', $unit) if $is_killed && -e runtime_of($manager) . "/transient/$unit";
-      delete $of_systemd{$key};
-      next;
-    }
-    push(@left, $unit);
-    next if !%state;
-    $of_systemd{$key}[2] = 1;
+    my (($manager, $unit), $awaits_end, $run) = (split(' ', $key), @{$of_systemd{$key}});
+    my @states = states_of($manager, $unit);
+    # systemd does not answer.
+    if (!@states && $run ne '-' && $run eq run_of($manager, $unit)) { push(@left, $unit); next }
+    $doomed{"$manager $_->{Id}"} = 1 for map { awaited_of($manager, $_, $awaits_end, $run) } @states;
+    delete $of_systemd{$key};
+    # A failed unit of systemd-run would keep its name from the next job.
+    ask_systemd($manager, 'reset-failed', '--', $unit)
+      if $is_killed{$key} && -e runtime_of($manager) . "/transient/$unit";
+  }
+  for my $key (keys %doomed) {
+    my ($manager, $unit) = split(' ', $key);
+    ($of_systemd{$key}, $is_killed{$key}) = ([1, '-'], push(@left, $unit));
     # The stop cancels a start that is queued, and rules a restart out.
     ask_systemd($manager, @$_, '--', $unit) for ['stop', '--no-block'], ['kill', '--signal=KILL'];
-    select(undef, undef, undef, 0.02);
   }
+  select(undef, undef, undef, 0.02) if %doomed;
   return @left;
 }`;
 
@@ -53,36 +80,50 @@ sub has_units { return scalar(keys %of_systemd) }
 sub forget_ended_units {
   delete @of_systemd{grep { $of_systemd{$_}[1] ne '-' && $of_systemd{$_}[1] ne run_of(split) } keys %of_systemd};
 }
-# Only the client knows the name that it has made up. It asks the bus for that unit's news, and keeps the request.
+# Only the client knows the name that it has made up. One that waits for the end asks the bus for that unit's news.
 sub unit_of_runner {
-  my ($start, $end) = map { hex } get("/proc/$_[0]/maps") =~ /^(\w+)-(\w+) .*\[heap\]$/m or return;
-  open(my $memory, '<', "/proc/$_[0]/mem") or return;
+  my ($pid, $manager, $program) = @_;
+  my ($start, $end) = map { hex } get("/proc/$pid/maps") =~ /^(\w+)-(\w+) .*\[heap\]$/m or return;
+  open(my $memory, '<', "/proc/$pid/mem") or return;
   sysseek($memory, $start, 0) && sysread($memory, my $heap, $end - $start) or return;
-  return $heap =~ m{path='/org/freedesktop/systemd1/unit/(\w+_2eservice)'} ? $1 =~ s/_(..)/chr(hex($1))/ger : ();
+  return $1 =~ s/_(..)/chr(hex($1))/ger if $heap =~ m{path='/org/freedesktop/systemd1/unit/(\w+_2eservice)'};
+  # Any other hears of strangers' units too.
+  my $folder = runtime_of($manager) . '/transient';
+  defined $program && opendir(my $units, $folder) or return;
+  return grep { /\.service$/ && index($heap, "\0$_\0") >= 0 && get("$folder/$_") =~ /^ExecStart=.*\Q$program\E"/m }
+    readdir($units);
 }
-sub units_to_start {
-  my @names = map { $_[$_] =~ /^-/ || $_ && $_[$_ - 1] =~ m'${HAS_VALUE.source}' ? () : $_[$_] } 0 .. $#_;
-  return if shift(@names) !~ /^(re)?start$/ || grep { $_ eq '--no-block' } @_;
-  return map { /\.service$/ ? $_ : "$_.service" } grep { /^[\w:.\\@-]+$/ && !/\.(target|mount|socket|timer)$/ } @names;
+# Returns its options without their values, and its other words. Those of a runner begin with its program.
+sub parted {
+  my ($program, @words) = @_;
+  my (@options, @others);
+  while (defined(my $word = shift(@words))) {
+    if ($word eq '--' || $word !~ /^-/ && $program ne 'systemctl') { push(@others, $word eq '--' ? () : $word); last }
+    push(@{$word =~ /^-/ ? \@options : \@others}, $word);
+    shift(@words) if $program eq 'systemctl' ? $word =~ m'${HAS_VALUE.source}'
+      : $word =~ m'${RUNNERS_VALUE.source}|${OTHER_VALUE.source}' || $program eq 'run0' && $word eq '--user';
+  }
+  return (\@options, @others, @words);
 }
 my %is_named;
 sub look_at_caller {
   my ($pid, $program, $is_last) = @_;
-  my (undef, @words) = split(/\0/, get("/proc/$pid/cmdline"));
-  my $is_runner = $program eq 'systemd-run';
-  my $waits = grep { $is_runner ? m'${WAITS.source}' : $_ eq '--wait' } @words;
-  return if $is_runner && (!$waits || grep { $_ eq '--scope' } @words);
-  # The words of systemd-run end with those of its program.
-  my ($own) = "@words " =~ ($is_runner ? qr/^((?:-\S* (?:[^-\s]\S* )?(?=-))*(?:-\S* )?)/ : qr/(.*)/s);
-  my ($manager, $user) = ($own =~ /(^| )--user / ? '--user' : '--system', user_of($pid) // return);
+  my (undef, @all) = split(/\0/, get("/proc/$pid/cmdline"));
+  my ($options, $first, @rest) = parted($program, @all);
+  my ($is_runner, %has) = ($program ne 'systemctl', map { $_ => 1 } @$options);
+  my $awaits_end = $program eq 'run0' || $has{'--wait'} || $is_runner && grep { m'${WAITS.source}' } @$options;
+  return if $has{'--scope'} || $has{'--no-block'} && !$awaits_end;
+  return if !$is_runner && $first !~ /^((reload-or-|try-)?re)?start$/ && !($first eq 'enable' && $has{'--now'});
+  my ($manager, $user) = ($has{'--user'} && $program ne 'run0' ? '--user' : '--system', user_of($pid) // return);
   # Root's guard must not end a unit for a user who could not.
   my $is_ours = $user == $> || !$user && !$is_runner && $manager eq '--system';
-  if (!$is_ours || grep { m'${OTHER_MACHINE.source}' } split(' ', $own)) {
-    report('unguarded', $program) if $waits && !$is_last && !$is_named{$program}++;
+  if (!$is_ours || grep { m'${OTHER_MACHINE.source}' } @$options) {
+    report('unguarded', $program) if $awaits_end && !$is_last && !$is_named{$program}++;
     return;
   }
-  for my $unit ($is_runner ? unit_of_runner($pid) : units_to_start(@words)) {
-    my ($key, @found) = ("$manager $unit", $waits ? 1 : 0, run_of($manager, $unit));
+  my @named = map { /\.(service|target|mount|socket|timer|path)$/ ? $_ : "$_.service" } map { s/ /\\x20/gr } @rest;
+  for my $unit ($is_runner ? unit_of_runner($pid, $manager, $awaits_end ? undef : $first) : @named) {
+    my ($key, @found) = ("$manager $unit", $awaits_end ? 1 : 0, run_of($manager, $unit));
     next if $of_systemd{$key} && "@{$of_systemd{$key}}" eq "@found";
     $of_systemd{$key} = [@found];
     report('unit', $key, @found) if !$is_last;

@@ -129,6 +129,28 @@ for (const call of [`systemd-run --wait ${WORK}`, `systemd-run -qP -u named ${WO
     await until("the end of its unit", async () => !(await has("/run/systemd/transient/waiter.service")));
   });
 
+test("G13: so does each task that its start waits for, however the call names it", async () => {
+  const units = {
+    "task.service": `[Service]\nType=oneshot\nExecStart=${WORK}`,
+    "task@.service": `[Service]\nType=oneshot\nExecStart=${WORK}`,
+    "migrate.service": `[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=${WORK}`,
+    "upload.service":
+      "[Unit]\nRequires=task.service\nAfter=task.service\n[Service]\nType=oneshot\nExecStart=true",
+    "nightly.target": "[Unit]\nWants=task.service",
+  };
+  for (const [name, text] of Object.entries(units))
+    await machine.write(`/etc/systemd/system/${name}`, `${text}\n`);
+  for (const call of [
+    ...["upload", "nightly.target", "task@/srv", "migrate"].map((unit) => `systemctl start ${unit}`),
+    `systemd-run --service-type oneshot ${WORK}`,
+    `systemd-run --wait sh -c 'exec ${WORK}' --user root -C /srv --scope`,
+  ]) {
+    await startJob(`${call}; true`);
+    await endJob("USR2");
+    assert.equal(await works(), false, call);
+  }
+});
+
 test("G13: a server that a job has started stays, and so does a later run of its task", async () => {
   await machine.write(
     "/etc/systemd/system/server.service",
