@@ -4,11 +4,19 @@
  */
 import { isProbed } from "./activemembers.ts";
 import { hasCause } from "./causes.ts";
-import { allDisksOf } from "./disks.ts";
+import { allDisksOf, diskOf, mountedNameOf } from "./disks.ts";
 import { knownDiskOf } from "./knowndisks.ts";
 import { ROUNDS_FROM } from "./levels.ts";
 import { groupSpecOf, isWitness, maintainedBy } from "./query.ts";
-import type { ClusterDocument, GroupName, GroupSpec, Ledger, SessionRecord, Unfit } from "./types.ts";
+import type {
+  ClusterDocument,
+  FoundDisk,
+  GroupName,
+  GroupSpec,
+  Ledger,
+  SessionRecord,
+  Unfit,
+} from "./types.ts";
 
 /** What a machine may use without Leasehold. A command is left out: nothing but Leasehold knows it. */
 export const startableIn = (group: GroupSpec): string[] => [
@@ -45,19 +53,37 @@ export const stillOwed = ({ owed = [] }: SessionRecord, unfit: readonly Unfit[])
     ),
   );
 
+/**
+ * Whether a disk of the group is free on every node, as it is before its first mount. A path outside /dev counts
+ * only if the node has `seen` a disk there, because a folder never gets a record.
+ */
+function hasUnreservedDisk(
+  ledger: Ledger,
+  { name, members }: GroupSpec,
+  seen: readonly FoundDisk[],
+): boolean {
+  const lease = ledger.leases.get(name);
+  if (lease?.report?.state === "running" && maintainedBy(ledger, name) === null) return false;
+  return members.some((member) => {
+    const disk = member.type === "resource" ? mountedNameOf(member) : "";
+    if (disk === "" || knownDiskOf(lease, disk) !== undefined) return false;
+    return diskOf(member) === disk || seen.some((each) => each.group === name && each.name === disk);
+  });
+}
+
 /** Follows the end of a session without a proof. */
 export function recordUncleared(ledger: Ledger, { id, ready, owed = [] }: SessionRecord): void {
   const { node, incarnation } = id;
-  // Before its first mount, an operator may work on a disk anywhere.
-  const unreserved = (ready?.disks ?? []).flatMap(({ group, name }) => {
-    const lease = ledger.leases.get(group);
-    const isInService = lease?.report?.state === "running" && maintainedBy(ledger, group) === null;
-    return isInService || knownDiskOf(lease, name) !== undefined ? [] : group;
-  });
-  for (const group of [...owed, ...unreserved])
+  if (ledger.level < ROUNDS_FROM || isWitness(ledger, node)) return;
+  for (const spec of ledger.document?.groups ?? []) {
+    const { name: group } = spec;
+    if (spec.proofs !== "hard" || ledger.active.some((each) => each.node === node && each.group === group))
+      continue;
     if (
-      hasHardProbes(ledger, group) &&
-      !ledger.active.some((each) => each.node === node && each.group === group)
+      owed.includes(group)
+        ? hasHardProbes(ledger, group)
+        : hasUnreservedDisk(ledger, spec, ready?.disks ?? [])
     )
       ledger.active = [...ledger.active, { group, node, incarnation, isUncleared: true }];
+  }
 }

@@ -203,6 +203,13 @@ test("X11: so it does if that node's next daemon ends before its first probe", (
   assert.match(objection() ?? "", /may have been in use on gamma/);
 });
 
+test("X11: and if the disk's name has meant nothing there yet", () => {
+  const { world, objection } = newDisk();
+  world.ready(c);
+  world.expire(c);
+  assert.match(objection() ?? "", /may have been in use on gamma/);
+});
+
 test("X11: once the disk has its record, a silent node holds nothing up", () => {
   const { world, ready, objection } = newDisk();
   ready(a, { fileSystem: "ext4 1111", chosen: true });
@@ -210,7 +217,8 @@ test("X11: once the disk has its record, a silent node holds nothing up", () => 
   assert.equal(objection(), null);
 });
 
-test("X3: a new disk waits for a node whose session ends before a probe has cleared it", async () => {
+test("X3: a new member waits for a node whose session ends before a probe has cleared it", async () => {
+  const ofUnit = groupWith("{unit: db.service}", "proofs: hard");
   const doubts = ["not-probed", "not-clear"] as const;
   for (const said of [null, ...doubts, "clear"] as const) {
     const world = new World();
@@ -218,13 +226,13 @@ test("X3: a new disk waits for a node whose session ends before a probe has clea
     world.done({ type: "raise-level", to: 4, by: "" });
     world.configure(document({ groups: [] }));
     world.join(a, b, c);
-    world.configure(document({ groups: [spec] }));
+    world.configure(document({ groups: [ofUnit] }));
     for (const each of [a, b]) world.ready(each);
     const unfit = doubts.flatMap((cause) => (cause === said ? { group, reason: cause, cause } : []));
     if (said !== null) world.done({ type: "ready", session: c, revision: 2, guard: true, reason: "", unfit });
     assert.deepEqual((await decodeLedger(Readable.from(encodeLedger(ledger)))).sessions, ledger.sessions);
     world.expire(c);
-    const objection = probeObjection(ledger, spec, alpha, () => true) ?? "";
+    const objection = probeObjection(ledger, ofUnit, alpha, () => true) ?? "";
     assert.equal(/may have been in use on gamma/.test(objection), said !== "clear", `${said}`);
   }
 });
