@@ -54,18 +54,19 @@ function requireWanted({ withdrawal, objection }: Switching): void {
   if (why !== null) throw new Error(why);
 }
 
-/** A node that is cut off may have missed the key's revocation (K5). */
-function requireKnownKey({ parts: { replica, self }, node, hasKey }: Switching): void {
-  if (!hasKey || replica.leader !== null) return;
-  if (replica.arbitration.peer !== null && replica.arbitration.eligible.ok) return;
-  throw new Error(
-    `${node} is not switched off: ${self} knows no leader, and cannot tell whether this key is revoked. ` +
-      `Ask another node, or run the command as root on ${self}`,
-  );
+/** A node that lags may have missed the key's revocation. Only a record of the shot shows that the key counts (K5). */
+function needsRecord({ parts: { replica }, hasKey }: Switching): boolean {
+  if (!hasKey) return false;
+  const { peer, phase, eligible } = replica.arbitration;
+  return peer === null || !(eligible.ok || phase === "alone");
 }
 
+const NO_RECORD = "no majority can confirm that this key still counts";
+
 /** Resolves with the latest start of the off order. Throws if the shot could leave a majority off. */
-export async function clearShot(switching: Switching, outlets: readonly Outlet[]): Promise<Millis> {
+export async function clearShot(order: Switching, outlets: readonly Outlet[]): Promise<Millis> {
+  const isDoubted = needsRecord(order);
+  const switching = isDoubted ? { ...order, force: false } : order;
   const { parts, node, report } = switching;
   const { replica, now } = parts;
   const look = () => replica.turnAgainst(node, now());
@@ -75,17 +76,18 @@ export async function clearShot(switching: Switching, outlets: readonly Outlet[]
     requireWanted(switching);
     await sleep(Math.min(POLL_MS, turn.at - now()));
   }
-  const cleared = turn === null ? await awaitRecord(switching) : (turn.doubt ?? turn.at);
+  const cleared =
+    turn === null ? await awaitRecord(switching) : isDoubted ? NO_RECORD : (turn.doubt ?? turn.at);
   requireWanted(switching);
-  requireKnownKey(switching);
   if (typeof cleared === "number") return cleared;
   if (switching.force) return now() + JOURNAL_MS;
   // An order for a machine without power changes nothing.
   const read = await Promise.all(outlets.map((outlet) => inspectHere(parts, outlet)));
   if (read.every(({ status }) => status === "off")) return now() + JOURNAL_MS;
+  const remedy = isDoubted ? "run this with --force as root on a node, without a key" : "add --force";
   const override = switching.isTest
     ? ""
-    : ". If it must go off even if that leaves most machines off, add --force";
+    : `. If it must go off even if that leaves most machines off, ${remedy}`;
   throw new Error(
     `${node} is not switched off: ${cleared}. \`leasehold status\` shows the voters${override}`,
   );
@@ -133,7 +135,7 @@ async function awaitRecord(switching: Switching): Promise<Millis | string> {
   const { ledger } = replica;
   // The survivor of a pair decides alone, and a silent peer that could fire has been given its turn.
   if (!canSpare(switching) && replica.arbitration.peer === node && !isHeard(parts, node))
-    return now() + JOURNAL_MS;
+    return needsRecord(switching) ? NO_RECORD : now() + JOURNAL_MS;
   const needed = whyNeeded(switching);
   if (needed !== null) return needed;
   if (ledger.level < SHOTS_FROM) {

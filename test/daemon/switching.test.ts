@@ -218,18 +218,21 @@ test("R11: an operator's shot that could cross the peer's needs --force", async 
   assert.ok((await clear(true)) > 0);
 });
 
-test("K5: a node that may have missed a revocation switches nothing off for a key", async (t) => {
+test("K5: a node that may have missed a revocation takes no --force from a key", async (t) => {
   const parts = (await rack(t)).boot();
-  function clear(hasKey: boolean, replica: object) {
-    const cutOff = { leader: null, arbitration: { peer: null }, turnAgainst: () => ({ mine: true, at: 1 }) };
-    Object.assign(parts.replica, cutOff, replica);
+  hear(parts, () => false);
+  function clear(hasKey: boolean, arbitration: object, turn: object | null) {
+    const configurations = [{ voters: [alpha, gamma] }];
+    Object.assign(parts.replica, { leader: gamma, configurations, arbitration, turnAgainst: () => turn });
     return clearShot({ parts, node: alpha, force: true, hasKey } as Switching, [outlet]);
   }
-  const pair = (ok: boolean) => ({ arbitration: { peer: alpha, eligible: { ok } } });
-  for (const replica of [{}, pair(false)])
-    await assert.rejects(clear(true, replica), /key is revoked.*as root on beta/);
-  for (const replica of [{ leader: gamma }, pair(true)]) assert.equal(await clear(true, replica), 1);
-  assert.equal(await clear(false, {}), 1);
+  const pair = (ok: boolean) => ({ peer: alpha, phase: "split", eligible: { ok } });
+  const turn = { mine: true, at: 1 };
+  await assert.rejects(clear(true, { peer: null }, null), /--force as root on a node/);
+  for (const each of [turn, null])
+    await assert.rejects(clear(true, pair(false), each), /this key still counts/);
+  assert.equal(await clear(true, pair(true), turn), 1);
+  assert.equal(await clear(false, pair(false), turn), 1);
 });
 
 test("R8: a test of one alternative is refused while the other, perhaps a second supply, is off", async (t) => {
