@@ -92,6 +92,12 @@ sub look_at_client {
   $of_docker{$id} = 1;
   report('container', $id, $pid) if !$is_last;
 }
+sub look_at_process {
+  my ($pid, $is_last) = @_;
+  my $names = get("/proc/$pid/comm") . (readlink("/proc/$pid/exe") =~ s{.*/}{}sr);
+  look_at_caller($pid, "$1", $is_last) if $names =~ /^(systemctl|systemd-run|run0)$/m;
+  look_at_client($pid, "$1", $is_last) if $names =~ /^(docker(-compose)?|nerdctl|podman(-remote)?|conmon)$/m;
+}
 # A job with very many processes must not delay its kill.
 sub look_at_clients {
   my ($until, $is_last) = @_;
@@ -100,9 +106,7 @@ sub look_at_clients {
   my @pids = $ENV{LABEL} || -d '/run/systemd/system' ? ($$) : ();
   for (my $i = 0; $i < @pids && ($i < 100 || now() < $until); $i++) {
     my $pid = $pids[$i];
-    my $names = get("/proc/$pid/comm") . (readlink("/proc/$pid/exe") =~ s{.*/}{}sr);
-    look_at_caller($pid, "$1", $is_last) if $names =~ /^(systemctl|systemd-run|run0)$/m;
-    look_at_client($pid, "$1", $is_last) if $names =~ /^(docker(-compose)?|nerdctl|podman(-remote)?|conmon)$/m;
+    look_at_process($pid, $is_last);
     opendir(my $threads, "/proc/$pid/task") or next;
     push(@pids, map { split(' ', get("/proc/$pid/task/$_/children")) } grep { /\d/ } readdir($threads));
   }

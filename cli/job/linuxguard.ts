@@ -139,7 +139,8 @@ sub end_job {
     report('survivors', @left) if $is_left && @left && now() > $began + 2000 && !$has_reported++;
   }
   remove_cgroup($cgroup) if $cgroup;
-  for (my $tries = 1; (my @units = units_left()) + has_containers_left(); $tries++) {
+  my $look_at_each = sub { look_at_process($_, 1) for @_ };
+  for (my $tries = 1; (my @units = units_left($look_at_each)) + has_containers_left(); $tries++) {
     report('survivors', @units) if $tries == 3;
     sleep(1) if $tries > 1;
   }

@@ -1,6 +1,7 @@
 /** The units whose end a job awaits, as by `systemd-run --wait`. They are no descendants, so they end apart (G13). */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
+import { PERL_CGROUPS } from "../../services/agents/perl.ts";
 
 const LAST_RESORT_MS = 30_000;
 /** Options of systemd-run. */
@@ -49,9 +50,21 @@ sub awaited_of {
   my $is_task = is_at_work($state) && ($state->{RemainAfterExit} eq 'no' || !is_machines($state));
   return ($state->{Job} ? tasks_before($manager, $state->{Id}) : (), $awaits_end || $is_task ? $state : ());
 }
-# Kills those that still run, and returns their names.
+# With those that su or sudo has taken to a login session.
+sub processes_of_unit {
+  my ($cgroup) = ask_systemd($_[0], 'show', '-pControlGroup', '--', $_[1]) =~ /^ControlGroup=(.+)/ or return;
+  opendir(my $folder, '/proc') or return;
+  my (@found, %children);
+  for my $pid (grep { /^\d+$/ } readdir($folder)) {
+    my $is_inside = get("/proc/$pid/cgroup") =~ m{^0::.*\Q$cgroup\E(/|$)}m;
+    push(@{$is_inside ? \@found : ($children{(get("/proc/$pid/stat") =~ /.*\) \S (\d+)/s)[0]} //= [])}, $pid);
+  }
+  for (my $i = 0; $i < @found; $i++) { push(@found, @{delete $children{$found[$i]} || []}) }
+  return @found;
+}
+# Kills those that still run, and returns their names. Its argument first sees their processes, which may be clients.
 sub units_left {
-  my (@left, %doomed);
+  my ($look_at, @left, %doomed) = @_;
   for my $key (keys %of_systemd) {
     my (($manager, $unit), $awaits_end, $run) = (split(' ', $key), @{$of_systemd{$key}});
     my @states = states_of($manager, $unit);
@@ -66,8 +79,12 @@ sub units_left {
   for my $key (keys %doomed) {
     my ($manager, $unit) = split(' ', $key);
     ($of_systemd{$key}, $is_killed{$key}) = ([1, '-'], push(@left, $unit));
+    my @processes = processes_of_unit($manager, $unit);
+    $look_at->(@processes) if $look_at;
     # The stop cancels a start that is queued, and rules a restart out.
-    ask_systemd($manager, @$_, '--', $unit) for ['stop', '--no-block'], ['kill', '--signal=KILL'];
+    ask_systemd($manager, 'stop', '--no-block', '--', $unit);
+    kill('KILL', @processes);
+    ask_systemd($manager, 'kill', '--signal=KILL', '--', $unit);
   }
   select(undef, undef, undef, 0.02) if %doomed;
   return @left;
@@ -132,7 +149,7 @@ sub look_at_caller {
 
 /** The last resort after the guard was killed. Each of `reports` is as the guard has given it. */
 export async function endUnits(reports: readonly string[]): Promise<void> {
-  const script = `${PERL_ENDING}
+  const script = `${PERL_CGROUPS}${PERL_ENDING}
     /^(\\S+ \\S+) (.*)/ and $of_systemd{$1} = [split(' ', $2)] for @ARGV;
     1 while units_left();`;
   const options = { env: { PATH: "/usr/bin:/bin" }, timeout: LAST_RESORT_MS };

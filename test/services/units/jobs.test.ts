@@ -143,6 +143,8 @@ test("G13: so does each task that its start waits for, however the call names it
   for (const call of [
     ...["upload", "nightly.target", "task@/srv", "migrate"].map((unit) => `systemctl start ${unit}`),
     `systemd-run --service-type oneshot ${WORK}`,
+    "systemd-run --wait systemctl start task",
+    `systemd-run --wait sh -c 'setsid systemd-run --scope ${WORK}; true'`,
     `systemd-run --wait sh -c 'exec ${WORK}' --user root -C /srv --scope`,
   ]) {
     await startJob(`${call}; true`);
