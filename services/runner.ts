@@ -47,6 +47,7 @@ export interface Runner extends ServiceRunner, Pick<ResourceRunner, "probe" | "r
   readonly startedUnits: () => [string, string[]][];
   /** Keeps a holder's answer to that. */
   readonly keepStartedUnits: ToldUnits["keep"];
+  readonly keptUnits: ToldUnits["kept"];
   /** For each of these members: those of the kept units that run here without it. */
   readonly startedStrays: ToldUnits["straysOf"];
   /** Those of a holder's that are enabled or run here without a lease. */
@@ -78,7 +79,9 @@ export function createRunner(
     unnamed.ending(name, isKilled, stop).then(() => told.stopped(name));
   return {
     start: (spec, token, deadline, adopt) =>
-      unnamed.during(spec, adopt === true, () => services.start(spec, token, deadline, adopt)),
+      unnamed
+        .during(spec, adopt === true, () => services.start(spec, token, deadline, adopt))
+        .then(() => told.started(spec.name)),
     extend: (name, deadline) => services.extend(name, deadline),
     announced: (group, ip) => services.announced(group, ip),
     stop: (name, timeout) => end(name, false, () => services.stop(name, timeout)),
@@ -132,6 +135,7 @@ export function createRunner(
     unleasedAmong: unleasedUnitsIn(options.runtimeDirectory),
     startedUnits: () => told.toTell(),
     keepStartedUnits: (member, units) => told.keep(member, units),
+    keptUnits: (member) => told.kept(member),
     startedStrays: (members) => told.straysOf(members),
     onReturn: (listener) => processes.onReturn(listener),
     close: () => {

@@ -10,6 +10,7 @@ import { IF_ONLY_NEEDED } from "../outliving/units.ts";
 
 const ENABLED = "enabled-units";
 const STARTED = "started-units";
+const KEPT = "kept-units";
 const FOUND = "enabled-units-found";
 const LOOK_MS: Millis = 5000;
 /** A holder's findings last for so many looks, unless it repeats them. */
@@ -23,6 +24,7 @@ export interface BootUnitsDeps {
   startedUnits(): Promise<[string, string[]][]>;
   /** For this node's probes of that member. */
   keep(member: string, units: readonly string[]): Promise<void>;
+  kept(member: string): Promise<readonly string[]>;
   /** What to disable or stop here. */
   unleasedAmong(units: readonly string[]): Promise<string[]>;
   found(findings: readonly Finding[]): void;
@@ -40,6 +42,7 @@ export class BootUnits {
     this.#deps = deps;
     deps.calls.serve(ENABLED, (_, units) => deps.unleasedAmong(units as string[]));
     deps.calls.serve(STARTED, (_, told) => deps.keep(...(told as [string, string[]])));
+    deps.calls.serve(KEPT, (_, members) => Promise.all((members as string[]).map(deps.kept)));
     deps.calls.serve(FOUND, (holder, findings) => {
       this.#told.set(holder, { findings: findings as Finding[], look: this.#looks });
       this.#report();
@@ -87,6 +90,19 @@ export class BootUnits {
     if (isDeepStrictEqual([...byText.values()], this.#reported)) return;
     this.#reported = [...byText.values()];
     this.#deps.found(this.#reported);
+  }
+}
+
+/** This node may have been away while the members ran. A peer that does not answer holds the same round up. */
+export async function learnKeptUnits(
+  { calls, keep, kept }: Pick<BootUnitsDeps, "calls" | "keep" | "kept">,
+  peers: readonly NodeId[],
+  members: readonly string[],
+): Promise<void> {
+  const answers = await Promise.all(peers.map((peer) => calls.ask(peer, KEPT, members).catch(() => [])));
+  for (const [i, member] of members.entries()) {
+    const units = (answers as string[][][]).flatMap((answer) => answer[i] ?? []);
+    if (units.length > 0) await keep(member, [...new Set([...(await kept(member)), ...units])]);
   }
 }
 

@@ -31,7 +31,7 @@ import { ResourceProbes } from "../resources/probes.ts";
 import { followSoughtDisks } from "../resources/soughtdisks.ts";
 import { disksTakenFrom } from "../resources/takendisks.ts";
 import type { Inheritance } from "../restart/nextprocess.ts";
-import { type BootUnitsDeps, watchBootUnits } from "./bootunits.ts";
+import { type BootUnitsDeps, learnKeptUnits, watchBootUnits } from "./bootunits.ts";
 import { type FenceableDeps, watchFenceable } from "./fenceable.ts";
 import { reservationsOf, startPatrol } from "./foreign.ts";
 import type { OwnAddresses } from "./ownedaddresses.ts";
@@ -114,12 +114,24 @@ export async function patrol(
     const { probed, answered, disks } = probes;
     loop.toHolder({ type: "foreign", findings, probed, answered, disks });
   };
+  const told: Pick<BootUnitsDeps, "calls" | "keep" | "kept"> = {
+    calls,
+    keep: (member, units) => thread.call("keepStartedUnits", member, units),
+    kept: (member) => thread.call("keptUnits", member),
+  };
   const probes = new ResourceProbes({
     self: file.node,
     probe: (...asked) => thread.call("probe", ...asked),
     foreignUnits: (...asked) => thread.call("foreignUnits", ...asked),
     wrappedUnits: (units) => thread.call("wrappedUnits", units),
-    startedStrays: (members) => thread.call("startedStrays", members),
+    async startedStrays(members, isForRound) {
+      const peers = [...ledger.sessions.values()].flatMap(({ id, ready }) =>
+        id.node === file.node || ready?.leaving ? [] : id.node,
+      );
+      // A full disk must not fail the probe, which has this node's own notes.
+      if (isForRound) await learnKeptUnits(told, [...new Set(peers)], members).catch(() => {});
+      return thread.call("startedStrays", members);
+    },
     takenFrom: (group) => disksTakenFrom(ledger, group),
     disks: watchDisks(
       ledger,
@@ -244,10 +256,9 @@ export async function patrol(
   };
   const outsiders = watchUnguarded({ outsiders: () => thread.call("outsiders") }, foundBy("unguarded"));
   const bootUnits = watchBootUnits({
-    calls,
+    ...told,
     nodes: () => document().nodes,
     startedUnits: () => thread.call("startedUnits"),
-    keep: (member, units) => thread.call("keepStartedUnits", member, units),
     unleasedAmong: (units) => thread.call("unleasedAmong", units),
     found: foundBy("boot"),
   });

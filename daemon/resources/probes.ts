@@ -38,6 +38,7 @@ export interface ProbeDeps {
   /** For each of the members: the units that a holder has seen it start, and that run here without it. */
   readonly startedStrays?: (
     members: readonly string[],
+    isForRound: boolean,
   ) => Promise<Readonly<Record<string, readonly string[]>>>;
   readonly disks?: DiskWatch;
   readonly incarnation: number;
@@ -314,9 +315,12 @@ export class ResourceProbes {
   }
 
   /** A member's text may not show the unit that is its service (G14). */
-  async #startedUnits({ group, specs, units }: Watched): Promise<Finding[]> {
-    const members = [...specs, ...units].map(({ name }) => name);
-    const strays = (await this.#deps.startedStrays?.(members).catch(messageOf)) ?? {};
+  async #startedUnits({ group, specs, units, asked, answered }: Watched): Promise<Finding[]> {
+    const members = [...specs.filter(({ kind }) => kind === "lsb" || kind === "ocf"), ...units].map(
+      ({ name }) => name,
+    );
+    if (members.length === 0) return [];
+    const strays = (await this.#deps.startedStrays?.(members, asked !== answered).catch(messageOf)) ?? {};
     if (typeof strays === "string") {
       const text = `a unit of ${group} may be running (systemd does not answer: ${strays}); mend that`;
       return [{ group, text, cause: "not-clear" }];

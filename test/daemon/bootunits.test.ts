@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type NodeId, nodeId } from "../../consensus/core/types.ts";
 import { PeerCalls } from "../../consensus/transport/calls.ts";
-import { BootUnits } from "../../daemon/machine/bootunits.ts";
+import { BootUnits, learnKeptUnits } from "../../daemon/machine/bootunits.ts";
 
 /** alpha is the holder, and gamma a witness. */
 function cluster(enabledOn: Set<string>) {
@@ -27,13 +27,14 @@ function cluster(enabledOn: Set<string>) {
       nodes: () => nodes,
       startedUnits: async () => (self === "alpha" ? [["shop.app", ["redis.service"]]] : []),
       keep: async (member, units) => void kept.push(`${self} ${member} ${units}`),
+      kept: async () => [`of-${self}.service`],
       unleasedAmong: async (units) => (enabledOn.has(self) ? [...units] : []),
       found: (findings) => {
         found[i] = findings.map(({ text }) => text).join();
       },
     });
   });
-  return { holder: watches[0]!, standby: watches[1]!, found, kept };
+  return { holder: watches[0]!, standby: watches[1]!, found, kept, peers };
 }
 
 test("G14: each node names a unit that is enabled only on a standby, until it is disabled", async () => {
@@ -62,4 +63,15 @@ test("G14: each node learns from the holder which units a member starts", async 
     kept.toSorted(),
     ["alpha", "beta", "gamma"].map((node) => `${node} shop.app redis.service`),
   );
+});
+
+test("G14: a node that was away learns from its peers what they have kept", async () => {
+  const { peers } = cluster(new Set());
+  let units: readonly string[] = ["own.service"];
+  const keep = async (_: string, all: readonly string[]): Promise<void> => {
+    units = all;
+  };
+  const gamma = { calls: peers.get(nodeId("gamma"))!, keep, kept: async () => units };
+  await learnKeptUnits(gamma, [nodeId("alpha"), nodeId("beta")], ["shop.app"]);
+  assert.deepEqual(units, ["own.service", "of-alpha.service", "of-beta.service"]);
 });

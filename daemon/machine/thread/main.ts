@@ -140,6 +140,7 @@ function open(
     activatorsOf,
     startedUnits: runner.startedUnits,
     keepStartedUnits: runner.keepStartedUnits,
+    keptUnits: runner.keptUnits,
     startedStrays: runner.startedStrays,
     unleasedAmong: runner.unleasedAmong,
     prepare: (ip) => machine.prepare(ip),

@@ -32,6 +32,7 @@ export interface MachineCalls
     | "foreignUnits"
     | "wrappedUnits"
     | "keepStartedUnits"
+    | "keptUnits"
     | "startedStrays"
     | "outsiders"
     | "probe"

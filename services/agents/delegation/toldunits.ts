@@ -13,7 +13,7 @@ import { plainStates, type UnitState } from "../unit.ts";
 import { unitRuns } from "./begununits.ts";
 import { usersOf } from "./requests.ts";
 import { isLasting, startedUnitsIn, straysAmong } from "./startedunits.ts";
-import { startersOf, withParts } from "./wrappedunits.ts";
+import { isMachinesUnit, withParts } from "./wrappedunits.ts";
 
 interface Note {
   readonly units: readonly string[];
@@ -27,6 +27,7 @@ const UNFINISHED = "~";
 export class ToldUnits {
   readonly #runtimeDirectory: string;
   readonly #folder: string;
+  readonly #up = new Set<string>();
 
   /** The notes outlast a boot, because no holder repeats them while the group is stopped. */
   constructor(runtimeDirectory: string, dataDirectory = runtimeDirectory) {
@@ -34,11 +35,24 @@ export class ToldUnits {
     this.#folder = join(dataDirectory, "told-units");
   }
 
-  /** What this node has to tell of its running members. An empty list withdraws what an earlier script has started. */
+  /** Call it when a start or an adoption has succeeded. */
+  started(member: string): void {
+    this.#up.add(member);
+  }
+
+  /** What this node has to tell of its members. Only one that is up withdraws what an earlier script has started. */
   toTell(): [string, string[]][] {
-    const noted = namesIn(this.#folder).filter((name) => !name.endsWith(UNFINISHED) && this.#runsHere(name));
-    const none = noted.map((member): [string, string[]] => [member, []]);
-    return [...new Map([...none, ...startedUnitsIn(this.#runtimeDirectory)])];
+    const told = new Map(startedUnitsIn(this.#runtimeDirectory));
+    for (const member of namesIn(this.#folder).filter((name) => !name.endsWith(UNFINISHED))) {
+      const seen = told.get(member);
+      if (this.#up.has(member)) told.set(member, seen ?? []);
+      else if (seen !== undefined) told.set(member, [...new Set([...this.kept(member), ...seen])]);
+    }
+    return [...told];
+  }
+
+  kept(member: string): readonly string[] {
+    return this.#read(member).units;
   }
 
   /** Throws errors of the disk. The holder tells it again. */
@@ -48,6 +62,7 @@ export class ToldUnits {
 
   /** Call it when the member has stopped here. Never throws: without its note, a probe names the unit. */
   async stopped(member: string): Promise<void> {
+    this.#up.delete(member);
     const { units } = this.#read(member);
     if (units.length === 0) return;
     const states = await withParts(units)
@@ -73,11 +88,10 @@ export class ToldUnits {
     const running = await straysAmong(this.#runtimeDirectory, await withParts(units));
     if (running.length === 0) return [];
     const [runs, strays] = [unitRuns(), [] as string[]];
-    for (const [unit, { file, isSites, names }] of await plainStates(running)) {
-      const isHelper = !isSites && file !== "disabled";
-      if (!unit.endsWith(".service") || isHelper || left.includes(runs.get(names[0] ?? unit) ?? "")) continue;
+    for (const [unit, { names }] of await plainStates(running)) {
+      if (!unit.endsWith(".service") || left.includes(runs.get(names[0] ?? unit) ?? "")) continue;
       const isNeeded = (await usersOf(unit)).some((user) => !running.includes(user));
-      if (!isNeeded && (await startersOf([unit])).length === 0 && (await isLasting(unit))) strays.push(unit);
+      if (!isNeeded && !(await isMachinesUnit(unit)) && (await isLasting(unit))) strays.push(unit);
     }
     return strays;
   }
@@ -88,7 +102,10 @@ export class ToldUnits {
   }
 
   #read(member: string): Note {
-    return attempt(() => JSON.parse(readFileSync(join(this.#folder, member), "utf8")) as Note, NO_NOTE);
+    return attempt(
+      () => JSON.parse(readFileSync(join(this.#folder, checkedName(member)), "utf8")) as Note,
+      NO_NOTE,
+    );
   }
 
   #write(member: string, note: Note): void {

@@ -3,6 +3,7 @@
 import { basename } from "node:path";
 import { hasOwnGuard } from "../reserved.ts";
 import { systemctl } from "../systemctl.ts";
+import { plainStates } from "../unit.ts";
 import { isOfBoot, listProperty, paragraphsIn, property, type UnitState } from "../unitstate.ts";
 import { needsOf, unitsStartedBy } from "./askedunits.ts";
 import { headOf, shellStepsIn, stepsOf, stopStepsIn, textWithin } from "./texts.ts";
@@ -145,6 +146,13 @@ function swaps(calls: readonly string[], units: readonly string[]): boolean {
   return new Set(firsts.map((call) => asStart(call) === call)).size > 1;
 }
 
+/** The boot starts one of `all`, or the unit is a package's helper that cannot be enabled, as that of a login. */
+export async function isMachinesUnit(unit: string, all = [unit]): Promise<boolean> {
+  if ((await startersOf(all)).length > 0) return true;
+  const { file, isSites } = (await plainStates([unit])).get(unit) ?? {};
+  return file === "static" && !isSites;
+}
+
 /** What these commands and their shell scripts stop as their service. `names` are those of the member's unit. */
 async function unitsWrappedBy(
   starts: Commands,
@@ -170,8 +178,8 @@ async function unitsWrappedBy(
   for (const unit of ended.filter((each) => !isSwap || !again.includes(each))) {
     const all = await withParts([unit]);
     const isSure = all.some((each) => started.includes(each)) && !again.includes(unit);
-    // Otherwise the text may only reconfigure or uninstall a unit of the machine, which the boot would start.
-    if (isSure || (await startersOf(all)).length === 0) wrapped.push(...all);
+    // Otherwise the text may only reconfigure or uninstall a unit of the machine.
+    if (isSure || !(await isMachinesUnit(unit, all))) wrapped.push(...all);
   }
   return [...new Set(wrapped)];
 }

@@ -337,6 +337,16 @@ test("G14: a unit that a holder has seen its script start is found when it runs 
   assert.deepEqual(await strays(), [], "as the machine's own");
   await machine.run(["sh", "-c", `rm ${WANTS}/unspelt.service /etc/systemd/system/unspelt-too.service`]);
   await machine.run(["systemctl", "daemon-reload"]);
+  await machine.run(["sh", "-c", "systemctl stop unspelt; rm -f /run/may-fail"]);
+  const slow = "until [ -e /run/may-fail ]; do sleep 0.1; done; exit 1";
+  const failing = driver.ask("start", await script(slow, STOP, STATUS, "hard"));
+  await until("its start", () => holds("grep start /run/calls"));
+  await driver.ask("tell");
+  await machine.write("/run/may-fail", "");
+  assert.equal((await failing).ok, false);
+  await driver.ask("stop", { name });
+  await machine.run(["systemctl", "start", "unspelt"]);
+  assert.deepEqual(await strays(), ["unspelt.service"], "after a start that has failed early");
   await driver.ask("start", await script(START, STOP, STATUS, "hard"));
   await driver.ask("tell");
   await driver.ask("stop", { name });
@@ -366,4 +376,11 @@ test("X3: a probe that systemd does not answer finds a script's unit neither sto
   await machine.run(["mount", "--bind", "/bin/false", "/bin/systemctl"]);
   const found = await driver.ask("probe", member).finally(() => machine.run(["umount", "/bin/systemctl"]));
   assert.match(JSON.stringify(found.value), /systemctl show/);
+});
+
+test("X3: a package's helper that a stop merely ends is not the member's service", async () => {
+  await machine.write("/usr/lib/systemd/system/login@.service", "[Service]\nExecStart=sleep 1000\n");
+  await machine.run(["systemctl", "start", "login@7"]);
+  const member = await script(START, `${STOP}; systemctl stop login@7.service`, STATUS, "hard");
+  assert.equal((await newDriver().ask("probe", member)).value, null);
 });
