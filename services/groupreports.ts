@@ -16,7 +16,7 @@ import {
 import { brokenInterface, describeInterface } from "./interfaces.ts";
 import { isStopped, type LocalGroup, note, PASSING_TTLS } from "./localgroup.ts";
 import { isPending, type ProposalItem, proposeTogether, settled, underWay } from "./pendingproposals.ts";
-import { resourcesIn } from "./resources.ts";
+import { leftHere } from "./predecessor.ts";
 import {
   isInherited,
   isOfAnotherBoot,
@@ -182,12 +182,14 @@ function releaseOf(
   if (!isOnRecord(holder, group) || (endsPromise && !mayEndPromise)) return null;
   // The planner must first learn that the interface is down, or it would place the group here again.
   if (leave.card !== null && isKnownUp(basis, leave.card)) return null;
-  const hasStopped = local.token === lease.token && local.evidence.length > 0;
-  const left = hasStopped || mayEndPromise ? null : leftByPredecessor(holder, group);
-  // A shutdown cannot wait for a probe, so it reports what none has ruled out.
-  if (left === "unknown" && !basis.draining) return null;
-  const found = left === null ? "nothing of it was on this machine" : `a member ${PHRASES["found-active"]}`;
-  const evidence = hasStopped ? local.evidence.join("; ") : found;
+  const left = leftHere(holder, group);
+  // A shutdown cannot wait until a doubt ends, so it reports the member as active.
+  if (left === "unprobed" || (left === "in doubt" && !basis.draining)) return null;
+  const isActive = left !== null && leave.cause === "other";
+  const stops = local.token === lease.token ? local.evidence : [];
+  const evidence =
+    [...stops, ...(isActive ? [`a member ${PHRASES["found-active"]}`] : [])].join("; ") ||
+    "nothing of it was on this machine";
   const release: Command = {
     type: "release",
     group,
@@ -195,7 +197,7 @@ function releaseOf(
     token: lease.token,
     failed: leave.failed,
     evidence: `${evidence}; ${leave.why}`,
-    ...causeOfRelease(basis.view, endsPromise ? "not-clear" : left === null ? leave.cause : "found-active"),
+    ...causeOfRelease(basis.view, endsPromise ? "not-clear" : isActive ? "found-active" : leave.cause),
   };
   const record = openRecord(basis.view, basis.session);
   const regranted = basis.draining && holder.drainTokens?.get(group) !== lease.token;
@@ -205,19 +207,6 @@ function releaseOf(
   // that loop. The other leases must be released first, or they could be orphaned.
   if ((holder.drainTokens?.size ?? 0) > 0) return null;
   return [readyForNothing(basis.view, record), release];
-}
-
-/** The records of an earlier daemon may be lost, so only a probe shows what it has left (X1). */
-function leftByPredecessor(
-  { basis, probed, foreign }: Holder,
-  group: GroupName,
-): "active" | "unknown" | null {
-  const { document, groups } = basis.view;
-  if (document === null || groups.get(group)?.proofs !== "hard") return null;
-  const key = resourcesIn(document).find((each) => each.group === group)?.key;
-  const causes = foreign.flatMap((each) => (each.group === group ? (each.cause ?? []) : []));
-  if (causes.includes("found-active")) return "active";
-  return key !== undefined && (!probed.has(key) || causes.includes("not-clear")) ? "unknown" : null;
 }
 
 /** A group that needs no guard must be named. What the node has found stays on record (X3). */

@@ -47,6 +47,7 @@ import { isInterfaceGone, settleInterfaces, takeLink, takeStationary } from "./i
 import { type GroupContext, type LocalGroup, newLocalGroup } from "./localgroup.ts";
 import { NOT_ANNOUNCED } from "./member.ts";
 import { proposalEnded } from "./pendingproposals.ts";
+import { noteExamined } from "./predecessor.ts";
 import { isAtRest, noteRest } from "./rest.ts";
 import { recount } from "./servedaddresses.ts";
 import { basisOn, basisWith, goalFor, isInherited, isOurs, rightUntil } from "./servingright.ts";
@@ -326,6 +327,7 @@ function takeChange(
 function takeForeign(holder: Holder, findings: readonly Finding[]): HolderAction[] {
   const news = findings.filter(({ text }) => !holder.foreign.some((known) => known.text === text));
   holder.foreign = findings;
+  noteExamined(holder);
   return news.map(({ group, text }) => ({ type: "note", level: "warn", group, text }));
 }
 

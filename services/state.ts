@@ -154,6 +154,8 @@ export interface Holder {
   foreign: readonly Finding[];
   /** The keys of the groups whose resources have been probed (X3). */
   probed: ReadonlySet<string>;
+  /** The groups of which this daemon has had a probe without a doubt, in any revision (X1). */
+  readonly examined: Set<GroupName>;
   /** The rounds in which those probes were made (X9). */
   answered: readonly ProbeRound[];
   /** What they have found under the names of disks (X10). */
@@ -204,6 +206,7 @@ export function createHolder(options: HolderOptions): Holder {
     kernelRefused: null,
     foreign: [],
     probed: new Set(),
+    examined: new Set(),
     answered: [],
     disks: [],
     mounts: null,
