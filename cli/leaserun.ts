@@ -17,7 +17,7 @@ import { ignoresHangup } from "./job/inherited.ts";
 import { startJob } from "./job/job.ts";
 import { securePodman } from "./job/podman.ts";
 import { stopOfUnit } from "./job/scope.ts";
-import { endUnits } from "./job/units.ts";
+import { endUnits, stopUnits } from "./job/units.ts";
 import { ABSENCE_MS, lookAtLease } from "./leasewatch.ts";
 import { EXIT } from "./output.ts";
 
@@ -182,6 +182,7 @@ export async function supervise(
     if (signal !== "SIGHUP" || leftovers !== null) stoppedBy = signal;
     signalledAt[constants.signals[signal]] ??= performance.now();
     void killBeforeUnit();
+    if (stoppedBy !== null && units.size > 0) void stopUnits([...units.values()]);
     if (leftovers === null) job.signal(signal, last !== undefined || lease.signal.aborted);
     else killLeftovers();
   };

@@ -140,8 +140,13 @@ sub end_job {
   }
   remove_cgroup($cgroup) if $cgroup;
   my $look_at_each = sub { look_at_process($_, 1) for @_ };
-  for (my $tries = 1; (my @units = units_left($look_at_each)) + has_containers_left(); $tries++) {
-    report('survivors', @units) if $tries == 3;
+  for (my $tries = 0; ; ) {
+    my $has_time = now() < kill_at();
+    my ($has_guests, @units) = (has_containers_left() ? 1 : 0, units_left($look_at_each, $has_time));
+    last if !$has_guests && !@units;
+    # A unit's ExecStopPost= may run for as long as the lease is certain.
+    next if !$has_guests && $has_time;
+    report('survivors', @units) if ++$tries == 3;
     sleep(1) if $tries > 1;
   }
   end_restarted_podmans();
@@ -247,7 +252,7 @@ sub names_of_children {
   return map { (get("/proc/$_/comm") || $_) =~ s/\n//r =~ s/[^!-~]/?/gr } splice(@children, 0, 10);
 }
 my ($is_running, $has_exited, $look_at);
-while (($is_running = reap() || find_orphans()) && !$is_ordered && now() < kill_at()) {
+while (($is_running = reap() || find_orphans() || start_stand_in($orders)) && !$is_ordered && now() < kill_at()) {
   if (now() >= $look_at) {
     my $began = now();
     look_at_clients(kill_at());

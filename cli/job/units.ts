@@ -6,6 +6,7 @@ import { PERL_CGROUPS } from "../../services/agents/perl.ts";
 const LAST_RESORT_MS = 30_000;
 /** Options of systemd-run. */
 export const WAITS = /^(--(wait|pipe|pty|shell)|-[qrdG]*[PtS]\w*)$/;
+const CLIENT = /^(systemctl|systemd-run|run0|docker|nerdctl|podman)/;
 const OTHER_MACHINE = /^(--(host|machine|capsule)\b|-[HMC])/;
 /** The options whose value may be the next word: of systemctl, of systemd-run, and further ones of run0. */
 const HAS_VALUE =
@@ -17,7 +18,7 @@ const OTHER_VALUE =
 
 /** A table has, by "MANAGER UNIT", whether the client waits beyond the start, and the id of the run or "-". */
 const PERL_ENDING = String.raw`
-my (%of_systemd, %is_killed);
+my %of_systemd;
 sub runtime_of { return $_[0] eq '--user' ? "/run/user/$>/systemd" : '/run/systemd' }
 sub run_of { return readlink(runtime_of($_[0]) . "/units/invocation:$_[1]") || '-' }
 sub ask_systemd {
@@ -28,7 +29,7 @@ sub ask_systemd {
 }
 sub states_of {
   my ($manager, @units) = @_;
-  my $names = '-pId,Type,RemainAfterExit,ActiveState,InvocationID,Job,UnitFileState,DefaultDependencies';
+  my $names = '-pId,Type,RemainAfterExit,ActiveState,SubState,InvocationID,Job,UnitFileState,DefaultDependencies';
   my @paragraphs = split(/\n\n/, ask_systemd($manager, 'show', $names, '--', @units));
   return grep { $_->{Id} } map { +{ /^(\w+)=(.*)/mg } } @paragraphs;
 }
@@ -62,29 +63,36 @@ sub processes_of_unit {
   for (my $i = 0; $i < @found; $i++) { push(@found, @{delete $children{$found[$i]} || []}) }
   return @found;
 }
-# Kills those that still run, and returns their names. Its argument first sees their processes, which may be clients.
+sub awaited_by_key {
+  my ($manager, $unit) = split(' ', $_[0]);
+  return map { ("$manager $_->{Id}" => $_) } map { awaited_of($manager, $_, @{$of_systemd{$_[0]}}) } @_[1 .. $#_];
+}
+# Their states, by "MANAGER UNIT".
+sub units_at_work { return my @all = map { awaited_by_key($_, states_of(split)) } keys %of_systemd }
+# Kills those that still run, and returns their names. $look_at first sees their processes, which may be clients.
 sub units_left {
-  my ($look_at, @left, %doomed) = @_;
+  my ($look_at, $may_clean_up, @left, %doomed) = @_;
   for my $key (keys %of_systemd) {
-    my (($manager, $unit), $awaits_end, $run) = (split(' ', $key), @{$of_systemd{$key}});
+    my (($manager, $unit), undef, $run) = (split(' ', $key), @{$of_systemd{$key}});
     my @states = states_of($manager, $unit);
     # systemd does not answer.
     if (!@states && $run ne '-' && $run eq run_of($manager, $unit)) { push(@left, $unit); next }
-    $doomed{"$manager $_->{Id}"} = 1 for map { awaited_of($manager, $_, $awaits_end, $run) } @states;
+    %doomed = (%doomed, awaited_by_key($key, @states));
     delete $of_systemd{$key};
     # A failed unit of systemd-run would keep its name from the next job.
-    ask_systemd($manager, 'reset-failed', '--', $unit)
-      if $is_killed{$key} && -e runtime_of($manager) . "/transient/$unit";
+    ask_systemd($manager, 'reset-failed', '--', $unit) if -e runtime_of($manager) . "/transient/$unit";
   }
   for my $key (keys %doomed) {
     my ($manager, $unit) = split(' ', $key);
-    ($of_systemd{$key}, $is_killed{$key}) = ([1, '-'], push(@left, $unit));
+    $of_systemd{$key} = [1, '-'];
+    push(@left, $unit);
+    next if $may_clean_up && $doomed{$key}{SubState} eq 'stop-post';
     my @processes = processes_of_unit($manager, $unit);
     $look_at->(@processes) if $look_at;
     # The stop cancels a start that is queued, and rules a restart out.
     ask_systemd($manager, 'stop', '--no-block', '--', $unit);
     kill('KILL', @processes);
-    ask_systemd($manager, 'kill', '--signal=KILL', '--', $unit);
+    ask_systemd($manager, 'kill', '--signal=KILL', '--', $unit) if !$may_clean_up;
   }
   select(undef, undef, undef, 0.02) if %doomed;
   return @left;
@@ -94,6 +102,19 @@ sub units_left {
 export const PERL_UNITS = String.raw`
 ${PERL_ENDING}
 sub has_units { return scalar(keys %of_systemd) }
+# The guard must not wait for systemd, so a child stands for the units among the job's processes.
+my $has_stand_in;
+sub start_stand_in {
+  return 0 if !%of_systemd || $has_stand_in++;
+  local $0 = (split(' ', (keys %of_systemd)[0]))[1];
+  my $pid = fork() // return 0;
+  # The kill goes to its process group, which must not be the guard's.
+  setpgrp($pid, $pid);
+  return 1 if $pid;
+  close($_[0]);
+  select(undef, undef, undef, 0.2) while units_at_work();
+  exit 0;
+}
 sub forget_ended_units {
   delete @of_systemd{grep { $of_systemd{$_}[1] ne '-' && $of_systemd{$_}[1] ne run_of(split) } keys %of_systemd};
 }
@@ -147,12 +168,30 @@ sub look_at_caller {
   }
 }`;
 
-/** The last resort after the guard was killed. Each of `reports` is as the guard has given it. */
-export async function endUnits(reports: readonly string[]): Promise<void> {
-  const script = `${PERL_CGROUPS}${PERL_ENDING}
-    /^(\\S+ \\S+) (.*)/ and $of_systemd{$1} = [split(' ', $2)] for @ARGV;
-    1 while units_left();`;
+/** Each of `reports` is as the guard has given it. */
+function withUnits(reports: readonly string[], code: string): Promise<unknown> {
+  const table = String.raw`/^(\S+ \S+) (.*)/ and $of_systemd{$1} = [split(' ', $2)] for @ARGV;`;
+  const script = [PERL_CGROUPS, PERL_ENDING, table, code].join("\n");
   const options = { env: { PATH: "/usr/bin:/bin" }, timeout: LAST_RESORT_MS };
-  // The caller already asks the operator to look for what is left.
-  await promisify(execFile)("perl", ["-e", script, "--", ...reports], options).catch(() => {});
+  return promisify(execFile)("perl", ["-e", script, "--", ...reports], options);
+}
+
+/** A stop would hide what a unit has taken to a session, or asked of a server. Such a unit waits for the kill. */
+const STOP_IN_ORDER = `
+my %at_work = units_at_work();
+for my $key (keys %at_work) {
+  my ($manager, $unit) = split(' ', $key);
+  my @processes = processes_of_unit($manager, $unit);
+  next if grep { index(get("/proc/$_/cgroup"), $unit) < 0 || get("/proc/$_/comm") =~ m'${CLIENT.source}' } @processes;
+  ask_systemd($manager, 'stop', '--no-block', '--', $unit);
+}`;
+
+/** Passes a signal for the job on. The guard's kill follows in any case. */
+export async function stopUnits(reports: readonly string[]): Promise<void> {
+  await withUnits(reports, STOP_IN_ORDER).catch(() => {});
+}
+
+/** The last resort after the guard was killed. The caller already asks the operator to look for what is left. */
+export async function endUnits(reports: readonly string[]): Promise<void> {
+  await withUnits(reports, "1 while units_left();").catch(() => {});
 }

@@ -153,6 +153,28 @@ test("G13: so does each task that its start waits for, however the call names it
   }
 });
 
+test("a job's unit gets an orderly stop at a signal, and the time that the rest of a job has", async () => {
+  const cleanup = "ExecStopPost=sh -c 'sleep 0.5; : >/run/cleaned'";
+  await machine.write(
+    "/etc/systemd/system/snap.service",
+    `[Service]\nType=oneshot\nExecStart=${WORK}\n${cleanup}\n`,
+  );
+  await startJob("systemctl start snap; true");
+  await endJob("TERM");
+  assert.deepEqual([await works(), await has("/run/cleaned")], [false, true]);
+
+  await machine.run(["rm", "/run/cleaned"]);
+  await startJob("systemctl start snap; : >/run/left");
+  await machine.run(["pkill", "-fx", "systemctl start snap"]);
+  await until("the command's end", () => has("/run/left"));
+  await until(
+    "its stand-in",
+    async () => (await machine.tryRun(["pgrep", "-x", "snap.service"])).status === 0,
+  );
+  await until("the job's end", async () => !(await has("/run/systemd/transient/waiter.service")));
+  assert.deepEqual([await works(), await has("/run/cleaned")], [false, true]);
+});
+
 test("G13: a server that a job has started stays, and so does a later run of its task", async () => {
   await machine.write(
     "/etc/systemd/system/server.service",
