@@ -143,7 +143,7 @@ sub parted {
   }
   return (\@options, @others, @words);
 }
-my %is_named;
+my (%is_named, %first_seen);
 sub look_at_caller {
   my ($pid, $program, $is_last) = @_;
   my (undef, @all) = split(/\0/, get("/proc/$pid/cmdline"));
@@ -156,7 +156,9 @@ sub look_at_caller {
   # Root's guard must not end a unit for a user who could not.
   my $is_ours = $user == $> || !$user && !$is_runner && $manager eq '--system';
   if (!$is_ours || grep { m'${OTHER_MACHINE.source}' } @$options) {
-    report('unguarded', $program) if $awaits_end && !$is_last && !$is_named{$program}++;
+    # A start that takes a while may be a task's.
+    my $waits = $awaits_end || now() > ($first_seen{$pid} //= now()) + 2000;
+    report('unguarded', $program) if $waits && !$is_last && !$is_named{$program}++;
     return;
   }
   my @named = map { /\.(service|target|mount|socket|timer|path)$/ ? $_ : "$_.service" } map { s/ /\\x20/gr } @rest;

@@ -107,9 +107,13 @@ export class Controls {
     this.#prepared.delete(key);
   }
 
-  noteAnswer(action: "on" | "off", outlet: Outlet, isAccepted: boolean): void {
+  /** An order that has only timed out may yet land, so its shot stands. */
+  noteAnswer(action: "on" | "off", outlet: Outlet, answer: "accepted" | "refused" | "overdue"): void {
     if (this.#agentOf(outlet) === null) return;
-    this.#refused[action === "off" && !isAccepted ? "add" : "delete"](this.#keyOf(outlet));
+    const key = this.#keyOf(outlet);
+    this.#refused[action === "off" && answer !== "accepted" ? "add" : "delete"](key);
+    // An earlier shot may have been read as off already.
+    if (answer === "refused" && this.#shots.get(key)?.offAt === undefined) this.#shots.delete(key);
   }
 
   /** Unlike Debian's, such an agent may send "off" to an outlet that is off, and no reading shows that land (F9). */
@@ -153,8 +157,10 @@ export class Controls {
     // A device that is in trouble may give a state that the agent takes for "off".
     const isRefused = this.#refused.has(this.#keyOf(outlet));
     if (!isRefused && !(await mayHideFailedLogin(document, outlet))) return null;
-    const doubt = isRefused ? "its agent has refused the order" : "its agent may say so after a failed login";
-    return `it did not read as on before the shot, and ${doubt}. If ${node} is off: leasehold fence confirm ${node}`;
+    const doubt = isRefused
+      ? "its agent has not accepted the order"
+      : "it did not read as on before the shot, and its agent may say so after a failed login";
+    return `${doubt}. If ${node} is off: leasehold fence confirm ${node}`;
   }
 
   /** The shot from here that found the outlet on, unless it has failed to act in time, or the node has run since. */

@@ -6,12 +6,14 @@ import { currentSession } from "../../consensus/ledger/query.ts";
 import type { Outlet } from "../../consensus/ledger/types.ts";
 import { heardOf } from "../../consensus/sessions/liveness.ts";
 import { ALL_OUTAGES } from "../../fencing/devices/agent/outages.ts";
+import { untrustedAgentOf } from "../../fencing/devices/agent.ts";
+import { openDeviceOf } from "../../fencing/devices/open.ts";
 import { suppliesBeside } from "../../fencing/devices/supplies.ts";
 import type { Inspection } from "../../fencing/port.ts";
 import { canSpare } from "./clearance.ts";
 import { adviceAboutOff } from "./findings.ts";
 import { watchSecondShot } from "./lateshots.ts";
-import { exposeLiar, ownLoginAdvice, requireMendedOn } from "./liars.ts";
+import { deviceOf, exposeLiar, ownLoginAdvice, requireMendedOn } from "./liars.ts";
 import { type Switching, within } from "./operator.ts";
 import { describeOutlet, inspectFrom, inspectHere, isHeard, namesOf, shootersAt } from "./outlets.ts";
 import { awaitTakeover, switchOff, switchOn } from "./switching.ts";
@@ -41,6 +43,10 @@ export async function testByReading({ parts, node, report, isTest }: Switching):
       const [read, which] = [await inspectFrom(parts, peer, outlet), describeOutlet(outlet)];
       if (read.status === null)
         ofPeers.push(`${peer} could not switch ${node} off by ${which}: ${read.trouble}`);
+      if (read.status === "off" && own.status === "on")
+        ofPeers.push(
+          `${peer} reads ${which} as off, so it reaches another device; compare its address there`,
+        );
       // That tells a broken device from this node's own files or routes.
       if (own.status === null && !own.isWrong)
         report(
@@ -93,6 +99,7 @@ export async function testBySwitching(switching: Switching): Promise<string> {
         await awaitTakeover(switching);
         await awaitSecondShot();
       }
+      await tryOffAgain(switching, level);
     } catch (error) {
       // One of two supplies may have gone off.
       await switchOn(switching).catch(({ message }: Error) => report("wanted", message));
@@ -171,6 +178,24 @@ async function readersOfOff({ parts, node }: Switching, level: readonly Outlet[]
       );
     }
   return [parts.self, ...peers];
+}
+
+/** Call it while the level is off. A takeover from a machine without power begins with such an order (R8). */
+async function tryOffAgain({ parts, node, report }: Switching, level: readonly Outlet[]): Promise<void> {
+  const { document } = parts.replica.ledger;
+  for (const outlet of level) {
+    const spec = deviceOf(document, outlet);
+    if (spec === undefined || untrustedAgentOf(spec) === null) continue;
+    parts.fencing.controls.noteCommand("off", outlet);
+    if (await openDeviceOf(document!, spec).command(outlet.outlet, "off", spec.timeout)) continue;
+    report(
+      "wanted",
+      `the agent of ${outlet.device} fails to switch off a machine that is off. If ${node} loses its power, a ` +
+        "takeover will need `leasehold fence confirm`; let the agent exit with 0 for the device's own word for that",
+    );
+  }
+  // No reading shows such an order land, and it must not follow the "on" (F9).
+  await parts.fencing.controls.awaitLanding(level);
 }
 
 /** While its other supply is off, one supply stops a machine. */

@@ -70,7 +70,7 @@ export interface Power extends Wishes {
   readonly findings: Findings;
   readonly late: Lateness;
   readonly readings: Readings;
-  readonly controls: Pick<Controls, "noteOff">;
+  readonly controls: Pick<Controls, "noteOff" | "noteCommand" | "awaitLanding">;
   /** Nodes for which no device answered the newest order, with what the devices reported. */
   readonly unanswered: ReadonlyMap<NodeId, { readonly devices: string; readonly at: Millis }>;
   /** For each node, the newest shot from here that was read as off, with its incarnation before that. */
@@ -250,8 +250,12 @@ export function createPower(deps: PowerDeps): Power {
           controls.noteCommand(action, { device: name, outlet });
           sent.push({ device: name, outlet });
           isAccepted = await command(outlet, action, timeout);
-          controls.noteAnswer(action, { device: name, outlet }, isAccepted);
           overdue = !isAccepted && now() >= end;
+          controls.noteAnswer(
+            action,
+            { device: name, outlet },
+            isAccepted ? "accepted" : overdue ? "overdue" : "refused",
+          );
           // The queries that follow would replace the reason.
           const trouble = isAccepted ? null : known.device.trouble();
           if (trouble) doubts.set(name, trouble);

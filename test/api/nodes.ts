@@ -139,7 +139,7 @@ function open(
       unanswered: new Map(),
       readings: new Readings({ document: () => null }),
       findings: new Findings({ document: () => null }),
-      controls: { noteOff: () => {} },
+      controls: { noteOff: () => {}, noteCommand: () => {}, awaitLanding: async () => {} },
       obeyedAt: new Map(),
       async holdFire() {},
       deserted: new Map(),

@@ -123,6 +123,12 @@ test("R8: an outlet that was not seen to go off is no proof after a refused orde
   for (const action of ["off", "status"] as const) assert.equal((await ask(action)).askedAt, null, action);
 });
 
+test("R8: nor is one whose device has fallen ill with the order", AS_ROOT, async (t) => {
+  const sick = "[ $action != off ] || { touch $plug.sick; exit 1; }; [ ! -e $plug.sick ] || off";
+  const { ask } = await bmcs(t, `[ $password = secret ] || exit 1; ${sick}`);
+  assert.match((await ask("off")).trouble, /not accepted the order.*fence confirm alpha/);
+});
+
 test("R8: another outlet that reads as on says nothing of the login for this one", AS_ROOT, async (t) => {
   const { ask, touch } = await bmcs(t, "[ ! -e $plug.rotated ] || off", { isOneDevice: true });
   touch("alpha.rotated");

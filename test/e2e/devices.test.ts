@@ -212,7 +212,10 @@ describe("three nodes on a WTI", () => {
       "a bare exit code",
     );
     assert.match(await apply(document), /^0 /);
-    assert.match(await typed("alpha", "fence test gamma --really"), /^0 .*came back/s);
+    const refusesOff = `print $relays "status $in{plug}\\n"; exit 1 if $in{action} eq "off" && <$relays> =~ /^off/;`;
+    const askingFirst = (line: string) => `${line}\n${refusesOff}\n${line.replace("my ", "")}`;
+    writeFileSync(agent!, sound.replace(/^my \$relays.*/m, askingFirst));
+    assert.match(await typed("alpha", "fence test gamma --really"), /^0 .*a machine that is off.*came back/s);
   });
 
   test("the password is in no log, ledger entry or output", assertNoSecret);
