@@ -182,7 +182,11 @@ export async function supervise(
     if (signal !== "SIGHUP" || leftovers !== null) stoppedBy = signal;
     signalledAt[constants.signals[signal]] ??= performance.now();
     void killBeforeUnit();
-    if (stoppedBy !== null && units.size > 0) void stopUnits([...units.values()]);
+    if (stoppedBy !== null && units.size > 0)
+      void stopUnits([...units.values()], (unit, report) => {
+        units.set(unit, report);
+        job.doom(unit);
+      });
     if (leftovers === null) job.signal(signal, last !== undefined || lease.signal.aborted);
     else killLeftovers();
   };
@@ -208,7 +212,7 @@ export async function supervise(
     },
     onPodman: (...found) => void securePodman(containers!, ...found).then(warn),
     onUnit: (report) => {
-      units.set(report.split(" ", 2).join(), report);
+      units.set(report.split(" ", 2).join(" "), report);
       expectServer();
     },
     onRestarted: (id) => warn(describeRestarted(id)),

@@ -5,6 +5,7 @@
  *
  *   to the guard      run WORDS         in hex: the number of variables, the variables, and the command
  *                     until TIME        the answer to `now`
+ *                     doom MANAGER UNIT nothing of this unit may outlast the job
  *   from the guard    now TIME          its clock, in milliseconds
  *                     started PID [LIMIT SLACK]
  *                     confined PID      the guard cannot leave its cgroup
@@ -67,6 +68,8 @@ export interface Job {
   /** Sends it to the command's process group, unless it is not forced and the group has got it with this process. */
   signal(signal: NodeJS.Signals, isForced: boolean): void;
   kill(): void;
+  /** Gives the guard a unit, as "MANAGER UNIT", that must end with the job. */
+  doom(unit: string): void;
   /** Settles when nothing of the job is left. Rejects if its guard has failed. */
   readonly ended: Promise<JobEnd>;
 }
@@ -88,9 +91,10 @@ export function startJob(request: JobRequest): Job {
   const killed = new AbortController();
   const early: NodeJS.Signals[] = [];
   let send: ((signal: NodeJS.Signals, isForced: boolean) => void) | null = null;
+  let orders: Duplex | undefined;
   const under = (guard: ChildProcess): Promise<Outcome> =>
     attend(guard, request, killed.signal, (sender) => {
-      send = sender;
+      [send, orders] = [sender, guard.stdio[ORDERS] as Duplex];
       for (const signal of early.splice(0)) sender(signal, true);
     });
   async function run(): Promise<JobEnd> {
@@ -115,6 +119,7 @@ export function startJob(request: JobRequest): Job {
   return {
     signal: (signal, isForced) => void (send === null ? early.push(signal) : send(signal, isForced)),
     kill: () => killed.abort(),
+    doom: (unit) => void (orders?.writable && orders.write(`doom ${unit}\n`)),
     ended: run(),
   };
 }

@@ -16,7 +16,10 @@ const RUNNERS_VALUE =
 const OTHER_VALUE =
   /^(-[gD]|--(setenv|host|machine|capsule|job-mode|background|group|chdir|on-\w+(-\w+)?(?<!change)))$/;
 
-/** A table has, by "MANAGER UNIT", whether the client waits beyond the start, and the id of the run or "-". */
+/** Nothing of such a unit may stay, whatever its state and its KillMode=. */
+const DOOMED = 2;
+
+/** A table has, by "MANAGER UNIT", 1 if the client waits beyond the start, 0 or `DOOMED`, and the run's id or "-". */
 const PERL_ENDING = String.raw`
 my %of_systemd;
 sub runtime_of { return $_[0] eq '--user' ? "/run/user/$>/systemd" : '/run/systemd' }
@@ -29,12 +32,18 @@ sub ask_systemd {
 }
 sub states_of {
   my ($manager, @units) = @_;
-  my $names = '-pId,Type,RemainAfterExit,ActiveState,SubState,InvocationID,Job,UnitFileState,DefaultDependencies';
+  my $names = '-pId,Type,RemainAfterExit,ActiveState,SubState,InvocationID,Job,FragmentPath,DefaultDependencies';
   my @paragraphs = split(/\n\n/, ask_systemd($manager, 'show', $names, '--', @units));
   return grep { $_->{Id} } map { +{ /^(\w+)=(.*)/mg } } @paragraphs;
 }
 sub is_over { return $_[0]{ActiveState} =~ /^(inactive|failed)$/ && !$_[0]{Job} }
-sub is_machines { return $_[0]{UnitFileState} =~ /^enabled/ || $_[0]{DefaultDependencies} eq 'no' }
+# The boot starts it, or it is a step of the system, as the check of a disk is.
+sub is_machines {
+  my ($manager, $state) = @_;
+  return 1 if $state->{DefaultDependencies} eq 'no' && $state->{FragmentPath} !~ m{^/etc/};
+  my $users = ask_systemd($manager, qw(list-dependencies --reverse --all --plain --full --), $state->{Id});
+  return $users =~ /\s(default|graphical|multi-user|basic|sysinit)\.target$/m;
+}
 sub is_at_work { return $_[0]{Type} eq 'oneshot' && $_[0]{Job} && $_[0]{ActiveState} ne 'active' }
 # A start also waits for the tasks that it has brought up. Those of the boot are the machine's.
 sub tasks_before {
@@ -42,13 +51,14 @@ sub tasks_before {
   my %is_starting = map { $_ => 1 } ask_systemd($manager, 'list-jobs', '--full') =~ /(\S+\.service) +(?:re)?start /g;
   my @needed = ask_systemd($manager, qw(list-dependencies --all --plain --full --), $unit) =~ /\s(\S+\.service)$/mg;
   @needed = grep { $_ ne $unit && delete $is_starting{$_} } @needed or return;
-  return grep { is_at_work($_) && !is_machines($_) } states_of($manager, @needed);
+  return grep { is_at_work($_) && !is_machines($manager, $_) } states_of($manager, @needed);
 }
 sub awaited_of {
   my ($manager, $state, $awaits_end, $run) = @_;
+  return $state if $awaits_end == ${DOOMED} && (my @left = processes_of_unit($manager, $state->{Id}));
   # A later run is another's, such as a timer's.
   return if is_over($state) || $run ne '-' && $run ne $state->{InvocationID};
-  my $is_task = is_at_work($state) && ($state->{RemainAfterExit} eq 'no' || !is_machines($state));
+  my $is_task = is_at_work($state) && ($state->{RemainAfterExit} eq 'no' || !is_machines($manager, $state));
   return ($state->{Job} ? tasks_before($manager, $state->{Id}) : (), $awaits_end || $is_task ? $state : ());
 }
 # With those that su or sudo has taken to a login session.
@@ -84,7 +94,7 @@ sub units_left {
   }
   for my $key (keys %doomed) {
     my ($manager, $unit) = split(' ', $key);
-    $of_systemd{$key} = [1, '-'];
+    $of_systemd{$key} = [${DOOMED}, '-'];
     push(@left, $unit);
     next if $may_clean_up && $doomed{$key}{SubState} eq 'stop-post';
     my @processes = processes_of_unit($manager, $unit);
@@ -115,6 +125,7 @@ sub start_stand_in {
   select(undef, undef, undef, 0.2) while units_at_work();
   exit 0;
 }
+sub doom_unit { ($of_systemd{$_[0]}, $has_stand_in) = ([${DOOMED}, '-'], 0) }
 sub forget_ended_units {
   delete @of_systemd{grep { $of_systemd{$_}[1] ne '-' && $of_systemd{$_}[1] ne run_of(split) } keys %of_systemd};
 }
@@ -164,14 +175,14 @@ sub look_at_caller {
   my @named = map { /\.(service|target|mount|socket|timer|path)$/ ? $_ : "$_.service" } map { s/ /\\x20/gr } @rest;
   for my $unit ($is_runner ? unit_of_runner($pid, $manager, $awaits_end ? undef : $first) : @named) {
     my ($key, @found) = ("$manager $unit", $awaits_end ? 1 : 0, run_of($manager, $unit));
-    next if $of_systemd{$key} && "@{$of_systemd{$key}}" eq "@found";
+    next if $of_systemd{$key} && ("@{$of_systemd{$key}}" eq "@found" || $of_systemd{$key}[0] == ${DOOMED});
     $of_systemd{$key} = [@found];
     report('unit', $key, @found) if !$is_last;
   }
 }`;
 
 /** Each of `reports` is as the guard has given it. */
-function withUnits(reports: readonly string[], code: string): Promise<unknown> {
+function withUnits(reports: readonly string[], code: string): Promise<{ stdout: string }> {
   const table = String.raw`/^(\S+ \S+) (.*)/ and $of_systemd{$1} = [split(' ', $2)] for @ARGV;`;
   const script = [PERL_CGROUPS, PERL_ENDING, table, code].join("\n");
   const options = { env: { PATH: "/usr/bin:/bin" }, timeout: LAST_RESORT_MS };
@@ -179,18 +190,28 @@ function withUnits(reports: readonly string[], code: string): Promise<unknown> {
 }
 
 /** A stop would hide what a unit has taken to a session, or asked of a server. Such a unit waits for the kill. */
-const STOP_IN_ORDER = `
+const LIST_AT_WORK = `
 my %at_work = units_at_work();
 for my $key (keys %at_work) {
   my ($manager, $unit) = split(' ', $key);
-  my @processes = processes_of_unit($manager, $unit);
-  next if grep { index(get("/proc/$_/cgroup"), $unit) < 0 || get("/proc/$_/comm") =~ m'${CLIENT.source}' } @processes;
-  ask_systemd($manager, 'stop', '--no-block', '--', $unit);
+  my @apart = grep { index(get("/proc/$_/cgroup"), $unit) < 0 || get("/proc/$_/comm") =~ m'${CLIENT.source}' }
+    processes_of_unit($manager, $unit);
+  print("$key ", @apart ? 0 : 1, $/);
 }`;
 
-/** Passes a signal for the job on. The guard's kill follows in any case. */
-export async function stopUnits(reports: readonly string[]): Promise<void> {
-  await withUnits(reports, STOP_IN_ORDER).catch(() => {});
+/**
+ * Passes a signal for the job on. The stop cancels the starts by which the guard would find these units, so `doom`
+ * gets each first, as "MANAGER UNIT" and as a report. The guard's kill follows in any case.
+ */
+export async function stopUnits(reports: readonly string[], doom: (key: string, report: string) => void) {
+  const { stdout } = await withUnits(reports, LIST_AT_WORK).catch(() => ({ stdout: "" }));
+  const found = [...stdout.matchAll(/^(\S+ \S+) (\d)$/gm)].map(([, key = "", mayStop]) => {
+    const report = `${key} ${DOOMED} -`;
+    doom(key, report);
+    return mayStop === "1" ? report : [];
+  });
+  const stop = "ask_systemd((split)[0], 'stop', '--no-block', '--', (split)[1]) for keys %of_systemd;";
+  await withUnits(found.flat(), stop).catch(() => {});
 }
 
 /** The last resort after the guard was killed. The caller already asks the operator to look for what is left. */

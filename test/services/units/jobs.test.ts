@@ -137,11 +137,19 @@ test("G13: so does each task that its start waits for, however the call names it
     "upload.service":
       "[Unit]\nRequires=task.service\nAfter=task.service\n[Service]\nType=oneshot\nExecStart=true",
     "nightly.target": "[Unit]\nWants=task.service",
+    "weekly.target": "[Unit]\nDescription=weekly",
+    "step.service": `[Service]\nType=oneshot\nExecStart=${WORK}\n[Install]\nWantedBy=weekly.target`,
+    "deaf.service": `[Service]\nType=oneshot\nExecStart=sh -c 'trap "" TERM; ${WORK}; true'`,
+    "send.service":
+      "[Unit]\nRequires=deaf.service\nAfter=deaf.service\n[Service]\nType=oneshot\nExecStart=true",
+    "spares.service": `[Service]\nType=oneshot\nKillMode=process\nExecStart=sh -c '${WORK}; true'`,
   };
   for (const [name, text] of Object.entries(units))
     await machine.write(`/etc/systemd/system/${name}`, `${text}\n`);
+  await machine.run(["systemctl", "enable", "step"]);
+  const named = ["upload", "nightly.target", "weekly.target", "task@/srv", "migrate", "send", "spares"];
   for (const call of [
-    ...["upload", "nightly.target", "task@/srv", "migrate"].map((unit) => `systemctl start ${unit}`),
+    ...named.map((unit) => `systemctl start ${unit}`),
     `systemd-run --service-type oneshot ${WORK}`,
     "systemd-run --wait systemctl start task",
     `systemd-run --wait sh -c 'setsid systemd-run --scope ${WORK}; true'`,
