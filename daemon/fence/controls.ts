@@ -109,9 +109,9 @@ export class Controls {
 
   /** An order that has only timed out may yet land, so its shot stands. */
   noteAnswer(action: "on" | "off", outlet: Outlet, answer: "accepted" | "refused" | "overdue"): void {
-    if (this.#agentOf(outlet) === null) return;
+    if (action !== "off" || this.#agentOf(outlet) === null) return;
     const key = this.#keyOf(outlet);
-    this.#refused[action === "off" && answer !== "accepted" ? "add" : "delete"](key);
+    this.#refused[answer === "accepted" ? "delete" : "add"](key);
     // An earlier shot may have been read as off already.
     if (answer === "refused" && this.#shots.get(key)?.offAt === undefined) this.#shots.delete(key);
   }

@@ -120,7 +120,8 @@ test("R8: an outlet that was not seen to go off is no proof after a refused orde
   const sick = "[ ! -e $plug.sick ] || { [ $action = status ] || exit 1; off; }";
   const { ask, touch } = await bmcs(t, `[ $password = secret ] || exit 1; ${sick}`);
   touch("alpha.sick");
-  for (const action of ["off", "status"] as const) assert.equal((await ask(action)).askedAt, null, action);
+  for (const action of ["off", "status", "on", "status"] as const)
+    assert.equal((await ask(action)).askedAt, null, action);
 });
 
 test("R8: nor is one whose device has fallen ill with the order", AS_ROOT, async (t) => {
