@@ -7,7 +7,7 @@ import { hasCause } from "./causes.ts";
 import { allDisksOf, diskOf, mountedNameOf } from "./disks.ts";
 import { knownDiskOf } from "./knowndisks.ts";
 import { ROUNDS_FROM } from "./levels.ts";
-import { groupSpecOf, isWitness, maintainedBy } from "./query.ts";
+import { groupSpecOf, maintainedBy } from "./query.ts";
 import type {
   ClusterDocument,
   FoundDisk,
@@ -41,8 +41,7 @@ export function oweProbes(ledger: Ledger, before: ClusterDocument | null): void 
   const known = new Set(hard.length === 0 ? [] : before?.groups.flatMap(startableIn));
   const added = hard.flatMap((spec) => (startableIn(spec).every((each) => known.has(each)) ? [] : spec.name));
   for (const [key, record] of added.length === 0 ? [] : ledger.sessions)
-    if (!isWitness(ledger, record.id.node))
-      ledger.sessions.set(key, { ...record, owed: [...new Set([...(record.owed ?? []), ...added])] });
+    ledger.sessions.set(key, { ...record, owed: [...new Set([...(record.owed ?? []), ...added])] });
 }
 
 /** What a session still owes after a Ready with these findings. */
@@ -74,7 +73,7 @@ function hasUnreservedDisk(
 /** Follows the end of a session without a proof. */
 export function recordUncleared(ledger: Ledger, { id, ready, owed = [] }: SessionRecord): void {
   const { node, incarnation } = id;
-  if (ledger.level < ROUNDS_FROM || isWitness(ledger, node)) return;
+  if (ledger.level < ROUNDS_FROM) return;
   for (const spec of ledger.document?.groups ?? []) {
     const { name: group } = spec;
     if (spec.proofs !== "hard" || ledger.active.some((each) => each.node === node && each.group === group))

@@ -236,3 +236,14 @@ test("X3: a new member waits for a node whose session ends before a probe has cl
     assert.equal(/may have been in use on gamma/.test(objection), said !== "clear", `${said}`);
   }
 });
+
+test("X11: a witness may see a new disk too", () => {
+  const { world, objection } = newDisk();
+  const nodes = document().nodes.map((node) =>
+    node.name === c.node ? { ...node, role: "witness" as const } : node,
+  );
+  world.configure(document({ groups: [spec], nodes }));
+  for (const each of [a, b, c]) world.ready(each);
+  world.expire(c);
+  assert.match(objection() ?? "", /may have been in use on gamma/);
+});
