@@ -81,7 +81,7 @@ export function createRunner(
     start: (spec, token, deadline, adopt) =>
       unnamed
         .during(spec, adopt === true, () => services.start(spec, token, deadline, adopt))
-        .then(() => told.started(spec.name)),
+        .then(() => told.started(spec)),
     extend: (name, deadline) => services.extend(name, deadline),
     announced: (group, ip) => services.announced(group, ip),
     stop: (name, timeout) => end(name, false, () => services.stop(name, timeout)),
@@ -102,6 +102,7 @@ export function createRunner(
     retune: (specs) => services.retune(specs),
     reserve: async (units, reloadAfter, resources = [], hardGroups = []) => {
       unnamed.follow(resources);
+      told.follow([...units, ...resources]);
       await Promise.all([
         processes.reserve(units, reloadAfter, hardGroups),
         keepBlocksOf(resources, options.runtimeDirectory),

@@ -41,7 +41,9 @@ export class BootUnits {
   constructor(deps: BootUnitsDeps) {
     this.#deps = deps;
     deps.calls.serve(ENABLED, (_, units) => deps.unleasedAmong(units as string[]));
-    deps.calls.serve(STARTED, (_, told) => deps.keep(...(told as [string, string[]])));
+    deps.calls.serve(STARTED, async (_, told) => {
+      for (const [member, units] of told as [string, string[]][]) await deps.keep(member, units);
+    });
     deps.calls.serve(KEPT, (_, members) => Promise.all((members as string[]).map(deps.kept)));
     deps.calls.serve(FOUND, (holder, findings) => {
       this.#told.set(holder, { findings: findings as Finding[], look: this.#looks });
@@ -59,10 +61,10 @@ export class BootUnits {
       const started = await startedUnits();
       if (started.length === 0) return;
       // A witness may be promoted. A node that has missed it is told at the next look.
-      await Promise.allSettled(
-        nodes().flatMap(({ name }) => started.map((each) => calls.ask(name, STARTED, each))),
-      );
-      const findings = (await Promise.all(started.map((each) => this.#findingsOf(...each)))).flat();
+      await Promise.allSettled(nodes().map(({ name }) => calls.ask(name, STARTED, started)));
+      const findings = (
+        await Promise.all(started.map((each) => (each[1].length === 0 ? [] : this.#findingsOf(...each))))
+      ).flat();
       await Promise.allSettled(nodes().map(({ name }) => calls.ask(name, FOUND, findings)));
     } finally {
       this.#isAsking = false;

@@ -2,11 +2,12 @@
  * The units that a holder has seen its member start. Each node keeps their names, so that its probes find such a unit
  * whatever the member's text says (G14).
  */
+import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { checkedName, filesOf } from "../files.ts";
-import { namesIn } from "../storage/kernelfiles.ts";
+import type { ServiceSpec } from "../../port.ts";
+import { filesOf } from "../files.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { attempt } from "../tags.ts";
 import { plainStates, type UnitState } from "../unit.ts";
@@ -15,6 +16,8 @@ import { usersOf } from "./requests.ts";
 import { isLasting, startedUnitsIn, straysAmong } from "./startedunits.ts";
 import { isMachinesUnit, withParts } from "./wrappedunits.ts";
 
+type Member = { readonly name: string } & ({ readonly unit: string } | { readonly shape: string });
+
 interface Note {
   readonly units: readonly string[];
   /** The ids of the runs that have outlasted the member's stop here. It only needs those units. */
@@ -22,11 +25,13 @@ interface Note {
 }
 
 const NO_NOTE: Note = { units: [], left: [] };
-const UNFINISHED = "~";
 
 export class ToldUnits {
   readonly #runtimeDirectory: string;
   readonly #folder: string;
+  /** By member. */
+  readonly #files = new Map<string, string>();
+  /** The members with hard proofs that run here. */
   readonly #up = new Set<string>();
 
   /** The notes outlast a boot, because no holder repeats them while the group is stopped. */
@@ -35,19 +40,29 @@ export class ToldUnits {
     this.#folder = join(dataDirectory, "told-units");
   }
 
-  /** Call it when a start or an adoption has succeeded. */
-  started(member: string): void {
-    this.#up.add(member);
+  /** Takes the document's members. A note goes by the script or unit, because an operator may rename its member. */
+  follow(members: readonly Member[]): void {
+    for (const member of members) {
+      const subject = "unit" in member ? member.unit : member.shape;
+      this.#files.set(member.name, join(this.#folder, createHash("sha256").update(subject).digest("hex")));
+    }
   }
 
-  /** What this node has to tell of its members. Only one that is up withdraws what an earlier script has started. */
+  /** Call it when a start or an adoption has succeeded. */
+  started(spec: ServiceSpec): void {
+    if (spec.type === "command" || (spec.type === "resource" && !/^(lsb|ocf)$/.test(spec.kind))) return;
+    this.follow([spec]);
+    if (spec.type === "unit" ? spec.isHard : !spec.reliesOnGuard) this.#up.add(spec.name);
+  }
+
+  /**
+   * What this node has to tell of its members. Only one that is up withdraws what an earlier script has started, and
+   * it repeats that for the nodes that were away.
+   */
   toTell(): [string, string[]][] {
-    const told = new Map(startedUnitsIn(this.#runtimeDirectory));
-    for (const member of namesIn(this.#folder).filter((name) => !name.endsWith(UNFINISHED))) {
-      const seen = told.get(member);
-      if (this.#up.has(member)) told.set(member, seen ?? []);
-      else if (seen !== undefined) told.set(member, [...new Set([...this.kept(member), ...seen])]);
-    }
+    const told = new Map([...this.#up].map((member): [string, string[]] => [member, []]));
+    for (const [member, seen] of startedUnitsIn(this.#runtimeDirectory))
+      told.set(member, this.#up.has(member) ? seen : [...new Set([...this.kept(member), ...seen])]);
     return [...told];
   }
 
@@ -102,19 +117,20 @@ export class ToldUnits {
   }
 
   #read(member: string): Note {
-    return attempt(
-      () => JSON.parse(readFileSync(join(this.#folder, checkedName(member)), "utf8")) as Note,
-      NO_NOTE,
-    );
+    const file = this.#files.get(member);
+    return file === undefined
+      ? NO_NOTE
+      : attempt(() => JSON.parse(readFileSync(file, "utf8")) as Note, NO_NOTE);
   }
 
   #write(member: string, note: Note): void {
-    const file = join(this.#folder, checkedName(member));
+    const file = this.#files.get(member);
+    if (file === undefined) return;
     if (note.units.length === 0) rmSync(file, { force: true });
     else if (!isDeepStrictEqual(note, this.#read(member))) {
       mkdirSync(this.#folder, { recursive: true });
-      writeFileSync(file + UNFINISHED, JSON.stringify(note), { mode: 0o600 });
-      renameSync(file + UNFINISHED, file);
+      writeFileSync(`${file}~`, JSON.stringify(note), { mode: 0o600 });
+      renameSync(`${file}~`, file);
     }
   }
 }

@@ -329,7 +329,7 @@ test("G14: a unit that a holder has seen its script start is found when it runs 
   assert.deepEqual((await first.ask("told-strays", { name })).value, [], "under the member");
   await first.ask("stop", { name });
   const driver = newDriver();
-  const strays = async () => (await driver.ask("told-strays", { name })).value;
+  const strays = async () => (await driver.ask("told-strays", { ...member, name: "renamed.thing" })).value;
   assert.deepEqual(await strays(), []);
   await machine.run(["systemctl", "start", "unspelt"]);
   assert.deepEqual(await strays(), ["unspelt.service"]);
@@ -351,6 +351,9 @@ test("G14: a unit that a holder has seen its script start is found when it runs 
   await driver.ask("tell");
   await driver.ask("stop", { name });
   assert.deepEqual(await strays(), [], "once the script starts it no more");
+  await driver.ask("start", await script(START, STOP, STATUS, "hard"));
+  assert.equal((await driver.ask("tell")).value, 1, "and it goes on saying so");
+  await driver.ask("stop", { name });
 });
 
 test("G14: the run of a unit that a member has left behind does not keep that member from starting", async () => {

@@ -145,6 +145,7 @@ async function obey(order: Order): Promise<unknown> {
     case "tell":
       return runner.startedUnits().map((told) => runner.keepStartedUnits(...told)).length;
     case "told-strays":
+      if (order.spec?.type === "resource") await runner.reserve([], 0, [{ ...order.spec, name }]);
       return Object.values(await runner.startedStrays([name])).flat();
     case "enabled-fault":
       return enabledUnitFault(groupWith(order.member ?? "").members[0]!);
