@@ -19,7 +19,10 @@ const OTHER_VALUE =
 /** Nothing of such a unit may stay, whatever its state and its KillMode=. */
 const DOOMED = 2;
 
-/** A table has, by "MANAGER UNIT", 1 if the client waits beyond the start, 0 or `DOOMED`, and the run's id or "-". */
+/**
+ * A table has, by "MANAGER UNIT": 1 if the client waits beyond the start, 0 or `DOOMED`; the run's id or "-"; and when
+ * the client was first seen, by systemd's clock. The calls of systemctl do not grow with the number of tasks.
+ */
 const PERL_ENDING = String.raw`
 my %of_systemd;
 sub runtime_of { return $_[0] eq '--user' ? "/run/user/$>/systemd" : '/run/systemd' }
@@ -32,80 +35,93 @@ sub ask_systemd {
 }
 sub states_of {
   my ($manager, @units) = @_;
-  my $names = '-pId,Type,RemainAfterExit,ActiveState,SubState,InvocationID,Job,FragmentPath,DefaultDependencies';
+  my $names = '-pId,Type,RemainAfterExit,ActiveState,SubState,InvocationID,Job,FragmentPath,DefaultDependencies'
+    . ',ControlGroup,ActiveEnterTimestampMonotonic';
   my @paragraphs = split(/\n\n/, ask_systemd($manager, 'show', $names, '--', @units));
   return grep { $_->{Id} } map { +{ /^(\w+)=(.*)/mg } } @paragraphs;
 }
 sub is_over { return $_[0]{ActiveState} =~ /^(inactive|failed)$/ && !$_[0]{Job} }
+sub needs_of {
+  return ask_systemd($_[0], qw(list-dependencies --all --plain --full --), $_[1]) =~ /\s(\S+\.service)$/mg;
+}
 # The boot starts it, or it is a step of the system, as the check of a disk is.
+my %of_boot;
 sub is_machines {
   my ($manager, $state) = @_;
   return 1 if $state->{DefaultDependencies} eq 'no' && $state->{FragmentPath} !~ m{^/etc/};
-  my $users = ask_systemd($manager, qw(list-dependencies --reverse --all --plain --full --), $state->{Id});
-  return $users =~ /\s(default|graphical|multi-user|basic|sysinit)\.target$/m;
+  return ($of_boot{$manager} //= { map { $_ => 1 } needs_of($manager, 'default.target') })->{$state->{Id}};
 }
 sub is_at_work { return $_[0]{Type} eq 'oneshot' && $_[0]{Job} && $_[0]{ActiveState} ne 'active' }
 # A start also waits for the tasks that it has brought up. Those of the boot are the machine's.
 sub tasks_before {
   my ($manager, $unit) = @_;
   my %is_starting = map { $_ => 1 } ask_systemd($manager, 'list-jobs', '--full') =~ /(\S+\.service) +(?:re)?start /g;
-  my @needed = ask_systemd($manager, qw(list-dependencies --all --plain --full --), $unit) =~ /\s(\S+\.service)$/mg;
-  @needed = grep { $_ ne $unit && delete $is_starting{$_} } @needed or return;
+  my @needed = grep { $_ ne $unit && delete $is_starting{$_} } needs_of($manager, $unit) or return;
   return grep { is_at_work($_) && !is_machines($manager, $_) } states_of($manager, @needed);
 }
-sub awaited_of {
-  my ($manager, $state, $awaits_end, $run) = @_;
-  return $state if $awaits_end == ${DOOMED} && (my @left = processes_of_unit($manager, $state->{Id}));
-  # A later run is another's, such as a timer's.
-  return if is_over($state) || $run ne '-' && $run ne $state->{InvocationID};
-  my $is_task = is_at_work($state) && ($state->{RemainAfterExit} eq 'no' || !is_machines($manager, $state));
-  return ($state->{Job} ? tasks_before($manager, $state->{Id}) : (), $awaits_end || $is_task ? $state : ());
-}
 # With those that su or sudo has taken to a login session.
-sub processes_of_unit {
-  my ($cgroup) = ask_systemd($_[0], 'show', '-pControlGroup', '--', $_[1]) =~ /^ControlGroup=(.+)/ or return;
+sub processes_of_units {
+  my @cgroups = map { $_->{ControlGroup} ? quotemeta($_->{ControlGroup}) : () } @_ or return;
   opendir(my $folder, '/proc') or return;
-  my (@found, %children);
+  my ($inside, @found, %children) = join('|', @cgroups);
   for my $pid (grep { /^\d+$/ } readdir($folder)) {
-    my $is_inside = get("/proc/$pid/cgroup") =~ m{^0::.*\Q$cgroup\E(/|$)}m;
+    my $is_inside = get("/proc/$pid/cgroup") =~ m{^0::(?:$inside)(/|$)}m;
     push(@{$is_inside ? \@found : ($children{(get("/proc/$pid/stat") =~ /.*\) \S (\d+)/s)[0]} //= [])}, $pid);
   }
   for (my $i = 0; $i < @found; $i++) { push(@found, @{delete $children{$found[$i]} || []}) }
   return @found;
 }
-sub awaited_by_key {
-  my ($manager, $unit) = split(' ', $_[0]);
-  return map { ("$manager $_->{Id}" => $_) } map { awaited_of($manager, $_, @{$of_systemd{$_[0]}}) } @_[1 .. $#_];
+sub awaited_of {
+  my ($manager, $state, $awaits_end, $run, $since) = @_;
+  return !is_over($state) || (my @left = processes_of_units($state)) ? $state : () if $awaits_end == ${DOOMED};
+  # A later run is another's, such as a timer's.
+  return if is_over($state) || $run ne '-' && $run ne $state->{InvocationID};
+  return if !$awaits_end && $state->{ActiveEnterTimestampMonotonic} > $since;
+  my $is_task = is_at_work($state) && ($state->{RemainAfterExit} eq 'no' || !is_machines($manager, $state));
+  return ($state->{Job} ? tasks_before($manager, $state->{Id}) : (), $awaits_end || $is_task ? $state : ());
 }
-# Their states, by "MANAGER UNIT".
-sub units_at_work { return my @all = map { awaited_by_key($_, states_of(split)) } keys %of_systemd }
+# Their states, by "MANAGER UNIT". It is undefined for one that runs while systemd does not answer.
+sub units_at_work {
+  my (%found, %doomed);
+  for my $key (keys %of_systemd) {
+    my (($manager, $unit), @entry) = (split(' ', $key), @{$of_systemd{$key}});
+    if ($entry[0] == ${DOOMED}) { push(@{$doomed{$manager}}, $unit); next }
+    my @states = states_of($manager, $unit);
+    $found{$key} = undef if !@states && $entry[1] ne '-' && $entry[1] eq run_of($manager, $unit);
+    $found{"$manager $_->{Id}"} = $_ for map { awaited_of($manager, $_, @entry) } @states;
+  }
+  for my $manager (keys %doomed) {
+    my @states = states_of($manager, @{$doomed{$manager}});
+    $found{"$manager $_"} //= undef for @states ? () : grep { run_of($manager, $_) ne '-' } @{$doomed{$manager}};
+    $found{"$manager $_->{Id}"} = $_ for map { awaited_of($manager, $_, ${DOOMED}) } @states;
+  }
+  return my @all = %found;
+}
+sub order_all {
+  my ($order, @keys) = @_;
+  for my $manager ('--system', '--user') {
+    my @units = map { /^$manager (.*)/ } @keys or next;
+    ask_systemd($manager, @$order, '--', @units);
+  }
+}
 # Kills those that still run, and returns their names. $look_at first sees their processes, which may be clients.
 sub units_left {
-  my ($look_at, $may_clean_up, @left, %doomed) = @_;
-  for my $key (keys %of_systemd) {
-    my (($manager, $unit), undef, $run) = (split(' ', $key), @{$of_systemd{$key}});
-    my @states = states_of($manager, $unit);
-    # systemd does not answer.
-    if (!@states && $run ne '-' && $run eq run_of($manager, $unit)) { push(@left, $unit); next }
-    %doomed = (%doomed, awaited_by_key($key, @states));
-    delete $of_systemd{$key};
-    # A failed unit of systemd-run would keep its name from the next job.
-    ask_systemd($manager, 'reset-failed', '--', $unit) if -e runtime_of($manager) . "/transient/$unit";
-  }
-  for my $key (keys %doomed) {
-    my ($manager, $unit) = split(' ', $key);
-    $of_systemd{$key} = [${DOOMED}, '-'];
-    push(@left, $unit);
-    next if $may_clean_up && $doomed{$key}{SubState} eq 'stop-post';
-    my @processes = processes_of_unit($manager, $unit);
-    $look_at->(@processes) if $look_at;
-    # The stop cancels a start that is queued, and rules a restart out.
-    ask_systemd($manager, 'stop', '--no-block', '--', $unit);
-    kill('KILL', @processes);
-    ask_systemd($manager, 'kill', '--signal=KILL', '--', $unit) if !$may_clean_up;
-  }
-  select(undef, undef, undef, 0.02) if %doomed;
-  return @left;
+  my ($look_at, $may_clean_up, %left) = (@_[0, 1], units_at_work());
+  my @ended = grep { !exists $left{$_} } keys %of_systemd;
+  delete @of_systemd{@ended};
+  # A failed unit of systemd-run would keep its name from the next job.
+  my @transient = grep { -e runtime_of((split)[0]) . '/transient/' . (split)[1] } @ended;
+  $of_systemd{$_} = [${DOOMED}, '-'] for grep { $left{$_} } keys %left;
+  my @due = grep { $left{$_} && !($may_clean_up && $left{$_}{SubState} eq 'stop-post') } keys %left;
+  my @processes = processes_of_units(@left{@due});
+  $look_at->(@processes) if $look_at;
+  # The stop cancels a start that is queued, and rules a restart out.
+  order_all(['stop', '--no-block'], @due);
+  kill('KILL', @processes);
+  order_all(['kill', '--signal=KILL'], @due) if !$may_clean_up;
+  order_all(['reset-failed'], @transient);
+  select(undef, undef, undef, 0.02) if %left;
+  return map { (split)[1] } keys %left;
 }`;
 
 /** For the guard. */
@@ -154,7 +170,12 @@ sub parted {
   }
   return (\@options, @others, @words);
 }
-my (%is_named, %first_seen);
+sub monotonic_micros {
+  syscall($clock_gettime + 0, 1, my $time = "\0" x 16);
+  my ($seconds, $nanoseconds) = unpack('l!l!', $time);
+  return $seconds * 1000000 + int($nanoseconds / 1000);
+}
+my (%is_named, %first_seen, %called_at);
 sub look_at_caller {
   my ($pid, $program, $is_last) = @_;
   my (undef, @all) = split(/\0/, get("/proc/$pid/cmdline"));
@@ -172,9 +193,10 @@ sub look_at_caller {
     report('unguarded', $program) if $waits && !$is_last && !$is_named{$program}++;
     return;
   }
+  my $since = $called_at{"$pid " . birth_of($pid)} //= monotonic_micros();
   my @named = map { /\.(service|target|mount|socket|timer|path)$/ ? $_ : "$_.service" } map { s/ /\\x20/gr } @rest;
   for my $unit ($is_runner ? unit_of_runner($pid, $manager, $awaits_end ? undef : $first) : @named) {
-    my ($key, @found) = ("$manager $unit", $awaits_end ? 1 : 0, run_of($manager, $unit));
+    my ($key, @found) = ("$manager $unit", $awaits_end ? 1 : 0, run_of($manager, $unit), $since);
     next if $of_systemd{$key} && ("@{$of_systemd{$key}}" eq "@found" || $of_systemd{$key}[0] == ${DOOMED});
     $of_systemd{$key} = [@found];
     report('unit', $key, @found) if !$is_last;
@@ -192,10 +214,10 @@ function withUnits(reports: readonly string[], code: string): Promise<{ stdout: 
 /** A stop would hide what a unit has taken to a session, or asked of a server. Such a unit waits for the kill. */
 const LIST_AT_WORK = `
 my %at_work = units_at_work();
-for my $key (keys %at_work) {
-  my ($manager, $unit) = split(' ', $key);
+for my $key (grep { $at_work{$_} } keys %at_work) {
+  my (undef, $unit) = split(' ', $key);
   my @apart = grep { index(get("/proc/$_/cgroup"), $unit) < 0 || get("/proc/$_/comm") =~ m'${CLIENT.source}' }
-    processes_of_unit($manager, $unit);
+    processes_of_units($at_work{$key});
   print("$key ", @apart ? 0 : 1, $/);
 }`;
 
@@ -210,7 +232,7 @@ export async function stopUnits(reports: readonly string[], doom: (key: string, 
     doom(key, report);
     return mayStop === "1" ? report : [];
   });
-  const stop = "ask_systemd((split)[0], 'stop', '--no-block', '--', (split)[1]) for keys %of_systemd;";
+  const stop = "order_all(['stop', '--no-block'], keys %of_systemd);";
   await withUnits(found.flat(), stop).catch(() => {});
 }
 

@@ -183,6 +183,20 @@ test("a job's unit gets an orderly stop at a signal, and the time that the rest 
   assert.deepEqual([await works(), await has("/run/cleaned")], [false, true]);
 });
 
+test("a job leaves a later restart of its server alone, with the task that this needs", async () => {
+  await install("task", "oneshot");
+  const web = "[Unit]\nWants=task.service\nAfter=task.service\n[Service]\nExecStart=sleep 1000\n";
+  await machine.write("/etc/systemd/system/web.service", web);
+  await startJob("systemctl start web; : >/run/served; sleep 1000");
+  await machine.run(["systemctl", "stop", "task"]);
+  await until("the client's end", () => has("/run/served"));
+  await machine.run(["sh", "-c", "systemctl restart --no-block web"]);
+  await until("the later run", works);
+  await endJob("USR2");
+  assert.ok(await works());
+  await machine.run(["systemctl", "stop", "task", "web"]);
+});
+
 test("G13: a server that a job has started stays, and so does a later run of its task", async () => {
   await machine.write(
     "/etc/systemd/system/server.service",
