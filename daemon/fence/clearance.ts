@@ -11,13 +11,15 @@ import {
   SHOTS_FROM,
 } from "../../consensus/ledger/shots.ts";
 import type { Outlet } from "../../consensus/ledger/types.ts";
+import type { LeaseholdError } from "../../errors.ts";
 import { type Announcement, announce, isOnRecord } from "../../fencing/announcement.ts";
 import { strictMajority } from "../../fencing/arbitration.ts";
 import { proposeAndWait } from "../operations/proposal.ts";
+import type { NodeParts } from "../parts.ts";
 import { diskOf } from "../status/disk.ts";
 import { streamFailureOf } from "../status/peerstreams.ts";
 import type { Switching } from "./operator.ts";
-import { allOrders, HOLD_FIRE } from "./otherorders.ts";
+import { allOrders, HOLD_FIRE, ORDERS } from "./otherorders.ts";
 import { inspectHere, isHeard } from "./outlets.ts";
 
 const POLL_MS = 100;
@@ -59,6 +61,16 @@ function needsRecord({ parts: { replica }, hasKey }: Switching): boolean {
   if (!hasKey) return false;
   const { peer, phase, eligible } = replica.arbitration;
   return peer === null || !(eligible.ok || phase === "alone");
+}
+
+/** Below level 4 there is no record. A leader that answers a call also gets its entries through. */
+async function reachesLeader({ replica: { leader }, calls, self }: NodeParts): Promise<boolean> {
+  if (leader === null || leader === self || calls?.isAllowed !== true) return leader !== null;
+  // An older daemon refuses the question.
+  return calls.ask(leader, ORDERS).then(
+    () => true,
+    ({ code }: LeaseholdError) => code === "refused",
+  );
 }
 
 const NO_RECORD = "no majority can confirm that this key still counts";
@@ -139,6 +151,7 @@ async function awaitRecord(switching: Switching): Promise<Millis | string> {
   const needed = whyNeeded(switching);
   if (needed !== null) return needed;
   if (ledger.level < SHOTS_FROM) {
+    if (needsRecord(switching) && !(await reachesLeader(parts))) return NO_RECORD;
     const until = now() + JOURNAL_MS;
     const lasts = JOURNAL_MS + reachOf(ledger, node);
     if (isHeard(parts, node)) await parts.calls?.ask(node, HOLD_FIRE, { lasts }).catch(() => {});

@@ -233,6 +233,14 @@ test("K5: a node that may have missed a revocation takes no --force from a key",
     await assert.rejects(clear(true, pair(false), each), /this key still counts/);
   assert.equal(await clear(true, pair(true), turn), 1);
   assert.equal(await clear(false, pair(false), turn), 1);
+  Object.assign(parts.replica, {
+    leader: null,
+    configurations: [],
+    arbitration: { peer: null },
+    turnAgainst: () => null,
+  });
+  const belowLevel4 = { parts, node: alpha, hasKey: true } as Switching;
+  await assert.rejects(clearShot(belowLevel4, [outlet]), /this key still counts/);
 });
 
 test("R8: a test of one alternative is refused while the other, perhaps a second supply, is off", async (t) => {
