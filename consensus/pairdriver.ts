@@ -150,6 +150,8 @@ export class PairDriver {
 
   /** An operator confirms that `node` is off. Returns null if the pair's rules do not apply. */
   confirm(node: NodeId, typed: string, by: string, now: Millis): Verdict | null {
+    // The confirmation may be the first event after the wait that follows a restart in place.
+    this.resumeSplit(now);
     const facts = this.facts(now);
     if (facts === null || facts.peer !== node) return null;
     const phase = phaseOf(this.pair, facts, now);

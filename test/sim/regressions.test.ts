@@ -26,6 +26,7 @@ const SEEDS: readonly (readonly [Profile, number])[] = [
   ["two-nodes", 912250562],
   ["two-nodes", 933100063],
   ["two-nodes", 933100114],
+  ["two-nodes", 1165158056],
 ];
 
 for (const [profile, seed] of SEEDS) {
