@@ -203,8 +203,11 @@ function unfitHere({ foreign, probed, basis, localGroups }: Holder): { readonly 
       add(group, text, cause);
   // A probe passes over what this node has started, also after a false proof has given the group to another (X9).
   for (const { group, specs } of resourcesIn(document)) {
-    const holder = basis.view.leases.get(group)?.holder?.node;
-    if (holder === basis.self || basis.view.groups.get(group)?.proofs !== "hard") continue;
+    const lease = basis.view.leases.get(group);
+    const holder = lease?.holder?.node;
+    // Its own orphaned lease keeps the group back until the Release, which no Ready may follow in a shutdown.
+    const isOwnOrphan = lease?.of.state === "orphaned" && lease.of.holder?.node === basis.self;
+    if (isOwnOrphan || holder === basis.self || basis.view.groups.get(group)?.proofs !== "hard") continue;
     const isLeft = (name: string) =>
       localGroups
         .get(group)

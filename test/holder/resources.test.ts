@@ -434,3 +434,15 @@ test("G14: the guard is no proof after a command has been refused under maintena
   world.expire();
   assert.equal(world.lease().state, "orphaned");
 });
+
+test("X3: a node reports no member as active while its own orphaned lease stands for it", () => {
+  const { world, answer } = withRounds("{ocf: my:disk}");
+  answer();
+  world.ending = ({ type }) => (type.endsWith("-service") ? "never" : { ok: true, detail: "" });
+  world.pass(TTL + 20, false);
+  world.expire();
+  world.session = { ...world.session, number: 2 };
+  world.contact();
+  world.pass(TTL);
+  assert.deepEqual([world.lease().state, world.ledger.active], ["orphaned", []]);
+});
