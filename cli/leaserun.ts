@@ -153,6 +153,7 @@ export async function supervise(
   const ids: string[] = [];
   /** The guard's newest report of each unit. */
   const units = new Map<string, string>();
+  const noteUnit = (report: string): unknown => units.set(report.split(" ", 2).join(" "), report);
   let early: NodeJS.Timeout | undefined;
   /** The guard kills earlier for a container or a unit, so SIGTERM must come earlier too. */
   const stopEarlier = (): void => {
@@ -183,9 +184,9 @@ export async function supervise(
     signalledAt[constants.signals[signal]] ??= performance.now();
     void killBeforeUnit();
     if (stoppedBy !== null && units.size > 0)
-      void stopUnits([...units.values()], (unit, report) => {
-        units.set(unit, report);
-        job.doom(unit);
+      void stopUnits([...units.values()], (report) => {
+        noteUnit(report);
+        job.follow(report);
       });
     if (leftovers === null) job.signal(signal, last !== undefined || lease.signal.aborted);
     else killLeftovers();
@@ -212,9 +213,11 @@ export async function supervise(
     },
     onPodman: (...found) => void securePodman(containers!, ...found).then(warn),
     onUnit: (report) => {
-      units.set(report.split(" ", 2).join(" "), report);
+      noteUnit(report);
       expectServer();
     },
+    onCancelled: (unit) =>
+      warn(`${unit} was not through its ExecStartPre= when the job ended, so it is stopped; start it again`),
     onRestarted: (id) => warn(describeRestarted(id)),
     onUnguarded: (program) => warn(describeGuest(program)),
     onRefused: () => {

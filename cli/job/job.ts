@@ -5,13 +5,14 @@
  *
  *   to the guard      run WORDS         in hex: the number of variables, the variables, and the command
  *                     until TIME        the answer to `now`
- *                     doom MANAGER UNIT nothing of this unit may outlast the job
+ *                     unit WORDS        a unit that the job's start has brought up
  *   from the guard    now TIME          its clock, in milliseconds
  *                     started PID [LIMIT SLACK]
  *                     confined PID      the guard cannot leave its cgroup
  *                     container ID PID  this client has Docker run that container
  *                     podman ID PID 0|1 this conmon of the job watches that container; 1 if a client waits
  *                     unit WORDS        a client waits for a unit of systemd
+ *                     cancelled UNIT    the guard has cancelled this server's start
  *                     unguarded PROGRAM a client waits for work that the guard cannot end
  *                     refused           the guard has told a `compose up` to stop
  *                     exited NAME...    the command has exited, and these processes run on
@@ -53,6 +54,7 @@ export interface JobRequest {
   onContainer?(id: string, client: string): void;
   onPodman?(id: string, monitor: string, isAwaited: boolean): void;
   onUnit?(report: string): void;
+  onCancelled?(unit: string): void;
   onRestarted?(id: string): void;
   onUnguarded?(program: string): void;
   onRefused?(): void;
@@ -68,8 +70,8 @@ export interface Job {
   /** Sends it to the command's process group, unless it is not forced and the group has got it with this process. */
   signal(signal: NodeJS.Signals, isForced: boolean): void;
   kill(): void;
-  /** Gives the guard a unit, as "MANAGER UNIT", that must end with the job. */
-  doom(unit: string): void;
+  /** Gives the guard a further unit, in the form of its own reports. */
+  follow(report: string): void;
   /** Settles when nothing of the job is left. Rejects if its guard has failed. */
   readonly ended: Promise<JobEnd>;
 }
@@ -119,7 +121,7 @@ export function startJob(request: JobRequest): Job {
   return {
     signal: (signal, isForced) => void (send === null ? early.push(signal) : send(signal, isForced)),
     kill: () => killed.abort(),
-    doom: (unit) => void (orders?.writable && orders.write(`doom ${unit}\n`)),
+    follow: (report) => void (orders?.writable && orders.write(`unit ${report}\n`)),
     ended: run(),
   };
 }
@@ -164,6 +166,7 @@ async function attend(
     onContainer,
     onPodman,
     onUnit,
+    onCancelled,
     onRestarted,
     onUnguarded,
     onRefused,
@@ -199,6 +202,7 @@ async function attend(
     if (type === "container") onContainer?.(rest[0]!, rest[1]!);
     if (type === "podman") onPodman?.(rest[0]!, rest[1]!, rest[2] === "1");
     if (type === "unit") onUnit?.(rest.join(" "));
+    if (type === "cancelled") onCancelled?.(rest[0]!);
     if (type === "restarted") onRestarted?.(rest[0]!);
     if (type === "unguarded") onUnguarded?.(rest[0]!);
     if (type === "refused") onRefused?.();

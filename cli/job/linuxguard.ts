@@ -10,6 +10,7 @@
 import { PERL_CGROUPS, PERL_CLOCK, SYSTEM_CALLS } from "../../services/agents/perl.ts";
 import { PERL_CLIENTS } from "./clients.ts";
 import { PERL_CONTAINER } from "./container.ts";
+import { PERL_SCOUT } from "./scout.ts";
 import { PERL_UNITS } from "./units.ts";
 
 /**
@@ -26,6 +27,7 @@ ${PERL_CLOCK}
 ${PERL_CGROUPS}
 ${PERL_CONTAINER}
 ${PERL_UNITS}
+${PERL_SCOUT}
 ${PERL_CLIENTS}
 sub now { return clock() * 10 }
 sub adopt_orphans { return syscall($prctl, $PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) == 0 }
@@ -108,7 +110,7 @@ sub is_pause_of_podman {
 }
 sub has_only_pauses {
   my @children = children_of($$);
-  is_pause_of_podman($_) or return 0 for @children;
+  is_scout($_) || is_pause_of_podman($_) or return 0 for @children;
   return @children > 0;
 }
 # Returns whether a child is left.
@@ -122,11 +124,14 @@ sub reap {
 sub end_job {
   my ($began, $has_reported) = (now(), 0);
   look_at_clients($began + 20, 1);
+  end_scout();
   kill_cgroup($cgroup) if $cgroup;
   kill('KILL', -$job, $job) if $job && !defined $code;
   kill('KILL', grep { is_in_container($_) } @orphans);
+  pause_units() if now() >= kill_at();
   my $is_left = reap() || find_orphans(1);
   while ($is_left) {
+    pause_units() if now() >= kill_at();
     select(undef, undef, undef, $has_reported ? 0.2 : 0.001);
     kill_cgroup($cgroup) if $cgroup;
     my @left = grep { !is_pause_of_podman($_->{pid}) } descendants();
@@ -142,9 +147,9 @@ sub end_job {
   my $look_at_each = sub { look_at_process($_, 1) for @_ };
   for (my $tries = 0; ; ) {
     my $has_time = now() < kill_at();
-    my ($has_guests, @units) = (has_containers_left() ? 1 : 0, units_left($look_at_each, $has_time));
+    my ($has_guests, @units) = (has_containers_left() ? 1 : 0, end_units($look_at_each, $has_time));
     last if !$has_guests && !@units;
-    # A unit's ExecStopPost= may run for as long as the lease is certain.
+    # A unit's ExecStopPost= and a server's ExecStartPre= may run for as long as the lease is certain.
     next if !$has_guests && $has_time;
     report('survivors', @units) if ++$tries == 3;
     sleep(1) if $tries > 1;
@@ -207,7 +212,7 @@ sub listen_until {
   while ($input =~ s/^(\w+) ?(.*)\n//) {
     my ($order, $rest) = ($1, $2);
     @words = map { pack('H*', $_) } split(/,/, $rest, -1) if $order eq 'run';
-    doom_unit($rest) if $order eq 'doom';
+    follow_unit(split(' ', $rest)) if $order eq 'unit';
     next if $order ne 'until';
     $deadline = $rest if $rest > $deadline;
     my $pause = (kill_at() - now()) / 8;
@@ -248,7 +253,7 @@ take_precedence() if !$unit_main || get('/proc/self/status') !~ /^Seccomp:\s*2/m
 syswrite($opener, '.');
 # Only a few of its own children, because a search of /proc could delay the kill.
 sub names_of_children {
-  my @children = children_of($$);
+  my @children = grep { !is_scout($_) } children_of($$);
   @children = @orphans if !@children;
   return map { (get("/proc/$_/comm") || $_) =~ s/\n//r =~ s/[^!-~]/?/gr } splice(@children, 0, 10);
 }
@@ -257,6 +262,7 @@ while (($is_running = reap() || find_orphans() || start_stand_in($orders)) && !$
   if (now() >= $look_at) {
     my $began = now();
     look_at_clients(kill_at());
+    send_scout($orders) if has_units();
     $look_at = now() + (now() - $began > 5 ? 500 : 50);
   }
   report('exited', names_of_children()) if defined $code && !$has_exited++;

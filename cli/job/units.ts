@@ -24,19 +24,20 @@ const DOOMED = 2;
  * the client was first seen, by systemd's clock. The calls of systemctl do not grow with the number of tasks.
  */
 const PERL_ENDING = String.raw`
-my %of_systemd;
+my (%of_systemd, %tasks_of, $before_answer, $is_unanswered, @cancelled);
 sub runtime_of { return $_[0] eq '--user' ? "/run/user/$>/systemd" : '/run/systemd' }
 sub run_of { return readlink(runtime_of($_[0]) . "/units/invocation:$_[1]") || '-' }
 sub ask_systemd {
   local ($ENV{XDG_RUNTIME_DIR}, $/) = ("/run/user/$>", undef);
   my @call = ('systemctl', '--no-ask-password', @_);
   open(my $answer, '-|', 'sh', '-c', 'exec timeout -s KILL 10 "$@" 2>&1 </dev/null', 'sh', @call) or return '';
+  $before_answer->($answer) if $before_answer;
   return <$answer> // '';
 }
 sub states_of {
   my ($manager, @units) = @_;
   my $names = '-pId,Type,RemainAfterExit,ActiveState,SubState,InvocationID,Job,FragmentPath,DefaultDependencies'
-    . ',ControlGroup,ActiveEnterTimestampMonotonic';
+    . ',ControlGroup,ActiveEnterTimestampMonotonic,ExecStartPre';
   my @paragraphs = split(/\n\n/, ask_systemd($manager, 'show', $names, '--', @units));
   return grep { $_->{Id} } map { +{ /^(\w+)=(.*)/mg } } @paragraphs;
 }
@@ -51,7 +52,14 @@ sub is_machines {
   return 1 if $state->{DefaultDependencies} eq 'no' && $state->{FragmentPath} !~ m{^/etc/};
   return ($of_boot{$manager} //= { map { $_ => 1 } needs_of($manager, 'default.target') })->{$state->{Id}};
 }
-sub is_at_work { return $_[0]{Type} eq 'oneshot' && $_[0]{Job} && $_[0]{ActiveState} ne 'active' }
+# A server is meant to stay. Only what comes before it, such as a migration, is the job's work.
+sub is_at_work {
+  my ($state) = @_;
+  return $state->{Job} && $state->{ActiveState} !~ /^(active|reloading)$/
+    && ($state->{Type} eq 'oneshot' || $state->{ExecStartPre} && $state->{SubState} !~ /^start(-post)?$/);
+}
+# The entry by which a unit that was found is followed from now on.
+sub entry_of { return $_[0]{is_server} ? [0, '-', $_[0]{ActiveEnterTimestampMonotonic}] : [${DOOMED}, '-'] }
 # A start also waits for the tasks that it has brought up. Those of the boot are the machine's.
 sub tasks_before {
   my ($manager, $unit) = @_;
@@ -60,10 +68,10 @@ sub tasks_before {
   return grep { is_at_work($_) && !is_machines($manager, $_) } states_of($manager, @needed);
 }
 # With those that su or sudo has taken to a login session.
-sub processes_of_units {
-  my @cgroups = map { $_->{ControlGroup} ? quotemeta($_->{ControlGroup}) : () } @_ or return;
-  opendir(my $folder, '/proc') or return;
-  my ($inside, @found, %children) = join('|', @cgroups);
+sub processes_of_units { return processes_in(map { $_->{ControlGroup} ? quotemeta($_->{ControlGroup}) : () } @_) }
+sub processes_in {
+  @_ && opendir(my $folder, '/proc') or return;
+  my ($inside, @found, %children) = join('|', @_);
   for my $pid (grep { /^\d+$/ } readdir($folder)) {
     my $is_inside = get("/proc/$pid/cgroup") =~ m{^0::(?:$inside)(/|$)}m;
     push(@{$is_inside ? \@found : ($children{(get("/proc/$pid/stat") =~ /.*\) \S (\d+)/s)[0]} //= [])}, $pid);
@@ -78,7 +86,9 @@ sub awaited_of {
   return if is_over($state) || $run ne '-' && $run ne $state->{InvocationID};
   return if !$awaits_end && $state->{ActiveEnterTimestampMonotonic} > $since;
   my $is_task = is_at_work($state) && ($state->{RemainAfterExit} eq 'no' || !is_machines($manager, $state));
-  return ($state->{Job} ? tasks_before($manager, $state->{Id}) : (), $awaits_end || $is_task ? $state : ());
+  my @tasks = ($state->{Job} ? tasks_before($manager, $state->{Id}) : (), $is_task && !$awaits_end ? $state : ());
+  $_->{is_server} = $_->{Type} ne 'oneshot' for @tasks;
+  return (@tasks, $awaits_end ? $state : ());
 }
 # Their states, by "MANAGER UNIT". It is undefined for one that runs while systemd does not answer.
 sub units_at_work {
@@ -87,7 +97,7 @@ sub units_at_work {
     my (($manager, $unit), @entry) = (split(' ', $key), @{$of_systemd{$key}});
     if ($entry[0] == ${DOOMED}) { push(@{$doomed{$manager}}, $unit); next }
     my @states = states_of($manager, $unit);
-    $found{$key} = undef if !@states && $entry[1] ne '-' && $entry[1] eq run_of($manager, $unit);
+    $found{$key} = undef if !@states && ($tasks_of{$key} || $entry[1] ne '-' && $entry[1] eq run_of($manager, $unit));
     $found{"$manager $_->{Id}"} = $_ for map { awaited_of($manager, $_, @entry) } @states;
   }
   for my $manager (keys %doomed) {
@@ -111,12 +121,20 @@ sub units_left {
   delete @of_systemd{@ended};
   # A failed unit of systemd-run would keep its name from the next job.
   my @transient = grep { -e runtime_of((split)[0]) . '/transient/' . (split)[1] } @ended;
-  $of_systemd{$_} = [${DOOMED}, '-'] for grep { $left{$_} } keys %left;
-  my @due = grep { $left{$_} && !($may_clean_up && $left{$_}{SubState} eq 'stop-post') } keys %left;
+  my @known = grep { $left{$_} } keys %left;
+  $is_unanswered = @known < keys %left;
+  $of_systemd{$_} = entry_of($left{$_}) for @known;
+  my @stopped = grep { !$may_clean_up || !$left{$_}{is_server} && $left{$_}{SubState} ne 'stop-post' } @known;
+  my @servers = grep { $left{$_}{is_server} } @stopped;
+  push(@cancelled, map { (split)[1] } @servers);
+  delete @of_systemd{@servers};
+  # A server that still stops for its restart may be saving its data.
+  my @due = grep { !$left{$_}{is_server} || $left{$_}{ActiveState} ne 'deactivating' } @stopped;
+  $of_systemd{$_} = [${DOOMED}, '-'] for @due;
   my @processes = processes_of_units(@left{@due});
   $look_at->(@processes) if $look_at;
   # The stop cancels a start that is queued, and rules a restart out.
-  order_all(['stop', '--no-block'], @due);
+  order_all(['stop', '--no-block'], @stopped);
   kill('KILL', @processes);
   order_all(['kill', '--signal=KILL'], @due) if !$may_clean_up;
   order_all(['reset-failed'], @transient);
@@ -141,7 +159,7 @@ sub start_stand_in {
   select(undef, undef, undef, 0.2) while units_at_work();
   exit 0;
 }
-sub doom_unit { ($of_systemd{$_[0]}, $has_stand_in) = ([${DOOMED}, '-'], 0) }
+sub follow_unit { ($of_systemd{"$_[0] $_[1]"}, $has_stand_in) = ([@_[2 .. $#_]], 0) }
 sub forget_ended_units {
   delete @of_systemd{grep { $of_systemd{$_}[1] ne '-' && $of_systemd{$_}[1] ne run_of(split) } keys %of_systemd};
 }
@@ -175,7 +193,7 @@ sub monotonic_micros {
   my ($seconds, $nanoseconds) = unpack('l!l!', $time);
   return $seconds * 1000000 + int($nanoseconds / 1000);
 }
-my (%is_named, %first_seen, %called_at);
+my (%is_named, %first_seen, %called_at, %waiting_since);
 sub look_at_caller {
   my ($pid, $program, $is_last) = @_;
   my (undef, @all) = split(/\0/, get("/proc/$pid/cmdline"));
@@ -197,6 +215,7 @@ sub look_at_caller {
   my @named = map { /\.(service|target|mount|socket|timer|path)$/ ? $_ : "$_.service" } map { s/ /\\x20/gr } @rest;
   for my $unit ($is_runner ? unit_of_runner($pid, $manager, $awaits_end ? undef : $first) : @named) {
     my ($key, @found) = ("$manager $unit", $awaits_end ? 1 : 0, run_of($manager, $unit), $since);
+    $waiting_since{$key} = $since / 1000;
     next if $of_systemd{$key} && ("@{$of_systemd{$key}}" eq "@found" || $of_systemd{$key}[0] == ${DOOMED});
     $of_systemd{$key} = [@found];
     report('unit', $key, @found) if !$is_last;
@@ -211,25 +230,27 @@ function withUnits(reports: readonly string[], code: string): Promise<{ stdout: 
   return promisify(execFile)("perl", ["-e", script, "--", ...reports], options);
 }
 
-/** A stop would hide what a unit has taken to a session, or asked of a server. Such a unit waits for the kill. */
+/**
+ * A stop would hide what a unit has taken to a session, or asked of a server. Such a unit waits for the kill. So does
+ * a server, which may yet come up in time.
+ */
 const LIST_AT_WORK = `
 my %at_work = units_at_work();
 for my $key (grep { $at_work{$_} } keys %at_work) {
   my (undef, $unit) = split(' ', $key);
   my @apart = grep { index(get("/proc/$_/cgroup"), $unit) < 0 || get("/proc/$_/comm") =~ m'${CLIENT.source}' }
     processes_of_units($at_work{$key});
-  print("$key ", @apart ? 0 : 1, $/);
+  print("$key @{entry_of($at_work{$key})} ", @apart || $at_work{$key}{is_server} ? 0 : 1, $/);
 }`;
 
 /**
- * Passes a signal for the job on. The stop cancels the starts by which the guard would find these units, so `doom`
- * gets each first, as "MANAGER UNIT" and as a report. The guard's kill follows in any case.
+ * Passes a signal for the job on. The stop cancels the starts by which the guard would find these units, so `follow`
+ * gets a report of each first. The guard's kill follows in any case.
  */
-export async function stopUnits(reports: readonly string[], doom: (key: string, report: string) => void) {
+export async function stopUnits(reports: readonly string[], follow: (report: string) => void) {
   const { stdout } = await withUnits(reports, LIST_AT_WORK).catch(() => ({ stdout: "" }));
-  const found = [...stdout.matchAll(/^(\S+ \S+) (\d)$/gm)].map(([, key = "", mayStop]) => {
-    const report = `${key} ${DOOMED} -`;
-    doom(key, report);
+  const found = [...stdout.matchAll(/^(.*) (\d)$/gm)].map(([, report = "", mayStop]) => {
+    follow(report);
     return mayStop === "1" ? report : [];
   });
   const stop = "order_all(['stop', '--no-block'], keys %of_systemd);";

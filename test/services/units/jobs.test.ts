@@ -217,3 +217,49 @@ test("G13: a server that a job has started stays, and so does a later run of its
   assert.ok(await works());
   await machine.run(["systemctl", "stop", "task"]);
 });
+
+test("G13: at the deadline, the tasks stand still while systemd gives no answer", async () => {
+  await install("task@", "oneshot");
+  await machine.write("/etc/systemd/system/many.target", "[Unit]\nWants=task@1.service task@2.service\n");
+  await startJob("systemctl start many.target; true");
+  // The guard's systemctl now waits for a file, as it would for a busy systemd.
+  const slow = `#!/bin/sh\nuntil [ -e /run/answer ]; do sleep 0.1; done\nexec /run/real/systemctl "$@"\n`;
+  await machine.write("/run/slow", slow);
+  const delay = "chmod +x /run/slow; mkdir -p /run/real; cp /usr/bin/systemctl /run/real";
+  await machine.run(["sh", "-c", `${delay}; mount --bind /run/slow /usr/bin/systemctl`]);
+  try {
+    await machine.run(["pkill", "-USR2", "-f", "^[^ ]*node /run/supervising"]);
+    const frozen =
+      "cat /sys/fs/cgroup/system.slice/system-task.slice/*/cgroup.events | grep -c 'frozen 1'; :";
+    const states = `for pid in $(pgrep -fx "${WORK}"); do ps -o state= $pid; done | grep -c T; ${frozen}`;
+    await until("the pause", async () => /^2$/m.test(await machine.run(["sh", "-c", states])));
+  } finally {
+    await machine.run(["sh", "-c", ": >/run/answer; umount -l /usr/bin/systemctl"]);
+  }
+  await until("the work's end", async () => !(await works()));
+  await until("the end of its unit", async () => !(await has("/run/systemd/transient/waiter.service")));
+});
+
+test("G13: a server's ExecStartPre= ends with the lease, and may finish while that lasts", async () => {
+  const unit = (step: string) => `[Service]\nExecStartPre=${step}\nExecStart=sleep 1000\n`;
+  const state = async () => (await machine.run(["systemctl", "show", "-PActiveState", "app"])).trim();
+  await machine.write("/etc/systemd/system/app.service", unit(WORK));
+  for (const signal of ["USR2", "KILL"]) {
+    await startJob("systemctl start app; true");
+    await endJob(signal);
+    await until(`the work's end after ${signal}`, async () => !(await works()));
+  }
+
+  await machine.write("/etc/systemd/system/app.service", unit(`-${WORK}`));
+  await machine.run(["systemctl", "daemon-reload"]);
+  await startJob("systemctl start app; true");
+  await machine.run(["systemctl", "kill", "--kill-whom=main", "waiter"]);
+  await until(
+    "its stand-in",
+    async () => (await machine.tryRun(["pgrep", "-x", "app.service"])).status === 0,
+  );
+  await machine.run(["pkill", "-fx", WORK]);
+  await until("the job's end", async () => !(await has("/run/systemd/transient/waiter.service")));
+  assert.equal(await state(), "active");
+  await machine.run(["systemctl", "stop", "app"]);
+});

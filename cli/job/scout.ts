@@ -1,0 +1,80 @@
+/**
+ * On a busy machine, systemd needs seconds to say which tasks a start waits for. A child of the guard, the scout,
+ * therefore asks while the client waits. When time is up, the guard pauses what the scout has named, and then asks
+ * again. A pause can be undone if that list was stale, and unlike a kill, it lets no queued task begin.
+ */
+export const PERL_SCOUT = String.raw`
+my ($scout, $news, $unread, %scouted_at, @paused, @frozen);
+sub is_scout { return $_[0] == $scout }
+sub tell_tasks {
+  my ($to_guard, %entries) = @_;
+  for my $key (keys %entries) {
+    %of_systemd = ($key => $entries{$key});
+    my %found = units_at_work();
+    get("/proc/$_/comm") =~ /^(systemctl|systemd-run|run0)$/ and look_at_caller($_, "$1", 1)
+      for processes_of_units(grep { $_ } values %found);
+    delete $of_systemd{$key};
+    my @lines = grep { $found{$_} } keys %found;
+    push(@lines, keys %{{ units_at_work() }});
+    syswrite($to_guard, join("\t", $key, @lines) . "\n") if @lines || !%found;
+  }
+}
+sub hear_scout {
+  while ($scout && is_readable($news, 0)) { $scout = 0 if !sysread($news, $unread, 65536, length $unread) }
+  while ($unread =~ s/^(.*)\n//) {
+    my ($key, @tasks) = split(/\t/, $1);
+    $tasks_of{$key} = @tasks ? [@tasks] : undef;
+  }
+}
+sub send_scout {
+  hear_scout();
+  my ($now, %since) = (monotonic_micros() / 1000, %waiting_since);
+  %waiting_since = ();
+  for my $table (\%tasks_of, \%scouted_at) { delete @$table{grep { !$of_systemd{$_} } keys %$table} }
+  # The longer a client has waited, the more rarely.
+  my @due = grep {
+    my $last = $scouted_at{$_} > $since{$_} ? $scouted_at{$_} : $since{$_};
+    $of_systemd{$_} && ($now - $last > 10000 || $now - $last > 200 + $last - $since{$_});
+  } keys %since;
+  return if $scout || !@due;
+  pipe($news, my $to_guard) or return;
+  $scouted_at{$_} = $now for @due;
+  ($scout, $unread) = (fork() // return, '');
+  setpgrp($scout, $scout);
+  return if $scout;
+  close($_[0]);
+  tell_tasks($to_guard, map { $_ => $of_systemd{$_} } @due);
+  exit 0;
+}
+sub end_scout { hear_scout(); kill('KILL', -$scout) if $scout; $scout = 0 }
+# A pattern, because a task that is queued has no cgroup yet.
+sub cgroup_of_unit {
+  my ($manager, $unit) = split(' ', $_[0]);
+  my $root = quotemeta((get('/proc/1/cgroup') =~ m{^0::(.*)/init\.scope$}m)[0]);
+  my $slices = '(?:/[^/\n]+\.slice)*';
+  return $root . $slices . ($manager eq '--user' ? "/user\@$>\\.service$slices" : '') . '/_?' . quotemeta($unit);
+}
+sub set_frozen { my $state = shift; put("/sys/fs/cgroup$_/cgroup.freeze", "$state\n") for @_ }
+sub pause_units {
+  return if @paused;
+  my %is_awaited = map { $_ => 1 } map { ($of_systemd{$_}[0] ? $_ : (), @{$tasks_of{$_} || []}) } keys %of_systemd;
+  my @cgroups = map { cgroup_of_unit($_) } keys %is_awaited;
+  kill('STOP', @paused = processes_in(@cgroups));
+  # The freezer also holds what has forked meanwhile, and outlasts the SIGCONT of a stop.
+  my $any = join('|', @cgroups);
+  my %places = map { get("/proc/$_/cgroup") =~ m{^0::($any)(?:/|$)}m ? ($1 => 1) : () } @paused;
+  set_frozen(1, @frozen = grep { get("/sys/fs/cgroup$_/cgroup.freeze") eq "0\n" } keys %places);
+}
+sub resume_units { set_frozen(0, splice(@frozen)); kill('CONT', splice(@paused)) }
+# One pass at the job's end. It returns the names of the units that were still there.
+sub end_units {
+  my ($look_at, $has_time) = @_;
+  $before_answer = sub {
+    my $left = kill_at() - now();
+    pause_units() if $left <= 0 || !is_readable($_[0], $left / 1000);
+  };
+  my @units = units_left($look_at, $has_time);
+  resume_units() if !$is_unanswered;
+  report('cancelled', $_) for splice(@cancelled);
+  return @units;
+}`;
