@@ -186,9 +186,11 @@ export function activeFault(ledger: Ledger, next: ClusterDocument, { force = tru
   for (const record of ledger.active) {
     const { node, group } = record;
     const resources = resourcesOf(groupSpecOf(ledger, group) ?? undefined);
-    if (resources.length === 0 || isWitness(ledger, node)) continue;
+    if (resources.length === 0) continue;
     const isSilent = currentSession(ledger, node)?.suspect !== null;
-    const stays = next.nodes.some(({ name, role }) => name === node && role !== "witness");
+    const stays = next.nodes.some(
+      ({ name, role }) => name === node && (role !== "witness" || isWitness(ledger, node)),
+    );
     if (record.freedAt !== undefined && !isSilent) {
       if (stays) continue;
       const first = ledger.standby.has(node)

@@ -207,6 +207,20 @@ for (const [what, change] of Object.entries(WAYS_ROUND))
     assert.equal(activeFault(world.ledger, next, { force: true }) === null, change.groups !== undefined);
   });
 
+test("X3: a witness's report keeps the group's name and that witness too, and allows other changes", () => {
+  const nodes = HARD.nodes.map((node) =>
+    node.name === gamma ? { ...node, role: "witness" as const } : node,
+  );
+  const first = { ...HARD, nodes };
+  const world = readyWorld(first);
+  world.done({ type: "raise-level", to: 4, by: "" });
+  report(world, session("gamma"), "found-active");
+  world.expire(session("gamma"));
+  assert.match(activeFault(world.ledger, { ...first, groups: [] })!, /must keep its name/);
+  assert.match(activeFault(world.ledger, { ...first, nodes: nodes.slice(0, 2) })!, /^without gamma/);
+  assert.equal(activeFault(world.ledger, first), null);
+});
+
 test("X3: the proof that an earlier boot has ended leaves a newer report standing", () => {
   const world = leftActive();
   world.open(session("gamma", 2));
