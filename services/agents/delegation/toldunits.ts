@@ -14,7 +14,7 @@ import { plainStates, type UnitState } from "../unit.ts";
 import { unitRuns } from "./begununits.ts";
 import { usersOf } from "./requests.ts";
 import { isLasting, startedUnitsIn, straysAmong } from "./startedunits.ts";
-import { isMachinesUnit, withParts } from "./wrappedunits.ts";
+import { startersOf, withParts } from "./wrappedunits.ts";
 
 type Member = { readonly name: string } & ({ readonly unit: string } | { readonly shape: string });
 
@@ -23,6 +23,10 @@ interface Note {
   /** The ids of the runs that have outlasted the member's stop here. It only needs those units. */
   readonly left: readonly string[];
 }
+
+/** Tools start these on any machine, as `mount.nfs` and `mdadm` do, and none serves a group's clients by itself. */
+const HELPER =
+  /^(rpc-|nfs-(idmapd|mountd|utils)|nfsdcld|mdmon@|mdadm-|lvm2?-|dm-event|systemd-(?!nspawn)|user(-runtime-dir)?@)/;
 
 const NO_NOTE: Note = { units: [], left: [] };
 
@@ -98,7 +102,7 @@ export class ToldUnits {
     return found;
   }
 
-  /** The machine has a use of its own for a package's helper, and for a unit that the boot starts or another needs. */
+  /** The machine has a use of its own for a known helper, and for a unit that the boot starts or another needs. */
   async #straysIn({ units, left }: Note): Promise<string[]> {
     const running = await straysAmong(this.#runtimeDirectory, await withParts(units));
     if (running.length === 0) return [];
@@ -106,7 +110,8 @@ export class ToldUnits {
     for (const [unit, { names }] of await plainStates(running)) {
       if (!unit.endsWith(".service") || left.includes(runs.get(names[0] ?? unit) ?? "")) continue;
       const isNeeded = (await usersOf(unit)).some((user) => !running.includes(user));
-      if (!isNeeded && !(await isMachinesUnit(unit)) && (await isLasting(unit))) strays.push(unit);
+      if (isNeeded || HELPER.test(unit) || (await startersOf([unit])).length > 0) continue;
+      if (await isLasting(unit)) strays.push(unit);
     }
     return strays;
   }

@@ -147,7 +147,7 @@ function swaps(calls: readonly string[], units: readonly string[]): boolean {
 }
 
 /** The boot starts one of `all`, or the unit is a package's helper that cannot be enabled, as that of a login. */
-export async function isMachinesUnit(unit: string, all = [unit]): Promise<boolean> {
+async function isMachinesUnit(unit: string, all: readonly string[]): Promise<boolean> {
   if ((await startersOf(all)).length > 0) return true;
   const { file, isSites } = (await plainStates([unit])).get(unit) ?? {};
   return file === "static" && !isSites;

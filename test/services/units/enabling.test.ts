@@ -356,6 +356,23 @@ test("G14: a unit that a holder has seen its script start is found when it runs 
   await driver.ask("stop", { name });
 });
 
+test("G14: so is a package's unit that cannot be enabled, unless it is a known helper", async () => {
+  const units = ["vendor", "rpc-helper"];
+  for (const unit of units)
+    await machine.write(`/usr/lib/systemd/system/${unit}.service`, "[Service]\nExecStart=sleep 1000\n");
+  const call = (verb: string) => `echo ${units.join(" ")} | xargs systemctl ${verb}`;
+  const member = await script(`${START}; ${call("start")}`, `${STOP}; ${call("stop")}`, STATUS, "hard");
+  const [driver, { name }] = [newDriver(), member.spec];
+  await driver.ask("start", member);
+  await until("the holder's word", async () => (await driver.ask("tell")).value === 1);
+  await driver.ask("stop", { name });
+  await machine.run(["systemctl", "start", ...units]);
+  assert.deepEqual((await driver.ask("told-strays", { name })).value, ["vendor.service"]);
+  await machine.run(["systemctl", "add-wants", "multi-user.target", "vendor.service"]);
+  assert.deepEqual((await driver.ask("told-strays", { name })).value, [], "after the advice");
+  await machine.run(["sh", "-c", `rm ${WANTS}/vendor.service; systemctl stop ${units.join(" ")}`]);
+});
+
 test("G14: the run of a unit that a member has left behind does not keep that member from starting", async () => {
   await install("helper");
   await machine.write(
