@@ -35,6 +35,7 @@ import { FenceRequests } from "./fence/requests.ts";
 import { KeyRegister } from "./keys/register.ts";
 import type { EventLoop } from "./loop.ts";
 import type { AskOwners } from "./operations/addressconflicts.ts";
+import { groupsAfterWork, whyNotAfterWork } from "./operations/afterwork.ts";
 import { AppLeases } from "./operations/appleases.ts";
 import { confirmStop } from "./operations/confirmstop.ts";
 import type { Deferred } from "./operations/deferred.ts";
@@ -45,7 +46,7 @@ import { changeNodes } from "./operations/membership.ts";
 import { tryAddresses } from "./operations/nodeaddress.ts";
 import type { AskUnits } from "./operations/peerunits.ts";
 import { onBehalfOf, proposeAndWait } from "./operations/proposal.ts";
-import { move, operate } from "./operations/requests.ts";
+import { move, operate, undone } from "./operations/requests.ts";
 import { restart } from "./operations/restart.ts";
 import { rotateKeys } from "./operations/rotatekeys.ts";
 import { finishUpgrade } from "./operations/upgrade.ts";
@@ -165,7 +166,20 @@ export class NodeView implements ClusterView {
     const why = (group: GroupName): string => this.explained(group)?.lines[0] ?? "";
     if (request.type === "restart")
       return restart(onBehalfOf(this.proposer, request), this.options.parts.calls, request, report);
-    return operate(onBehalfOf(this.proposer, request), request, why, report);
+    const begin = () => operate(onBehalfOf(this.proposer, request), request, why, report);
+    const { calls, replica } = this.options.parts;
+    const groups = groupsAfterWork(replica.ledger, request);
+    if (calls === undefined || groups.length === 0) return begin();
+    let stop: (() => void) | null = () => {};
+    void whyNotAfterWork(replica.ledger, calls, groups).then((refusal) => {
+      if (stop === null) return;
+      if (refusal === null) stop = begin();
+      else report({ requestId: request.requestId, ...undone(refusal) });
+    });
+    return () => {
+      stop?.();
+      stop = null;
+    };
   }
 
   changeNodes(request: ChangeNodesRequest, report: (progress: Progress) => void): () => void {

@@ -22,6 +22,7 @@ import { WITHDRAWN } from "../../services/externalchanges.ts";
 import { resourcesIn } from "../../services/resources.ts";
 import type { Finding, FoundAddress } from "../../services/types.ts";
 import type { EventLoop } from "../loop.ts";
+import { PROBE_NOW } from "../operations/afterwork.ts";
 import { diskReservationsOf, followReservations } from "../resources/diskreservations.ts";
 import { watchDisks } from "../resources/diskwatch.ts";
 import { FreeDisks } from "../resources/freedisks.ts";
@@ -150,6 +151,7 @@ export async function patrol(
     retune: (specs) => void thread.call("retune", specs).catch(() => {}),
     changed: report,
   });
+  calls.serve(PROBE_NOW, (_, group) => probes.findActive(group));
   const free = new FreeDisks(ledger, file.node, incarnation);
   const reservations = () => {
     const now = bootNow();

@@ -184,6 +184,17 @@ export class ResourceProbes {
     }
   }
 
+  /** What a new probe finds active of the group, or null. Never throws. */
+  async findActive(group: unknown): Promise<string | null> {
+    const watched = [...this.#groups.values()].find((each) => each.group === group);
+    if (watched === undefined) return null;
+    await this.#running.get(watched.key);
+    return this.#findingsOf({ ...watched, areUnitsStopped: false }, []).then(
+      (findings) => findings.find(({ cause }) => cause === "found-active")?.text ?? null,
+      (error) => `the probe of ${group} has failed (${messageOf(error)})`,
+    );
+  }
+
   probeStorage(): void {
     for (const watched of this.#withStorage) this.#probeAnew({ ...watched });
   }
@@ -328,7 +339,8 @@ export class ResourceProbes {
     return Object.entries(strays).map(([name, running]) => {
       const text =
         `${name} ${PHRASES["found-active"]} (a unit that it starts runs here); ` +
-        `run: systemctl stop ${running.join(" ")}. If each node may run that unit, enable it`;
+        `run: systemctl stop ${running.join(" ")}. If each node may run that unit, let the boot start it: ` +
+        `systemctl add-wants multi-user.target ${running.join(" ")}`;
       return { group, text, cause: "found-active" };
     });
   }
