@@ -43,7 +43,7 @@ export async function unprobedMembers(
   for (const node of next.nodes) {
     const { name, role } = node;
     const isLive = currentSession(ledger, name) !== null;
-    const unprobed = !isLive && ledger.ended.has(name) ? addedFor(node, ledger, next, startableIn) : [];
+    const unprobed = isLive ? [] : addedFor(node, ledger, next, startableIn);
     if (unprobed.length > 0)
       found.push(
         `${name} is silent and cannot probe the ${unprobed.join(", the ")}; ` +

@@ -8,7 +8,7 @@ import { documentOf, yamlWith } from "../services/resources/documents.ts";
 test("X3: a witness that runs a unit or script of a group with hard proofs objects to it", async () => {
   const world = new World();
   world.configure(document());
-  world.open(session(gamma));
+  world.join(session("alpha"), session("beta"), session(gamma));
   const nodes = document().nodes.map((node) =>
     node.name === gamma ? { ...node, role: "witness" as const } : node,
   );
@@ -26,4 +26,16 @@ test("X3: a witness that runs a unit or script of a group with hard proofs objec
   assert.match(await said("{lsb: store}", "hard", failed), /failed to stop/);
   assert.equal(await said("{unit: vault.service}", "hard", "ActiveState=inactive"), "");
   assert.equal(await said("{unit: vault.service}", "any", "ActiveState=active"), "");
+});
+
+test("X3: a node that has never been heard cannot clear a new disk", async () => {
+  const world = new World();
+  world.configure(document());
+  world.join(session("alpha"), session("beta"));
+  const { groups } = documentOf(yamlWith("{filesystem: /dev/shared, at: /srv/data}"));
+  const said = async () =>
+    (await unprobedMembers(world.ledger, document({ groups }), async () => new Map())).join();
+  assert.match(await said(), /^gamma is silent/);
+  world.join(session("gamma"));
+  assert.equal(await said(), "");
 });
