@@ -251,11 +251,16 @@ mkdir($home), put("$home/cgroup.procs", "0\n") || report('confined', $$) if $hom
 # A unit's SystemCallFilter= may punish that with death.
 take_precedence() if !$unit_main || get('/proc/self/status') !~ /^Seccomp:\s*2/m;
 syswrite($opener, '.');
+# The kernel cuts a name at 15 characters.
+sub name_of {
+  my $name = get("/proc/$_[0]/comm") =~ s/\n//r;
+  return length($name) == 15 && get("/proc/$_[0]/cmdline") =~ m{(?:^|[/\0])(\Q$name\E[^/\0 ]*)} ? $1 : $name;
+}
 # Only a few of its own children, because a search of /proc could delay the kill.
 sub names_of_children {
   my @children = grep { !is_scout($_) } children_of($$);
   @children = @orphans if !@children;
-  return map { (get("/proc/$_/comm") || $_) =~ s/\n//r =~ s/[^!-~]/?/gr } splice(@children, 0, 10);
+  return map { (name_of($_) || $_) =~ s/\n//r =~ s/[^!-~]/?/gr } splice(@children, 0, 10);
 }
 my ($is_running, $has_exited, $look_at);
 while (($is_running = reap() || find_orphans() || start_stand_in($orders)) && !$is_ordered && now() < kill_at()) {

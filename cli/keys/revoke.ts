@@ -189,7 +189,7 @@ export async function nameUnaware(cluster: ClusterClient, node: string | null): 
   }
   // The revocation may have ended this command's own key, so a failure here is no error.
   const { members } = await cluster.status().catch(() => ({ members: [] }));
-  const until = "It accepts the key until it has heard a leader.";
+  const until = "It accepts the key until it has caught up with a leader.";
   for (const { name, alive, session, noStream } of members)
     if ((!alive || session !== "open" || noStream) && name !== node)
       print(`Warning: ${name} ${alive ? "may not have this change" : "is not heard"}. ${until}`);
