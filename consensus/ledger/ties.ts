@@ -79,10 +79,13 @@ export function recordMounts(ledger: Ledger, command: MountsCommand): LedgerEven
   const { bootId } = live.record;
   const unheld = [...ledger.leases.values()].flatMap(({ group, state }) => (state === "held" ? [] : group));
   const recorded = disks.map((disk) => {
-    const { idle } = before?.disks.find(({ id }) => id === disk.id) ?? {};
+    const known = before?.disks.find(({ id }) => id === disk.id);
     // Another boot has mounted the disk anew.
-    const isKnown = idle !== undefined && before?.bootId === bootId;
-    return { ...disk, idle: isKnown ? idle : unheld };
+    if (known === undefined || before?.bootId !== bootId) return { ...disk, idle: unheld };
+    // A later daemon may have lost its notes, with the runtime folder.
+    const isLater = before.session.incarnation !== session.incarnation;
+    const forgotten = isLater ? known.groups.filter((group) => !disk.groups.includes(group)) : [];
+    return { ...disk, idle: [...new Set([...known.idle, ...forgotten])] };
   });
   ledger.mounts = isEmpty(command) ? others : [...others, { session, bootId, disks: recorded, seen, unseen }];
   const texts = disks.map(({ text }) => text);

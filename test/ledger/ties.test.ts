@@ -187,3 +187,16 @@ test("X12: a disk that is mounted while a group is orphaned ties it", () => {
   });
   assert.deepEqual([world.lease().state, open()], ["vacant", ["alpha"]]);
 });
+
+test("X12: a later daemon of the same boot cannot forget which group a disk ties", () => {
+  const { world, say, mount, open } = cluster();
+  world.give(a);
+  mount();
+  world.release(a);
+  const later = session("alpha", 2);
+  world.open(later, "boot-alpha-1");
+  say(later, { disks: [{ id: ID, text: "/dev/sdb mounted at /srv", groups: [], owners: [] }] });
+  assert.deepEqual(open(), ["alpha"]);
+  say(later, {});
+  assert.deepEqual(open(), ["alpha", "beta", "gamma"]);
+});
