@@ -75,13 +75,16 @@ export function createRunner(
   });
   const survey = createSurveyor({ ...options, home: places.home, outputs });
   const told = new ToldUnits(options.runtimeDirectory, options.dataDirectory);
-  const end = (name: string, isKilled: boolean, stop: () => Promise<void>): Promise<void> =>
-    unnamed.ending(name, isKilled, stop).then(() => told.stopped(name));
+  const end = (name: string, isKilled: boolean, stop: () => Promise<void>): Promise<void> => {
+    told.ending(name);
+    return unnamed.ending(name, isKilled, stop).then(() => told.stopped(name));
+  };
+  services.onExit((name) => told.ending(name));
   return {
     start: (spec, token, deadline, adopt) =>
       unnamed
         .during(spec, adopt === true, () => services.start(spec, token, deadline, adopt))
-        .then(() => told.started(spec)),
+        .then(() => told.started(spec, adopt === true)),
     extend: (name, deadline) => services.extend(name, deadline),
     announced: (group, ip) => services.announced(group, ip),
     stop: (name, timeout) => end(name, false, () => services.stop(name, timeout)),

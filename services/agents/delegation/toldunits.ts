@@ -2,8 +2,7 @@
  * The units that a holder has seen its member start. Each node keeps their names, so that its probes find such a unit
  * whatever the member's text says (G14).
  */
-import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { ServiceSpec } from "../../port.ts";
@@ -16,7 +15,7 @@ import { usersOf } from "./requests.ts";
 import { isLasting, startedUnitsIn, straysAmong } from "./startedunits.ts";
 import { startersOf, withParts } from "./wrappedunits.ts";
 
-type Member = { readonly name: string } & ({ readonly unit: string } | { readonly shape: string });
+type Member = { readonly name: string } & ({ readonly unit: string } | { readonly subject: string });
 
 interface Note {
   readonly units: readonly string[];
@@ -28,15 +27,20 @@ interface Note {
 const HELPER =
   /^(rpc-|nfs-(idmapd|mountd|utils)|nfsdcld|mdmon@|mdadm-|lvm2?-|dm-event|systemd-(?!nspawn)|user(-runtime-dir)?@)/;
 
+/** A note as it is stored, with the script or unit that it is about. */
+type Stored = Note & { readonly subject: string };
+
 const NO_NOTE: Note = { units: [], left: [] };
+
+const subjectOf = (member: Member): string => ("unit" in member ? member.unit : member.subject);
 
 export class ToldUnits {
   readonly #runtimeDirectory: string;
   readonly #folder: string;
-  /** By member. */
-  readonly #files = new Map<string, string>();
-  /** The members with hard proofs that run here. */
-  readonly #up = new Set<string>();
+  /** The script or unit of each member. */
+  #subjects = new Map<string, string>();
+  /** The members with hard proofs that run here. Only a start that this process has seen shows all their units. */
+  readonly #up = new Map<string, "started" | "adopted">();
 
   /** The notes outlast a boot, because no holder repeats them while the group is stopped. */
   constructor(runtimeDirectory: string, dataDirectory = runtimeDirectory) {
@@ -44,19 +48,17 @@ export class ToldUnits {
     this.#folder = join(dataDirectory, "told-units");
   }
 
-  /** Takes the document's members. A note goes by the script or unit, because an operator may rename its member. */
+  /** Takes the document's members. */
   follow(members: readonly Member[]): void {
-    for (const member of members) {
-      const subject = "unit" in member ? member.unit : member.shape;
-      this.#files.set(member.name, join(this.#folder, createHash("sha256").update(subject).digest("hex")));
-    }
+    this.#subjects = new Map(members.map((member) => [member.name, subjectOf(member)]));
   }
 
   /** Call it when a start or an adoption has succeeded. */
-  started(spec: ServiceSpec): void {
+  started(spec: ServiceSpec, isAdoption: boolean): void {
     if (spec.type === "command" || (spec.type === "resource" && !/^(lsb|ocf)$/.test(spec.kind))) return;
-    this.follow([spec]);
-    if (spec.type === "unit" ? spec.isHard : !spec.reliesOnGuard) this.#up.add(spec.name);
+    this.#subjects.set(spec.name, subjectOf(spec));
+    if (spec.type === "unit" ? spec.isHard : !spec.reliesOnGuard)
+      this.#up.set(spec.name, isAdoption ? "adopted" : "started");
   }
 
   /**
@@ -64,10 +66,20 @@ export class ToldUnits {
    * it repeats that for the nodes that were away.
    */
   toTell(): [string, string[]][] {
-    const told = new Map([...this.#up].map((member): [string, string[]] => [member, []]));
-    for (const [member, seen] of startedUnitsIn(this.#runtimeDirectory))
-      told.set(member, this.#up.has(member) ? seen : [...new Set([...this.kept(member), ...seen])]);
-    return [...told];
+    const seen = new Map(startedUnitsIn(this.#runtimeDirectory));
+    return [...new Set([...this.#up.keys(), ...seen.keys()])].map((member) => {
+      const earlier = this.#up.get(member) === "started" ? [] : this.kept(member);
+      return [member, [...new Set([...earlier, ...(seen.get(member) ?? [])])]];
+    });
+  }
+
+  /** Call it before a member's stop, which erases what it was seen to start. That may not have been told yet. */
+  ending(member: string): void {
+    if (!this.#up.delete(member)) return;
+    attempt(() => {
+      const seen = new Map(startedUnitsIn(this.#runtimeDirectory)).get(member) ?? [];
+      this.keep(member, [...new Set([...this.kept(member), ...seen])]);
+    }, undefined);
   }
 
   kept(member: string): readonly string[] {
@@ -121,21 +133,40 @@ export class ToldUnits {
     return existsSync(permit) || existsSync(startedUnits);
   }
 
-  #read(member: string): Note {
-    const file = this.#files.get(member);
-    return file === undefined
-      ? NO_NOTE
-      : attempt(() => JSON.parse(readFileSync(file, "utf8")) as Note, NO_NOTE);
+  #stored(member: string): Stored | null {
+    return attempt(() => JSON.parse(readFileSync(join(this.#folder, member), "utf8")) as Stored, null);
   }
 
-  #write(member: string, note: Note): void {
-    const file = this.#files.get(member);
-    if (file === undefined) return;
-    if (note.units.length === 0) rmSync(file, { force: true });
-    else if (!isDeepStrictEqual(note, this.#read(member))) {
-      mkdirSync(this.#folder, { recursive: true });
-      writeFileSync(`${file}~`, JSON.stringify(note), { mode: 0o600 });
-      renameSync(`${file}~`, file);
-    }
+  /** The names under which the script or unit has a note, and is no member any more. */
+  #formerNamesOf(subject: string): string[] {
+    return attempt(() => readdirSync(this.#folder), []).filter(
+      (name) => this.#subjects.get(name) !== subject && this.#stored(name)?.subject === subject,
+    );
+  }
+
+  /** An operator may rename a member, or move its script. Until it has a new note, those of both count. */
+  #read(member: string): Note {
+    const subject = this.#subjects.get(member);
+    if (subject === undefined) return NO_NOTE;
+    const own = this.#stored(member);
+    if (own?.subject === subject) return own;
+    const notes = [member, ...this.#formerNamesOf(subject)].flatMap((name) => this.#stored(name) ?? []);
+    return {
+      units: [...new Set(notes.flatMap(({ units }) => units))],
+      left: notes.flatMap(({ left }) => left),
+    };
+  }
+
+  #write(member: string, { units, left }: Note): void {
+    const subject = this.#subjects.get(member);
+    if (subject === undefined || isDeepStrictEqual({ subject, units, left }, this.#stored(member))) return;
+    const file = join(this.#folder, member);
+    mkdirSync(this.#folder, { recursive: true });
+    writeFileSync(`${file}~`, JSON.stringify({ subject, units, left }), { mode: 0o600 });
+    renameSync(`${file}~`, file);
+    const heirs = [...this.#subjects].flatMap(([name, each]) => (each === subject ? name : []));
+    if (heirs.some((name) => this.#stored(name)?.subject !== subject)) return;
+    for (const name of this.#formerNamesOf(subject))
+      if (!this.#subjects.has(name)) rmSync(join(this.#folder, name), { force: true });
   }
 }

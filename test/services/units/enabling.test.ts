@@ -333,6 +333,8 @@ test("G14: a unit that a holder has seen its script start is found when it runs 
   assert.deepEqual(await strays(), []);
   await machine.run(["systemctl", "start", "unspelt"]);
   assert.deepEqual(await strays(), ["unspelt.service"]);
+  const changed = { ...member, spec: { ...member.spec, args: ["-v"], shape: "another" }, name };
+  assert.deepEqual((await driver.ask("told-strays", changed)).value, ["unspelt.service"], "with other args");
   await machine.run(["systemctl", "enable", "unspelt"]);
   assert.deepEqual(await strays(), [], "as the machine's own");
   await machine.run(["sh", "-c", `rm ${WANTS}/unspelt.service /etc/systemd/system/unspelt-too.service`]);
@@ -354,6 +356,29 @@ test("G14: a unit that a holder has seen its script start is found when it runs 
   await driver.ask("start", await script(START, STOP, STATUS, "hard"));
   assert.equal((await driver.ask("tell")).value, 1, "and it goes on saying so");
   await driver.ask("stop", { name });
+});
+
+test("G14: a stop neither withdraws that unit, nor hides one that was not told yet", async () => {
+  await install("unspelt");
+  const call = (verb: string) => `echo unspelt | xargs systemctl ${verb}`;
+  const slow = ": >/run/stopping; until [ -e /run/may-stop ]; do sleep 0.1; done";
+  const member = await script(
+    `${START}; ${call("start")}`,
+    `${slow}; ${STOP}; ${call("stop")}`,
+    STATUS,
+    "hard",
+  );
+  const [driver, { name }] = [newDriver(), member.spec];
+  await driver.ask("start", member);
+  await until("the note of its call", () => holds("grep -rqs unspelt /run/leasehold*"));
+  const killed = driver.ask("kill", { name });
+  await until("its stop", () => holds("test -e /run/stopping"));
+  await driver.ask("tell");
+  await machine.write("/run/may-stop", "");
+  await killed;
+  await machine.run(["systemctl", "start", "unspelt"]);
+  assert.deepEqual((await driver.ask("told-strays", { name })).value, ["unspelt.service"]);
+  await machine.run(["systemctl", "stop", "unspelt"]);
 });
 
 test("G14: so is a package's unit that cannot be enabled, unless it is a known helper", async () => {
