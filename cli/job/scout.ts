@@ -4,7 +4,7 @@
  * again. A pause can be undone if that list was stale, and unlike a kill, it lets no queued task begin.
  */
 export const PERL_SCOUT = String.raw`
-my ($scout, $news, $unread, %scouted_at, @paused, @frozen);
+my ($scout, $news, $unread, %scouted_at, %is_paused);
 sub is_scout { return $_[0] == $scout }
 sub tell_tasks {
   my ($to_guard, %entries) = @_;
@@ -54,24 +54,24 @@ sub cgroup_of_unit {
   my $slices = '(?:/[^/\n]+\.slice)*';
   return $root . $slices . ($manager eq '--user' ? "/user\@$>\\.service$slices" : '') . '/_?' . quotemeta($unit);
 }
-sub set_frozen { my $state = shift; put("/sys/fs/cgroup$_/cgroup.freeze", "$state\n") for @_ }
+# systemd waits until a child of its own has run its program. So that child must not be stopped, and no cgroup frozen.
 sub pause_units {
-  return if @paused;
   my %is_awaited = map { $_ => 1 } map { ($of_systemd{$_}[0] ? $_ : (), @{$tasks_of{$_} || []}) } keys %of_systemd;
   my @cgroups = map { cgroup_of_unit($_) } keys %is_awaited;
-  kill('STOP', @paused = processes_in(@cgroups));
-  # The freezer also holds what has forked meanwhile, and outlasts the SIGCONT of a stop.
-  my $any = join('|', @cgroups);
-  my %places = map { get("/proc/$_/cgroup") =~ m{^0::($any)(?:/|$)}m ? ($1 => 1) : () } @paused;
-  set_frozen(1, @frozen = grep { get("/sys/fs/cgroup$_/cgroup.freeze") eq "0\n" } keys %places);
+  # A process may have forked since the search.
+  for (1 .. 5) {
+    my @found = grep { get("/proc/$_/comm") ne "systemd\n" } processes_in(@cgroups);
+    kill('STOP', @found);
+    last if !grep { !$is_paused{$_}++ } @found;
+  }
 }
-sub resume_units { set_frozen(0, splice(@frozen)); kill('CONT', splice(@paused)) }
+sub resume_units { kill('CONT', keys %is_paused); %is_paused = () }
 # One pass at the job's end. It returns the names of the units that were still there.
 sub end_units {
   my ($look_at, $has_time) = @_;
   $before_answer = sub {
-    my $left = kill_at() - now();
-    pause_units() if $left <= 0 || !is_readable($_[0], $left / 1000);
+    while ((my $left = kill_at() - now()) > 0) { return if is_readable($_[0], $left / 1000) }
+    do { pause_units() } until is_readable($_[0], 0.1);
   };
   my @units = units_left($look_at, $has_time);
   resume_units() if !$is_unanswered;

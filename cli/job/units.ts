@@ -133,9 +133,11 @@ sub units_left {
   $of_systemd{$_} = [${DOOMED}, '-'] for @due;
   my @processes = processes_of_units(@left{@due});
   $look_at->(@processes) if $look_at;
-  # The stop cancels a start that is queued, and rules a restart out.
-  order_all(['stop', '--no-block'], @stopped);
+  # The stop cancels a start that is queued, and rules a restart out. It would also wake a paused process.
+  my %is_first = map { $_ => $may_clean_up || $left{$_}{ActiveState} eq 'inactive' } @stopped;
+  order_all(['stop', '--no-block'], grep { $is_first{$_} } @stopped);
   kill('KILL', @processes);
+  order_all(['stop', '--no-block'], grep { !$is_first{$_} } @stopped);
   order_all(['kill', '--signal=KILL'], @due) if !$may_clean_up;
   order_all(['reset-failed'], @transient);
   select(undef, undef, undef, 0.02) if %left;

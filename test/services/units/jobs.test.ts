@@ -229,9 +229,7 @@ test("G13: at the deadline, the tasks stand still while systemd gives no answer"
   await machine.run(["sh", "-c", `${delay}; mount --bind /run/slow /usr/bin/systemctl`]);
   try {
     await machine.run(["pkill", "-USR2", "-f", "^[^ ]*node /run/supervising"]);
-    const frozen =
-      "cat /sys/fs/cgroup/system.slice/system-task.slice/*/cgroup.events | grep -c 'frozen 1'; :";
-    const states = `for pid in $(pgrep -fx "${WORK}"); do ps -o state= $pid; done | grep -c T; ${frozen}`;
+    const states = `for pid in $(pgrep -fx "${WORK}"); do ps -o state= $pid; done | grep -c T; :`;
     await until("the pause", async () => /^2$/m.test(await machine.run(["sh", "-c", states])));
   } finally {
     await machine.run(["sh", "-c", ": >/run/answer; umount -l /usr/bin/systemctl"]);
