@@ -206,6 +206,7 @@ export async function supervise(
         "warning",
         "the job's guard cannot leave this unit, so a kill of the unit spares work under su or sudo",
       ),
+    onThrottled: expectServer,
     onContainer: (id, client) => {
       ids.push(id);
       expectServer();
@@ -216,6 +217,7 @@ export async function supervise(
       noteUnit(report);
       expectServer();
     },
+    onOver: (unit) => units.delete(unit),
     onCancelled: (unit) =>
       warn(`${unit} was not through its ExecStartPre= when the job ended, so it is stopped; start it again`),
     onRestarted: (id) => warn(describeRestarted(id)),

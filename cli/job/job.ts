@@ -9,9 +9,11 @@
  *   from the guard    now TIME          its clock, in milliseconds
  *                     started PID [LIMIT SLACK]
  *                     confined PID      the guard cannot leave its cgroup
+ *                     throttled         it shares a CPU quota with the job, and so kills earlier
  *                     container ID PID  this client has Docker run that container
  *                     podman ID PID 0|1 this conmon of the job watches that container; 1 if a client waits
  *                     unit WORDS        a client waits for a unit of systemd
+ *                     over MANAGER UNIT nothing is at work for that client any more
  *                     cancelled UNIT    the guard has cancelled this server's start
  *                     unguarded PROGRAM a client waits for work that the guard cannot end
  *                     refused           the guard has told a `compose up` to stop
@@ -51,9 +53,11 @@ export interface JobRequest {
   onSurvivors(pids: string): void;
   /** A kill of this process's unit would take the guard along. */
   onConfined(): void;
+  onThrottled?(): void;
   onContainer?(id: string, client: string): void;
   onPodman?(id: string, monitor: string, isAwaited: boolean): void;
   onUnit?(report: string): void;
+  onOver?(unit: string): void;
   onCancelled?(unit: string): void;
   onRestarted?(id: string): void;
   onUnguarded?(program: string): void;
@@ -163,9 +167,11 @@ async function attend(
     onLeftovers,
     onSurvivors,
     onConfined,
+    onThrottled,
     onContainer,
     onPodman,
     onUnit,
+    onOver,
     onCancelled,
     onRestarted,
     onUnguarded,
@@ -199,9 +205,11 @@ async function attend(
     outcome.hasAnswered = true;
     if (type === "now") deadline.extend(Math.floor(Number(rest[0]) + timeLeft()));
     if (type === "confined") void outlastUnit(rest[0]!, () => tag?.limit, deadline, onConfined);
+    if (type === "throttled") onThrottled?.();
     if (type === "container") onContainer?.(rest[0]!, rest[1]!);
     if (type === "podman") onPodman?.(rest[0]!, rest[1]!, rest[2] === "1");
     if (type === "unit") onUnit?.(rest.join(" "));
+    if (type === "over") onOver?.(rest.join(" "));
     if (type === "cancelled") onCancelled?.(rest[0]!);
     if (type === "restarted") onRestarted?.(rest[0]!);
     if (type === "unguarded") onUnguarded?.(rest[0]!);

@@ -123,6 +123,8 @@ sub reap {
 }
 sub end_job {
   my ($began, $has_reported) = (now(), 0);
+  # The look needs processor time that the job may be using up.
+  kill('STOP', -$job) if $job && !defined $code;
   look_at_clients($began + 20, 1);
   end_scout();
   kill_cgroup($cgroup) if $cgroup;
@@ -130,8 +132,10 @@ sub end_job {
   kill('KILL', grep { is_in_container($_) } @orphans);
   pause_units() if now() >= kill_at();
   my $is_left = reap() || find_orphans(1);
+  my $look_at_each = sub { look_at_process($_, 1) for @_ };
   while ($is_left) {
-    pause_units() if now() >= kill_at();
+    # A process that hangs in the kernel must not keep the rest of the job alive.
+    if (now() >= kill_at() && now() > $began + 200) { has_containers_left(); end_units($look_at_each, 0) }
     select(undef, undef, undef, $has_reported ? 0.2 : 0.001);
     kill_cgroup($cgroup) if $cgroup;
     my @left = grep { !is_pause_of_podman($_->{pid}) } descendants();
@@ -144,7 +148,6 @@ sub end_job {
     report('survivors', @left) if $is_left && @left && now() > $began + 2000 && !$has_reported++;
   }
   remove_cgroup($cgroup) if $cgroup;
-  my $look_at_each = sub { look_at_process($_, 1) for @_ };
   for (my $tries = 0; ; ) {
     my $has_time = now() < kill_at();
     my ($has_guests, @units) = (has_containers_left() ? 1 : 0, end_units($look_at_each, $has_time));
@@ -200,8 +203,8 @@ if ($guard) {
 
 close($signals);
 adopt_orphans();
-my ($input, $deadline, $is_asking, $ask_at, $is_ordered, @words) = ('', 0, 0, 0, 0);
-sub kill_at { return $deadline - (has_containers() || has_units() ? $ENV{EARLIER} : 0) }
+my ($input, $deadline, $is_asking, $ask_at, $is_ordered, $is_throttled, @words) = ('', 0, 0, 0, 0);
+sub kill_at { return $deadline - (has_containers() || has_units() || $is_throttled ? $ENV{EARLIER} : 0) }
 sub listen_until {
   if (!$is_asking && now() >= $ask_at) { $is_asking = 1; report('now', int(now())) }
   my $wait = (!$is_asking && $ask_at < $_[0] ? $ask_at : $_[0]) - now();
@@ -248,8 +251,21 @@ leave_streams();
 chdir('/');
 # Outside the cgroup of a unit, the guard is neither frozen nor killed with it.
 mkdir($home), put("$home/cgroup.procs", "0\n") || report('confined', $$) if $home;
+# The job and its guard share that, and a hundred busy workers would leave the guard nothing.
+sub has_cpu_quota {
+  my $own = get('/proc/self/cgroup');
+  my ($old) = $own =~ /^\d+:(?:\w+,)*cpu(?:,\w+)*:(.*)/m;
+  my ($place, $file) = $old ? ("/cpu$old", 'cpu.cfs_quota_us') : (($own =~ /^0::(.*)/m)[0], 'cpu.max');
+  do { return 1 if get("/sys/fs/cgroup$place/$file") =~ /^\d/ } while $place =~ s{/[^/]*$}{};
+  return 0;
+}
 # A unit's SystemCallFilter= may punish that with death.
-take_precedence() if !$unit_main || get('/proc/self/status') !~ /^Seccomp:\s*2/m;
+if (!$unit_main || get('/proc/self/status') !~ /^Seccomp:\s*2/m) {
+  take_precedence();
+  $is_throttled = getpriority(0, 0) > -20 && has_cpu_quota();
+  setpriority(0, $job, 15) if $is_throttled && getpriority(0, $job) < 15;
+}
+report('throttled') if $is_throttled;
 syswrite($opener, '.');
 # The kernel cuts a name at 15 characters.
 sub name_of {

@@ -1,10 +1,12 @@
+import { DOOMED } from "./units.ts";
+
 /**
  * On a busy machine, systemd needs seconds to say which tasks a start waits for. A child of the guard, the scout,
  * therefore asks while the client waits. When time is up, the guard pauses what the scout has named, and then asks
  * again. A pause can be undone if that list was stale, and unlike a kill, it lets no queued task begin.
  */
 export const PERL_SCOUT = String.raw`
-my ($scout, $news, $unread, %scouted_at, %is_paused);
+my ($scout, $news, $unread, %scouted_at, %left_by_client, %is_paused);
 sub is_scout { return $_[0] == $scout }
 sub tell_tasks {
   my ($to_guard, %entries) = @_;
@@ -14,9 +16,10 @@ sub tell_tasks {
     get("/proc/$_/comm") =~ /^(systemctl|systemd-run|run0)$/ and look_at_caller($_, "$1", 1)
       for processes_of_units(grep { $_ } values %found);
     delete $of_systemd{$key};
-    my @lines = grep { $found{$_} } keys %found;
-    push(@lines, keys %{{ units_at_work() }});
-    syswrite($to_guard, join("\t", $key, @lines) . "\n") if @lines || !%found;
+    %found = (%found, units_at_work());
+    my @lines = map { $found{$_}{is_server} ? "$_ $found{$_}{ControlPID}" : $_ } grep { $found{$_} } keys %found;
+    syswrite($to_guard, join("\t", $key, @lines) . "\n")
+      if @lines || !%found && ask_systemd((split(' ', $key))[0], 'show', '-pVersion') =~ /^Version=/;
   }
 }
 sub hear_scout {
@@ -24,6 +27,10 @@ sub hear_scout {
   while ($unread =~ s/^(.*)\n//) {
     my ($key, @tasks) = split(/\t/, $1);
     $tasks_of{$key} = @tasks ? [@tasks] : undef;
+    # A later run of that unit is another's.
+    next if @tasks || !$left_by_client{$key} || $left_by_client{$key} != $of_systemd{$key};
+    delete $of_systemd{$key};
+    report('over', $key);
   }
 }
 sub send_scout {
@@ -36,7 +43,12 @@ sub send_scout {
     my $last = $scouted_at{$_} > $since{$_} ? $scouted_at{$_} : $since{$_};
     $of_systemd{$_} && ($now - $last > 10000 || $now - $last > 200 + $last - $since{$_});
   } keys %since;
-  return if $scout || !@due;
+  return if $scout;
+  # Without its client, an entry is followed until nothing is at work for it.
+  my @left = grep { !$since{$_} && $of_systemd{$_}[0] != ${DOOMED} } keys %of_systemd;
+  push(@due, grep { $left_by_client{$_} != $of_systemd{$_} || $now - $scouted_at{$_} > 1000 } @left);
+  %left_by_client = map { $_ => $of_systemd{$_} } @left;
+  return if !@due;
   pipe($news, my $to_guard) or return;
   $scouted_at{$_} = $now for @due;
   ($scout, $unread) = (fork() // return, '');
@@ -57,10 +69,16 @@ sub cgroup_of_unit {
 # systemd waits until a child of its own has run its program. So that child must not be stopped, and no cgroup frozen.
 sub pause_units {
   my %is_awaited = map { $_ => 1 } map { ($of_systemd{$_}[0] ? $_ : (), @{$tasks_of{$_} || []}) } keys %of_systemd;
-  my @cgroups = map { cgroup_of_unit($_) } keys %is_awaited;
+  # A server is named with the process of its command.
+  my (@cgroups, @commands);
+  for my $task (keys %is_awaited) {
+    my ($cgroup, $command) = (cgroup_of_unit($task), (split(' ', $task))[2]);
+    push(@cgroups, $cgroup) if !defined $command;
+    push(@commands, $command) if $command && get("/proc/$command/cgroup") =~ m{^0::$cgroup(/|$)}m;
+  }
   # A process may have forked since the search.
   for (1 .. 5) {
-    my @found = grep { get("/proc/$_/comm") ne "systemd\n" } processes_in(@cgroups);
+    my @found = grep { get("/proc/$_/comm") ne "systemd\n" } processes_in(\@cgroups, @commands);
     kill('STOP', @found);
     last if !grep { !$is_paused{$_}++ } @found;
   }

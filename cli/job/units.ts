@@ -17,7 +17,7 @@ const OTHER_VALUE =
   /^(-[gD]|--(setenv|host|machine|capsule|job-mode|background|group|chdir|on-\w+(-\w+)?(?<!change)))$/;
 
 /** Nothing of such a unit may stay, whatever its state and its KillMode=. */
-const DOOMED = 2;
+export const DOOMED = 2;
 
 /**
  * A table has, by "MANAGER UNIT": 1 if the client waits beyond the start, 0 or `DOOMED`; the run's id or "-"; and when
@@ -34,10 +34,11 @@ sub ask_systemd {
   $before_answer->($answer) if $before_answer;
   return <$answer> // '';
 }
+my $PULLED_BY = 'WantedBy,RequiredBy,BoundBy,UpheldBy';
 sub states_of {
   my ($manager, @units) = @_;
   my $names = '-pId,Type,RemainAfterExit,ActiveState,SubState,InvocationID,Job,FragmentPath,DefaultDependencies'
-    . ',ControlGroup,ActiveEnterTimestampMonotonic,ExecStartPre';
+    . ',ControlGroup,MainPID,ControlPID,ActiveEnterTimestampMonotonic,ExecCondition,ExecStartPre,' . $PULLED_BY;
   my @paragraphs = split(/\n\n/, ask_systemd($manager, 'show', $names, '--', @units));
   return grep { $_->{Id} } map { +{ /^(\w+)=(.*)/mg } } @paragraphs;
 }
@@ -45,39 +46,70 @@ sub is_over { return $_[0]{ActiveState} =~ /^(inactive|failed)$/ && !$_[0]{Job} 
 sub needs_of {
   return ask_systemd($_[0], qw(list-dependencies --all --plain --full --), $_[1]) =~ /\s(\S+\.service)$/mg;
 }
-# The boot starts it, or it is a step of the system, as the check of a disk is.
-my %of_boot;
-sub is_machines {
+my %above;
+sub boot_starts {
   my ($manager, $state) = @_;
-  return 1 if $state->{DefaultDependencies} eq 'no' && $state->{FragmentPath} !~ m{^/etc/};
-  return ($of_boot{$manager} //= { map { $_ => 1 } needs_of($manager, 'default.target') })->{$state->{Id}};
+  my (@level, %is_seen) = map { split } @$state{split(/,/, $PULLED_BY)};
+  while (@level = grep { !$is_seen{$_}++ } @level) {
+    return 1 if grep { /^(default|graphical|multi-user|basic|sysinit)\.target$/ } @level;
+    @level = split(' ', $above{"$manager @level"} //= ask_systemd($manager, 'show', "-P$PULLED_BY", '--', @level));
+  }
+  return 0;
 }
-# A server is meant to stay. Only what comes before it, such as a migration, is the job's work.
+# A step of the system, as the check of a disk is; or a unit of the boot that stays, or that the job has not queued.
+sub is_machines {
+  my ($manager, $state, $own_job) = @_;
+  return 1 if $state->{DefaultDependencies} eq 'no' && $state->{FragmentPath} !~ m{^/etc/};
+  return ($state->{RemainAfterExit} eq 'yes' || $state->{Job} < $own_job) && boot_starts($manager, $state);
+}
+# A server is meant to stay. Only what comes before it, such as a migration, and the command of a reload are
+# the job's work.
 sub is_at_work {
   my ($state) = @_;
+  my $prepares = $state->{ExecCondition} || $state->{ExecStartPre};
+  return 1 if $state->{SubState} eq 'reload';
   return $state->{Job} && $state->{ActiveState} !~ /^(active|reloading)$/
-    && ($state->{Type} eq 'oneshot' || $state->{ExecStartPre} && $state->{SubState} !~ /^start(-post)?$/);
+    && ($state->{Type} eq 'oneshot' || $prepares && $state->{SubState} !~ /^start(-post)?$/);
 }
 # The entry by which a unit that was found is followed from now on.
 sub entry_of { return $_[0]{is_server} ? [0, '-', $_[0]{ActiveEnterTimestampMonotonic}] : [${DOOMED}, '-'] }
-# A start also waits for the tasks that it has brought up. Those of the boot are the machine's.
+# A start also waits for the tasks that it has brought up.
 sub tasks_before {
-  my ($manager, $unit) = @_;
+  my ($manager, $unit, $job) = @_;
   my %is_starting = map { $_ => 1 } ask_systemd($manager, 'list-jobs', '--full') =~ /(\S+\.service) +(?:re)?start /g;
   my @needed = grep { $_ ne $unit && delete $is_starting{$_} } needs_of($manager, $unit) or return;
-  return grep { is_at_work($_) && !is_machines($manager, $_) } states_of($manager, @needed);
+  return grep { is_at_work($_) && !is_machines($manager, $_, $job) } states_of($manager, @needed);
 }
-# With those that su or sudo has taken to a login session.
-sub processes_of_units { return processes_in(map { $_->{ControlGroup} ? quotemeta($_->{ControlGroup}) : () } @_) }
+sub sessions_of { return map { get("/proc/$_/cgroup") =~ m{^0::(.*/session-[^/\n]+\.scope)}m } @_ }
+# With those that su, sudo or PAMName= has taken to a login session, which may be the main process. Of a server, only
+# the command that is under way counts, because KillMode=process may have kept others from an earlier run.
+sub processes_of_units {
+  my @tasks = grep { !$_->{is_server} } @_;
+  my @cgroups = map { ($_->{ControlGroup} || (), sessions_of(@$_{qw(MainPID ControlPID)})) } @tasks;
+  my @commands = map { $_->{is_server} && $_->{ControlPID} || () } @_;
+  return processes_in([map { quotemeta } @cgroups], @commands);
+}
+# Those in the cgroups and in the sessions that the commands lead, with their descendants.
 sub processes_in {
-  @_ && opendir(my $folder, '/proc') or return;
-  my ($inside, @found, %children) = join('|', @_);
+  my ($cgroups, @commands) = @_;
+  @$cgroups + @commands && opendir(my $folder, '/proc') or return;
+  my ($inside, %is_command) = (join('|', @$cgroups), map { $_ => 1 } @commands);
+  my (@found, %children);
   for my $pid (grep { /^\d+$/ } readdir($folder)) {
-    my $is_inside = get("/proc/$pid/cgroup") =~ m{^0::(?:$inside)(/|$)}m;
-    push(@{$is_inside ? \@found : ($children{(get("/proc/$pid/stat") =~ /.*\) \S (\d+)/s)[0]} //= [])}, $pid);
+    my ($parent, $session) = get("/proc/$pid/stat") =~ /.*\) \S (\d+) \d+ (\d+)/s;
+    my $is_inside = $is_command{$session} || $inside && get("/proc/$pid/cgroup") =~ m{^0::(?:$inside)(/|$)}m;
+    push(@{$is_inside ? \@found : ($children{$parent} //= [])}, $pid);
   }
   for (my $i = 0; $i < @found; $i++) { push(@found, @{delete $children{$found[$i]} || []}) }
   return @found;
+}
+# Such a session outlasts its unit, so it is followed by itself.
+sub with_sessions {
+  my %found = @_;
+  my @due = grep { $_ && !$_->{is_server} && $_->{SubState} ne 'stop-post' } values %found;
+  my %is_new = map { $_ => !$found{"--system $_"} } map { s{.*/}{}r } sessions_of(processes_of_units(@due));
+  my @scopes = grep { $is_new{$_} } keys %is_new;
+  return (%found, map { ("--system $_->{Id}" => $_) } @scopes ? states_of('--system', @scopes) : ());
 }
 sub awaited_of {
   my ($manager, $state, $awaits_end, $run, $since) = @_;
@@ -85,9 +117,10 @@ sub awaited_of {
   # A later run is another's, such as a timer's.
   return if is_over($state) || $run ne '-' && $run ne $state->{InvocationID};
   return if !$awaits_end && $state->{ActiveEnterTimestampMonotonic} > $since;
-  my $is_task = is_at_work($state) && ($state->{RemainAfterExit} eq 'no' || !is_machines($manager, $state));
-  my @tasks = ($state->{Job} ? tasks_before($manager, $state->{Id}) : (), $is_task && !$awaits_end ? $state : ());
-  $_->{is_server} = $_->{Type} ne 'oneshot' for @tasks;
+  my $is_task = is_at_work($state)
+    && ($state->{RemainAfterExit} eq 'no' || $state->{SubState} eq 'reload' || !is_machines($manager, $state, 0));
+  my @tasks = ($state->{Job} ? tasks_before($manager, @$state{qw(Id Job)}) : (), $is_task && !$awaits_end ? $state : ());
+  $_->{is_server} = $_->{Type} ne 'oneshot' || $_->{SubState} eq 'reload' for @tasks;
   return (@tasks, $awaits_end ? $state : ());
 }
 # Their states, by "MANAGER UNIT". It is undefined for one that runs while systemd does not answer.
@@ -105,7 +138,7 @@ sub units_at_work {
     $found{"$manager $_"} //= undef for @states ? () : grep { run_of($manager, $_) ne '-' } @{$doomed{$manager}};
     $found{"$manager $_->{Id}"} = $_ for map { awaited_of($manager, $_, ${DOOMED}) } @states;
   }
-  return my @all = %found;
+  return my @all = with_sessions(%found);
 }
 sub order_all {
   my ($order, @keys) = @_;
@@ -114,6 +147,7 @@ sub order_all {
     ask_systemd($manager, @$order, '--', @units);
   }
 }
+my %is_cut;
 # Kills those that still run, and returns their names. $look_at first sees their processes, which may be clients.
 sub units_left {
   my ($look_at, $may_clean_up, %left) = (@_[0, 1], units_at_work());
@@ -124,21 +158,21 @@ sub units_left {
   my @known = grep { $left{$_} } keys %left;
   $is_unanswered = @known < keys %left;
   $of_systemd{$_} = entry_of($left{$_}) for @known;
-  my @stopped = grep { !$may_clean_up || !$left{$_}{is_server} && $left{$_}{SubState} ne 'stop-post' } @known;
-  my @servers = grep { $left{$_}{is_server} } @stopped;
-  push(@cancelled, map { (split)[1] } @servers);
-  delete @of_systemd{@servers};
+  my @overdue = grep { !$may_clean_up || !$left{$_}{is_server} && $left{$_}{SubState} ne 'stop-post' } @known;
   # A server that still stops for its restart may be saving its data.
-  my @due = grep { !$left{$_}{is_server} || $left{$_}{ActiveState} ne 'deactivating' } @stopped;
-  $of_systemd{$_} = [${DOOMED}, '-'] for @due;
+  my @due = grep { !$left{$_}{is_server} || $left{$_}{ActiveState} ne 'deactivating' || $is_cut{$_} } @overdue;
+  $is_cut{$_} = 1 for @due;
+  delete @of_systemd{grep { !$is_cut{$_} } @overdue};
+  my @stopped = grep { $left{$_}{SubState} ne 'reload' } @overdue;
+  push(@cancelled, map { $left{$_}{is_server} ? (split)[1] : () } @stopped);
   my @processes = processes_of_units(@left{@due});
   $look_at->(@processes) if $look_at;
   # The stop cancels a start that is queued, and rules a restart out. It would also wake a paused process.
-  my %is_first = map { $_ => $may_clean_up || $left{$_}{ActiveState} eq 'inactive' } @stopped;
+  my %is_first = map { $_ => $may_clean_up || $left{$_}{is_server} || $left{$_}{ActiveState} eq 'inactive' } @stopped;
   order_all(['stop', '--no-block'], grep { $is_first{$_} } @stopped);
   kill('KILL', @processes);
   order_all(['stop', '--no-block'], grep { !$is_first{$_} } @stopped);
-  order_all(['kill', '--signal=KILL'], @due) if !$may_clean_up;
+  order_all(['kill', '--signal=KILL'], grep { !$left{$_}{is_server} } @due) if !$may_clean_up;
   order_all(['reset-failed'], @transient);
   select(undef, undef, undef, 0.02) if %left;
   return map { (split)[1] } keys %left;
@@ -203,7 +237,7 @@ sub look_at_caller {
   my ($is_runner, %has) = ($program ne 'systemctl', map { $_ => 1 } @$options);
   my $awaits_end = $program eq 'run0' || $has{'--wait'} || $is_runner && grep { m'${WAITS.source}' } @$options;
   return if $has{'--scope'} || $has{'--no-block'} && !$awaits_end;
-  return if !$is_runner && $first !~ /^((reload-or-|try-)?re)?start$/ && !($first eq 'enable' && $has{'--now'});
+  return if !$is_runner && $first !~ /(start|(?<!daemon-)reload|^isolate)$/ && !($first eq 'enable' && $has{'--now'});
   my ($manager, $user) = ($has{'--user'} && $program ne 'run0' ? '--user' : '--system', user_of($pid) // return);
   # Root's guard must not end a unit for a user who could not.
   my $is_ours = $user == $> || !$user && !$is_runner && $manager eq '--system';

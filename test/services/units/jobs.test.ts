@@ -142,14 +142,19 @@ test("G13: so does each task that its start waits for, however the call names it
     "deaf.service": `[Service]\nType=oneshot\nExecStart=sh -c 'trap "" TERM; ${WORK}; true'`,
     "send.service":
       "[Unit]\nRequires=deaf.service\nAfter=deaf.service\n[Service]\nType=oneshot\nExecStart=true",
+    "pam.service": `[Service]\nType=oneshot\nPAMName=login\nUser=root\nExecStart=sh -c '${WORK}; true'`,
+    "dump.service": `[Unit]\nPartOf=dbus.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=${WORK}`,
+    "shop.target": "[Unit]\nWants=shop.service\n[Install]\nWantedBy=multi-user.target",
+    "shop.service": `[Service]\nExecCondition=${WORK}\nExecStart=true`,
     "spares.service": `[Service]\nType=oneshot\nKillMode=process\nExecStart=sh -c '${WORK}; true'`,
   };
   for (const [name, text] of Object.entries(units))
     await machine.write(`/etc/systemd/system/${name}`, `${text}\n`);
-  await machine.run(["systemctl", "enable", "step"]);
+  await machine.run(["systemctl", "enable", "step", "shop.target"]);
   const named = ["upload", "nightly.target", "weekly.target", "task@/srv", "migrate", "send", "spares"];
   for (const call of [
     ...named.map((unit) => `systemctl start ${unit}`),
+    ...["pam", "dump", "shop.target"].map((unit) => `systemctl reload-or-restart ${unit}`),
     `systemd-run --service-type oneshot ${WORK}`,
     "systemd-run --wait systemctl start task",
     `systemd-run --wait sh -c 'setsid systemd-run --scope ${WORK}; true'`,
@@ -159,6 +164,7 @@ test("G13: so does each task that its start waits for, however the call names it
     await endJob("USR2");
     assert.equal(await works(), false, call);
   }
+  await machine.run(["systemctl", "disable", "shop.target"]);
 });
 
 test("a job's unit gets an orderly stop at a signal, and the time that the rest of a job has", async () => {
@@ -260,4 +266,20 @@ test("G13: a server's ExecStartPre= ends with the lease, and may finish while th
   await until("the job's end", async () => !(await has("/run/systemd/transient/waiter.service")));
   assert.equal(await state(), "active");
   await machine.run(["systemctl", "stop", "app"]);
+});
+
+test("a job leaves alone a later run of a task whose own run it has never seen", async () => {
+  await install("task", "oneshot");
+  const upload = "[Unit]\nWants=task.service\nAfter=task.service\n[Service]\nType=oneshot\nExecStart=true\n";
+  await machine.write("/etc/systemd/system/upload.service", upload);
+  await machine.run(["systemctl", "daemon-reload"]);
+  await startJob("systemctl start upload; : >/run/uploaded; sleep 1000");
+  await machine.run(["systemctl", "stop", "task"]);
+  await until("the client's end", () => has("/run/uploaded"));
+  await wait(3000);
+  await machine.run(["systemctl", "start", "--no-block", "upload"]);
+  await until("the later run", works);
+  await endJob("USR2");
+  assert.ok(await works());
+  await machine.run(["systemctl", "stop", "upload", "task"]);
 });
