@@ -70,8 +70,12 @@ export function placed(
   node: NodeId,
   { device, outlet }: Outlet,
 ): PlacedOutlet {
+  return { node, device, outlet, place: placeOfDevice(document, device) };
+}
+
+export function placeOfDevice(document: ClusterDocument | null, device: string): string {
   const spec = document?.devices?.find(({ name }) => name === device);
-  return { node, device, outlet, place: spec === undefined ? device : placeOf(spec) };
+  return spec === undefined ? device : placeOf(spec);
 }
 
 export const recordOf = (

@@ -1,7 +1,7 @@
 /** The readings that must agree before an agent that is in no table is believed to have read "off" (R8). */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
-import { isDoubt } from "../../consensus/ledger/outlets.ts";
+import { isDoubt, placeOfDevice, plainOutlet } from "../../consensus/ledger/outlets.ts";
 import type { ClusterDocument, FenceDeviceSpec, Outlet } from "../../consensus/ledger/types.ts";
 import type { Outage } from "../../fencing/devices/agent/outages.ts";
 import { untrustedAgentOf } from "../../fencing/devices/agent.ts";
@@ -107,11 +107,11 @@ export class Controls {
     this.#prepared.delete(key);
   }
 
-  /** An order that has only timed out may yet land, so its shot stands. */
+  /** An order that has only timed out may yet land, so its shot stands for the next one that is accepted. */
   noteAnswer(action: "on" | "off", outlet: Outlet, answer: "accepted" | "refused" | "overdue"): void {
     if (action !== "off" || this.#agentOf(outlet) === null) return;
     const key = this.#keyOf(outlet);
-    this.#refused[answer === "accepted" ? "delete" : "add"](key);
+    for (const name of this.#namesOf(outlet)) this.#refused[answer === "accepted" ? "delete" : "add"](name);
     // An earlier shot may have been read as off already.
     if (answer === "refused" && this.#shots.get(key)?.offAt === undefined) this.#shots.delete(key);
   }
@@ -137,8 +137,10 @@ export class Controls {
   /** Why the reading is an "off" that proves nothing; or null. */
   async objectionTo(reading: Reading, device: Device): Promise<string | null> {
     const { node, outlet, read, took, isTest } = reading;
-    if (read !== "off" || this.#agentOf(outlet) === null) return null;
     const document = this.#deps.document();
+    if (read === "off" && document !== null && !document.devices?.some(({ name }) => name === outlet.device))
+      return "its device has left the document during the order";
+    if (read !== "off" || this.#agentOf(outlet) === null) return null;
     const shot = this.#shotThatExplains(reading);
     const running = this.#runningBeside(node, outlet, shot !== undefined);
     const same = [...new Set(running.flatMap((each) => (each.device === outlet.device ? each.outlet : [])))];
@@ -152,10 +154,10 @@ export class Controls {
         : await whyLying(document, { others, own }, took)) ??
       (isUntried ? await whyUntried(document, outlet) : null);
     if (objection !== null) return objection;
-    if (shot !== undefined) shot.offAt ??= this.#deps.now();
-    if (shot !== undefined) return null;
     // A device that is in trouble may give a state that the agent takes for "off".
-    const isRefused = this.#refused.has(this.#keyOf(outlet));
+    const isRefused = this.#namesOf(outlet).some((name) => this.#refused.has(name));
+    if (shot !== undefined && !isRefused) shot.offAt ??= this.#deps.now();
+    if (shot?.offAt !== undefined) return null;
     if (!isRefused && !(await mayHideFailedLogin(document, outlet))) return null;
     const doubt = isRefused
       ? "its agent has not accepted the order"
@@ -195,6 +197,12 @@ export class Controls {
 
   #agentOf(outlet: Outlet): string | null {
     return untrustedAgentOf(deviceOf(this.#deps.document(), outlet));
+  }
+
+  /** What counts against an outlet outlasts a change of its device's name, or of its settings. */
+  #namesOf({ device, outlet }: Outlet): string[] {
+    const place = placeOfDevice(this.#deps.document(), device);
+    return [device, place].map((name) => JSON.stringify([name, plainOutlet(outlet)]));
   }
 
   #keyOf(outlet: Outlet): string {

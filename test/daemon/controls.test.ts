@@ -51,7 +51,7 @@ async function bmcs(
     bound: 3000,
     timeout: 3000,
   } as const;
-  const revised = document({
+  let revised = document({
     nodes: nodes.map((node) => ({ ...node, power: [outletsOf(node.name)] })),
     devices: nodes.map(({ name }) => ({ ...device, name: `bmc-${name}` })),
   });
@@ -72,6 +72,9 @@ async function bmcs(
     ask,
     advice: () => ownLoginAdvice(revised).join(),
     controls: fencing.controls,
+    lengthenBound() {
+      revised = { ...revised, devices: revised.devices!.map((each) => ({ ...each, bound: 4000 })) };
+    },
     has: (name: string) => existsSync(join(folder, name)),
     doubtOwn: () => findings.note(beta, outletsOf(beta), "off"),
     touch: (name: string) => writeFileSync(join(folder, name), ""),
@@ -118,16 +121,25 @@ test(
 
 test("R8: an outlet that was not seen to go off is no proof after a refused order", AS_ROOT, async (t) => {
   const sick = "[ ! -e $plug.sick ] || { [ $action = status ] || exit 1; off; }";
-  const { ask, touch } = await bmcs(t, `[ $password = secret ] || exit 1; ${sick}`);
+  const { ask, touch, lengthenBound } = await bmcs(t, `[ $password = secret ] || exit 1; ${sick}`);
   touch("alpha.sick");
   for (const action of ["off", "status", "on", "status"] as const)
     assert.equal((await ask(action)).askedAt, null, action);
+  lengthenBound();
+  assert.equal((await ask("status")).askedAt, null, "after a revision");
 });
 
 test("R8: nor is one whose device has fallen ill with the order", AS_ROOT, async (t) => {
   const sick = "[ $action != off ] || { touch $plug.sick; exit 1; }; [ ! -e $plug.sick ] || off";
   const { ask } = await bmcs(t, `[ $password = secret ] || exit 1; ${sick}`);
   assert.match((await ask("off")).trouble, /not accepted the order.*fence confirm alpha/);
+});
+
+test("R8: or has never answered it. The next order that it accepts gives the proof", AS_ROOT, async (t) => {
+  const sick = "[ $action != off ] || [ -e $plug.off ] || { touch $plug.off; exec sleep 10; }";
+  const { ask } = await bmcs(t, `[ $password = secret ] || exit 1; ${sick}`);
+  assert.equal((await ask("off")).askedAt, null);
+  assert.notEqual((await ask("off")).askedAt, null);
 });
 
 test("R8: another outlet that reads as on says nothing of the login for this one", AS_ROOT, async (t) => {
