@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
+import { hasEnded } from "../../consensus/ledger/keys.ts";
 import { currentSession, nodeSpecOf } from "../../consensus/ledger/query.ts";
 import {
   describeInTheWay,
@@ -10,8 +11,7 @@ import {
   reachOf,
   SHOTS_FROM,
 } from "../../consensus/ledger/shots.ts";
-import type { Outlet } from "../../consensus/ledger/types.ts";
-import type { LeaseholdError } from "../../errors.ts";
+import { groupName, type Outlet } from "../../consensus/ledger/types.ts";
 import { type Announcement, announce, isOnRecord } from "../../fencing/announcement.ts";
 import { strictMajority } from "../../fencing/arbitration.ts";
 import { proposeAndWait } from "../operations/proposal.ts";
@@ -19,7 +19,7 @@ import type { NodeParts } from "../parts.ts";
 import { diskOf } from "../status/disk.ts";
 import { streamFailureOf } from "../status/peerstreams.ts";
 import type { Switching } from "./operator.ts";
-import { allOrders, HOLD_FIRE, ORDERS } from "./otherorders.ts";
+import { allOrders, HOLD_FIRE } from "./otherorders.ts";
 import { inspectHere, isHeard } from "./outlets.ts";
 
 const POLL_MS = 100;
@@ -50,30 +50,42 @@ export function canSpare(
   );
 }
 
-function requireWanted({ withdrawal, objection }: Switching): void {
+function requireWanted({ parts, key, withdrawal, objection }: Switching): void {
   withdrawal?.throwIfAborted();
+  if (hasEnded(parts.replica.ledger, key)) throw new Error("this key is revoked");
   const why = objection?.() ?? null;
   if (why !== null) throw new Error(why);
 }
 
-/** A node that lags may have missed the key's revocation. Only a record of the shot shows that the key counts (K5). */
-function needsRecord({ parts: { replica }, hasKey }: Switching): boolean {
-  if (!hasKey) return false;
-  const { peer, phase, eligible } = replica.arbitration;
-  return peer === null || !(eligible.ok || phase === "alone");
+/** Whether this node of a pair is solo, or could go solo (R7). */
+function canDecideAlone({ replica: { arbitration } }: NodeParts): boolean {
+  const { peer, phase, eligible } = arbitration;
+  return peer !== null && (phase === "alone" || (phase !== "waiting" && eligible.ok));
 }
 
-/** Below level 4 there is no record. A leader that answers a call also gets its entries through. */
-async function reachesLeader({ replica: { leader }, calls, self }: NodeParts): Promise<boolean> {
-  if (leader === null || leader === self || calls?.isAllowed !== true) return leader !== null;
-  // An older daemon refuses the question.
-  return calls.ask(leader, ORDERS).then(
-    () => true,
-    ({ code }: LeaseholdError) => code === "refused",
-  );
+/** A node that lags may have missed the key's revocation. Only a record of the shot shows that the key counts (K5). */
+export const needsRecord = ({ parts, key }: Pick<Switching, "parts" | "key">): boolean =>
+  key !== undefined && !canDecideAlone(parts);
+
+export const remedyFor = (order: Pick<Switching, "parts" | "key">): string =>
+  needsRecord(order) ? "run this with --force as root on a node, without a key" : "add --force";
+
+/** Below level 4 there is no record. Any entry brings this node's ledger up to date, also one that changes nothing. */
+async function catchUp({ parts, proposer }: Switching): Promise<boolean> {
+  const nothing = { type: "forgive", group: groupName("no group"), node: parts.self } as const;
+  return parts.replica.leader !== null && (await proposeAndWait(proposer, [nothing], RECORD_MS)).ok;
 }
 
 const NO_RECORD = "no majority can confirm that this key still counts";
+
+/** Why this node of a pair may not fire at its silent peer, or null. */
+function whyNotAlone(switching: Switching): string | null {
+  if (needsRecord(switching)) return NO_RECORD;
+  const { parts, node } = switching;
+  return parts.replica.arbitration.peer !== node || canDecideAlone(parts)
+    ? null
+    : `${node} may be serving, and ${parts.self} could not take over from it`;
+}
 
 /** Resolves with the latest start of the off order. Throws if the shot could leave a majority off. */
 export async function clearShot(order: Switching, outlets: readonly Outlet[]): Promise<Millis> {
@@ -89,17 +101,16 @@ export async function clearShot(order: Switching, outlets: readonly Outlet[]): P
     await sleep(Math.min(POLL_MS, turn.at - now()));
   }
   const cleared =
-    turn === null ? await awaitRecord(switching) : isDoubted ? NO_RECORD : (turn.doubt ?? turn.at);
+    turn === null ? await awaitRecord(switching) : (whyNotAlone(switching) ?? turn.doubt ?? turn.at);
   requireWanted(switching);
   if (typeof cleared === "number") return cleared;
   if (switching.force) return now() + JOURNAL_MS;
   // An order for a machine without power changes nothing.
   const read = await Promise.all(outlets.map((outlet) => inspectHere(parts, outlet)));
   if (read.every(({ status }) => status === "off")) return now() + JOURNAL_MS;
-  const remedy = isDoubted ? "run this with --force as root on a node, without a key" : "add --force";
   const override = switching.isTest
     ? ""
-    : `. If it must go off even if that leaves most machines off, ${remedy}`;
+    : `. If it must go off even if that leaves most machines off, ${remedyFor(order)}`;
   throw new Error(
     `${node} is not switched off: ${cleared}. \`leasehold status\` shows the voters${override}`,
   );
@@ -147,17 +158,23 @@ async function awaitRecord(switching: Switching): Promise<Millis | string> {
   const { ledger } = replica;
   // The survivor of a pair decides alone, and a silent peer that could fire has been given its turn.
   if (!canSpare(switching) && replica.arbitration.peer === node && !isHeard(parts, node))
-    return needsRecord(switching) ? NO_RECORD : now() + JOURNAL_MS;
+    return whyNotAlone(switching) ?? now() + JOURNAL_MS;
   const needed = whyNeeded(switching);
   if (needed !== null) return needed;
   if (ledger.level < SHOTS_FROM) {
-    if (needsRecord(switching) && !(await reachesLeader(parts))) return NO_RECORD;
+    if (needsRecord(switching) && !(await catchUp(switching))) return NO_RECORD;
     const until = now() + JOURNAL_MS;
     const lasts = JOURNAL_MS + reachOf(ledger, node);
     if (isHeard(parts, node)) await parts.calls?.ask(node, HOLD_FIRE, { lasts }).catch(() => {});
     return (await whyCrossing(switching)) ?? until;
   }
   const facts = replica.shotFacts();
+  // An order from before the raise of the level has no record.
+  const unrecorded = (await allOrders(parts)).flatMap(({ node: other, mayLand }) =>
+    mayLand && other !== node && facts.recordOf(other) === undefined ? other : [],
+  );
+  if (unrecorded.length > 0 && (unrecorded.includes(self) || !canSpare(switching, unrecorded)))
+    return describeInTheWay(node, [...new Set(unrecorded)]);
   const inTheWay = (): string | null => {
     const others = facts.inTheWay(node);
     return others.length === 0 ? null : describeInTheWay(node, others);

@@ -19,8 +19,8 @@ export interface Switching {
   readonly isSeenOff?: boolean;
   /** The shot is fired even if a majority could then be off. */
   readonly force: boolean;
-  /** The request has come with a key, and not over the Unix socket. */
-  readonly hasKey?: boolean;
+  /** With which the request has come. The Unix socket needs none. */
+  readonly key?: string | undefined;
   /** The request is to prove the outlets, so it uses those that have been found wrong too. */
   readonly isTest: boolean;
   /** A later `--on` withdraws an order that has yet to be fired. */

@@ -11,7 +11,7 @@ import { newestOf } from "../../consensus/sessions/liveness.ts";
 import { messageOf } from "../../errors.ts";
 import { onBehalfOf, type Proposer } from "../operations/proposal.ts";
 import type { NodeParts } from "../parts.ts";
-import { canSpare } from "./clearance.ts";
+import { canSpare, needsRecord, remedyFor } from "./clearance.ts";
 import { readJournal } from "./journal.ts";
 import { awaitRecordedShot, watchSecondShot } from "./lateshots.ts";
 import { LYING_VERSION, lyingVersionOf } from "./liars.ts";
@@ -164,11 +164,12 @@ export class FenceRequests {
       throw new Error(`${node} is silent, so its outlets cannot be compared with it`);
     const cause = { by, reason: action === "test-really" ? reason || "fence test --really" : reason };
     const control = new AbortController();
+    const { askedWith: key } = request as { askedWith?: string };
     const manner = {
       staysOff: action === "off",
       force,
       isSeenOff: force && action === "on",
-      hasKey: "askedWith" in request,
+      key,
       isAttended,
       isTest: action === "test-really",
       withdrawal: control.signal,
@@ -206,14 +207,14 @@ export class FenceRequests {
       );
       const { answers, silent } = await this.#ask(others, REQUESTED, { node });
       refuseBeside(answers.find(Boolean));
-      if (silent.length > 0 && !force) {
+      if (silent.length > 0 && (!force || needsRecord({ parts, key }))) {
         const stake = canSpare({ parts, node }, silent)
           ? ""
           : ` The cluster could also decide nothing without ${node}.`;
         const override =
           action === "test-really"
             ? ""
-            : ". If it must go off even if that leaves most machines off, add --force";
+            : `. If it must go off even if that leaves most machines off, ${remedyFor({ parts, key })}`;
         throw new Error(
           `${silent.join(" and ")} may be switching ${node} too, and does not answer.${stake} ` +
             `See \`leasehold status\`, and try again${override}`,

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import type { NodeId } from "../../consensus/core/types.ts";
 import { nodeId } from "../../consensus/core/types.ts";
+import { OF_NODE } from "../../consensus/ledger/keys.ts";
 import { recordOf } from "../../consensus/ledger/outlets.ts";
 import { watchBystanders } from "../../daemon/fence/bystanders.ts";
 import { clearShot } from "../../daemon/fence/clearance.ts";
@@ -212,7 +213,9 @@ test("an operator's shot that waits for its turn can be withdrawn", async (t) =>
 
 test("R11: an operator's shot that could cross the peer's needs --force", async (t) => {
   const parts = (await rack(t)).boot();
-  Object.assign(parts.replica, { turnAgainst: () => ({ mine: true, at: 0, doubt: "no turn is safe" }) });
+  const arbitration = { peer: alpha, phase: "apart", eligible: { ok: true } };
+  const turnAgainst = () => ({ mine: true, at: 0, doubt: "no turn is safe" });
+  Object.assign(parts.replica, { arbitration, turnAgainst });
   const clear = (force: boolean) => clearShot({ parts, node: alpha, force } as Switching, [outlet]);
   await assert.rejects(clear(false), /no turn is safe.*--force/);
   assert.ok((await clear(true)) > 0);
@@ -224,7 +227,9 @@ test("K5: a node that may have missed a revocation takes no --force from a key",
   function clear(hasKey: boolean, arbitration: object, turn: object | null) {
     const configurations = [{ voters: [alpha, gamma] }];
     Object.assign(parts.replica, { leader: gamma, configurations, arbitration, turnAgainst: () => turn });
-    return clearShot({ parts, node: alpha, force: true, hasKey } as Switching, [outlet]);
+    return clearShot({ parts, node: alpha, force: true, key: hasKey ? "op/1" : undefined } as Switching, [
+      outlet,
+    ]);
   }
   const pair = (ok: boolean) => ({ peer: alpha, phase: "split", eligible: { ok } });
   const turn = { mine: true, at: 1 };
@@ -232,15 +237,43 @@ test("K5: a node that may have missed a revocation takes no --force from a key",
   for (const each of [turn, null])
     await assert.rejects(clear(true, pair(false), each), /this key still counts/);
   assert.equal(await clear(true, pair(true), turn), 1);
-  assert.equal(await clear(false, pair(false), turn), 1);
+  assert.ok((await clear(false, pair(false), turn)) > 0);
   Object.assign(parts.replica, {
     leader: null,
     configurations: [],
     arbitration: { peer: null },
     turnAgainst: () => null,
   });
-  const belowLevel4 = { parts, node: alpha, hasKey: true } as Switching;
+  const belowLevel4 = { parts, node: alpha, key: "op/1" } as Switching;
   await assert.rejects(clearShot(belowLevel4, [outlet]), /this key still counts/);
+});
+
+test("F8: a node of a pair that could not go solo fires at its silent peer only by force", async (t) => {
+  const parts = (await rack(t)).boot();
+  hear(parts, () => false);
+  const configurations = [{ voters: [alpha, gamma] }];
+  for (const [phase, ok, turn] of [
+    ["waiting", true, null],
+    ["apart", false, { mine: true, at: 1 }],
+  ] as const) {
+    const arbitration = { peer: alpha, phase, eligible: { ok } };
+    Object.assign(parts.replica, { configurations, arbitration, turnAgainst: () => turn });
+    const clear = (force: boolean) => clearShot({ parts, node: alpha, force } as Switching, [outlet]);
+    await assert.rejects(clear(false), /could not take over.*--force/);
+    assert.ok((await clear(true)) > 0);
+  }
+});
+
+test("K5: below level 4, a key that the node's next entry shows as revoked fires no shot", async (t) => {
+  const parts = (await rack(t)).boot();
+  const facts = { leader: gamma, configurations: [], arbitration: { peer: null }, turnAgainst: () => null };
+  Object.assign(parts.replica, facts);
+  const propose: Switching["proposer"]["propose"] = (_, done) => {
+    parts.replica.ledger.retired.add(beta);
+    done({ ok: true, index: 1, events: [] });
+  };
+  const order = { parts, node: alpha, key: `${OF_NODE}beta/1`, proposer: { propose } } as Switching;
+  await assert.rejects(clearShot(order, [outlet]), /revoked/);
 });
 
 test("R8: a test of one alternative is refused while the other, perhaps a second supply, is off", async (t) => {
