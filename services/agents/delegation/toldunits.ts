@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { ServiceSpec } from "../../port.ts";
 import { filesOf } from "../files.ts";
+import { hasOwnGuard } from "../reserved.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { attempt } from "../tags.ts";
 import { plainStates, type UnitState } from "../unit.ts";
@@ -25,7 +26,7 @@ interface Note {
 
 /** Tools start these on any machine, as `mount.nfs` and `mdadm` do, and none serves a group's clients by itself. */
 const HELPER =
-  /^(rpc-|nfs-(idmapd|mountd|utils)|nfsdcld|mdmon@|mdadm-|lvm2?-|dm-event|systemd-(?!nspawn)|user(-runtime-dir)?@)/;
+  /^(rpc-|nfs-(idmapd|mountd|utils)|nfsdcld|mdmon@|mdadm-|lvm2?-|dm-event|systemd-(?!nspawn)|user-runtime-dir@)/;
 
 /** A note as it is stored, with the script or unit that it is about. */
 type Stored = Note & { readonly subject: string };
@@ -114,15 +115,16 @@ export class ToldUnits {
     return found;
   }
 
-  /** The machine has a use of its own for a known helper, and for a unit that the boot starts or another needs. */
+  /** The machine has a use of its own for a known helper, and for a unit that the boot starts or a member needs. */
   async #straysIn({ units, left }: Note): Promise<string[]> {
     const running = await straysAmong(this.#runtimeDirectory, await withParts(units));
     if (running.length === 0) return [];
     const [runs, strays] = [unitRuns(), [] as string[]];
-    for (const [unit, { names }] of await plainStates(running)) {
+    for (const [unit, { names, isSites }] of await plainStates(running)) {
       if (!unit.endsWith(".service") || left.includes(runs.get(names[0] ?? unit) ?? "")) continue;
-      const isNeeded = (await usersOf(unit)).some((user) => !running.includes(user));
-      if (isNeeded || HELPER.test(unit) || (await startersOf([unit])).length > 0) continue;
+      // Any other user may run only because of this unit, as its socket does.
+      const isNeeded = (await usersOf(unit)).some(hasOwnGuard);
+      if (isNeeded || (HELPER.test(unit) && !isSites) || (await startersOf([unit])).length > 0) continue;
       if (await isLasting(unit)) strays.push(unit);
     }
     return strays;

@@ -383,8 +383,12 @@ test("G14: a stop neither withdraws that unit, nor hides one that was not told y
 
 test("G14: so is a package's unit that cannot be enabled, unless it is a known helper", async () => {
   const units = ["vendor", "rpc-helper"];
-  for (const unit of units)
-    await machine.write(`/usr/lib/systemd/system/${unit}.service`, "[Service]\nExecStart=sleep 1000\n");
+  const needs = { vendor: "Wants=sidecar.service", "rpc-helper": "", sidecar: "Requires=vendor.service" };
+  for (const [unit, line] of Object.entries(needs))
+    await machine.write(
+      `/usr/lib/systemd/system/${unit}.service`,
+      `[Unit]\n${line}\n[Service]\nExecStart=sleep 1000\n`,
+    );
   const call = (verb: string) => `echo ${units.join(" ")} | xargs systemctl ${verb}`;
   const member = await script(`${START}; ${call("start")}`, `${STOP}; ${call("stop")}`, STATUS, "hard");
   const [driver, { name }] = [newDriver(), member.spec];
