@@ -170,8 +170,11 @@ export async function supervise(
   let stoppedBy: NodeJS.Signals | null = null;
   let grace: NodeJS.Timeout | undefined;
   let codeIfCut = 0;
+  let isFinishing = false;
   const killLeftovers = (): void => {
-    job.kill();
+    if (units.size > 0 && !isFinishing) job.finish();
+    else job.kill();
+    isFinishing = true;
     clearTimeout(grace);
     if (stoppedBy !== null && linger) codeIfCut = SIGNAL_EXIT_BASE + constants.signals[stoppedBy];
     const which = leftovers?.length ? ` (${[...new Set(leftovers)].join(", ")})` : "";

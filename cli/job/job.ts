@@ -6,6 +6,7 @@
  *   to the guard      run WORDS         in hex: the number of variables, the variables, and the command
  *                     until TIME        the answer to `now`
  *                     unit WORDS        a unit that the job's start has brought up
+ *                     finish            kill the job, and go on asking while systemd ends its part
  *   from the guard    now TIME          its clock, in milliseconds
  *                     started PID [LIMIT SLACK]
  *                     confined PID      the guard cannot leave its cgroup
@@ -74,6 +75,8 @@ export interface Job {
   /** Sends it to the command's process group, unless it is not forced and the group has got it with this process. */
   signal(signal: NodeJS.Signals, isForced: boolean): void;
   kill(): void;
+  /** Like `kill`, but an ExecStopPost= or a server's start may last for as long as the lease is renewed. */
+  finish(): void;
   /** Gives the guard a further unit, in the form of its own reports. */
   follow(report: string): void;
   /** Settles when nothing of the job is left. Rejects if its guard has failed. */
@@ -98,6 +101,7 @@ export function startJob(request: JobRequest): Job {
   const early: NodeJS.Signals[] = [];
   let send: ((signal: NodeJS.Signals, isForced: boolean) => void) | null = null;
   let orders: Duplex | undefined;
+  const order = (line: string): void => void (orders?.writable && orders.write(`${line}\n`));
   const under = (guard: ChildProcess): Promise<Outcome> =>
     attend(guard, request, killed.signal, (sender) => {
       [send, orders] = [sender, guard.stdio[ORDERS] as Duplex];
@@ -125,7 +129,8 @@ export function startJob(request: JobRequest): Job {
   return {
     signal: (signal, isForced) => void (send === null ? early.push(signal) : send(signal, isForced)),
     kill: () => killed.abort(),
-    follow: (report) => void (orders?.writable && orders.write(`unit ${report}\n`)),
+    finish: () => order("finish"),
+    follow: (report) => order(`unit ${report}`),
     ended: run(),
   };
 }

@@ -153,7 +153,7 @@ sub end_job {
     my ($has_guests, @units) = (has_containers_left() ? 1 : 0, end_units($look_at_each, $has_time));
     last if !$has_guests && !@units;
     # A unit's ExecStopPost= and a server's ExecStartPre= may run for as long as the lease is certain.
-    next if !$has_guests && $has_time;
+    if (!$has_guests && $has_time) { listen_until(0); next }
     report('survivors', @units) if ++$tries == 3;
     sleep(1) if $tries > 1;
   }
@@ -203,7 +203,7 @@ if ($guard) {
 
 close($signals);
 adopt_orphans();
-my ($input, $deadline, $is_asking, $ask_at, $is_ordered, $is_throttled, @words) = ('', 0, 0, 0, 0);
+my ($input, $deadline, $is_asking, $ask_at, $is_ordered, $is_closed, $is_throttled, @words) = ('', 0, 0, 0, 0);
 sub kill_at { return $deadline - (has_containers() || has_units() || $is_throttled ? $ENV{EARLIER} : 0) }
 sub listen_until {
   if (!$is_asking && now() >= $ask_at) { $is_asking = 1; report('now', int(now())) }
@@ -211,11 +211,12 @@ sub listen_until {
   # Ten times a second at least: this timer stands still while the machine is suspended, the deadline does not.
   return if !is_readable($orders, $wait <= 0 ? 0 : $wait > 100 ? 0.1 : $wait / 1000);
   my $length = sysread($orders, $input, 65536, length $input);
-  $is_ordered = 1 if !$length;
+  $is_ordered = $is_closed = 1 if !$length;
   while ($input =~ s/^(\w+) ?(.*)\n//) {
     my ($order, $rest) = ($1, $2);
     @words = map { pack('H*', $_) } split(/,/, $rest, -1) if $order eq 'run';
     follow_unit(split(' ', $rest)) if $order eq 'unit';
+    $is_ordered = 1 if $order eq 'finish';
     next if $order ne 'until';
     $deadline = $rest if $rest > $deadline;
     my $pause = (kill_at() - now()) / 8;
@@ -293,5 +294,5 @@ my $is_late = now() >= kill_at() && ($is_running || $code == 137);
 end_job();
 report('ended', $code, $is_late ? 1 : 0);
 # A late answer must find this end open, or its writer would drop that line unread.
-listen_until(9e15) until $is_ordered;
+listen_until(9e15) until $is_closed;
 `;

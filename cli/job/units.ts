@@ -24,7 +24,7 @@ export const DOOMED = 2;
  * the client was first seen, by systemd's clock. The calls of systemctl do not grow with the number of tasks.
  */
 const PERL_ENDING = String.raw`
-my (%of_systemd, %tasks_of, $before_answer, $is_unanswered, @cancelled);
+my (%of_systemd, %tasks_of, $before_answer, $is_unanswered, @cancelled, @only_paused);
 sub runtime_of { return $_[0] eq '--user' ? "/run/user/$>/systemd" : '/run/systemd' }
 sub run_of { return readlink(runtime_of($_[0]) . "/units/invocation:$_[1]") || '-' }
 sub ask_systemd {
@@ -38,7 +38,8 @@ my $PULLED_BY = 'WantedBy,RequiredBy,BoundBy,UpheldBy';
 sub states_of {
   my ($manager, @units) = @_;
   my $names = '-pId,Type,RemainAfterExit,ActiveState,SubState,InvocationID,Job,FragmentPath,DefaultDependencies'
-    . ',ControlGroup,MainPID,ControlPID,ActiveEnterTimestampMonotonic,ExecCondition,ExecStartPre,' . $PULLED_BY;
+    . ',ControlGroup,MainPID,ControlPID,ActiveEnterTimestampMonotonic,ExecCondition,ExecStartPre,CanStop,Restart'
+    . ",$PULLED_BY";
   my @paragraphs = split(/\n\n/, ask_systemd($manager, 'show', $names, '--', @units));
   return grep { $_->{Id} } map { +{ /^(\w+)=(.*)/mg } } @paragraphs;
 }
@@ -80,13 +81,14 @@ sub tasks_before {
   my @needed = grep { $_ ne $unit && delete $is_starting{$_} } needs_of($manager, $unit) or return;
   return grep { is_at_work($_) && !is_machines($manager, $_, $job) } states_of($manager, @needed);
 }
-sub sessions_of { return map { get("/proc/$_/cgroup") =~ m{^0::(.*/session-[^/\n]+\.scope)}m } @_ }
+# Any other scope may be a container that the task has only entered.
+sub sessions_of { return map { get("/proc/$_/cgroup") =~ m{^0::(.*/(?:session-|run-|snap\.)[^/\n]+\.scope)}m } @_ }
 # With those that su, sudo or PAMName= has taken to a login session, which may be the main process. Of a server, only
 # the command that is under way counts, because KillMode=process may have kept others from an earlier run.
 sub processes_of_units {
   my @tasks = grep { !$_->{is_server} } @_;
   my @cgroups = map { ($_->{ControlGroup} || (), sessions_of(@$_{qw(MainPID ControlPID)})) } @tasks;
-  my @commands = map { $_->{is_server} && $_->{ControlPID} || () } @_;
+  my @commands = grep { $_ } map { ($_->{ControlPID}, $_->{is_server} ? () : $_->{MainPID}) } @_;
   return processes_in([map { quotemeta } @cgroups], @commands);
 }
 # Those in the cgroups and in the sessions that the commands lead, with their descendants.
@@ -159,6 +161,10 @@ sub units_left {
   $is_unanswered = @known < keys %left;
   $of_systemd{$_} = entry_of($left{$_}) for @known;
   my @overdue = grep { !$may_clean_up || !$left{$_}{is_server} && $left{$_}{SubState} ne 'stop-post' } @known;
+  # systemd would refuse the stop of such a unit, and answer a kill with a new run.
+  my %is_stubborn = map { $_ => $left{$_}{CanStop} eq 'no' && $left{$_}{Restart} =~ /^(on-|always)/ } @overdue;
+  @only_paused = processes_of_units(@left{grep { $is_stubborn{$_} } @overdue});
+  @overdue = grep { !$is_stubborn{$_} } @overdue;
   # A server that still stops for its restart may be saving its data.
   my @due = grep { !$left{$_}{is_server} || $left{$_}{ActiveState} ne 'deactivating' || $is_cut{$_} } @overdue;
   $is_cut{$_} = 1 for @due;
