@@ -238,10 +238,19 @@ export class PairDriver {
     this.pair.apartSince = handed.splitAt;
   }
 
+  /** The peer may have fired while this machine had no daemon, and that shot may still land (R11). */
+  private countGapAsSplit({ self, timing, ownLevels }: PairFacts, now: Millis): void {
+    if (!this.deps.followsGap || ownLevels.length === 0) return;
+    this.apartAt = now;
+    this.pair.splits = { ...this.pair.splits, earlier: now + timing.ttl + reachOf(this.deps.ledger, self) };
+  }
+
   private acts(now: Millis): readonly PairAct[] {
     this.resumeSplit(now);
     const facts = this.facts(now);
+    const hadMet = this.pair.met;
     const acts = facts === null ? [] : considerPair(this.pair, facts, now);
+    if (facts !== null && this.pair.met && !hadMet) this.countGapAsSplit(facts, now);
     if (facts === null || phaseOf(this.pair, facts, now) === "off") {
       const { document } = this.deps.ledger;
       acts.push(...recallActs(this.pair, switchesOn(document) && document?.arbitration?.switchOn !== false));

@@ -61,6 +61,8 @@ export interface PairDeps extends ReplicaDeps {
   readonly proposeTask: (key: string, first: readonly Command[], now: Millis) => void;
   /** The previous process's handover, if this process inherits its eligibility (H6). */
   readonly handed: PairHandover | null;
+  /** As in `ReplicaOptions`. */
+  readonly followsGap?: boolean;
   /** Until when a shot at this node that the log has announced may be on its way (F8). */
   readonly shotDueUntil: () => Millis;
 }

@@ -94,6 +94,7 @@ export function createParts(state: ReplicaState, store: StartedStore | null, now
       propose: (commands, at) => requests.proposeOwn(commands, at),
       proposeTask: (key, first, at) => leaderTasks.proposeWithPlan(key, first, at),
       handed,
+      followsGap: options.followsGap === true,
       shotDueUntil: () => state.ownShot.dueUntil,
     },
     now,

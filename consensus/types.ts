@@ -160,6 +160,8 @@ export interface ReplicaOptions {
   readonly bootId: string;
   /** This process takes over from a running one, in a restart in place. Default: false. */
   readonly continues?: boolean;
+  /** An earlier daemon of this boot has ended without a handover. Default: false. */
+  readonly followsGap?: boolean;
   /** What that process knew about its pair (H6). */
   readonly pair?: PairHandover | null;
   /** The document that the first leader proposes. Its timing applies until a document is committed. */

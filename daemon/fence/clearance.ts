@@ -19,7 +19,7 @@ import type { NodeParts } from "../parts.ts";
 import { diskOf } from "../status/disk.ts";
 import { streamFailureOf } from "../status/peerstreams.ts";
 import type { Switching } from "./operator.ts";
-import { allOrders, HOLD_FIRE } from "./otherorders.ts";
+import { allOrders, askOrders, HOLD_FIRE } from "./otherorders.ts";
 import { inspectHere, isHeard } from "./outlets.ts";
 
 const POLL_MS = 100;
@@ -82,9 +82,9 @@ const NO_RECORD = "no majority can confirm that this key still counts";
 function whyNotAlone(switching: Switching): string | null {
   if (needsRecord(switching)) return NO_RECORD;
   const { parts, node } = switching;
-  return parts.replica.arbitration.peer !== node || canDecideAlone(parts)
-    ? null
-    : `${node} may be serving, and ${parts.self} could not take over from it`;
+  const { peer, phase, pingQuorum } = parts.replica.arbitration;
+  if (peer !== node || phase === "alone" || (canDecideAlone(parts) && pingQuorum.ok)) return null;
+  return `${node} may be serving, and ${parts.self} could not take over from it`;
 }
 
 /** Resolves with the latest start of the off order. Throws if the shot could leave a majority off. */
@@ -144,7 +144,10 @@ function whyNeeded(switching: Switching): string | null {
 /** Without records, each request is noted before it asks for the others. So of any two, one sees the other. */
 async function whyCrossing(switching: Switching): Promise<string | null> {
   const { parts, node } = switching;
-  const orders = (await allOrders(parts)).filter((each) => each.isRequested || each.mayLand);
+  const { orders: all, silent } = await askOrders(parts);
+  if (silent.length > 0)
+    return `${silent.join(" and ")} may be switching a node off too, and does not answer`;
+  const orders = all.filter((each) => each.isRequested || each.mayLand);
   const others = [...new Set(orders.map((each) => each.node))].filter((each) => each !== node);
   const isSurvivorShot = parts.replica.arbitration.peer === node && others.includes(parts.self);
   if (others.length === 0) return whyNeeded(switching);

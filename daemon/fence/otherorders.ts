@@ -1,6 +1,7 @@
 /** What the daemons tell each other of their orders to switch off, because the ledger does not show it (F3, F8). */
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import { reachOf } from "../../consensus/ledger/shots.ts";
+import type { LeaseholdError } from "../../errors.ts";
 import type { NodeParts } from "../parts.ts";
 import { readJournal } from "./journal.ts";
 import { isHeard, namesOf } from "./outlets.ts";
@@ -36,9 +37,18 @@ export async function ownOrders(parts: NodeParts): Promise<OrdersAbout[]> {
   });
 }
 
-/** Those of this node and of all that answer. A daemon of 0.5.0 refuses the question. */
-export async function allOrders(parts: NodeParts): Promise<OrdersAbout[]> {
+/** Those of this node and of all that answer. A daemon of 0.5.0 refuses the question, and does not count as `silent`. */
+export async function askOrders(parts: NodeParts): Promise<{ orders: OrdersAbout[]; silent: NodeId[] }> {
   const peers = namesOf(parts).filter((name) => name !== parts.self && isHeard(parts, name));
-  const asked = peers.map((name) => parts.calls?.ask(name, ORDERS).catch(() => []) ?? []);
-  return (await Promise.all([ownOrders(parts), ...asked])).flat() as OrdersAbout[];
+  const silent: NodeId[] = [];
+  const asked = peers.map(
+    (name) =>
+      parts.calls?.ask(name, ORDERS).catch(({ code }: LeaseholdError) => {
+        if (code === "unavailable" && isHeard(parts, name)) silent.push(name);
+        return [];
+      }) ?? [],
+  );
+  return { orders: (await Promise.all([ownOrders(parts), ...asked])).flat() as OrdersAbout[], silent };
 }
+
+export const allOrders = async (parts: NodeParts): Promise<OrdersAbout[]> => (await askOrders(parts)).orders;

@@ -213,7 +213,7 @@ test("an operator's shot that waits for its turn can be withdrawn", async (t) =>
 
 test("R11: an operator's shot that could cross the peer's needs --force", async (t) => {
   const parts = (await rack(t)).boot();
-  const arbitration = { peer: alpha, phase: "apart", eligible: { ok: true } };
+  const arbitration = { peer: alpha, phase: "apart", eligible: { ok: true }, pingQuorum: { ok: true } };
   const turnAgainst = () => ({ mine: true, at: 0, doubt: "no turn is safe" });
   Object.assign(parts.replica, { arbitration, turnAgainst });
   const clear = (force: boolean) => clearShot({ parts, node: alpha, force } as Switching, [outlet]);
@@ -231,7 +231,7 @@ test("K5: a node that may have missed a revocation takes no --force from a key",
       outlet,
     ]);
   }
-  const pair = (ok: boolean) => ({ peer: alpha, phase: "split", eligible: { ok } });
+  const pair = (ok: boolean) => ({ peer: alpha, phase: "apart", eligible: { ok }, pingQuorum: { ok } });
   const turn = { mine: true, at: 1 };
   await assert.rejects(clear(true, { peer: null }, null), /--force as root on a node/);
   for (const each of [turn, null])
@@ -252,11 +252,12 @@ test("F8: a node of a pair that could not go solo fires at its silent peer only 
   const parts = (await rack(t)).boot();
   hear(parts, () => false);
   const configurations = [{ voters: [alpha, gamma] }];
-  for (const [phase, ok, turn] of [
-    ["waiting", true, null],
-    ["apart", false, { mine: true, at: 1 }],
+  for (const [phase, ok, reaches, turn] of [
+    ["waiting", true, true, null],
+    ["apart", false, true, { mine: true, at: 1 }],
+    ["apart", true, false, { mine: true, at: 1 }],
   ] as const) {
-    const arbitration = { peer: alpha, phase, eligible: { ok } };
+    const arbitration = { peer: alpha, phase, eligible: { ok }, pingQuorum: { ok: reaches } };
     Object.assign(parts.replica, { configurations, arbitration, turnAgainst: () => turn });
     const clear = (force: boolean) => clearShot({ parts, node: alpha, force } as Switching, [outlet]);
     await assert.rejects(clear(false), /could not take over.*--force/);
@@ -326,6 +327,8 @@ test("F8: below level 4, an operator's shot is refused while another could end t
   assert.ok((await clearBeside({})) > 0);
   for (const order of [{ isRequested: true }, { mayLand: true }])
     await assert.rejects(clearBeside(order), /beta may be off or about to go off/);
+  Object.assign(parts, { calls: { ask: () => Promise.reject({ code: "unavailable" }) } });
+  await assert.rejects(clearShot({ parts, node: alpha } as Switching, [outlet]), /does not answer/);
 });
 
 test("F10: no takeover is promised by an outlet that has stayed on after a shot, and its pass stands", async (t) => {

@@ -94,6 +94,9 @@ export class Group {
     return leading[0] as Member;
   }
 
+  /** The nodes whose next daemon follows another in the same boot. */
+  readonly followGaps = new Set<NodeId>();
+
   /** `document`: that of its own file. */
   async start(name: string, document = this.document, pair: PairHandover | null = null): Promise<Member> {
     const self = nodeId(name);
@@ -117,6 +120,7 @@ export class Group {
         incarnation: incarnation(count * 2 ** 20 + ++this.#starts),
         bootId: `boot-${name}-${this.boots.get(self) ?? 0}`,
         pair,
+        followsGap: this.followGaps.has(self),
         bootstrap: document,
         planner: createPlanner(),
         seed: name.charCodeAt(0),

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeParts } from "../../daemon/parts.ts";
 import { pairNow } from "../../daemon/status/readiness.ts";
-import { Pair } from "./pair.ts";
+import { a, Pair } from "./pair.ts";
 
 /** Node b has lost its peer, and the device accepts each command without acting. */
 async function survivor() {
@@ -36,4 +36,18 @@ test("F4: status says when a node that has used up its shots fires again", async
   while (shots() < 3) await pair.live(50);
   await pair.live(200);
   assert.match(doing(), /shot at 3 times.*next shot is in (59|60)\d s/);
+});
+
+test("R11: a daemon that follows a crash holds its fire while its peer's shot could land", async () => {
+  async function shotsAfter(followsGap: boolean): Promise<string> {
+    const pair = new Pair({ bound: 5000 });
+    if (followsGap) pair.followGaps.add(a);
+    await pair.together();
+    pair.switches.set("switch-a", "dead");
+    pair.cut();
+    await pair.live(1000);
+    return pair.asked.filter((each) => each === "a: off b").join();
+  }
+  assert.equal(await shotsAfter(false), "a: off b");
+  assert.equal(await shotsAfter(true), "");
 });

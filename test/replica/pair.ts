@@ -46,6 +46,8 @@ export interface PairOptions {
   readonly groups?: readonly GroupSpec[];
   /** Levels of each node; default: one outlet of a device of its own. */
   readonly power?: (node: NodeId) => readonly (readonly Outlet[])[];
+  /** Of each device. */
+  readonly bound?: number;
   /** Default: no snapshot is ever made. */
   readonly compaction?: Compaction;
 }
@@ -56,6 +58,7 @@ const documentOf = ({
   arbitration = {},
   groups = [group("web")],
   power,
+  bound = 120,
 }: PairOptions): Partial<ClusterDocument> => ({
   nodes: [a, b].map((name) => {
     const levels = power?.(name) ?? [[{ device: `switch-${name}`, outlet: "1" }]];
@@ -67,7 +70,7 @@ const documentOf = ({
     name,
     type: "lab",
     socket: "/run/switch",
-    bound: 120,
+    bound,
     timeout: 300,
   })),
 });
