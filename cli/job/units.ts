@@ -121,7 +121,8 @@ sub awaited_of {
   return if !$awaits_end && $state->{ActiveEnterTimestampMonotonic} > $since;
   my $is_task = is_at_work($state)
     && ($state->{RemainAfterExit} eq 'no' || $state->{SubState} eq 'reload' || !is_machines($manager, $state, 0));
-  my @tasks = ($state->{Job} ? tasks_before($manager, @$state{qw(Id Job)}) : (), $is_task && !$awaits_end ? $state : ());
+  my @tasks = $state->{Job} ? tasks_before($manager, @$state{qw(Id Job)}) : ();
+  push(@tasks, $state) if $is_task && !$awaits_end;
   $_->{is_server} = $_->{Type} ne 'oneshot' || $_->{SubState} eq 'reload' for @tasks;
   return (@tasks, $awaits_end ? $state : ());
 }

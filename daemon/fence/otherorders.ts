@@ -37,7 +37,7 @@ export async function ownOrders(parts: NodeParts): Promise<OrdersAbout[]> {
   });
 }
 
-/** Those of this node and of all that answer. A daemon of 0.5.0 refuses the question, and does not count as `silent`. */
+/** Those of this node and of all that answer. A daemon of 0.5.0 refuses the question, and is not `silent`. */
 export async function askOrders(parts: NodeParts): Promise<{ orders: OrdersAbout[]; silent: NodeId[] }> {
   const peers = namesOf(parts).filter((name) => name !== parts.self && isHeard(parts, name));
   const silent: NodeId[] = [];
