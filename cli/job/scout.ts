@@ -17,7 +17,7 @@ sub tell_tasks {
       for processes_of_units(grep { $_ } values %found);
     delete $of_systemd{$key};
     %found = (%found, units_at_work());
-    my @lines = map { $found{$_}{is_server} ? "$_ $found{$_}{ControlPID}" : $_ } grep { $found{$_} } keys %found;
+    my @lines = map { $found{$_}{is_server} ? "$_ " . command_of($found{$_}) : $_ } grep { $found{$_} } keys %found;
     syswrite($to_guard, join("\t", $key, @lines) . "\n")
       if @lines || !%found && ask_systemd((split(' ', $key))[0], 'show', '-pVersion') =~ /^Version=/;
   }

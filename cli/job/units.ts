@@ -57,11 +57,11 @@ sub boot_starts {
   }
   return 0;
 }
-# A step of the system, as the check of a disk is; or a unit of the boot that stays, or that the job has not queued.
+# A step of the system, as the check of a disk is; or a unit of the boot that the job has not queued.
 sub is_machines {
   my ($manager, $state, $own_job) = @_;
   return 1 if $state->{DefaultDependencies} eq 'no' && $state->{FragmentPath} !~ m{^/etc/};
-  return ($state->{RemainAfterExit} eq 'yes' || $state->{Job} < $own_job) && boot_starts($manager, $state);
+  return $state->{Job} < $own_job && boot_starts($manager, $state);
 }
 # A server is meant to stay. Only what comes before it, such as a migration, and the command of a reload are
 # the job's work.
@@ -72,6 +72,13 @@ sub is_at_work {
   return $state->{Job} && $state->{ActiveState} !~ /^(active|reloading)$/
     && ($state->{Type} eq 'oneshot' || $prepares && $state->{SubState} !~ /^start(-post)?$/);
 }
+# A unit of the boot that stays is one too, also if it only runs a command.
+sub is_server {
+  my ($manager, $state) = @_;
+  return $state->{Type} ne 'oneshot' || $state->{SubState} eq 'reload'
+    || $state->{RemainAfterExit} eq 'yes' && boot_starts($manager, $state);
+}
+sub command_of { return $_[0]{ControlPID} || ($_[0]{Type} eq 'oneshot' ? $_[0]{MainPID} : 0) }
 # The entry by which a unit that was found is followed from now on.
 sub entry_of { return $_[0]{is_server} ? [0, '-', $_[0]{ActiveEnterTimestampMonotonic}] : [${DOOMED}, '-'] }
 # A start also waits for the tasks that it has brought up.
@@ -88,7 +95,7 @@ sub sessions_of { return map { get("/proc/$_/cgroup") =~ m{^0::(.*/(?:session-|r
 sub processes_of_units {
   my @tasks = grep { !$_->{is_server} } @_;
   my @cgroups = map { ($_->{ControlGroup} || (), sessions_of(@$_{qw(MainPID ControlPID)})) } @tasks;
-  my @commands = grep { $_ } map { ($_->{ControlPID}, $_->{is_server} ? () : $_->{MainPID}) } @_;
+  my @commands = grep { $_ } map { $_->{is_server} ? command_of($_) : @$_{qw(ControlPID MainPID)} } @_;
   return processes_in([map { quotemeta } @cgroups], @commands);
 }
 # Those in the cgroups and in the sessions that the commands lead, with their descendants.
@@ -123,7 +130,7 @@ sub awaited_of {
     && ($state->{RemainAfterExit} eq 'no' || $state->{SubState} eq 'reload' || !is_machines($manager, $state, 0));
   my @tasks = $state->{Job} ? tasks_before($manager, @$state{qw(Id Job)}) : ();
   push(@tasks, $state) if $is_task && !$awaits_end;
-  $_->{is_server} = $_->{Type} ne 'oneshot' || $_->{SubState} eq 'reload' for @tasks;
+  $_->{is_server} = is_server($manager, $_) for @tasks;
   return (@tasks, $awaits_end ? $state : ());
 }
 # Their states, by "MANAGER UNIT". It is undefined for one that runs while systemd does not answer.

@@ -130,10 +130,11 @@ for (const call of [`systemd-run --wait ${WORK}`, `systemd-run -qP -u named ${WO
   });
 
 test("G13: so does each task that its start waits for, however the call names it", async () => {
+  const remains = `[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=${WORK}`;
   const units = {
     "task.service": `[Service]\nType=oneshot\nExecStart=${WORK}`,
     "task@.service": `[Service]\nType=oneshot\nExecStart=${WORK}`,
-    "migrate.service": `[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=${WORK}`,
+    "migrate.service": remains,
     "upload.service":
       "[Unit]\nRequires=task.service\nAfter=task.service\n[Service]\nType=oneshot\nExecStart=true",
     "nightly.target": "[Unit]\nWants=task.service",
@@ -145,16 +146,17 @@ test("G13: so does each task that its start waits for, however the call names it
     "pam.service": `[Service]\nType=oneshot\nPAMName=login\nUser=root\nExecStart=sh -c '${WORK}; true'`,
     "dump.service": `[Unit]\nPartOf=dbus.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=${WORK}`,
     "shop.target": "[Unit]\nWants=shop.service\n[Install]\nWantedBy=multi-user.target",
+    "setup.service": `${remains}\n[Install]\nWantedBy=multi-user.target`,
     "shop.service": `[Service]\nExecCondition=${WORK}\nExecStart=true`,
     "spares.service": `[Service]\nType=oneshot\nKillMode=process\nExecStart=sh -c '${WORK}; true'`,
   };
   for (const [name, text] of Object.entries(units))
     await machine.write(`/etc/systemd/system/${name}`, `${text}\n`);
-  await machine.run(["systemctl", "enable", "step", "shop.target"]);
+  await machine.run(["systemctl", "enable", "step", "shop.target", "setup"]);
   const named = ["upload", "nightly.target", "weekly.target", "task@/srv", "migrate", "send", "spares"];
   for (const call of [
     ...named.map((unit) => `systemctl start ${unit}`),
-    ...["pam", "dump", "shop.target"].map((unit) => `systemctl reload-or-restart ${unit}`),
+    ...["pam", "dump", "shop.target", "setup"].map((unit) => `systemctl reload-or-restart ${unit}`),
     `systemd-run --service-type oneshot ${WORK}`,
     "systemd-run --wait systemctl start task",
     `systemd-run --wait sh -c 'setsid systemd-run --scope ${WORK}; true'`,
@@ -164,7 +166,7 @@ test("G13: so does each task that its start waits for, however the call names it
     await endJob("USR2");
     assert.equal(await works(), false, call);
   }
-  await machine.run(["systemctl", "disable", "shop.target"]);
+  await machine.run(["systemctl", "disable", "shop.target", "setup"]);
 });
 
 test("a job's unit gets an orderly stop at a signal, and the time that the rest of a job has", async () => {
