@@ -331,6 +331,19 @@ test("F8: below level 4, an operator's shot is refused while another could end t
   await assert.rejects(clearShot({ parts, node: alpha } as Switching, [outlet]), /does not answer/);
 });
 
+test("F8: at level 4, a shot from before the raise counts although it has no record", async (t) => {
+  const parts = (await rack(t)).boot();
+  hear(parts, () => true);
+  const ok = { ok: true };
+  const arbitration = { peer: alpha, phase: "together", eligible: ok, pingQuorum: ok };
+  const shotFacts = () => ({ recordOf: () => undefined });
+  Object.assign(parts.replica, { arbitration, turnAgainst: () => null, shotFacts });
+  Object.assign(parts.replica.ledger, { level: 4 });
+  Object.assign(parts, { calls: { ask: async () => [{ node: beta, mayLand: true }] } });
+  const order = { parts, node: alpha, isTest: true } as Switching;
+  await assert.rejects(clearShot(order, [outlet]), /beta may be off or about to go off/);
+});
+
 test("F10: no takeover is promised by an outlet that has stayed on after a shot, and its pass stands", async (t) => {
   const { state, pdu, boot } = await rack(t);
   const parts = boot();
