@@ -92,7 +92,6 @@ sub end_units {
     do { pause_units() } until is_readable($_[0], 0.1);
   };
   my @units = units_left($look_at, $has_time);
-  delete @is_paused{@only_paused};
   resume_units() if !$is_unanswered;
   report('cancelled', $_) for splice(@cancelled);
   return @units;

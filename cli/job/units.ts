@@ -24,12 +24,13 @@ export const DOOMED = 2;
  * the client was first seen, by systemd's clock. The calls of systemctl do not grow with the number of tasks.
  */
 const PERL_ENDING = String.raw`
-my (%of_systemd, %tasks_of, $before_answer, $is_unanswered, @cancelled, @only_paused);
+my (%of_systemd, %tasks_of, $before_answer, $is_unanswered, @cancelled);
 sub runtime_of { return $_[0] eq '--user' ? "/run/user/$>/systemd" : '/run/systemd' }
 sub run_of { return readlink(runtime_of($_[0]) . "/units/invocation:$_[1]") || '-' }
-sub ask_systemd {
+sub ask_systemd { return ask_by('systemctl', @_) }
+sub ask_by {
   local ($ENV{XDG_RUNTIME_DIR}, $/) = ("/run/user/$>", undef);
-  my @call = ('systemctl', '--no-ask-password', @_);
+  my @call = (shift, '--no-ask-password', @_);
   open(my $answer, '-|', 'sh', '-c', 'exec timeout -s KILL 10 "$@" 2>&1 </dev/null', 'sh', @call) or return '';
   $before_answer->($answer) if $before_answer;
   return <$answer> // '';
@@ -38,7 +39,7 @@ my $PULLED_BY = 'WantedBy,RequiredBy,BoundBy,UpheldBy';
 sub states_of {
   my ($manager, @units) = @_;
   my $names = '-pId,Type,RemainAfterExit,ActiveState,SubState,InvocationID,Job,FragmentPath,DefaultDependencies'
-    . ',ControlGroup,MainPID,ControlPID,ActiveEnterTimestampMonotonic,ExecCondition,ExecStartPre,CanStop,Restart'
+    . ',ControlGroup,MainPID,ControlPID,ActiveEnterTimestampMonotonic,ExecCondition,ExecStartPre,CanStop'
     . ",$PULLED_BY";
   my @paragraphs = split(/\n\n/, ask_systemd($manager, 'show', $names, '--', @units));
   return grep { $_->{Id} } map { +{ /^(\w+)=(.*)/mg } } @paragraphs;
@@ -157,6 +158,15 @@ sub order_all {
     ask_systemd($manager, @$order, '--', @units);
   }
 }
+# RefuseManualStop= yields to a conflict.
+sub stop_all {
+  my ($states, @keys) = @_;
+  order_all(['stop', '--no-block'], grep { $states->{$_}{CanStop} ne 'no' } @keys);
+  for my $key (grep { $states->{$_}{CanStop} eq 'no' } @keys) {
+    my ($manager, $unit) = split(' ', $key);
+    ask_by('systemd-run', $manager, qw(--no-block --collect -pDefaultDependencies=no), "-pConflicts=$unit", 'true');
+  }
+}
 my %is_cut;
 # Kills those that still run, and returns their names. $look_at first sees their processes, which may be clients.
 sub units_left {
@@ -169,10 +179,6 @@ sub units_left {
   $is_unanswered = @known < keys %left;
   $of_systemd{$_} = entry_of($left{$_}) for @known;
   my @overdue = grep { !$may_clean_up || !$left{$_}{is_server} && $left{$_}{SubState} ne 'stop-post' } @known;
-  # systemd would refuse the stop of such a unit, and answer a kill with a new run.
-  my %is_stubborn = map { $_ => $left{$_}{CanStop} eq 'no' && $left{$_}{Restart} =~ /^(on-|always)/ } @overdue;
-  @only_paused = processes_of_units(@left{grep { $is_stubborn{$_} } @overdue});
-  @overdue = grep { !$is_stubborn{$_} } @overdue;
   # A server that still stops for its restart may be saving its data.
   my @due = grep { !$left{$_}{is_server} || $left{$_}{ActiveState} ne 'deactivating' || $is_cut{$_} } @overdue;
   $is_cut{$_} = 1 for @due;
@@ -183,9 +189,9 @@ sub units_left {
   $look_at->(@processes) if $look_at;
   # The stop cancels a start that is queued, and rules a restart out. It would also wake a paused process.
   my %is_first = map { $_ => $may_clean_up || $left{$_}{is_server} || $left{$_}{ActiveState} eq 'inactive' } @stopped;
-  order_all(['stop', '--no-block'], grep { $is_first{$_} } @stopped);
+  stop_all(\%left, grep { $is_first{$_} } @stopped);
   kill('KILL', @processes);
-  order_all(['stop', '--no-block'], grep { !$is_first{$_} } @stopped);
+  stop_all(\%left, grep { !$is_first{$_} } @stopped);
   order_all(['kill', '--signal=KILL'], grep { !$left{$_}{is_server} } @due) if !$may_clean_up;
   order_all(['reset-failed'], @transient);
   select(undef, undef, undef, 0.02) if %left;
@@ -251,7 +257,7 @@ sub look_at_caller {
   my ($is_runner, %has) = ($program ne 'systemctl', map { $_ => 1 } @$options);
   my $awaits_end = $program eq 'run0' || $has{'--wait'} || $is_runner && grep { m'${WAITS.source}' } @$options;
   return if $has{'--scope'} || $has{'--no-block'} && !$awaits_end;
-  return if !$is_runner && $first !~ /(start|(?<!daemon-)reload|^isolate)$/ && !($first eq 'enable' && $has{'--now'});
+  return if !$is_runner && $first !~ /(start|(?<!daemon-)reload|^isolate)$/ && !($first =~ /enable$/ && $has{'--now'});
   my ($manager, $user) = ($has{'--user'} && $program ne 'run0' ? '--user' : '--system', user_of($pid) // return);
   # Root's guard must not end a unit for a user who could not.
   my $is_ours = $user == $> || !$user && !$is_runner && $manager eq '--system';
@@ -262,6 +268,8 @@ sub look_at_caller {
     return;
   }
   my $since = $called_at{"$pid " . birth_of($pid)} //= monotonic_micros();
+  # "enable" also takes the path of a unit's file.
+  s{^\.*/(.*/)?}{} for $first =~ /enable$/ ? @rest : ();
   my @named = map { /\.(service|target|mount|socket|timer|path)$/ ? $_ : "$_.service" } map { s/ /\\x20/gr } @rest;
   for my $unit ($is_runner ? unit_of_runner($pid, $manager, $awaits_end ? undef : $first) : @named) {
     my ($key, @found) = ("$manager $unit", $awaits_end ? 1 : 0, run_of($manager, $unit), $since);

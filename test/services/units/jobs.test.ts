@@ -147,6 +147,7 @@ test("G13: so does each task that its start waits for, however the call names it
     "dump.service": `[Unit]\nPartOf=dbus.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=${WORK}`,
     "shop.target": "[Unit]\nWants=shop.service\n[Install]\nWantedBy=multi-user.target",
     "setup.service": `${remains}\n[Install]\nWantedBy=multi-user.target`,
+    "firm.service": `[Unit]\nRefuseManualStop=yes\n[Service]\nType=oneshot\nRestart=on-failure\nExecStart=${WORK}`,
     "shop.service": `[Service]\nExecCondition=${WORK}\nExecStart=true`,
     "spares.service": `[Service]\nType=oneshot\nKillMode=process\nExecStart=sh -c '${WORK}; true'`,
   };
@@ -157,6 +158,8 @@ test("G13: so does each task that its start waits for, however the call names it
   for (const call of [
     ...named.map((unit) => `systemctl start ${unit}`),
     ...["pam", "dump", "shop.target", "setup"].map((unit) => `systemctl reload-or-restart ${unit}`),
+    "systemctl start firm",
+    "systemctl enable --now /etc/systemd/system/step.service",
     `systemd-run --service-type oneshot ${WORK}`,
     "systemd-run --wait systemctl start task",
     `systemd-run --wait sh -c 'setsid systemd-run --scope ${WORK}; true'`,
