@@ -26,7 +26,7 @@ interface Note {
 
 /** Tools start these on any machine, as `mount.nfs` and `mdadm` do, and none serves a group's clients by itself. */
 const HELPER =
-  /^(rpc-|nfs-(idmapd|mountd|utils)|nfsdcld|mdmon@|mdadm-|lvm2?-|dm-event|systemd-(?!nspawn)|user-runtime-dir@)/;
+  /^(rpc-|nfs-(idmapd|mountd|utils)|nfsdcld|mdmon@|mdadm-|lvm2?-|dm-event|systemd-(?!nspawn)|user(-runtime-dir)?@)/;
 
 /** A note as it is stored, with the script or unit that it is about. */
 type Stored = Note & { readonly subject: string };
