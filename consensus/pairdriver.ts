@@ -236,13 +236,14 @@ export class PairDriver {
     this.view.lastView = handed;
     this.pair.met = true;
     this.pair.apartSince = handed.splitAt;
+    this.pair.splits = { ...this.pair.splits, ...handed.splits };
   }
 
-  /** The peer may have fired while this machine had no daemon, and that shot may still land (R11). */
+  /** The peer may have fired before this process has met it, and that shot may still land (R11). */
   private countGapAsSplit({ self, timing, ownLevels }: PairFacts, now: Millis): void {
-    if (!this.deps.followsGap || ownLevels.length === 0) return;
-    this.apartAt = now;
-    this.pair.splits = { ...this.pair.splits, earlier: now + timing.ttl + reachOf(this.deps.ledger, self) };
+    const { handed, followsGap, ledger } = this.deps;
+    if (!followsGap || ownLevels.length === 0 || (handed !== null && handed.splits === undefined)) return;
+    this.pair.splits = { ...this.pair.splits, earlier: now + timing.ttl + reachOf(ledger, self) };
   }
 
   private acts(now: Millis): readonly PairAct[] {
@@ -442,7 +443,8 @@ export class PairDriver {
     const phase = phaseOf(this.pair, facts, now);
     // The peer's shot outlasts the split in which it was fired.
     const fromSplit = this.apartAt + facts.timing.ttl + reachOf(this.deps.ledger, facts.self);
-    const at = Math.max(this.deps.shotDueUntil(), phase === "together" ? fromSplit : now);
+    const { earlier } = this.pair.splits;
+    const at = Math.max(this.deps.shotDueUntil(), earlier ?? now, phase === "together" ? fromSplit : now);
     if (now < at) return { mine: false, at };
     return phase === "apart"
       ? { ...turnOf(this.pair, facts, now), doubt: whyShotsMayCross(this.pair, facts) }

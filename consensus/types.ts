@@ -160,7 +160,7 @@ export interface ReplicaOptions {
   readonly bootId: string;
   /** This process takes over from a running one, in a restart in place. Default: false. */
   readonly continues?: boolean;
-  /** An earlier daemon of this boot has ended without a handover. Default: false. */
+  /** An earlier process has run on this store, so the peer of a pair may have missed it. Default: false. */
   readonly followsGap?: boolean;
   /** What that process knew about its pair (H6). */
   readonly pair?: PairHandover | null;

@@ -8,6 +8,7 @@ import type { Heartbeat } from "../consensus/sessions/types.ts";
 import type { PairFacts } from "./pairfacts.ts";
 import { eligibleNow, type Pair, phaseOf } from "./pairstate.ts";
 import { FROZEN_MS, isPair } from "./solo.ts";
+import type { Splits } from "./splits.ts";
 
 /**
  * Every daemon that speaks this level keeps the grace of H5 until the next process has a session, and lets it hear a
@@ -26,6 +27,8 @@ export interface PairHandover {
   readonly contactAt: Millis | null;
   /** When the pair is split unless the peer is heard again. The turns count from then (R11). */
   readonly splitAt: Millis;
+  /** Only while a shot of the peer may be on its way: until when, from this split and from an earlier one (R11). */
+  readonly splits?: Pick<Splits, "current" | "earlier">;
 }
 
 /** Null unless this process could go solo, and its peer could not during the gap. */
@@ -42,7 +45,11 @@ export function handOverPair(
   // The peer may go solo on silence alone, and say so while no process listens.
   if (facts.arbitration.acceptNonTransitiveRisk) return null;
   const splitAt = pair.apartSince ?? heard.at + timing.suspectAfter;
-  return { at: now, incarnation, durableIndex, peer, heard, contactAt, splitAt };
+  const handover = { at: now, incarnation, durableIndex, peer, heard, contactAt, splitAt };
+  const { current, earlier } = pair.splits;
+  return phase === "apart" || now < (earlier ?? now)
+    ? { ...handover, splits: { current, earlier } }
+    : handover;
 }
 
 /** The store as the next process has found it. */

@@ -115,10 +115,7 @@ export const coreOptionsOf = (self: NodeId, timing: Timing): CoreOptions => ({
   maxTickLateness: 0.6 * timing.electionMin,
 });
 
-export function restoreReplica(
-  { file, bootId, inherited, hasPredecessor }: StartDeps,
-  storage: Storage,
-): Replica {
+export function restoreReplica({ file, bootId, inherited }: StartDeps, storage: Storage): Replica {
   const { contents, restored, document, configuration, incarnation } = storage;
   return createReplica(
     {
@@ -126,7 +123,7 @@ export function restoreReplica(
       incarnation,
       bootId,
       continues: inherited !== null,
-      followsGap: hasPredecessor && inherited === null,
+      followsGap: contents.entries.length > 0 || restored !== null,
       pair: inherited?.bootId === bootId ? (inherited.pair ?? null) : null,
       bootstrap: file.cluster.document,
       planner: createPlanner(),

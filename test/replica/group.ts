@@ -94,7 +94,7 @@ export class Group {
     return leading[0] as Member;
   }
 
-  /** The nodes whose next daemon follows another in the same boot. */
+  /** The nodes whose daemons say that they follow another. */
   readonly followGaps = new Set<NodeId>();
 
   /** `document`: that of its own file. */

@@ -74,3 +74,17 @@ test("H6: below level 4 nothing is handed over", async () => {
   assert.equal(pair.at("a").replica.arbitration.eligible.ok, true);
   assert.equal(pair.at("a").replica.handOverPair(pair.now), null);
 });
+
+test("R11: the next process holds its fire while a shot from an earlier split may land", async () => {
+  const pair = await together({ bound: 5000 });
+  const { replica } = pair.at("a");
+  const handed = replica.handOverPair(pair.now)!;
+  const earlier = pair.now + 3000;
+  await pair.stop("b");
+  await pair.stop("a");
+  await pair.start("a", undefined, { ...handed, splits: { current: null, earlier } });
+  await pair.live(2000);
+  assert.deepEqual(pair.asked, []);
+  assert.deepEqual(pair.at("a").replica.turnAgainst(b, pair.now), { mine: false, at: earlier });
+  assert.equal(pair.at("a").replica.handOverPair(pair.now)?.splits?.earlier, earlier);
+});
