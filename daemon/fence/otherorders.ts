@@ -31,7 +31,9 @@ export async function ownOrders(parts: NodeParts): Promise<OrdersAbout[]> {
     return {
       node,
       isRequested: fencing.requested.has(node),
-      mayLand: last?.ok === false && (last.underWay === true || isRecent),
+      // The daemon that has fired at this node may have fallen silent since.
+      mayLand:
+        node === self ? fencing.holdsFire() : last?.ok === false && (last.underWay === true || isRecent),
       ...(obeyedAt !== undefined && { obeyedAgo: parts.now() - obeyedAt }),
     };
   });

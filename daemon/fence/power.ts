@@ -87,6 +87,8 @@ export interface Power extends Wishes {
   readonly underWay: readonly string[];
   /** An operator's shot without a record may land on this machine until then, so the cluster fires none here (F8). */
   holdFire(until: Millis): Promise<void>;
+  /** Whether that time is yet to come. */
+  holdsFire(): boolean;
   /** When the last off order of this process has ended. The present time while one is under way. */
   shotAt(): Millis;
   /** Never rejects. An operator's order has a `cause`. `trouble` is empty unless a device failed. */
@@ -303,6 +305,7 @@ export function createPower(deps: PowerDeps): Power {
     deserted: new Map(),
     underWay,
     shotAt: () => (shots.underWay > 0 ? now() : shots.endedAt),
+    holdsFire: () => now() < shots.heldUntil,
     async holdFire(heldUntil) {
       await held;
       shots.heldUntil = heldUntil;

@@ -134,6 +134,7 @@ function open(
       underWay: [],
       late: new Lateness({ wallClock: Date.now }, new Findings({ document: () => null })),
       shotAt: () => 0,
+      holdsFire: () => false,
       perform: () => {},
       journal: "",
       unanswered: new Map(),

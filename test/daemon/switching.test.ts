@@ -13,6 +13,7 @@ import { watchBystanders } from "../../daemon/fence/bystanders.ts";
 import { clearShot } from "../../daemon/fence/clearance.ts";
 import { awaitLateShot } from "../../daemon/fence/lateshots.ts";
 import type { Switching } from "../../daemon/fence/operator.ts";
+import { ownOrders } from "../../daemon/fence/otherorders.ts";
 import { INSPECT, outletsNow, untriedWarnings } from "../../daemon/fence/outlets.ts";
 import { testBySwitching } from "../../daemon/fence/outlettest.ts";
 import { shareFindings } from "../../daemon/fence/peerfindings.ts";
@@ -329,6 +330,14 @@ test("F8: below level 4, an operator's shot is refused while another could end t
     await assert.rejects(clearBeside(order), /beta may be off or about to go off/);
   Object.assign(parts, { calls: { ask: () => Promise.reject({ code: "unavailable" }) } });
   await assert.rejects(clearShot({ parts, node: alpha } as Switching, [outlet]), /does not answer/);
+});
+
+test("F8: a node that was told of a shot at itself says so, because the shooter may fall silent", async (t) => {
+  const parts = (await rack(t)).boot();
+  const targets = async () => (await ownOrders(parts)).flatMap(({ node, mayLand }) => (mayLand ? node : []));
+  assert.deepEqual(await targets(), []);
+  await parts.fencing.holdFire(parts.now() + 60_000);
+  assert.deepEqual(await targets(), [parts.self]);
 });
 
 test("F8: at level 4, a shot from before the raise counts although it has no record", async (t) => {
