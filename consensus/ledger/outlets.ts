@@ -70,12 +70,8 @@ export function placed(
   node: NodeId,
   { device, outlet }: Outlet,
 ): PlacedOutlet {
-  return { node, device, outlet, place: placeOfDevice(document, device) };
-}
-
-export function placeOfDevice(document: ClusterDocument | null, device: string): string {
   const spec = document?.devices?.find(({ name }) => name === device);
-  return spec === undefined ? device : placeOf(spec);
+  return { node, device, outlet, place: spec === undefined ? device : placeOf(spec) };
 }
 
 export const recordOf = (

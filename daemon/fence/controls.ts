@@ -1,7 +1,7 @@
 /** The readings that must agree before an agent that is in no table is believed to have read "off" (R8). */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
-import { isDoubt, placeOfDevice, plainOutlet } from "../../consensus/ledger/outlets.ts";
+import { isDoubt } from "../../consensus/ledger/outlets.ts";
 import type { ClusterDocument, FenceDeviceSpec, Outlet } from "../../consensus/ledger/types.ts";
 import type { Outage } from "../../fencing/devices/agent/outages.ts";
 import { untrustedAgentOf } from "../../fencing/devices/agent.ts";
@@ -18,6 +18,8 @@ const SLACK_MS: Millis = 3000;
 /** A node of a pair has its next turn within so many. */
 const TURNS_MAX = 8;
 const AGAIN_MS: Millis = 500;
+/** As long as a pair keeps reading the outlets of a failed shot. */
+const LANDS_WITHIN_MS: Millis = 10 * 60_000;
 const ALL_OFF = "it reads the outlets of the nodes that run as off too";
 
 const reachOf = ({ bound, timeout }: FenceDeviceSpec): Millis => Math.max(bound, timeout);
@@ -55,8 +57,8 @@ export class Controls {
   /** The queries whose shot is yet to be fired. */
   readonly #prepared = new Map<string, FirstQuery>();
   readonly #landsBy = new Map<string, Millis>();
-  /** The outlets whose newest "off" was not accepted. */
-  readonly #refused = new Set<string>();
+  /** When the newest order for an outlet was accepted, if that was an "off". */
+  readonly #accepted = new Map<string, Millis>();
 
   constructor(deps: ControlsDeps, findings: Findings) {
     this.#deps = deps;
@@ -101,6 +103,7 @@ export class Controls {
   noteCommand(action: "on" | "off", outlet: Outlet): void {
     if (this.#agentOf(outlet) === null) return;
     const [key, at] = [this.#keyOf(outlet), this.#deps.now()];
+    this.#accepted.delete(key);
     if (action === "on") this.#shots.delete(key);
     else if (this.#prepared.get(key)?.isOn) this.#shots.set(key, { onAt: at });
     else this.#landsBy.set(key, at + reachOf(deviceOf(this.#deps.document(), outlet)!));
@@ -111,7 +114,7 @@ export class Controls {
   noteAnswer(action: "on" | "off", outlet: Outlet, answer: "accepted" | "refused" | "overdue"): void {
     if (action !== "off" || this.#agentOf(outlet) === null) return;
     const key = this.#keyOf(outlet);
-    for (const name of this.#namesOf(outlet)) this.#refused[answer === "accepted" ? "delete" : "add"](name);
+    if (answer === "accepted") this.#accepted.set(key, this.#deps.now());
     // An earlier shot may have been read as off already.
     if (answer === "refused" && this.#shots.get(key)?.offAt === undefined) this.#shots.delete(key);
   }
@@ -155,11 +158,11 @@ export class Controls {
       (isUntried ? await whyUntried(document, outlet) : null);
     if (objection !== null) return objection;
     // A device that is in trouble may give a state that the agent takes for "off".
-    const isRefused = this.#namesOf(outlet).some((name) => this.#refused.has(name));
-    if (shot !== undefined && !isRefused) shot.offAt ??= this.#deps.now();
+    const isOrdered = this.#followsOrder(reading);
+    if (shot !== undefined && isOrdered) shot.offAt ??= this.#deps.now();
     if (shot?.offAt !== undefined) return null;
-    if (!isRefused && !(await mayHideFailedLogin(document, outlet))) return null;
-    const doubt = isRefused
+    if (isOrdered && !(await mayHideFailedLogin(document, outlet))) return null;
+    const doubt = !isOrdered
       ? "its agent has not accepted the order"
       : "it did not read as on before the shot, and its agent may say so after a failed login";
     return `${doubt}. If ${node} is off: leasehold fence confirm ${node}`;
@@ -199,10 +202,11 @@ export class Controls {
     return untrustedAgentOf(deviceOf(this.#deps.document(), outlet));
   }
 
-  /** What counts against an outlet outlasts a change of its device's name, or of its settings. */
-  #namesOf({ device, outlet }: Outlet): string[] {
-    const place = placeOfDevice(this.#deps.document(), device);
-    return [device, place].map((name) => JSON.stringify([name, plainOutlet(outlet)]));
+  /** An order may land late. After that, it explains nothing about a node that has run since. */
+  #followsOrder({ node, outlet }: Reading): boolean {
+    const { heardAt } = this.#deps;
+    const at = this.#accepted.get(this.#keyOf(outlet));
+    return at !== undefined && (heardAt?.(node) ?? -Infinity) < at + LANDS_WITHIN_MS;
   }
 
   #keyOf(outlet: Outlet): string {

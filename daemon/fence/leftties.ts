@@ -4,7 +4,9 @@ import type { NodeId } from "../../consensus/core/types.ts";
 import { currentSession, isWitness, nodeSpecOf } from "../../consensus/ledger/query.ts";
 import { knownTies, mountsOn } from "../../consensus/ledger/ties.ts";
 import type { Command, Outlet } from "../../consensus/ledger/types.ts";
+import { untrustedAgentOf } from "../../fencing/devices/agent.ts";
 import type { NodeParts } from "../parts.ts";
+import { deviceOf } from "./liars.ts";
 import { describeOutlet, inspectHere, isHeard, namesOf } from "./outlets.ts";
 
 const LOOK_MS = 5000;
@@ -30,6 +32,8 @@ async function levelThatIsOff(parts: NodeParts, node: NodeId): Promise<readonly 
   const isTrusted = (outlet: Outlet): boolean => {
     const finding = parts.fencing.findings.of(node, outlet);
     const type = ledger.document?.devices?.find(({ name }) => name === outlet.device)?.type;
+    // An agent in no table is believed only after an order (R8).
+    if (untrustedAgentOf(deviceOf(ledger.document, outlet)) !== null) return false;
     return finding === "proven" || (finding === null && type === "lab");
   };
   for (const level of nodeSpecOf(ledger, node)?.power?.filter((each) => each.every(isTrusted)) ?? []) {

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pino } from "pino";
+import type { Controls } from "../../daemon/fence/controls.ts";
 import { ownLoginAdvice } from "../../daemon/fence/liars.ts";
 import { createPower } from "../../daemon/fence/power.ts";
 import { falsified } from "../../fencing/devices/agent/outages.ts";
@@ -71,6 +72,11 @@ async function bmcs(
   return {
     ask,
     advice: () => ownLoginAdvice(revised).join(),
+    /** The query that follows an accepted order for an outlet that was not seen on. */
+    readAfterOrder() {
+      (fencing.controls as Controls).noteAnswer("off", outletsOf(alpha)[0]!, "accepted");
+      return ask("status");
+    },
     controls: fencing.controls,
     lengthenBound() {
       revised = { ...revised, devices: revised.devices!.map((each) => ({ ...each, bound: 4000 })) };
@@ -129,6 +135,14 @@ test("R8: an outlet that was not seen to go off is no proof after a refused orde
   assert.equal((await ask("status")).askedAt, null, "after a revision");
 });
 
+test("R8: nor is one that has got no order", AS_ROOT, async (t) => {
+  const { ask, touch } = await bmcs(t, "[ $password = secret ] || exit 1");
+  touch("alpha.off");
+  assert.equal((await ask("status")).askedAt, null);
+  await ask("off");
+  assert.notEqual((await ask("status")).askedAt, null);
+});
+
 test("R8: nor is one whose device has fallen ill with the order", AS_ROOT, async (t) => {
   const sick = "[ $action != off ] || { touch $plug.sick; exit 1; }; [ ! -e $plug.sick ] || off";
   const { ask } = await bmcs(t, `[ $password = secret ] || exit 1; ${sick}`);
@@ -153,9 +167,9 @@ for (const [cause, failure] of Object.entries({
   "the trial's files": "has mnt",
 }))
   test(`R8: a wrong login that fails because of ${cause} shows nothing`, AS_ROOT, async (t) => {
-    const { ask, touch } = await bmcs(t, `${failure} || exit 1; [ ! -e $plug.rotated ] || off`);
+    const { readAfterOrder, touch } = await bmcs(t, `${failure} || exit 1; [ ! -e $plug.rotated ] || off`);
     touch("alpha.rotated");
-    assert.equal((await ask("status")).askedAt, null);
+    assert.equal((await readAfterOrder()).askedAt, null);
   });
 
 test(
@@ -163,9 +177,11 @@ test(
   AS_ROOT,
   async (t) => {
     const login = "case $password in *:true?) ;; *) exit 1;; esac; [ ! -e $plug.rotated ] || off";
-    const { ask, touch, advice } = await bmcs(t, login, { secret: '{"pw":"secret","verify":true}' });
+    const { readAfterOrder, touch, advice } = await bmcs(t, login, {
+      secret: '{"pw":"secret","verify":true}',
+    });
     touch("alpha.rotated");
-    assert.equal((await ask("status")).askedAt, null);
+    assert.equal((await readAfterOrder()).askedAt, null);
     assert.match(advice(), /bmc-alpha.*fence confirm/);
   },
 );
@@ -178,24 +194,24 @@ test("R8: each word of a secret may be the password", AS_ROOT, async (t) => {
   ] as const) {
     const login = `set -- $password; [ ${scheme} = http ] || exit 1
       [ ${password} = right ] || off`;
-    const { ask, touch } = await bmcs(t, login, { secret });
+    const { readAfterOrder, touch } = await bmcs(t, login, { secret });
     touch("alpha.off");
-    assert.equal((await ask("status")).askedAt, null, secret);
+    assert.equal((await readAfterOrder()).askedAt, null, secret);
   }
 });
 
 test("R8: a password with a blank or an equals sign gets its trial", AS_ROOT, async (t) => {
   for (const secret of ["correct horse", "k7=Qz9x", "k7:Qz,9x"]) assert.notEqual(falsified(secret), secret);
-  const { ask, touch } = await bmcs(t, "[ $password = k7=Qz9x ] || exit 1", { secret: "k7=Qz9x" });
+  const { readAfterOrder, touch } = await bmcs(t, "[ $password = k7=Qz9x ] || exit 1", { secret: "k7=Qz9x" });
   touch("alpha.off");
-  assert.notEqual((await ask("status")).askedAt, null);
+  assert.notEqual((await readAfterOrder()).askedAt, null);
 });
 
 test("R8: only the outlets that an agent reads without a network need no login", AS_ROOT, async (t) => {
   for (const relays of ["alpha beta", "beta"]) {
-    const { ask, touch } = await bmcs(t, ":", { relays });
+    const { readAfterOrder, touch } = await bmcs(t, ":", { relays });
     touch("alpha.off");
-    assert.equal((await ask("status")).askedAt !== null, relays.includes(alpha), relays);
+    assert.equal((await readAfterOrder()).askedAt !== null, relays.includes(alpha), relays);
   }
 });
 
@@ -287,6 +303,7 @@ test("R8: an unknown agent's off counts only while it reads another outlet as on
     now: () => performance.now(),
     wallClock: () => 0,
   });
+  (fencing.controls as Controls).noteAnswer("off", outletOf(alpha), "accepted");
   const query = () => fencing.power({ ...order, action: "status", outlets: [outletOf(alpha)] });
   assert.match((await query()).trouble, /reads the outlets of the nodes that run as off too/);
   writeFileSync(answers, "beta");
