@@ -172,7 +172,8 @@ export async function supervise(
   let codeIfCut = 0;
   let isFinishing = false;
   const killLeftovers = (): void => {
-    if (units.size > 0 && !isFinishing) job.finish();
+    const waits = units.size > 0 && !isFinishing;
+    if (waits) job.finish();
     else job.kill();
     isFinishing = true;
     clearTimeout(grace);
@@ -180,6 +181,7 @@ export async function supervise(
     const which = leftovers?.length ? ` (${[...new Set(leftovers)].join(", ")})` : "";
     const advice = stoppedBy === null ? "; give --linger to wait for them" : "";
     say("warning", `the processes that the command has left are killed${which}${advice}`);
+    if (waits) say("waiting", "a unit's cleanup or a server's start may go on until a further signal");
   };
   const forward = (signal: NodeJS.Signals): void => {
     // A command may take SIGHUP as the order to reload.
