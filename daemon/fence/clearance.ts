@@ -20,7 +20,7 @@ import { diskOf } from "../status/disk.ts";
 import { streamFailureOf } from "../status/peerstreams.ts";
 import type { Switching } from "./operator.ts";
 import { allOrders, askOrders, HOLD_FIRE } from "./otherorders.ts";
-import { inspectHere, isHeard } from "./outlets.ts";
+import { inspectHere, isHeard, namesOf } from "./outlets.ts";
 
 const POLL_MS = 100;
 /** An off command that could not be journalled within this time is not sent. */
@@ -168,7 +168,8 @@ async function awaitRecord(switching: Switching): Promise<Millis | string> {
     if (needsRecord(switching) && !(await catchUp(switching))) return NO_RECORD;
     const until = now() + JOURNAL_MS;
     const lasts = JOURNAL_MS + reachOf(ledger, node);
-    if (isHeard(parts, node)) await parts.calls?.ask(node, HOLD_FIRE, { lasts }).catch(() => {});
+    const told = namesOf(parts).filter((name) => isHeard(parts, name));
+    await Promise.allSettled(told.map((name) => parts.calls?.ask(name, HOLD_FIRE, { lasts, target: node })));
     return (await whyCrossing(switching)) ?? until;
   }
   const facts = replica.shotFacts();

@@ -7,7 +7,7 @@ import { readJournal } from "./journal.ts";
 import { isHeard, namesOf } from "./outlets.ts";
 
 export const ORDERS = "fence-orders";
-/** Tells a node for how long a shot may land on it. */
+/** Tells a node for how long a shot may land on its target. */
 export const HOLD_FIRE = "fence-hold-fire";
 
 export interface OrdersAbout {

@@ -87,7 +87,9 @@ export interface Power extends Wishes {
   readonly underWay: readonly string[];
   /** An operator's shot without a record may land on this machine until then, so the cluster fires none here (F8). */
   holdFire(until: Millis): Promise<void>;
-  /** Whether that time is yet to come. */
+  /** Such a shot may land on another node until then, so the cluster fires at no third one from here. */
+  holdFireBeside(target: NodeId, until: Millis): void;
+  /** Whether the time of `holdFire` is yet to come. */
   holdsFire(): boolean;
   /** When the last off order of this process has ended. The present time while one is under way. */
   shotAt(): Millis;
@@ -122,6 +124,7 @@ export function createPower(deps: PowerDeps): Power {
   );
   const underWay: string[] = [];
   const shots = { underWay: 0, endedAt: Number.NEGATIVE_INFINITY, heldUntil: Number.NEGATIVE_INFINITY };
+  const heldBeside = new Map<NodeId, Millis>();
   const held = fireHeldUntil(journal).then(
     (heldUntil) => Object.assign(shots, { heldUntil }),
     () => {},
@@ -305,6 +308,7 @@ export function createPower(deps: PowerDeps): Power {
     deserted: new Map(),
     underWay,
     shotAt: () => (shots.underWay > 0 ? now() : shots.endedAt),
+    holdFireBeside: (target, until) => void heldBeside.set(target, until),
     holdsFire: () => now() < shots.heldUntil,
     async holdFire(heldUntil) {
       await held;
@@ -316,7 +320,11 @@ export function createPower(deps: PowerDeps): Power {
     async power(order, cause) {
       const { node, action } = order;
       await Promise.all([recalled, wishes.recalled, restored, held]);
-      const isHeld = (): boolean => action === "off" && cause === undefined && now() < shots.heldUntil;
+      const holds = () => [
+        shots.heldUntil,
+        ...[...heldBeside].flatMap(([target, until]) => (target === node ? [] : until)),
+      ];
+      const isHeld = (): boolean => action === "off" && cause === undefined && now() < Math.max(...holds());
       if (isHeld()) return sleep(HELD_PAUSE_MS, { attempts: [], askedAt: null, trouble: "" });
       if (action === "on" && cause === undefined) await controls.awaitLanding(order.outlets);
       // A revision may drop a device during the queries.

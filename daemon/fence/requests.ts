@@ -83,9 +83,11 @@ export class FenceRequests {
     calls?.serve(INSPECT, (_from, outlet) => inspectForPeer(parts, outlet as Outlet));
     calls?.serve(LYING_VERSION, (_from, outlet) => lyingVersionOf(replica.ledger.document, outlet as Outlet));
     calls?.serve(JOURNAL, () => readJournal(fencing.journal, self, fencing.underWay));
-    calls?.serve(HOLD_FIRE, (_from, body) =>
-      fencing.holdFire(parts.now() + (body as { lasts: number }).lasts),
-    );
+    calls?.serve(HOLD_FIRE, (_from, body) => {
+      const { lasts, target = self } = body as { lasts: number; target?: NodeId };
+      const until = parts.now() + lasts;
+      return target === self ? fencing.holdFire(until) : fencing.holdFireBeside(target, until);
+    });
     calls?.serve(ORDERS, () => ownOrders(parts));
     calls?.serve(WITHDRAW, (_from, body) => {
       const { node, by } = body as { node: NodeId; by: string };

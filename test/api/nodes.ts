@@ -135,6 +135,7 @@ function open(
       late: new Lateness({ wallClock: Date.now }, new Findings({ document: () => null })),
       shotAt: () => 0,
       holdsFire: () => false,
+      holdFireBeside: () => {},
       perform: () => {},
       journal: "",
       unanswered: new Map(),

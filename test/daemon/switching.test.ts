@@ -340,6 +340,17 @@ test("F8: a node that was told of a shot at itself says so, because the shooter 
   assert.deepEqual(await targets(), [parts.self]);
 });
 
+test("F8: while an unrecorded shot may land on one node, the cluster fires at no other", async (t) => {
+  const { boot } = await rack(t);
+  const shotsBeside = async (target: NodeId) => {
+    const { fencing, now } = boot();
+    fencing.holdFireBeside(target, now() + 60_000);
+    return (await fencing.power(order)).attempts.length;
+  };
+  assert.equal(await shotsBeside(gamma), 0);
+  assert.notEqual(await shotsBeside(alpha), 0);
+});
+
 test("F8: at level 4, a shot from before the raise counts although it has no record", async (t) => {
   const parts = (await rack(t)).boot();
   hear(parts, () => true);
