@@ -27,11 +27,10 @@ const PERL_ENDING = String.raw`
 my (%of_systemd, %tasks_of, $before_answer, $is_unanswered, @cancelled);
 sub runtime_of { return $_[0] eq '--user' ? "/run/user/$>/systemd" : '/run/systemd' }
 sub run_of { return readlink(runtime_of($_[0]) . "/units/invocation:$_[1]") || '-' }
-sub ask_systemd { return ask_by('systemctl', @_) }
+sub ask_systemd { return ask_by('systemctl', '--no-ask-password', @_) }
 sub ask_by {
   local ($ENV{XDG_RUNTIME_DIR}, $/) = ("/run/user/$>", undef);
-  my @call = (shift, '--no-ask-password', @_);
-  open(my $answer, '-|', 'sh', '-c', 'exec timeout -s KILL 10 "$@" 2>&1 </dev/null', 'sh', @call) or return '';
+  open(my $answer, '-|', 'sh', '-c', 'exec timeout -s KILL 10 "$@" 2>&1 </dev/null', 'sh', @_) or return '';
   $before_answer->($answer) if $before_answer;
   return <$answer> // '';
 }
@@ -40,7 +39,7 @@ sub states_of {
   my ($manager, @units) = @_;
   my $names = '-pId,Type,RemainAfterExit,ActiveState,SubState,InvocationID,Job,FragmentPath,DefaultDependencies'
     . ',ControlGroup,MainPID,ControlPID,ActiveEnterTimestampMonotonic,ExecCondition,ExecStartPre,CanStop'
-    . ",$PULLED_BY";
+    . ",KillMode,$PULLED_BY";
   my @paragraphs = split(/\n\n/, ask_systemd($manager, 'show', $names, '--', @units));
   return grep { $_->{Id} } map { +{ /^(\w+)=(.*)/mg } } @paragraphs;
 }
@@ -158,13 +157,19 @@ sub order_all {
     ask_systemd($manager, @$order, '--', @units);
   }
 }
-# RefuseManualStop= yields to a conflict.
+my $conflicts;
+# RefuseManualStop= yields to a conflict. systemd-run cannot ask for one that replaces a start.
 sub stop_all {
   my ($states, @keys) = @_;
   order_all(['stop', '--no-block'], grep { $states->{$_}{CanStop} ne 'no' } @keys);
   for my $key (grep { $states->{$_}{CanStop} eq 'no' } @keys) {
     my ($manager, $unit) = split(' ', $key);
-    ask_by('systemd-run', $manager, qw(--no-block --collect -pDefaultDependencies=no), "-pConflicts=$unit", 'true');
+    my @method = qw(org.freedesktop.systemd1 /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager);
+    my @call = ('StartTransientUnit', 'ssa(sv)a(sa(sv))', "job-guard-$$-" . ++$conflicts . '.service', 'replace');
+    my @settings = (3, qw(DefaultDependencies b 0 ExecStart a(sasb) 1 /bin/true 1 true 0 Conflicts as 1), $unit, 0);
+    next if ask_by('busctl', $manager, 'call', '--', @method, @call, @settings) =~ /^o /;
+    # There may be no bus.
+    ask_by('systemd-run', $manager, qw(--no-ask-password --no-block -G), "-pConflicts=$unit", 'true');
   }
 }
 my %is_cut;
@@ -185,10 +190,14 @@ sub units_left {
   delete @of_systemd{grep { !$is_cut{$_} } @overdue};
   my @stopped = grep { $left{$_}{SubState} ne 'reload' } @overdue;
   push(@cancelled, map { $left{$_}{is_server} ? (split)[1] : () } @stopped);
+  my %is_first = map { $_ => $may_clean_up || $left{$_}{is_server} || $left{$_}{ActiveState} eq 'inactive' } @stopped;
+  # The stop of such a server spares nothing, and its own kill would come too late.
+  for my $key (grep { $is_cut{$_} && $left{$_}{KillMode} =~ /^(control-group|mixed)$/ } @stopped) {
+    ($left{$key}{is_server}, $of_systemd{$key}) = (0, [${DOOMED}, '-']);
+  }
   my @processes = processes_of_units(@left{@due});
   $look_at->(@processes) if $look_at;
   # The stop cancels a start that is queued, and rules a restart out. It would also wake a paused process.
-  my %is_first = map { $_ => $may_clean_up || $left{$_}{is_server} || $left{$_}{ActiveState} eq 'inactive' } @stopped;
   stop_all(\%left, grep { $is_first{$_} } @stopped);
   kill('KILL', @processes);
   stop_all(\%left, grep { !$is_first{$_} } @stopped);

@@ -124,7 +124,8 @@ for (const call of [`systemd-run --wait ${WORK}`, `systemd-run -qP -u named ${WO
       await until(`the work's end after ${signal}`, async () => !(await works()));
     }
     await startJob(`exec ${call}`);
-    await machine.run(["pkill", "-KILL", "-n", "-x", "job-guard"]);
+    const relay = "pgrep -x job-guard -P $(systemctl show -PMainPID waiter)";
+    await machine.run(["sh", "-c", `pkill -KILL -P $(${relay})`]);
     await until("the work's end after a kill of the guard", async () => !(await works()));
     await until("the end of its unit", async () => !(await has("/run/systemd/transient/waiter.service")));
   });
@@ -148,6 +149,8 @@ test("G13: so does each task that its start waits for, however the call names it
     "shop.target": "[Unit]\nWants=shop.service\n[Install]\nWantedBy=multi-user.target",
     "setup.service": `${remains}\n[Install]\nWantedBy=multi-user.target`,
     "firm.service": `[Unit]\nRefuseManualStop=yes\n[Service]\nType=oneshot\nRestart=on-failure\nExecStart=${WORK}`,
+    "firmer.service": `[Unit]\nRefuseManualStop=yes\n[Service]\nRestart=always\nExecStartPre=${WORK}\nExecStart=true`,
+    "worker.service": `[Service]\nExecStartPre=sh -c 'trap "" TERM; setsid -f ${WORK}; sleep 99'\nExecStart=true`,
     "shop.service": `[Service]\nExecCondition=${WORK}\nExecStart=true`,
     "spares.service": `[Service]\nType=oneshot\nKillMode=process\nExecStart=sh -c '${WORK}; true'`,
   };
@@ -158,7 +161,7 @@ test("G13: so does each task that its start waits for, however the call names it
   for (const call of [
     ...named.map((unit) => `systemctl start ${unit}`),
     ...["pam", "dump", "shop.target", "setup"].map((unit) => `systemctl reload-or-restart ${unit}`),
-    "systemctl start firm",
+    ...["firm", "firmer", "worker"].map((unit) => `systemctl start ${unit}`),
     "systemctl enable --now /etc/systemd/system/step.service",
     `systemd-run --service-type oneshot ${WORK}`,
     "systemd-run --wait systemctl start task",
