@@ -12,6 +12,7 @@ import { hasSystemd } from "../systemctl.ts";
 import { attempt } from "../tags.ts";
 import { plainStates, type UnitState } from "../unit.ts";
 import { unitRuns } from "./begununits.ts";
+import { ask } from "./engines.ts";
 import { usersOf } from "./requests.ts";
 import { isLasting, startedUnitsIn, straysAmong } from "./startedunits.ts";
 import { startersOf, withParts } from "./wrappedunits.ts";
@@ -26,7 +27,7 @@ interface Note {
 
 /** Tools start these on any machine, as `mount.nfs` and `mdadm` do, and none serves a group's clients by itself. */
 const HELPER =
-  /^(rpc-|nfs-(idmapd|mountd|utils)|nfsdcld|mdmon@|mdadm-|lvm2?-|dm-event|systemd-(?!nspawn)|user(-runtime-dir)?@)/;
+  /^(rpc-|nfs-(idmapd|mountd|utils)|nfsdcld|mdmon@|mdadm-|lvm2?-|dm-event|systemd-(?!nspawn)|user-runtime-dir@)/;
 
 /** A note as it is stored, with the script or unit that it is about. */
 type Stored = Note & { readonly subject: string };
@@ -34,6 +35,13 @@ type Stored = Note & { readonly subject: string };
 const NO_NOTE: Note = { units: [], left: [] };
 
 const subjectOf = (member: Member): string => ("unit" in member ? member.unit : member.subject);
+
+/** Whether the unit is a user's manager that logind starts at boot. Any other may be the service itself. */
+async function lingers(unit: string): Promise<boolean> {
+  const uid = /^user@(\d+)\.service$/.exec(unit)?.[1];
+  const [name] = uid === undefined ? [] : (await ask("getent", ["passwd", uid]).catch(() => "")).split(":");
+  return !!name && existsSync(join("/var/lib/systemd/linger", name));
+}
 
 export class ToldUnits {
   readonly #runtimeDirectory: string;
@@ -125,7 +133,7 @@ export class ToldUnits {
       // Any other user may run only because of this unit, as its socket does.
       const isNeeded = (await usersOf(unit)).some(hasOwnGuard);
       if (isNeeded || (HELPER.test(unit) && !isSites) || (await startersOf([unit])).length > 0) continue;
-      if (await isLasting(unit)) strays.push(unit);
+      if (!(await lingers(unit)) && (await isLasting(unit))) strays.push(unit);
     }
     return strays;
   }

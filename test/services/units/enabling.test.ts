@@ -402,6 +402,24 @@ test("G14: so is a package's unit that cannot be enabled, unless it is a known h
   await machine.run(["sh", "-c", `rm ${WANTS}/vendor.service; systemctl stop ${units.join(" ")}`]);
 });
 
+test("G14: so is a user's manager, unless it lingers", async (t) => {
+  await machine.run(["sh", "-c", "id -u 4711 || useradd -u 4711 lingerer"]);
+  if ((await machine.tryRun(["systemctl", "start", "user@4711"])).status !== 0)
+    return t.skip("no user manager");
+  const call = (verb: string) => `echo user@4711 | xargs systemctl ${verb}`;
+  const member = await script(`${START}; ${call("start")}`, `${STOP}; ${call("stop")}`, STATUS, "hard");
+  const [driver, { name }] = [newDriver(), member.spec];
+  await machine.run(["systemctl", "stop", "user@4711"]);
+  await driver.ask("start", member);
+  await until("the holder's word", async () => (await driver.ask("tell")).value === 1);
+  await driver.ask("stop", { name });
+  await machine.run(["systemctl", "start", "user@4711"]);
+  assert.deepEqual((await driver.ask("told-strays", { name })).value, ["user@4711.service"]);
+  await machine.run(["install", "-D", "/dev/null", "/var/lib/systemd/linger/lingerer"]);
+  assert.deepEqual((await driver.ask("told-strays", { name })).value, []);
+  await machine.run(["sh", "-c", "rm /var/lib/systemd/linger/lingerer; systemctl stop user@4711"]);
+});
+
 test("G14: the run of a unit that a member has left behind does not keep that member from starting", async () => {
   await install("helper");
   await machine.write(
