@@ -165,6 +165,9 @@ export class Replica {
   shotFacts(): ReturnType<ShotDriver["shotFacts"]> {
     return this.shotDriver.shotFacts();
   }
+  get mayBeShotUntil(): Millis {
+    return this.shotDriver.mayBeShotUntil;
+  }
   /** No write becomes durable from now on (H1). */
   leaveStore(): void {
     this.pairDriver.hasLeftStore = true;

@@ -171,6 +171,12 @@ export class ShotDriver {
     });
   }
 
+  /** Without records, the cluster may have fired at this node while it had no session (F8). */
+  get mayBeShotUntil(): Millis {
+    const { ledger, session } = this.state;
+    return this.renewed.at + (ledger.ended.has(session.node) ? reachOf(ledger, session.node) : 0);
+  }
+
   shotFacts(): ShotFacts {
     const { ledger, session } = this.state;
     return {
@@ -188,12 +194,7 @@ export class ShotDriver {
       self: session.node,
       validUntil: this.ownSession.confirmedUntil,
       targets: this.claimed.filter(({ node }) => !this.isReturning(node, now)),
-      ...(ledger.level >= SHOTS_FROM
-        ? { shots: this.shotFacts() }
-        : {
-            holdsFireUntil:
-              this.renewed.at + (ledger.ended.has(session.node) ? reachOf(ledger, session.node) : 0),
-          }),
+      ...(ledger.level >= SHOTS_FROM ? { shots: this.shotFacts() } : { holdsFireUntil: this.mayBeShotUntil }),
       missed: this.missed(now),
       heard: () => this.heard(now),
       bystandersOf: (node) => this.bystandersOf(node, now),

@@ -148,7 +148,14 @@ async function whyCrossing(switching: Switching): Promise<string | null> {
   if (silent.length > 0)
     return `${silent.join(" and ")} may be switching a node off too, and does not answer`;
   const orders = all.filter((each) => each.isRequested || each.mayLand);
-  const others = [...new Set(orders.map((each) => each.node))].filter((each) => each !== node);
+  // Such a node may not know yet that the cluster has had cause to fire at it.
+  const { ledger } = parts.replica;
+  const returning = [...ledger.ended.keys()].filter(
+    (name) => name !== parts.self && currentSession(ledger, name) === null,
+  );
+  const others = [...new Set([...orders.map((each) => each.node), ...returning])].filter(
+    (each) => each !== node,
+  );
   const isSurvivorShot = parts.replica.arbitration.peer === node && others.includes(parts.self);
   if (others.length === 0) return whyNeeded(switching);
   return isSurvivorShot || !canSpare(switching, others) ? describeInTheWay(node, others) : null;

@@ -1,6 +1,6 @@
 /** What the daemons tell each other of their orders to switch off, because the ledger does not show it (F3, F8). */
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
-import { reachOf } from "../../consensus/ledger/shots.ts";
+import { reachOf, SHOTS_FROM } from "../../consensus/ledger/shots.ts";
 import type { LeaseholdError } from "../../errors.ts";
 import type { NodeParts } from "../parts.ts";
 import { readJournal } from "./journal.ts";
@@ -23,6 +23,10 @@ export interface OrdersAbout {
 export async function ownOrders(parts: NodeParts): Promise<OrdersAbout[]> {
   const { fencing, replica, self } = parts;
   const records = await readJournal(fencing.journal, self, fencing.underWay).catch(() => []);
+  const { ledger, arbitration } = replica;
+  // A pair has rules of its own for that (R11).
+  const isUnrecorded = ledger.level < SHOTS_FROM && arbitration?.peer === null;
+  const isTarget = fencing.holdsFire() || (isUnrecorded && parts.now() < replica.mayBeShotUntil);
   return namesOf(parts).map((node) => {
     const last = records.findLast((each) => each.node === node && each.action === "off");
     // The journal spans boots, so it has the wall clock (T1).
@@ -32,8 +36,7 @@ export async function ownOrders(parts: NodeParts): Promise<OrdersAbout[]> {
       node,
       isRequested: fencing.requested.has(node),
       // The daemon that has fired at this node may have fallen silent since.
-      mayLand:
-        node === self ? fencing.holdsFire() : last?.ok === false && (last.underWay === true || isRecent),
+      mayLand: node === self ? isTarget : last?.ok === false && (last.underWay === true || isRecent),
       ...(obeyedAt !== undefined && { obeyedAgo: parts.now() - obeyedAt }),
     };
   });

@@ -336,6 +336,9 @@ test("F8: a node that was told of a shot at itself says so, because the shooter 
   const parts = (await rack(t)).boot();
   const targets = async () => (await ownOrders(parts)).flatMap(({ node, mayLand }) => (mayLand ? node : []));
   assert.deepEqual(await targets(), []);
+  Object.assign(parts.replica, { arbitration: { peer: null }, mayBeShotUntil: parts.now() + 60_000 });
+  assert.deepEqual(await targets(), [parts.self], "after the end of its session");
+  Object.assign(parts.replica, { mayBeShotUntil: 0 });
   await parts.fencing.holdFire(parts.now() + 60_000);
   assert.deepEqual(await targets(), [parts.self]);
 });
