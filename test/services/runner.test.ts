@@ -342,6 +342,8 @@ test("without cgroup.kill, processes in a service's child cgroups also end at th
 
 test("without its guard the service of a killed daemon would live on, so the tests above are not blind", async () => {
   const { child } = await startDriver(1000);
+  // On a busy machine, the deadline may pass before the guard is killed.
+  for (const pid of processesIn(guards)) process.kill(pid, "SIGSTOP");
   child.kill("SIGSTOP"); // so that it does not notice
   await stopped(child.pid!);
   for (const pid of processesIn(guards)) process.kill(pid, "SIGKILL");
