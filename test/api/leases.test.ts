@@ -259,8 +259,9 @@ test("when one node goes away the lease goes on through another", async () => {
       };
     }
   });
+  const lost = once(lease.signal, "abort");
   await served[0]!.api.close();
-  await other;
+  await Promise.race([other, lost]);
   assert.ok(lease.held);
   await lease.release();
 });
