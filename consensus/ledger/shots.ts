@@ -49,7 +49,11 @@ export function reachOf(ledger: Ledger, node: NodeId): Millis {
 }
 
 /** The voters whose records forbid that `by` fires at `target` now. Empty if it may. */
-export function shotsInTheWay({ document, shots }: Ledger, by: NodeId, target: NodeId): NodeId[] {
+export function shotsInTheWay(
+  { document, shots }: Pick<Ledger, "document"> & { readonly shots: Pick<Set<NodeId>, "has"> },
+  by: NodeId,
+  target: NodeId,
+): NodeId[] {
   const voters = (document?.nodes ?? []).filter(({ voter }) => voter).map(({ name }) => name);
   if (!voters.includes(target)) return [];
   const others = voters.filter((name) => name !== target && shots.has(name));

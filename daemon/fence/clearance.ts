@@ -19,8 +19,9 @@ import type { NodeParts } from "../parts.ts";
 import { diskOf } from "../status/disk.ts";
 import { streamFailureOf } from "../status/peerstreams.ts";
 import type { Switching } from "./operator.ts";
-import { allOrders, askOrders, HOLD_FIRE } from "./otherorders.ts";
+import { allOrders, askOrders } from "./otherorders.ts";
 import { inspectHere, isHeard, namesOf } from "./outlets.ts";
+import { HOLD_FIRE } from "./unrecorded.ts";
 
 const POLL_MS = 100;
 /** An off command that could not be journalled within this time is not sent. */

@@ -49,8 +49,9 @@ interface Line {
   readonly failures?: readonly OutletRecord[];
   /** Nor is one with the shots that may have been late. */
   readonly slowShots?: readonly SlowShot[];
-  /** Until when a shot may land on this machine, by the clock of that `boot` (F8). */
+  /** Until when a shot may land on `heldFor`, or else on this machine, by the clock of that `boot` (F8). */
   readonly heldUntil?: number;
+  readonly heldFor?: string;
 }
 
 const TAIL_BYTES = 256 * 1024;
@@ -127,9 +128,12 @@ export const unrecordedFailures = async (path: string): Promise<readonly OutletR
 export const slowShotsIn = async (path: string): Promise<readonly SlowShot[]> =>
   (await linesOf(path)).findLast(({ slowShots }) => slowShots)?.slowShots ?? [];
 
-export const fireHeldUntil = async (path: string): Promise<number> =>
-  (await linesOf(path)).findLast(({ heldUntil, boot }) => heldUntil !== undefined && boot === bootId())
-    ?.heldUntil ?? Number.NEGATIVE_INFINITY;
+export const notedShots = async (
+  path: string,
+): Promise<{ heldFor: string | undefined; heldUntil: number }[]> =>
+  (await linesOf(path)).flatMap(({ heldFor, heldUntil, boot }) =>
+    heldUntil !== undefined && boot === bootId() ? { heldFor, heldUntil } : [],
+  );
 
 export interface CutSupplies {
   readonly node: string;

@@ -7,8 +7,6 @@ import { readJournal } from "./journal.ts";
 import { isHeard, namesOf } from "./outlets.ts";
 
 export const ORDERS = "fence-orders";
-/** Tells a node for how long a shot may land on its target. */
-export const HOLD_FIRE = "fence-hold-fire";
 
 export interface OrdersAbout {
   readonly node: NodeId;
@@ -26,7 +24,8 @@ export async function ownOrders(parts: NodeParts): Promise<OrdersAbout[]> {
   const { ledger, arbitration } = replica;
   // A pair has rules of its own for that (R11).
   const isUnrecorded = ledger.level < SHOTS_FROM && arbitration?.peer === null;
-  const isTarget = fencing.holdsFire() || (isUnrecorded && parts.now() < replica.mayBeShotUntil);
+  const isTarget =
+    fencing.unrecorded.mayLandOn(self) || (isUnrecorded && parts.now() < replica.mayBeShotUntil);
   return namesOf(parts).map((node) => {
     const last = records.findLast((each) => each.node === node && each.action === "off");
     // The journal spans boots, so it has the wall clock (T1).

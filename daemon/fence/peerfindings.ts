@@ -43,6 +43,7 @@ export function shareFindings(parts: NodeParts): () => Promise<void> {
     findings.endFailures(outlets);
   };
   return async () => {
+    parts.fencing.unrecorded.watchLevel();
     for (const name of namesOf(parts)) if (!isHeard(parts, name)) findings.inheritFrom(name);
     if (parts.replica.ledger.level < SHOTS_FROM && calls.isAllowed)
       await withPeers((peer) =>

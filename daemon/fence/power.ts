@@ -19,12 +19,13 @@ import type { FenceDevice } from "../../fencing/port.ts";
 import { bootId } from "../../services/agents/storage/kernelfiles.ts";
 import { Controls, LATE_MS } from "./controls.ts";
 import { Findings, type FindingsDeps } from "./findings.ts";
-import { fireHeldUntil, keyOfOrder, readingsOff, slowShotsIn, unrecordedFailures } from "./journal.ts";
+import { keyOfOrder, readingsOff, slowShotsIn, unrecordedFailures } from "./journal.ts";
 import { Lateness, type ShotWatch } from "./lateness.ts";
 import { describeUnread, describeUnrecorded, Readings } from "./readings.ts";
+import { type UnrecordedDeps, UnrecordedShots } from "./unrecorded.ts";
 import { keepWishes, type Wishes } from "./wishes.ts";
 
-export interface PowerDeps extends FindingsDeps {
+export interface PowerDeps extends FindingsDeps, Pick<UnrecordedDeps, "calls"> {
   /** The file in which every shot is written down, and synced, before it is fired. */
   readonly journal: string;
   readonly log: Logger;
@@ -85,12 +86,7 @@ export interface Power extends Wishes {
   readonly deserted: Map<NodeId, () => boolean>;
   /** The orders that this process is carrying out, each as its `keyOfOrder`. */
   readonly underWay: readonly string[];
-  /** An operator's shot without a record may land on this machine until then, so the cluster fires none here (F8). */
-  holdFire(until: Millis): Promise<void>;
-  /** Such a shot may land on another node until then, so the cluster fires at no third one from here. */
-  holdFireBeside(target: NodeId, until: Millis): void;
-  /** Whether the time of `holdFire` is yet to come. */
-  holdsFire(): boolean;
+  readonly unrecorded: UnrecordedShots;
   /** When the last off order of this process has ended. The present time while one is under way. */
   shotAt(): Millis;
   /** Never rejects. An operator's order has a `cause`. `trouble` is empty unless a device failed. */
@@ -123,12 +119,8 @@ export function createPower(deps: PowerDeps): Power {
     (error) => log.warn(`the journal of shots cannot be read: ${messageOf(error)}`),
   );
   const underWay: string[] = [];
-  const shots = { underWay: 0, endedAt: Number.NEGATIVE_INFINITY, heldUntil: Number.NEGATIVE_INFINITY };
-  const heldBeside = new Map<NodeId, Millis>();
-  const held = fireHeldUntil(journal).then(
-    (heldUntil) => Object.assign(shots, { heldUntil }),
-    () => {},
-  );
+  const shots = { underWay: 0, endedAt: Number.NEGATIVE_INFINITY };
+  const unrecorded = new UnrecordedShots(deps, (note) => write(deps, { action: "status", ...note }));
   const { keepOff, isKeptOff, ...wishes } = keepWishes(deps, (line) => write(deps, line));
   const staysOff = (node: NodeId): boolean => {
     const ledger = deps.ledger?.();
@@ -308,24 +300,16 @@ export function createPower(deps: PowerDeps): Power {
     deserted: new Map(),
     underWay,
     shotAt: () => (shots.underWay > 0 ? now() : shots.endedAt),
-    holdFireBeside: (target, until) => void heldBeside.set(target, until),
-    holdsFire: () => now() < shots.heldUntil,
-    async holdFire(heldUntil) {
-      await held;
-      shots.heldUntil = heldUntil;
-      await write(deps, { action: "status", heldUntil });
-    },
+    unrecorded,
     isKeptOff,
     keepOff,
     async power(order, cause) {
       const { node, action } = order;
-      await Promise.all([recalled, wishes.recalled, restored, held]);
-      const holds = () => [
-        shots.heldUntil,
-        ...[...heldBeside].flatMap(([target, until]) => (target === node ? [] : until)),
-      ];
-      const isHeld = (): boolean => action === "off" && cause === undefined && now() < Math.max(...holds());
-      if (isHeld()) return sleep(HELD_PAUSE_MS, { attempts: [], askedAt: null, trouble: "" });
+      await Promise.all([recalled, wishes.recalled, restored]);
+      const isClustersShot = action === "off" && cause === undefined;
+      const cleared = isClustersShot ? await unrecorded.clear(node) : order.until;
+      if (cleared === null) return sleep(HELD_PAUSE_MS, { attempts: [], askedAt: null, trouble: "" });
+      const until = Math.min(order.until, cleared);
       if (action === "on" && cause === undefined) await controls.awaitLanding(order.outlets);
       // A revision may drop a device during the queries.
       const targets = () => order.outlets.filter((each) => action === "off" && device(each.device) !== null);
@@ -333,7 +317,8 @@ export function createPower(deps: PowerDeps): Power {
       const isBarred = cause === undefined && targets().some((outlet) => readings.lacks(node, outlet));
       if (action === "off" && !isBarred) {
         await Promise.all(targets().map((outlet) => controls.prepare(node, outlet, device(outlet.device)!)));
-        if (now() > order.until || isHeld()) return { attempts: [], askedAt: null, trouble: "" };
+        if (now() > until || (isClustersShot && unrecorded.forbids(node)))
+          return { attempts: [], askedAt: null, trouble: "" };
       }
       noteIfRanOn(node);
       // The earlier readings are on record, and may be of settings that were corrected for this test.
@@ -410,7 +395,7 @@ export function createPower(deps: PowerDeps): Power {
           },
         },
         // Queries need no window, and the next level must not wait for another.
-        { ...order, outlets, ...(isBarred && { until: Number.MAX_SAFE_INTEGER }) },
+        { ...order, outlets, until: isBarred ? Number.MAX_SAFE_INTEGER : until },
       );
       underWay.splice(underWay.indexOf(key), 1);
       if (action === "off") [shots.underWay, shots.endedAt] = [shots.underWay - 1, now()];

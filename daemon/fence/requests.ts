@@ -16,7 +16,7 @@ import { readJournal } from "./journal.ts";
 import { awaitRecordedShot, watchSecondShot } from "./lateshots.ts";
 import { LYING_VERSION, lyingVersionOf } from "./liars.ts";
 import type { Switching } from "./operator.ts";
-import { HOLD_FIRE, ORDERS, ownOrders } from "./otherorders.ts";
+import { ORDERS, ownOrders } from "./otherorders.ts";
 import { INSPECT, inspectForPeer, isHeard, namesOf } from "./outlets.ts";
 import { testByReading, testBySwitching } from "./outlettest.ts";
 import {
@@ -29,6 +29,7 @@ import {
   switchOn,
   watchLaterOrders,
 } from "./switching.ts";
+import { HOLD_FIRE, type NotedShot } from "./unrecorded.ts";
 
 const JOURNAL = "fence-journal";
 const WITHDRAW = "fence-withdraw";
@@ -83,11 +84,7 @@ export class FenceRequests {
     calls?.serve(INSPECT, (_from, outlet) => inspectForPeer(parts, outlet as Outlet));
     calls?.serve(LYING_VERSION, (_from, outlet) => lyingVersionOf(replica.ledger.document, outlet as Outlet));
     calls?.serve(JOURNAL, () => readJournal(fencing.journal, self, fencing.underWay));
-    calls?.serve(HOLD_FIRE, (_from, body) => {
-      const { lasts, target = self } = body as { lasts: number; target?: NodeId };
-      const until = parts.now() + lasts;
-      return target === self ? fencing.holdFire(until) : fencing.holdFireBeside(target, until);
-    });
+    calls?.serve(HOLD_FIRE, (_from, shot) => fencing.unrecorded.note(shot as NotedShot));
     calls?.serve(ORDERS, () => ownOrders(parts));
     calls?.serve(WITHDRAW, (_from, body) => {
       const { node, by } = body as { node: NodeId; by: string };

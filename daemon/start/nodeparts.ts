@@ -90,6 +90,7 @@ export function nodeParts(deps: StartDeps, opened: Opened): NodeParts {
       commit: (commands) => new Promise((resolve) => loop.propose(commands, ({ ok }) => resolve(ok))),
       incarnationOf: (node) => heardOf(replica.liveness, node)?.newest.incarnation,
       self: file.node,
+      calls: transports.calls,
       bootOf: (node) => heardOf(replica.liveness, node)?.newest.bootId,
       heardAt: (node) => heardOf(replica.liveness, node)?.receivedAt,
       journal: join(file.data, "fencing.jsonl"),

@@ -11,6 +11,7 @@ import { createReplica } from "../../consensus/replica.ts";
 import { Findings } from "../../daemon/fence/findings.ts";
 import { Lateness } from "../../daemon/fence/lateness.ts";
 import { Readings } from "../../daemon/fence/readings.ts";
+import { UnrecordedShots } from "../../daemon/fence/unrecorded.ts";
 import { EventLoop } from "../../daemon/loop.ts";
 import { Deferred } from "../../daemon/operations/deferred.ts";
 import type { NodeParts } from "../../daemon/parts.ts";
@@ -134,8 +135,7 @@ function open(
       underWay: [],
       late: new Lateness({ wallClock: Date.now }, new Findings({ document: () => null })),
       shotAt: () => 0,
-      holdsFire: () => false,
-      holdFireBeside: () => {},
+      unrecorded: new UnrecordedShots({ journal: "", now }, async () => {}),
       perform: () => {},
       journal: "",
       unanswered: new Map(),
@@ -143,7 +143,6 @@ function open(
       findings: new Findings({ document: () => null }),
       controls: { noteOff: () => {}, noteCommand: () => {}, awaitLanding: async () => {} },
       obeyedAt: new Map(),
-      async holdFire() {},
       deserted: new Map(),
       keepOff: async () => {},
       isKeptOff: () => false,

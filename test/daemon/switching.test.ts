@@ -339,19 +339,8 @@ test("F8: a node that was told of a shot at itself says so, because the shooter 
   Object.assign(parts.replica, { arbitration: { peer: null }, mayBeShotUntil: parts.now() + 60_000 });
   assert.deepEqual(await targets(), [parts.self], "after the end of its session");
   Object.assign(parts.replica, { mayBeShotUntil: 0 });
-  await parts.fencing.holdFire(parts.now() + 60_000);
+  await parts.fencing.unrecorded.note({ target: parts.self, lasts: 60_000 });
   assert.deepEqual(await targets(), [parts.self]);
-});
-
-test("F8: while an unrecorded shot may land on one node, the cluster fires at no other", async (t) => {
-  const { boot } = await rack(t);
-  const shotsBeside = async (target: NodeId) => {
-    const { fencing, now } = boot();
-    fencing.holdFireBeside(target, now() + 60_000);
-    return (await fencing.power(order)).attempts.length;
-  };
-  assert.equal(await shotsBeside(gamma), 0);
-  assert.notEqual(await shotsBeside(alpha), 0);
 });
 
 test("F8: at level 4, a shot from before the raise counts although it has no record", async (t) => {
@@ -512,14 +501,4 @@ test("F3: with known outlets, the cluster's proof about a bystander excuses it",
   ledger.shots.set(alpha, {} as never);
   ledger.stops.push({ node: alpha, kind: "fenced", index: ledger.applied + 1 } as never);
   assert.deepEqual(await silenced(0), []);
-});
-
-test("F8: a node that is told of a shot at it holds the cluster's fire, also after a restart", async (t) => {
-  const { state, boot } = await rack(t);
-  const { fencing, now } = boot();
-  for (const lasts of [60_000, 0]) {
-    await fencing.holdFire(now() + lasts);
-    for (const daemon of [fencing, boot().fencing]) await daemon.power(order);
-    assert.equal(state.isOn, lasts > 0);
-  }
 });

@@ -1,0 +1,83 @@
+/** Shots below level 4, which the voters note because the ledger cannot record them (F8). */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { nodeId } from "../../consensus/core/types.ts";
+import { createLedger } from "../../consensus/ledger/apply.ts";
+import { type NotedShot, UnrecordedShots } from "../../daemon/fence/unrecorded.ts";
+import { LeaseholdError } from "../../errors.ts";
+import { alpha, beta, document, gamma } from "../ledger/world.ts";
+import { order, outlet, rack } from "./rack.ts";
+
+const BOUND_MS = 20_000;
+
+function voters(...further: string[]) {
+  const names = [alpha, beta, gamma, ...further.map(nodeId)];
+  const ledger = Object.assign(createLedger(), {
+    level: 3,
+    document: document({
+      nodes: names.map((name) => ({ ...document().nodes[0]!, name, power: [[outlet]] })),
+      devices: [{ name: "pdu", type: "lab", socket: "/nowhere", bound: BOUND_MS, timeout: BOUND_MS }],
+    }),
+  });
+  const state = { now: 0, away: [] as string[], older: [] as string[] };
+  async function ask(to: string, _topic: string, shot: unknown): Promise<unknown> {
+    if (state.away.includes(to)) throw new LeaseholdError("unavailable", "no answer");
+    if (state.older.includes(to)) throw new LeaseholdError("refused", "cannot answer that");
+    return on(to).note(shot as NotedShot);
+  }
+  const deps = { journal: "/nowhere", now: () => state.now, ledger: () => ledger, calls: { ask } };
+  const all = new Map(names.map((self) => [self, new UnrecordedShots({ ...deps, self }, async () => {})]));
+  const on = (name: string) => all.get(nodeId(name))!;
+  /** Whether `by` may fire at `target`, which is cut off meanwhile. */
+  async function fires(by: string, target: string, ...alsoAway: string[]): Promise<boolean> {
+    state.away = [target, ...alsoAway];
+    return (await on(by).clear(nodeId(target))) !== null;
+  }
+  return { state, ledger, on, fires };
+}
+
+test("F8: while the shot of a daemon that hangs may land, no node fires at that daemon", async () => {
+  for (const next of [alpha, gamma]) {
+    const { state, fires } = voters();
+    assert.ok(await fires(beta, alpha));
+    state.now += BOUND_MS;
+    assert.ok(!(await fires(next, beta)));
+    state.now += BOUND_MS;
+    assert.ok(await fires(next, beta));
+  }
+});
+
+test("F8: the target learns of a shot from just before the raise of the level", async () => {
+  const { state, ledger, on, fires } = voters();
+  assert.ok(await fires(beta, alpha));
+  on(alpha).watchLevel();
+  ledger.level = 4;
+  assert.ok(!(await fires(alpha, beta)));
+  state.now += 3 * BOUND_MS;
+  assert.ok(await fires(alpha, beta, gamma), "from then on, only the ledger decides");
+});
+
+test("F8: an unrecorded shot needs a majority's answer, for which a refusal by 0.5.0 counts", async () => {
+  const { state, fires } = voters();
+  assert.ok(!(await fires(beta, alpha, gamma)));
+  state.older = [gamma];
+  assert.ok(await fires(beta, alpha));
+});
+
+test("F8: five voters allow two unrecorded shots, and no third", async () => {
+  const { fires } = voters("delta", "epsilon");
+  assert.ok(await fires(gamma, alpha, beta));
+  assert.ok(await fires(gamma, beta, alpha));
+  assert.ok(!(await fires("delta", gamma)));
+});
+
+test("F8: a noted shot holds the cluster's fire at another voter, also after a restart", async (t) => {
+  for (const target of [beta, gamma, alpha]) {
+    const { state, ledger, boot } = await rack(t);
+    ledger.level = 3;
+    const { fencing } = boot();
+    await fencing.unrecorded.note({ target, lasts: 60_000 });
+    for (const daemon of [fencing, boot().fencing]) await daemon.power(order);
+    assert.equal(state.isOn, target !== alpha);
+  }
+});
