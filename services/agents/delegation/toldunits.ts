@@ -50,6 +50,8 @@ export class ToldUnits {
   #subjects = new Map<string, string>();
   /** The members with hard proofs that run here. Only a start that this process has seen shows all their units. */
   readonly #up = new Map<string, "started" | "adopted">();
+  /** Stands in for the files while the disk takes none. */
+  readonly #unwritten = new Map<string, Stored>();
 
   /** The notes outlast a boot, because no holder repeats them while the group is stopped. */
   constructor(runtimeDirectory: string, dataDirectory = runtimeDirectory) {
@@ -158,7 +160,7 @@ export class ToldUnits {
   #read(member: string): Note {
     const subject = this.#subjects.get(member);
     if (subject === undefined) return NO_NOTE;
-    const own = this.#stored(member);
+    const own = this.#unwritten.get(member) ?? this.#stored(member);
     if (own?.subject === subject) return own;
     const notes = [member, ...this.#formerNamesOf(subject)].flatMap((name) => this.#stored(name) ?? []);
     return {
@@ -169,11 +171,14 @@ export class ToldUnits {
 
   #write(member: string, { units, left }: Note): void {
     const subject = this.#subjects.get(member);
+    this.#unwritten.delete(member);
     if (subject === undefined || isDeepStrictEqual({ subject, units, left }, this.#stored(member))) return;
     const file = join(this.#folder, member);
+    this.#unwritten.set(member, { subject, units, left });
     mkdirSync(this.#folder, { recursive: true });
     writeFileSync(`${file}~`, JSON.stringify({ subject, units, left }), { mode: 0o600 });
     renameSync(`${file}~`, file);
+    this.#unwritten.delete(member);
     const heirs = [...this.#subjects].flatMap(([name, each]) => (each === subject ? name : []));
     if (heirs.some((name) => this.#stored(name)?.subject !== subject)) return;
     for (const name of this.#formerNamesOf(subject))
