@@ -151,7 +151,7 @@ export async function patrol(
     retune: (specs) => void thread.call("retune", specs).catch(() => {}),
     changed: report,
   });
-  calls.serve(PROBE_NOW, (_, group) => probes.findActive(group));
+  calls.serve(PROBE_NOW, (_, group) => probes.objectionTo(group));
   const free = new FreeDisks(ledger, file.node, incarnation);
   const reservations = () => {
     const now = bootNow();

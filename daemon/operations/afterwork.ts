@@ -11,7 +11,7 @@ import { hasHardProbes } from "../../consensus/ledger/uncleared.ts";
 import { CALLS_FROM, type PeerCalls } from "../../consensus/transport/calls.ts";
 import { LeaseholdError } from "../../errors.ts";
 
-/** Takes a group's name. The answer says what of it is active on that node, or is null. */
+/** Takes a group's name. The answer says what of it may be active on that node, or is null. */
 export const PROBE_NOW = "probe-now";
 const PROBE_MS = 30_000;
 

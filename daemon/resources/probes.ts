@@ -184,13 +184,14 @@ export class ResourceProbes {
     }
   }
 
-  /** What a new probe finds active of the group, or null. Never throws. */
-  async findActive(group: unknown): Promise<string | null> {
+  /** What a new probe holds against the group's start, as in a round, or null. Never throws. */
+  async objectionTo(group: unknown): Promise<string | null> {
     const watched = [...this.#groups.values()].find((each) => each.group === group);
     if (watched === undefined) return null;
     await this.#running.get(watched.key);
-    return this.#findingsOf({ ...watched, areUnitsStopped: false }, []).then(
-      (findings) => findings.find(({ cause }) => cause === "found-active")?.text ?? null,
+    return this.#findingsOf({ ...watched, areUnitsStopped: false }, [], []).then(
+      (findings) =>
+        findings.find(({ cause }) => cause === "found-active" || cause === "not-clear")?.text ?? null,
       (error) => `the probe of ${group} has failed (${messageOf(error)})`,
     );
   }
@@ -283,9 +284,12 @@ export class ResourceProbes {
   }
 
   /** Adds to `disks` what the names of the members mean here. */
-  async #findingsOf(watched: Watched, disks: FoundDisk[]): Promise<Finding[]> {
+  async #findingsOf(
+    watched: Watched,
+    disks: FoundDisk[],
+    taken = this.#deps.takenFrom?.(watched.group),
+  ): Promise<Finding[]> {
     const { group, specs } = watched;
-    const taken = this.#deps.takenFrom?.(group);
     const [active, unclear, unfit]: [Finding[], Finding[], Finding[]] = [[], [], []];
     for (const spec of specs) {
       if (this.#isWitness) {
@@ -398,8 +402,11 @@ export class ResourceProbes {
       // A doubt does not bring back a note that an operator has ended during the probe.
       sightings.add(spec);
     }
-    if (!found?.isDoubt) sightings.endDoubt(spec);
-    else if (found.type === "unclear" && !sightings.doubt(spec))
+    // Outside a round, a monitor that fails looks like this.
+    const mayHaveFailed = around === undefined && (found?.type === "unfit" || spec.position > 0);
+    if (!found?.isDoubt) {
+      if (!mayHaveFailed) sightings.endDoubt(spec);
+    } else if (found.type === "unclear" && !sightings.doubt(spec))
       return surveyed && !surveyed.isDoubt
         ? surveyed
         : around?.followsResource

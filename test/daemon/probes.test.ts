@@ -376,3 +376,29 @@ test("G14: with hard proofs, a member is active while a unit that it starts runs
   );
   assert.match(await causeWith(() => Promise.reject(new Error("busy"))), /^not-clear /);
 });
+
+test("X9: below level 4, a probe that fails holds a start by hand back until an operator's word", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const document = documentOf(yamlWith("{filesystem: /dev/shared, at: /srv/data}"));
+  const [folder, why] = [runtimeFolder(t), "its monitor has timed out"];
+  const probes = new ResourceProbes({
+    self: document.nodes[0]!.name,
+    probe: async (_spec, _wasActive, around) =>
+      around ? { type: "unclear", why, isDoubt: true } : { type: "unfit", why },
+    ...FIRST_OF_BOOT,
+    sightings: new Sightings(folder, "boot"),
+    retune: () => {},
+    changed: () => {},
+  });
+  t.after(() => probes.close());
+  probes.follow(document);
+  const objection = async (): Promise<string | null> => {
+    const found = await probes.objectionTo(document.groups[0]!.name);
+    t.mock.timers.tick(60_000);
+    await settle();
+    return found;
+  };
+  assert.match(`${await objection()}`, /may be in use .* leasehold forget/);
+  for (const note of sightingsIn(folder)) note.end(1);
+  assert.deepEqual([await objection(), await objection()], [null, null]);
+});
