@@ -26,8 +26,8 @@ export function groupsAfterWork(ledger: Ledger, request: OperatorRequest): Group
         (request.group ?? group) === group &&
         maintainedBy(ledger, group) !== null &&
         !ledger.stopped.has(group);
-  return [...ledger.leases.values()].flatMap(({ group, state }) =>
-    state === "vacant" && isEnded(group) && hasHardProbes(ledger, group) ? group : [],
+  return [...ledger.leases.values()].flatMap(({ group }) =>
+    isEnded(group) && hasHardProbes(ledger, group) ? group : [],
   );
 }
 
@@ -38,6 +38,8 @@ export async function whyNotAfterWork(
   groups: readonly GroupName[],
 ): Promise<string | null> {
   async function objectionOf(node: NodeId, group: GroupName): Promise<string | null> {
+    const { state, holder } = ledger.leases.get(group)!;
+    if (state !== "vacant" && holder?.node === node) return null;
     const silent =
       `${group} may be in use on ${node}, which gives no answer ` +
       `(start its daemon; if it is off: leasehold fence confirm ${node})`;

@@ -48,3 +48,19 @@ test("X9: a node without a session holds it back until it is proven to have stop
   });
   assert.equal(await why(), null);
 });
+
+test("X9: the end of a held group's maintenance asks each node but the holder", async () => {
+  const world = stoppedAt(3);
+  world.done({ type: "want", group: web, running: true, by: "" });
+  world.give(session("alpha"));
+  world.done({ type: "maintain", group: web, on: true, by: "" });
+  const groups = groupsAfterWork(world.ledger, { ...START, type: "maintain", on: false });
+  const whyWithMountOn = (mounter: string) =>
+    whyNotAfterWork(
+      world.ledger,
+      { ask: async (node) => (node === mounter ? "it is mounted" : null) },
+      groups,
+    );
+  assert.equal(await whyWithMountOn(alpha), null);
+  assert.match(`${await whyWithMountOn(gamma)}`, /on gamma, it is mounted/);
+});
