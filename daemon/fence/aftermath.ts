@@ -74,7 +74,7 @@ export async function noteFatalShots({ self, replica, fencing, log, wallClock }:
   }
 }
 
-/** Switches on what this node has shot. Resolves with whether nothing is left to do. */
+/** Switches on what this node has shot, or noted as shot. Resolves with whether nothing is left to do. */
 export async function recallByJournal(parts: NodeParts): Promise<boolean> {
   const { replica, fencing } = parts;
   const { document } = replica.ledger;
@@ -85,8 +85,8 @@ export async function recallByJournal(parts: NodeParts): Promise<boolean> {
   for (const { name: node, voter, power = [] } of document?.nodes ?? []) {
     const isOwed = shot.has(node) || pending.has(node) || fencing.deserted.get(node)?.();
     if (!voter || isHeard(parts, node) || !isOwed) continue;
-    // A request that is under way does it itself.
-    if (fencing.requested.has(node)) {
+    // A request that is under way does it itself. A shot may land after an early "on".
+    if (fencing.requested.has(node) || fencing.unrecorded.mayLandOn(node)) {
       isDone = false;
       continue;
     }
@@ -120,6 +120,7 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
       if (openedAt !== undefined && hasReturned(parts, openedAt))
         propose({ type: "may-switch-on", node: parts.self });
     }
+    await parts.fencing.unrecorded.endOutlived((node) => isHeard(parts, node));
     await checkOwnOutlets(parts);
     await noteOutlivedShots(parts);
     if (now() < replica.validUntil && replica.leader !== null) {

@@ -174,6 +174,9 @@ async function awaitRecord(switching: Switching): Promise<Millis | string> {
   if (needed !== null) return needed;
   if (ledger.level < SHOTS_FROM) {
     if (needsRecord(switching) && !(await catchUp(switching))) return NO_RECORD;
+    // The note of an order that is refused would hold other shots back.
+    const crossing = force ? null : await whyCrossing(switching);
+    if (crossing !== null) return crossing;
     const until = now() + JOURNAL_MS;
     const lasts = JOURNAL_MS + reachOf(ledger, node);
     const told = namesOf(parts).filter((name) => isHeard(parts, name));

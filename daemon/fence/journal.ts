@@ -30,7 +30,7 @@ interface Line {
   readonly action: FenceAttempt["action"];
   readonly by?: string;
   readonly reason?: string;
-  /** The operator wants the machine on again. */
+  /** The machine is to be switched on again. */
   readonly returns?: boolean;
   readonly outlets?: readonly Outlet[];
   /** Those of them that had read as off before the order (F10). */
@@ -94,15 +94,19 @@ export async function readJournal(
   return records.slice(-RECORDS_MAX);
 }
 
-/** The nodes that this node has shot since `since`, and was to switch on again (F9). */
+/** The nodes that are owed an "on" after a shot since `since`, which this node has fired or noted (F9). */
 export async function leftOff(path: string, since: number): Promise<Set<string>> {
-  const nodes = new Set<string>();
-  for (const { at, node, action, by = "", returns = by === "", outcome } of await linesOf(path)) {
+  const [nodes, noted] = [new Set<string>(), new Set<string>()];
+  for (const line of await linesOf(path)) {
+    const { at, node, action, by = "", returns = by === "", outcome, heldFor } = line;
+    if (heldFor !== undefined && line.returns !== undefined)
+      noted[returns && at > since ? "add" : "delete"](heldFor);
     const isOrder = action === "off" && outcome === undefined;
     if (isOrder && returns && at > since) nodes.add(node);
-    else if (isOrder || (action === "on" && outcome?.every(({ accepted }) => accepted))) nodes.delete(node);
+    else if (isOrder || (action === "on" && outcome?.every(({ accepted }) => accepted)))
+      for (const each of [nodes, noted]) each.delete(node);
   }
-  return nodes;
+  return new Set([...nodes, ...noted]);
 }
 
 /** Of those, the ones that a shot since `since` has left on. An "on" may have come before it lands (F9). */
@@ -128,11 +132,12 @@ export const unrecordedFailures = async (path: string): Promise<readonly OutletR
 export const slowShotsIn = async (path: string): Promise<readonly SlowShot[]> =>
   (await linesOf(path)).findLast(({ slowShots }) => slowShots)?.slowShots ?? [];
 
-export const notedShots = async (
-  path: string,
-): Promise<{ heldFor: string | undefined; heldUntil: number }[]> =>
-  (await linesOf(path)).flatMap(({ heldFor, heldUntil, boot }) =>
-    heldUntil !== undefined && boot === bootId() ? { heldFor, heldUntil } : [],
+/** Oldest first. The time of another boot is left out. */
+export const notedShots = async (path: string) =>
+  (await linesOf(path)).flatMap(({ heldFor, heldUntil, returns, boot }) =>
+    (heldFor ?? heldUntil) === undefined
+      ? []
+      : { heldFor, returns, heldUntil: boot === bootId() ? heldUntil : undefined },
   );
 
 export interface CutSupplies {

@@ -16,6 +16,8 @@ export interface OrdersAbout {
   readonly mayLand: boolean;
   /** Since an operator's order has last read its outlets as off. */
   readonly obeyedAgo?: Millis;
+  /** Since the node that answers has noted a shot at it, which may still land. */
+  readonly notedAgo?: Millis | undefined;
 }
 
 export async function ownOrders(parts: NodeParts): Promise<OrdersAbout[]> {
@@ -36,6 +38,7 @@ export async function ownOrders(parts: NodeParts): Promise<OrdersAbout[]> {
       isRequested: fencing.requested.has(node),
       // The daemon that has fired at this node may have fallen silent since.
       mayLand: node === self ? isTarget : last?.ok === false && (last.underWay === true || isRecent),
+      notedAgo: fencing.unrecorded.notedAgo(node),
       ...(obeyedAt !== undefined && { obeyedAgo: parts.now() - obeyedAt }),
     };
   });
@@ -52,7 +55,12 @@ export async function askOrders(parts: NodeParts): Promise<{ orders: OrdersAbout
         return [];
       }) ?? [],
   );
-  return { orders: (await Promise.all([ownOrders(parts), ...asked])).flat() as OrdersAbout[], silent };
+  const all = (await Promise.all([ownOrders(parts), ...asked])).flat() as OrdersAbout[];
+  // Its shooter may hang, and its target may know nothing of it.
+  const isNoted = ({ node, notedAgo }: OrdersAbout): boolean =>
+    notedAgo !== undefined &&
+    !all.some((each) => each.node === node && (each.obeyedAgo ?? notedAgo) < notedAgo);
+  return { orders: all.map((each) => ({ ...each, mayLand: each.mayLand || isNoted(each) })), silent };
 }
 
 export const allOrders = async (parts: NodeParts): Promise<OrdersAbout[]> => (await askOrders(parts)).orders;

@@ -100,7 +100,7 @@ async function awaitPowerOn({ parts, node, levels, cause, report, withdrawal }: 
     parts.calls?.ask(name, OVERRULE_ON, { node, by: cause.by }).catch(() => isHeard(parts, name)),
   );
   if (!(await Promise.all(asked)).includes(true) || isHeard(parts, node)) return;
-  report("wanted", `${node} has just been switched on; waiting for that to act`);
+  report("wanted", `${node} may have just been switched on; waiting until it reads as on`);
   for (
     const end = parts.now() + reach;
     parts.now() < end && !withdrawal?.aborted;

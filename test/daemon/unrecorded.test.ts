@@ -3,10 +3,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nodeId } from "../../consensus/core/types.ts";
 import { createLedger } from "../../consensus/ledger/apply.ts";
+import { type SessionRecord, sessionKey } from "../../consensus/ledger/types.ts";
+import { recallByJournal } from "../../daemon/fence/aftermath.ts";
+import { allOrders } from "../../daemon/fence/otherorders.ts";
 import { type NotedShot, UnrecordedShots } from "../../daemon/fence/unrecorded.ts";
 import { LeaseholdError } from "../../errors.ts";
-import { alpha, beta, document, gamma } from "../ledger/world.ts";
-import { order, outlet, rack } from "./rack.ts";
+import { alpha, beta, document, gamma, session } from "../ledger/world.ts";
+import { hear, order, outlet, rack } from "./rack.ts";
 
 const BOUND_MS = 20_000;
 
@@ -19,6 +22,8 @@ function voters(...further: string[]) {
       devices: [{ name: "pdu", type: "lab", socket: "/nowhere", bound: BOUND_MS, timeout: BOUND_MS }],
     }),
   });
+  for (const id of names.map((name) => session(name)))
+    ledger.sessions.set(sessionKey(id), { id } as SessionRecord);
   const state = { now: 0, away: [] as string[], older: [] as string[] };
   async function ask(to: string, _topic: string, shot: unknown): Promise<unknown> {
     if (state.away.includes(to)) throw new LeaseholdError("unavailable", "no answer");
@@ -79,5 +84,38 @@ test("F8: a noted shot holds the cluster's fire at another voter, also after a r
     await fencing.unrecorded.note({ target, lasts: 60_000 });
     for (const daemon of [fencing, boot().fencing]) await daemon.power(order);
     assert.equal(state.isOn, target !== alpha);
+  }
+});
+
+test("F8: of five voters, one that is off counts beside a shot on its way", async () => {
+  const { fires } = voters("delta", "epsilon");
+  assert.ok(await fires(beta, alpha, "epsilon"));
+  assert.ok(!(await fires(gamma, beta, "epsilon")));
+});
+
+test("F8: an operator's order counts a noted shot, until an order has read its target as off", async (t) => {
+  const parts = (await rack(t)).boot();
+  hear(parts, () => true);
+  await parts.fencing.unrecorded.note({ target: alpha, lasts: 60_000 });
+  const targets = async () => (await allOrders(parts)).flatMap(({ node, mayLand }) => (mayLand ? node : []));
+  assert.deepEqual(await targets(), [alpha]);
+  await parts.fencing.power(order, { by: "root", reason: "" });
+  assert.deepEqual(await targets(), []);
+});
+
+test("F9: the target of a lost node's shot is switched on after it, unless it has outlived it", async (t) => {
+  for (const [lasts, wasHeard, isOn] of [
+    [0, false, true],
+    [0, true, false],
+    [60_000, false, false],
+  ] as const) {
+    const { state, boot } = await rack(t);
+    await boot().fencing.unrecorded.note({ target: alpha, lasts, returns: true });
+    const parts = boot();
+    await parts.fencing.unrecorded.recalled;
+    await parts.fencing.unrecorded.endOutlived(() => wasHeard);
+    state.isOn = false;
+    await recallByJournal(parts);
+    assert.equal(state.isOn, isOn);
   }
 });
