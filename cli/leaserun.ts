@@ -4,6 +4,7 @@ import { constants } from "node:os";
 import { isatty } from "node:tty";
 import { connectLeases, type Lease } from "../client/leases.ts";
 import type { Credentials } from "../client/wire.ts";
+import { endUnits, stopUnits } from "../services/agents/delegation/unitending.ts";
 import {
   containersOfJob,
   describeGuest,
@@ -17,7 +18,6 @@ import { ignoresHangup } from "./job/inherited.ts";
 import { startJob } from "./job/job.ts";
 import { securePodman } from "./job/podman.ts";
 import { stopOfUnit } from "./job/scope.ts";
-import { endUnits, stopUnits } from "./job/units.ts";
 import { ABSENCE_MS, lookAtLease } from "./leasewatch.ts";
 import { EXIT } from "./output.ts";
 

@@ -85,7 +85,7 @@ const ROOMS: readonly {
   // The guard of a job under a lease uses them too.
   {
     name: "guarding",
-    files: /^services\/agents\/(cgroup|perl|unguarded|delegation\/namedcontainers)\.ts$/,
+    files: /^services\/agents\/(cgroup|perl|unguarded|delegation\/(namedcontainers|unitending))\.ts$/,
     pure: false,
     may: [],
   },

@@ -102,7 +102,6 @@ sub look_at_process {
 sub look_at_clients {
   my ($until, $is_last) = @_;
   $awaits_podman = 0;
-  forget_ended_units();
   my @pids = $ENV{LABEL} || -d '/run/systemd/system' ? ($$) : ();
   for (my $i = 0; $i < @pids && ($i < 100 || now() < $until); $i++) {
     my $pid = $pids[$i];

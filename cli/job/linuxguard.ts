@@ -279,16 +279,18 @@ sub names_of_children {
   @children = @orphans if !@children;
   return map { (name_of($_) || $_) =~ s/\n//r =~ s/[^!-~]/?/gr } splice(@children, 0, 10);
 }
-my ($is_running, $has_exited, $look_at);
+# The command may be a client that returns at once, because its unit has failed and will be tried again.
+my ($young_until, $is_running, $has_exited, $look_at) = now() + 100;
 while (($is_running = reap() || find_orphans() || start_stand_in($orders)) && !$is_ordered && now() < kill_at()) {
-  if (now() >= $look_at) {
+  my $is_young = now() < $young_until && !has_units();
+  if ($is_young || now() >= $look_at) {
     my $began = now();
     look_at_clients(kill_at());
     send_scout($orders) if has_units();
     $look_at = now() + (now() - $began > 5 ? 500 : 50);
   }
   report('exited', names_of_children()) if defined $code && !$has_exited++;
-  listen_until(kill_at());
+  listen_until($is_young ? now() + 2 : kill_at());
 }
 my $is_late = now() >= kill_at() && ($is_running || $code == 137);
 end_job();

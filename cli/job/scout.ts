@@ -1,4 +1,4 @@
-import { DOOMED } from "./units.ts";
+import { DOOMED } from "../../services/agents/delegation/unitending.ts";
 
 /**
  * On a busy machine, systemd needs seconds to say which tasks a start waits for. A child of the guard, the scout,
@@ -74,7 +74,9 @@ sub pause_units {
   for my $task (keys %is_awaited) {
     my ($cgroup, $command) = (cgroup_of_unit($task), (split(' ', $task))[2]);
     push(@cgroups, $cgroup) if !defined $command;
-    push(@commands, $command) if $command && get("/proc/$command/cgroup") =~ m{^0::$cgroup(/|$)}m;
+    # su takes it to a login session.
+    push(@commands, $command)
+      if $command && get("/proc/$command/cgroup") =~ m{^0::($cgroup|.*/session-\w+\.scope)(/|$)}m;
   }
   # A process may have forked since the search.
   for (1 .. 5) {

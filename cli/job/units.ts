@@ -1,12 +1,8 @@
 /** The units whose end a job awaits, as by `systemd-run --wait`. They are no descendants, so they end apart (G13). */
-import { execFile } from "node:child_process";
-import { promisify } from "node:util";
-import { PERL_CGROUPS } from "../../services/agents/perl.ts";
+import { DOOMED, PERL_ENDING } from "../../services/agents/delegation/unitending.ts";
 
-const LAST_RESORT_MS = 30_000;
 /** Options of systemd-run. */
 export const WAITS = /^(--(wait|pipe|pty|shell)|-[qrdG]*[PtS]\w*)$/;
-const CLIENT = /^(systemctl|systemd-run|run0|docker|nerdctl|podman)/;
 const OTHER_MACHINE = /^(--(host|machine|capsule)\b|-[HMC])/;
 /** The options whose value may be the next word: of systemctl, of systemd-run, and further ones of run0. */
 const HAS_VALUE =
@@ -15,197 +11,6 @@ const RUNNERS_VALUE =
   /^(-[qrdGPt]*[upEHMC]|--(unit|[\w-]*(property|directory|type)|description|slice|[ug]id|nice))$/;
 const OTHER_VALUE =
   /^(-[gD]|--(setenv|host|machine|capsule|job-mode|background|group|chdir|on-\w+(-\w+)?(?<!change)))$/;
-
-/** Nothing of such a unit may stay, whatever its state and its KillMode=. */
-export const DOOMED = 2;
-
-/**
- * A table has, by "MANAGER UNIT": 1 if the client waits beyond the start, 0 or `DOOMED`; the run's id or "-"; and when
- * the client was first seen, by systemd's clock. The calls of systemctl do not grow with the number of tasks.
- */
-const PERL_ENDING = String.raw`
-my (%of_systemd, %tasks_of, $before_answer, $is_unanswered, @cancelled);
-sub runtime_of { return $_[0] eq '--user' ? "/run/user/$>/systemd" : '/run/systemd' }
-sub run_of { return readlink(runtime_of($_[0]) . "/units/invocation:$_[1]") || '-' }
-sub ask_systemd { return ask_by('systemctl', '--no-ask-password', @_) }
-sub ask_by {
-  local ($ENV{XDG_RUNTIME_DIR}, $/) = ("/run/user/$>", undef);
-  open(my $answer, '-|', 'sh', '-c', 'exec timeout -s KILL 10 "$@" 2>&1 </dev/null', 'sh', @_) or return '';
-  $before_answer->($answer) if $before_answer;
-  return <$answer> // '';
-}
-my $PULLED_BY = 'WantedBy,RequiredBy,BoundBy,UpheldBy';
-sub states_of {
-  my ($manager, @units) = @_;
-  my $names = '-pId,Type,RemainAfterExit,ActiveState,SubState,InvocationID,Job,FragmentPath,DefaultDependencies'
-    . ',ControlGroup,MainPID,ControlPID,ActiveEnterTimestampMonotonic,ExecCondition,ExecStartPre,CanStop'
-    . ",KillMode,$PULLED_BY";
-  my @paragraphs = split(/\n\n/, ask_systemd($manager, 'show', $names, '--', @units));
-  return grep { $_->{Id} } map { +{ /^(\w+)=(.*)/mg } } @paragraphs;
-}
-sub is_over { return $_[0]{ActiveState} =~ /^(inactive|failed)$/ && !$_[0]{Job} }
-sub needs_of {
-  return ask_systemd($_[0], qw(list-dependencies --all --plain --full --), $_[1]) =~ /\s(\S+\.service)$/mg;
-}
-my %above;
-sub boot_starts {
-  my ($manager, $state) = @_;
-  my (@level, %is_seen) = map { split } @$state{split(/,/, $PULLED_BY)};
-  while (@level = grep { !$is_seen{$_}++ } @level) {
-    return 1 if grep { /^(default|graphical|multi-user|basic|sysinit)\.target$/ } @level;
-    @level = split(' ', $above{"$manager @level"} //= ask_systemd($manager, 'show', "-P$PULLED_BY", '--', @level));
-  }
-  return 0;
-}
-# A step of the system, as the check of a disk is; or a unit of the boot that the job has not queued.
-sub is_machines {
-  my ($manager, $state, $own_job) = @_;
-  return 1 if $state->{DefaultDependencies} eq 'no' && $state->{FragmentPath} !~ m{^/etc/};
-  return $state->{Job} < $own_job && boot_starts($manager, $state);
-}
-# A server is meant to stay. Only what comes before it, such as a migration, and the command of a reload are
-# the job's work.
-sub is_at_work {
-  my ($state) = @_;
-  my $prepares = $state->{ExecCondition} || $state->{ExecStartPre};
-  return 1 if $state->{SubState} eq 'reload';
-  return $state->{Job} && $state->{ActiveState} !~ /^(active|reloading)$/
-    && ($state->{Type} eq 'oneshot' || $prepares && $state->{SubState} !~ /^start(-post)?$/);
-}
-# A unit of the boot that stays is one too, also if it only runs a command.
-sub is_server {
-  my ($manager, $state) = @_;
-  return $state->{Type} ne 'oneshot' || $state->{SubState} eq 'reload'
-    || $state->{RemainAfterExit} eq 'yes' && boot_starts($manager, $state);
-}
-sub command_of { return $_[0]{ControlPID} || ($_[0]{Type} eq 'oneshot' ? $_[0]{MainPID} : 0) }
-# The entry by which a unit that was found is followed from now on.
-sub entry_of { return $_[0]{is_server} ? [0, '-', $_[0]{ActiveEnterTimestampMonotonic}] : [${DOOMED}, '-'] }
-# A start also waits for the tasks that it has brought up.
-sub tasks_before {
-  my ($manager, $unit, $job) = @_;
-  my %is_starting = map { $_ => 1 } ask_systemd($manager, 'list-jobs', '--full') =~ /(\S+\.service) +(?:re)?start /g;
-  my @needed = grep { $_ ne $unit && delete $is_starting{$_} } needs_of($manager, $unit) or return;
-  return grep { is_at_work($_) && !is_machines($manager, $_, $job) } states_of($manager, @needed);
-}
-# Any other scope may be a container that the task has only entered.
-sub sessions_of { return map { get("/proc/$_/cgroup") =~ m{^0::(.*/(?:session-|run-|snap\.)[^/\n]+\.scope)}m } @_ }
-# With those that su, sudo or PAMName= has taken to a login session, which may be the main process. Of a server, only
-# the command that is under way counts, because KillMode=process may have kept others from an earlier run.
-sub processes_of_units {
-  my @tasks = grep { !$_->{is_server} } @_;
-  my @cgroups = map { ($_->{ControlGroup} || (), sessions_of(@$_{qw(MainPID ControlPID)})) } @tasks;
-  my @commands = grep { $_ } map { $_->{is_server} ? command_of($_) : @$_{qw(ControlPID MainPID)} } @_;
-  return processes_in([map { quotemeta } @cgroups], @commands);
-}
-# Those in the cgroups and in the sessions that the commands lead, with their descendants.
-sub processes_in {
-  my ($cgroups, @commands) = @_;
-  @$cgroups + @commands && opendir(my $folder, '/proc') or return;
-  my ($inside, %is_command) = (join('|', @$cgroups), map { $_ => 1 } @commands);
-  my (@found, %children);
-  for my $pid (grep { /^\d+$/ } readdir($folder)) {
-    my ($parent, $session) = get("/proc/$pid/stat") =~ /.*\) \S (\d+) \d+ (\d+)/s;
-    my $is_inside = $is_command{$session} || $inside && get("/proc/$pid/cgroup") =~ m{^0::(?:$inside)(/|$)}m;
-    push(@{$is_inside ? \@found : ($children{$parent} //= [])}, $pid);
-  }
-  for (my $i = 0; $i < @found; $i++) { push(@found, @{delete $children{$found[$i]} || []}) }
-  return @found;
-}
-# Such a session outlasts its unit, so it is followed by itself.
-sub with_sessions {
-  my %found = @_;
-  my @due = grep { $_ && !$_->{is_server} && $_->{SubState} ne 'stop-post' } values %found;
-  my %is_new = map { $_ => !$found{"--system $_"} } map { s{.*/}{}r } sessions_of(processes_of_units(@due));
-  my @scopes = grep { $is_new{$_} } keys %is_new;
-  return (%found, map { ("--system $_->{Id}" => $_) } @scopes ? states_of('--system', @scopes) : ());
-}
-sub awaited_of {
-  my ($manager, $state, $awaits_end, $run, $since) = @_;
-  return !is_over($state) || (my @left = processes_of_units($state)) ? $state : () if $awaits_end == ${DOOMED};
-  # A later run is another's, such as a timer's.
-  return if is_over($state) || $run ne '-' && $run ne $state->{InvocationID};
-  return if !$awaits_end && $state->{ActiveEnterTimestampMonotonic} > $since;
-  my $is_task = is_at_work($state)
-    && ($state->{RemainAfterExit} eq 'no' || $state->{SubState} eq 'reload' || !is_machines($manager, $state, 0));
-  my @tasks = $state->{Job} ? tasks_before($manager, @$state{qw(Id Job)}) : ();
-  push(@tasks, $state) if $is_task && !$awaits_end;
-  $_->{is_server} = is_server($manager, $_) for @tasks;
-  return (@tasks, $awaits_end ? $state : ());
-}
-# Their states, by "MANAGER UNIT". It is undefined for one that runs while systemd does not answer.
-sub units_at_work {
-  my (%found, %doomed);
-  for my $key (keys %of_systemd) {
-    my (($manager, $unit), @entry) = (split(' ', $key), @{$of_systemd{$key}});
-    if ($entry[0] == ${DOOMED}) { push(@{$doomed{$manager}}, $unit); next }
-    my @states = states_of($manager, $unit);
-    $found{$key} = undef if !@states && ($tasks_of{$key} || $entry[1] ne '-' && $entry[1] eq run_of($manager, $unit));
-    $found{"$manager $_->{Id}"} = $_ for map { awaited_of($manager, $_, @entry) } @states;
-  }
-  for my $manager (keys %doomed) {
-    my @states = states_of($manager, @{$doomed{$manager}});
-    $found{"$manager $_"} //= undef for @states ? () : grep { run_of($manager, $_) ne '-' } @{$doomed{$manager}};
-    $found{"$manager $_->{Id}"} = $_ for map { awaited_of($manager, $_, ${DOOMED}) } @states;
-  }
-  return my @all = with_sessions(%found);
-}
-sub order_all {
-  my ($order, @keys) = @_;
-  for my $manager ('--system', '--user') {
-    my @units = map { /^$manager (.*)/ } @keys or next;
-    ask_systemd($manager, @$order, '--', @units);
-  }
-}
-my $conflicts;
-# RefuseManualStop= yields to a conflict. systemd-run cannot ask for one that replaces a start.
-sub stop_all {
-  my ($states, @keys) = @_;
-  order_all(['stop', '--no-block'], grep { $states->{$_}{CanStop} ne 'no' } @keys);
-  for my $key (grep { $states->{$_}{CanStop} eq 'no' } @keys) {
-    my ($manager, $unit) = split(' ', $key);
-    my @method = qw(org.freedesktop.systemd1 /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager);
-    my @call = ('StartTransientUnit', 'ssa(sv)a(sa(sv))', "job-guard-$$-" . ++$conflicts . '.service', 'replace');
-    my @settings = (3, qw(DefaultDependencies b 0 ExecStart a(sasb) 1 /bin/true 1 true 0 Conflicts as 1), $unit, 0);
-    next if ask_by('busctl', $manager, 'call', '--', @method, @call, @settings) =~ /^o /;
-    # There may be no bus.
-    ask_by('systemd-run', $manager, qw(--no-ask-password --no-block -G), "-pConflicts=$unit", 'true');
-  }
-}
-my %is_cut;
-# Kills those that still run, and returns their names. $look_at first sees their processes, which may be clients.
-sub units_left {
-  my ($look_at, $may_clean_up, %left) = (@_[0, 1], units_at_work());
-  my @ended = grep { !exists $left{$_} } keys %of_systemd;
-  delete @of_systemd{@ended};
-  # A failed unit of systemd-run would keep its name from the next job.
-  my @transient = grep { -e runtime_of((split)[0]) . '/transient/' . (split)[1] } @ended;
-  my @known = grep { $left{$_} } keys %left;
-  $is_unanswered = @known < keys %left;
-  $of_systemd{$_} = entry_of($left{$_}) for @known;
-  my @overdue = grep { !$may_clean_up || !$left{$_}{is_server} && $left{$_}{SubState} ne 'stop-post' } @known;
-  # A server that still stops for its restart may be saving its data.
-  my @due = grep { !$left{$_}{is_server} || $left{$_}{ActiveState} ne 'deactivating' || $is_cut{$_} } @overdue;
-  $is_cut{$_} = 1 for @due;
-  delete @of_systemd{grep { !$is_cut{$_} } @overdue};
-  my @stopped = grep { $left{$_}{SubState} ne 'reload' } @overdue;
-  push(@cancelled, map { $left{$_}{is_server} ? (split)[1] : () } @stopped);
-  my %is_first = map { $_ => $may_clean_up || $left{$_}{is_server} || $left{$_}{ActiveState} eq 'inactive' } @stopped;
-  # The stop of such a server spares nothing, and its own kill would come too late.
-  for my $key (grep { $is_cut{$_} && $left{$_}{KillMode} =~ /^(control-group|mixed)$/ } @stopped) {
-    ($left{$key}{is_server}, $of_systemd{$key}) = (0, [${DOOMED}, '-']);
-  }
-  my @processes = processes_of_units(@left{@due});
-  $look_at->(@processes) if $look_at;
-  # The stop cancels a start that is queued, and rules a restart out. It would also wake a paused process.
-  stop_all(\%left, grep { $is_first{$_} } @stopped);
-  kill('KILL', @processes);
-  stop_all(\%left, grep { !$is_first{$_} } @stopped);
-  order_all(['kill', '--signal=KILL'], grep { !$left{$_}{is_server} } @due) if !$may_clean_up;
-  order_all(['reset-failed'], @transient);
-  select(undef, undef, undef, 0.02) if %left;
-  return map { (split)[1] } keys %left;
-}`;
 
 /** For the guard. */
 export const PERL_UNITS = String.raw`
@@ -225,9 +30,6 @@ sub start_stand_in {
   exit 0;
 }
 sub follow_unit { ($of_systemd{"$_[0] $_[1]"}, $has_stand_in) = ([@_[2 .. $#_]], 0) }
-sub forget_ended_units {
-  delete @of_systemd{grep { $of_systemd{$_}[1] ne '-' && $of_systemd{$_}[1] ne run_of(split) } keys %of_systemd};
-}
 # Only the client knows the name that it has made up. One that waits for the end asks the bus for that unit's news.
 sub unit_of_runner {
   my ($pid, $manager, $program) = @_;
@@ -288,43 +90,3 @@ sub look_at_caller {
     report('unit', $key, @found) if !$is_last;
   }
 }`;
-
-/** Each of `reports` is as the guard has given it. */
-function withUnits(reports: readonly string[], code: string): Promise<{ stdout: string }> {
-  const table = String.raw`/^(\S+ \S+) (.*)/ and $of_systemd{$1} = [split(' ', $2)] for @ARGV;`;
-  const script = [PERL_CGROUPS, PERL_ENDING, table, code].join("\n");
-  const options = { env: { PATH: "/usr/bin:/bin" }, timeout: LAST_RESORT_MS };
-  return promisify(execFile)("perl", ["-e", script, "--", ...reports], options);
-}
-
-/**
- * A stop would hide what a unit has taken to a session, or asked of a server. Such a unit waits for the kill. So does
- * a server, which may yet come up in time.
- */
-const LIST_AT_WORK = `
-my %at_work = units_at_work();
-for my $key (grep { $at_work{$_} } keys %at_work) {
-  my (undef, $unit) = split(' ', $key);
-  my @apart = grep { index(get("/proc/$_/cgroup"), $unit) < 0 || get("/proc/$_/comm") =~ m'${CLIENT.source}' }
-    processes_of_units($at_work{$key});
-  print("$key @{entry_of($at_work{$key})} ", @apart || $at_work{$key}{is_server} ? 0 : 1, $/);
-}`;
-
-/**
- * Passes a signal for the job on. The stop cancels the starts by which the guard would find these units, so `follow`
- * gets a report of each first. The guard's kill follows in any case.
- */
-export async function stopUnits(reports: readonly string[], follow: (report: string) => void) {
-  const { stdout } = await withUnits(reports, LIST_AT_WORK).catch(() => ({ stdout: "" }));
-  const found = [...stdout.matchAll(/^(.*) (\d)$/gm)].map(([, report = "", mayStop]) => {
-    follow(report);
-    return mayStop === "1" ? report : [];
-  });
-  const stop = "order_all(['stop', '--no-block'], keys %of_systemd);";
-  await withUnits(found.flat(), stop).catch(() => {});
-}
-
-/** The last resort after the guard was killed. The caller already asks the operator to look for what is left. */
-export async function endUnits(reports: readonly string[]): Promise<void> {
-  await withUnits(reports, "1 while units_left();").catch(() => {});
-}

@@ -27,6 +27,8 @@ export interface ServiceFiles {
   readonly containers: string;
   /** The units that it has systemd start, a line each. */
   readonly startedUnits: string;
+  /** Those of them that are its tasks, with their cgroups. */
+  readonly tasks: string;
   /** The identity of the main process. */
   readonly main: string;
   /** The named pipe for stdout and stderr. */
@@ -39,6 +41,7 @@ export const CONTAINERS = ".containers";
 export const FOR_GUARD = "-guarded";
 /** The guard adds these to the permit's path. */
 export const CLEANS_UP = ".cleans-up";
+export const TASKS = ".tasks";
 export const LAPSED = ".lapsed";
 /** In that file, precedes a cgroup that is not spared and had a process before the deadline. */
 export const HAD_PROCESS = "had ";
@@ -57,6 +60,7 @@ export function filesOf(folder: string, name: string): ServiceFiles {
     runs: `${path}.runs`,
     containers: path + CONTAINERS,
     startedUnits: path + STARTED_UNITS,
+    tasks: `${path}.env${TASKS}`,
     main: `${path}.main`,
     output: `${path}.output`,
   };

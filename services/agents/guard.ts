@@ -8,8 +8,9 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { processesIn } from "./cgroup.ts";
+import { DOOMED, END_UNITS } from "./delegation/unitending.ts";
 import { PERL_ESCAPEES } from "./escapees.ts";
-import { CLEANS_UP, HAD_PROCESS, LAPSED } from "./files.ts";
+import { CLEANS_UP, HAD_PROCESS, LAPSED, TASKS } from "./files.ts";
 import { CLOCK_CALL, PERL_CGROUPS, PERL_CLOCK } from "./perl.ts";
 import { PERL_SCOPES, userSlice } from "./tags.ts";
 
@@ -146,6 +147,24 @@ for my $engine (keys %of_engine) {
   exec(qw(timeout -s KILL 5), $engine, qw(stop -t 0), @{$of_engine{$engine}});
   exit 1;
 }
+# They stand still while systemd is asked. A kill would let the next one begin, and hide their login sessions.
+sub end_tasks {
+  open(my $list, '<', "$permit${TASKS}") or return;
+  my %cgroup_of = map { /^(\\S+) (.+)/ } <$list>;
+  my @pids = map { processes($_) } values %cgroup_of;
+  for (my ($i, %is_seen) = 0; $i < @pids; $i++) {
+    my $pid = $pids[$i];
+    # systemd waits until a child of its own has run its program.
+    next if $is_seen{$pid}++ || get("/proc/$pid/comm") eq "systemd\\n";
+    kill('STOP', $pid);
+    push(@pids, split(' ', get("/proc/$pid/task/$pid/children")));
+  }
+  my $ending = fork() // return;
+  return $ending if $ending;
+  exec($^X, '-e', $ENV{END_UNITS}, '--', map { "--system $_ ${DOOMED} -" } keys %cgroup_of);
+  exit 1;
+}
+my @ending = end_tasks();
 my ($stop, $tries) = ($unit eq '' ? 0 : stop(), 0);
 while (1) {
   my @left = populated();
@@ -174,6 +193,9 @@ while (1) {
   }
   select(undef, undef, undef, 0.005);
 }
+waitpid($_, 0) for @ending;
+# The member may have asked for one in its last moment.
+waitpid($_, 0) for end_tasks();
 exit 3;
 `;
 const MARK = "leasehold-guard";
@@ -255,6 +277,7 @@ export async function startGuard(
     env: {
       PATH: process.env.PATH ?? "/usr/bin:/bin",
       LC_ALL: "C",
+      END_UNITS,
       MAIN: main,
       CONTAINERS: containers,
       ...(tag !== undefined && { USER_SLICE: userSlice(), TAG: String(tag) }),

@@ -31,6 +31,7 @@ const numberOf = (...row: readonly number[]): number => row.at(ARCHITECTURES.ind
 export const SYSTEM_CALLS = {
   clock: numberOf(228, 265, 263, 246, 260, 113),
   prctl: numberOf(157, 172, 172, 171, 172, 167),
+  ptrace: numberOf(101, 26, 26, 26, 26, 117),
   setsid: numberOf(112, 66, 66, 66, 66, 157),
   inotify: numberOf(294, 332, 360, 318, 324, 26),
   addWatch: numberOf(254, 292, 317, 276, 285, 27),

@@ -62,12 +62,14 @@ function stepsFrom(from: Reached, time: Time, isPart: boolean): (readonly [strin
 }
 
 /** Of a service that is neither a part nor the machine's. Null if it is harmless by itself. */
-function verdictOn(member: UnitState, state: Reached, { unit, time, from }: Step) {
+function verdictOn(member: UnitState, state: Reached, { unit, time, from, first }: Step) {
   const isTask = state.type === "oneshot";
   if (time === "later" || state.delegates || (time === "end" && !isTask)) return "furtherJobs";
   if (isTask && state.starts?.length === 1 && PREPARES.test(state.starts[0]!.join(" "))) return null;
   if (time === "end") return isInstanceFor(from.names[0] ?? "", unit) ? null : "leftUnits";
-  if (time === "before" && isTask && !state.canBeExited) return state.isSites ? "leftUnits" : null;
+  // The guard ends a task that the unit itself needs, and may not find one behind other units.
+  if (time === "before" && isTask && !state.canBeExited)
+    return state.isSites && first !== unit ? "leftUnits" : null;
   // Between two units of packages, it may be a helper that every machine needs, such as rpc.statd.
   return member.isSites || state.isSites ? "furtherJobs" : "leftUnits";
 }

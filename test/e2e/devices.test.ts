@@ -23,7 +23,7 @@ const shows = (node: string, command: string, pattern: RegExp) =>
     WAIT_MS,
     500,
     async () => pattern.test(await typed(node, command)) || null,
-  );
+  ).catch(async (error: Error) => assert.fail(`${error.message}\n${await typed(node, command)}`));
 const thrown = (): string[] => cluster.rack.throws.map(({ node, to }) => `${node} ${to}`);
 
 /** A fence agent for the lab's relays. */

@@ -66,7 +66,7 @@ const SCENES: readonly (readonly [string, Record<string, string>, object])[] = [
       "setup.service": `${TASK}, Wants=job.timer`,
       "job.service": TASK,
     },
-    { furtherJobs: ["setup.service"], leftUnits: ["setup.service"] },
+    { furtherJobs: ["setup.service"] },
   ],
   [
     "such a timer is a part once its task is one",
@@ -108,7 +108,7 @@ const SCENES: readonly (readonly [string, Record<string, string>, object])[] = [
       "lasting.service": `${TASK}, RemainAfterExit=yes, MainPID=0`,
       "first.service": TASK,
     },
-    { furtherJobs: ["beside.service", "lasting.service"], leftUnits: ["first.service"] },
+    { furtherJobs: ["beside.service", "lasting.service"] },
   ],
   [
     "a job's next step that is enabled is named",

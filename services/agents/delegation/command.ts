@@ -86,7 +86,7 @@ export function asksFor(step: string, { unit, isTransient, state }: BegunUnit): 
   return words.includes("systemd-run") && marks.some((mark) => words.includes(mark));
 }
 
-/** A task that is at work will leave nothing running, or show as exited later. */
+/** A task that is at work ends with the member (tasks.ts), or will show as exited later. */
 const isTask = ({ unit, state }: BegunUnit): boolean =>
   !isTrigger(unit) && state?.type === "oneshot" && !state.exited;
 

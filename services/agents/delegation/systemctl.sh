@@ -29,7 +29,7 @@ for word; do
       [ -n "$starts" ] || continue
       state=$(real $manager show -p Id,LoadState,ActiveState,UnitFileState,Type,RemainAfterExit,DropInPaths -- "$word")
       has() { printf '%s\n' "$state" | grep -Eqx "$1"; }
-      # A group's unit has its own guard, and a task leaves nothing running.
+      # A group's unit has its own guard, and a task ends with the member.
       ! has LoadState=loaded || has '.*/zz-leasehold.conf.*' || { has Type=oneshot && has RemainAfterExit=no; } ||
         # The machine runs this one anyway.
         { ! has 'ActiveState=(inactive|failed)' && ! has UnitFileState=disabled; } && continue

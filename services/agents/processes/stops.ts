@@ -8,6 +8,7 @@ import { emptyCgroup, isPopulated, killAll, processesIn, signalAll, waitEmpty } 
 import type { DelegationWatch } from "../delegation/command.ts";
 import type { ContainerWatch } from "../delegation/containerwatch.ts";
 import { endContainers, recallContainers, unpauseContainers } from "../delegation/owncontainers.ts";
+import { endTasks, type TaskList } from "../delegation/tasks.ts";
 import { endEscapees, relaysAmong } from "../escapees.ts";
 import type { EscapeWatch } from "../escapewatch.ts";
 import { endOtherGuards, type ServiceGuard } from "../guard.ts";
@@ -33,7 +34,7 @@ export interface RunningService {
   /** For a unit: the sockets, timers and paths that start it. Null if it was adopted without asking systemd. */
   readonly triggers: readonly string[] | null;
   /** A unit, and the parts that start with it. */
-  readonly callers: readonly Pick<UnitState, "cgroup" | "names" | "starts">[];
+  readonly callers: readonly Pick<UnitState, "cgroup" | "names" | "starts" | "brings">[];
   /** Of a unit and its parts, as systemd has last named them. */
   mainPids: readonly number[];
   /** The unit's main process when its texts were last read. */
@@ -43,6 +44,7 @@ export interface RunningService {
   /** Null when adopted. */
   child: ChildProcess | null;
   delegation?: DelegationWatch;
+  tasks?: TaskList;
   containers?: ContainerWatch;
   /** Its login sessions without a tag. A stop ends them, and the guard does not. */
   readonly untagged: string[];
@@ -221,6 +223,8 @@ export class ServiceStops {
         "service",
         "a process that has left its cgroup does not die; its guard goes on trying",
       );
+    await this.#services.get(name)?.tasks?.written;
+    await endTasks(this.#places.files(name).tasks, () => Math.max(0, graceUntil - this.#options.now()));
     const record = this.#places.files(name).containers;
     const containers = (await this.#services.get(name)?.containers?.end()) ?? recallContainers(record);
     await endContainers(record, containers, graceUntil, (text) => this.#options.onTrouble(name, text));

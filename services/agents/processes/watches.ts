@@ -1,12 +1,15 @@
+import { messageOf } from "../../../errors.ts";
 import { isStorage } from "../../disknames.ts";
 import type { ServiceSpec } from "../../port.ts";
 import { killAll } from "../cgroup.ts";
+import { unitsStartedBy } from "../delegation/askedunits.ts";
 import { type DelegationWatch, watchDelegation } from "../delegation/command.ts";
 import { ContainerWatch, containersNamedBy } from "../delegation/containerwatch.ts";
 import { watchEnabling } from "../delegation/enabledunits.ts";
 import { laterGuestIn } from "../delegation/laterguests.ts";
 import { SessionWatch } from "../delegation/sessions.ts";
 import { noteStartedUnits } from "../delegation/startedunits.ts";
+import { TaskList } from "../delegation/tasks.ts";
 import { callsOfStart } from "../delegation/wrappedunits.ts";
 import type { EscapeWatch } from "../escapewatch.ts";
 import { recallMain } from "../exec.ts";
@@ -61,10 +64,20 @@ export class ServiceWatches {
       isAdopted,
       leftWork: this.#places.leftWork,
       refused,
-      asked: (units) => this.#options.onUnitsAsked?.(spec.name, units),
+      asked: (units) => {
+        this.#options.onUnitsAsked?.(spec.name, units);
+        this.#tasksOf(spec.name, service)?.add(unitsStartedBy([`systemctl start ${units.join(" ")}`]));
+      },
       warn: (text) => this.#options.onTrouble(spec.name, text),
     });
     return service.delegation;
+  }
+
+  #tasksOf(name: string, service: RunningService): TaskList | undefined {
+    const failed = (error: unknown): void =>
+      this.#options.onTrouble(name, `a task that it starts may have no guard: ${messageOf(error)}`);
+    if (hasSystemd()) service.tasks ??= new TaskList(this.#places.files(name).tasks, failed);
+    return service.tasks;
   }
 
   /** A unit or a resource may later run the work of others, as cron does. */
@@ -74,8 +87,14 @@ export class ServiceWatches {
     const over = new AbortController();
     service.unwatch.push(() => over.abort());
     const note = (calls: readonly string[]): void => {
-      if (!over.signal.aborted) noteStartedUnits(this.#options.runtimeDirectory, name, calls);
+      if (over.signal.aborted) return;
+      noteStartedUnits(this.#options.runtimeDirectory, name, calls);
+      this.#tasksOf(name, service)?.add(unitsStartedBy(calls));
     };
+    this.#tasksOf(name, service)?.add(
+      [],
+      service.callers.flatMap(({ brings }) => brings?.needs ?? []),
+    );
     // A script may skip its call while the unit runs. If its text cannot be read, the calls themselves remain.
     const starts =
       spec.type === "command" ? [spec.command] : service.callers.flatMap(({ starts = [] }) => starts);

@@ -291,3 +291,28 @@ test("a job leaves alone a later run of a task whose own run it has never seen",
   assert.ok(await works());
   await machine.run(["systemctl", "stop", "upload", "task"]);
 });
+
+test("G13: a unit that has failed is not tried again after the job", async () => {
+  const fails = "[Service]\nExecStart=sh -c 'sleep 1; false'\nRestart=on-failure\nRestartSec=1000\n";
+  await machine.write("/etc/systemd/system/retried.service", `${fails}Type=oneshot\n`);
+  await machine.write("/etc/systemd/system/awaited.service", fails);
+  await machine.write("/etc/systemd/system/retried.target", "[Unit]\nWants=retried.service\n");
+  const states = () => machine.run(["systemctl", "show", "-PSubState", "retried", "awaited"]);
+  for (const call of ["retried", "retried.target", "--wait awaited"]) {
+    await startJob(`timeout 3 systemctl start ${call}; ${WORK}`);
+    assert.match(await states(), /auto-restart/, call);
+    await endJob("USR2");
+    assert.doesNotMatch(await states(), /auto-restart/, call);
+  }
+});
+
+test("G13: the stop of a server does not wake its paused ExecStartPre=", async () => {
+  const step = `sh -c 'trap "" TERM; trap ": >/run/woken" CONT; ${WORK} & wait; wait'`;
+  await machine.write(
+    "/etc/systemd/system/paused.service",
+    `[Service]\nExecStartPre=-${step}\nExecStart=touch /run/woken\n`,
+  );
+  await startJob("systemctl start paused; true");
+  await endJob("USR2");
+  assert.deepEqual([await works(), await has("/run/woken")], [false, false]);
+});

@@ -96,7 +96,7 @@ test("G14: a job's scope ends with the member, and its containers and transient 
   assert.equal(await runs(), false);
 });
 
-test("G14: a unit's task and the package's server that it starts are named, unless the boot starts it", async () => {
+test("G14: the package's server that a unit's task starts is named, unless the boot starts it", async () => {
   const write = (name: string, text: string) => machine.write(`/etc/systemd/system/${name}`, text);
   const server = "[Service]\nExecStart=/bin/sleep 999\n";
   await machine.write(
@@ -108,10 +108,7 @@ test("G14: a unit's task and the package's server that it starts are named, unle
     "[Unit]\nOnSuccess=tail.service\n[Service]\nType=oneshot\nExecStart=/bin/true\n",
   );
   await machine.write("/usr/lib/systemd/system/tail.service", server);
-  assert.deepEqual((await newDriver().ask("left-servers", { unit: "head.service" })).value, [
-    "setup.service",
-    "tail.service",
-  ]);
+  assert.deepEqual((await newDriver().ask("left-servers", { unit: "head.service" })).value, ["tail.service"]);
 });
 
 const SLOW_RELOAD = "/etc/systemd/system-generators/slow";

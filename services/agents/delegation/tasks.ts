@@ -1,0 +1,73 @@
+/** The tasks that a member has systemd run. They are outside its cgroup, so its guard and its stop end them (G14). */
+import { appendFileSync, readFileSync, rmSync } from "node:fs";
+import type { Millis } from "../../../consensus/core/types.ts";
+import { emptyCgroup, waitEmpty } from "../cgroup.ts";
+import { hasOwnGuard } from "../reserved.ts";
+import { attempt } from "../tags.ts";
+import { unitStates } from "../unit.ts";
+import { isOfBoot } from "../unitstate.ts";
+import { unitsStartedBy } from "./askedunits.ts";
+import { isMachinesOwn } from "./command.ts";
+import { DOOMED, endUnits, stopUnits } from "./unitending.ts";
+import { callsOfStart, startersOf } from "./wrappedunits.ts";
+
+/** A task may be the member's last word, such as a mail about its failure. */
+const LAST_WORD_MS: Millis = 2000;
+const KILL_MS: Millis = 5000;
+
+/** Many units want the network, and their starts need no question to systemd for that. */
+const mayLeadToTask = (unit: string): boolean =>
+  /\.(service|target)$/.test(unit) && !isOfBoot(unit) && !/^(network|nss)\b.*\.target$/.test(unit);
+
+/** Writes `UNIT CGROUP` to a file for each task, which the guard and the next daemon read too. */
+export class TaskList {
+  /** Resolves when all that was added is in the file. */
+  written: Promise<void> = Promise.resolve();
+  readonly #file: string;
+  readonly #failed: (error: unknown) => void;
+  readonly #known = new Set<string>();
+
+  constructor(file: string, failed: (error: unknown) => void) {
+    this.#file = file;
+    this.#failed = failed;
+  }
+
+  /** Of the units that are only `needed`, a package's task is a helper of the machine, as the check of a disk is. */
+  add(called: readonly string[], needed: readonly string[] = []): void {
+    this.written = this.written.then(() => this.#follow(called, needed)).catch(this.#failed);
+  }
+
+  async #follow(called: readonly string[], needed: readonly string[]): Promise<void> {
+    const units = [...new Set([...called, ...needed])].filter(
+      (unit) => mayLeadToTask(unit) && !this.#known.has(unit) && !hasOwnGuard(unit),
+    );
+    if (units.length === 0) return;
+    const [calls, needs]: [string[], string[]] = [[], []];
+    for (const [unit, state] of await unitStates(units)) {
+      if (state.loaded) this.#known.add(unit);
+      const isTask =
+        state.type === "oneshot" && !state.canBeExited && (state.isSites || called.includes(unit));
+      if (!(isTask || unit.endsWith(".target")) || isMachinesOwn(unit, state)) continue;
+      if (isTask && (await startersOf([unit])).length > 0) continue;
+      if (isTask) appendFileSync(this.#file, `${state.names[0] ?? unit} ${state.cgroup}\n`, { mode: 0o600 });
+      calls.push(...(await callsOfStart(state.starts ?? [], unit)));
+      needs.push(...(state.brings?.needs ?? []), ...(state.brings?.onSuccess ?? []));
+    }
+    await this.#follow(unitsStartedBy(calls), needs);
+  }
+}
+
+/** `graceLeft`: how long they may still take for an orderly end. Throws if one does not die. */
+export async function endTasks(file: string, graceLeft: () => Millis): Promise<void> {
+  const tasks = [...attempt(() => readFileSync(file, "utf8"), "").matchAll(/^(\S+) (.+)$/gm)];
+  if (tasks.length === 0) return;
+  const cgroups = tasks.map(([, , cgroup]) => cgroup!);
+  const entries = tasks.map(([, unit]) => `--system ${unit} ${DOOMED} -`);
+  if (graceLeft() > 0 && !(await waitEmpty(cgroups, Math.min(LAST_WORD_MS, graceLeft() / 2)))) {
+    await stopUnits(entries, (session) => entries.push(session));
+    await waitEmpty(cgroups, graceLeft());
+  }
+  await endUnits(entries);
+  await emptyCgroup(cgroups, KILL_MS);
+  rmSync(file, { force: true });
+}

@@ -1,0 +1,57 @@
+/** The tasks that a member has systemd run (G14). */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { has, machine, newDriver, until } from "./machine.ts";
+import { command, isRunning } from "./members.ts";
+
+const WORK = "sleep 4712";
+const TASK = `[Service]\nType=oneshot\nExecStart=sh -c 'trap "" TERM; ${WORK}; true'\n`;
+const write = (unit: string, text: string) => machine.write(`/etc/systemd/system/${unit}`, text);
+const isListed = async (): Promise<boolean> =>
+  (await machine.tryRun(["grep", "-rqs", "--include=*.tasks", "^migrate", "/run"])).status === 0;
+
+for (const call of ["migrate", "--no-block $(echo migrate)", "deploy"])
+  test(`G14: the task of "systemctl start ${call}" ends with a command's stop`, async () => {
+    await write("migrate.service", TASK);
+    await write("deploy.service", `[Unit]\nWants=migrate.service\nAfter=migrate.service\n${TASK}`);
+    const driver = newDriver();
+    await driver.ask("start", command(`systemctl start ${call}; sleep 1000`));
+    await until("the task", async () => (await isRunning(WORK)) && (await isListed()));
+    assert.equal((await driver.ask("stop", { timeout: 1000 })).value, null);
+    assert.equal(await isRunning(WORK), false);
+  });
+
+for (const [whose, member] of [
+  ["command", command("systemctl start migrate; sleep 1000")],
+  ["unit", { unit: "shop.service" }],
+] as const)
+  test(`G14: the guard ends the task of a ${whose} whose daemon is gone`, async () => {
+    await write("migrate.service", `${TASK}Restart=on-failure\n`);
+    await write(
+      "shop.service",
+      "[Unit]\nWants=migrate.service\nAfter=migrate.service\n[Service]\nExecStart=sleep 1000\n",
+    );
+    await machine.run(["systemctl", "daemon-reload"]);
+    const driver = newDriver();
+    void driver.ask("start", { ...member, deadline: 5000, renewed: true }).catch(() => {});
+    await until("the task", async () => (await isRunning(WORK)) && (await isListed()));
+    await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+    const state = () => machine.run(["systemctl", "show", "-PActiveState", "migrate"]);
+    await until("its end", async () => /^(inactive|failed)/.test(await state()));
+    assert.equal(await isRunning(WORK), false);
+  });
+
+test("a short task finishes before the stop, and one that a timer of the boot starts too runs on", async (t) => {
+  const waits = 'while pgrep -fx "sleep 999" || ! [ -e /run/go ]; do sleep 0.1; done';
+  await write("migrate.service", `[Service]\nType=oneshot\nExecStart=sh -c '${waits}; : >/run/sent'\n`);
+  await write("nightly.service", TASK);
+  await write("nightly.timer", "[Timer]\nOnCalendar=yearly\n[Install]\nWantedBy=timers.target\n");
+  await machine.run(["systemctl", "enable", "--now", "nightly.timer"]);
+  t.after(() => machine.run(["pkill", "-KILL", "-fx", WORK]));
+  const driver = newDriver();
+  await driver.ask("start", command("systemctl start --no-block nightly migrate; sleep 999"));
+  await until("the tasks", async () => (await isRunning(WORK)) && (await isRunning("sleep 999")));
+  await machine.write("/run/go", "");
+  assert.equal((await driver.ask("stop", { timeout: 10_000 })).value, null);
+  assert.deepEqual([await has("/run/sent"), await isRunning(WORK)], [true, true]);
+});
