@@ -94,7 +94,8 @@ sub end_units {
     do { pause_units() } until is_readable($_[0], 0.1);
   };
   my @units = units_left($look_at, $has_time);
-  resume_units() if !$is_unanswered;
+  # The deadline may have come during this pass, and then the next one kills.
+  resume_units() if !$is_unanswered && !($has_time && @units);
   report('cancelled', $_) for splice(@cancelled);
   return @units;
 }`;

@@ -191,6 +191,8 @@ sub may_finish { return $_[0]{is_server} ? !awaits_retry($_[0]) : $_[0]{SubState
 # Kills those that still run, and returns their names. $look_at first sees their processes, which may be clients.
 sub units_left {
   my ($look_at, $may_clean_up, %left) = (@_[0, 1], units_at_work());
+  # Only now, because systemd accepts a stop before it begins that.
+  @held = grep { waitpid($_, $ALL_WITHOUT_WAITING) == 0 } @held;
   my @ended = grep { !exists $left{$_} } keys %of_systemd;
   delete @of_systemd{@ended};
   # A failed unit of systemd-run would keep its name from the next job.
@@ -213,11 +215,10 @@ sub units_left {
   my @processes = processes_of_units(@left{@due});
   $look_at->(@processes) if $look_at;
   # The stop cancels a start that is queued, and rules a restart out. It would also wake a paused process.
-  hold_death(command_of($left{$_})) and $is_first{$_} = 0 for $may_clean_up ? () : @due;
+  hold_death(command_of($left{$_})) and $is_first{$_} = 0 for @due;
   stop_all(\%left, grep { $is_first{$_} } @stopped);
   kill('KILL', @processes, @held);
   stop_all(\%left, grep { !$is_first{$_} } @stopped);
-  @held = grep { waitpid($_, $ALL_WITHOUT_WAITING) == 0 } @held;
   order_all(['kill', '--signal=KILL'], grep { !$left{$_}{is_server} } @due) if !$may_clean_up;
   order_all(['reset-failed'], @transient);
   select(undef, undef, undef, 0.02) if %left;
