@@ -444,7 +444,7 @@ export class PairDriver {
     // The peer's shot outlasts the split in which it was fired.
     const fromSplit = this.apartAt + facts.timing.ttl + reachOf(this.deps.ledger, facts.self);
     const { earlier } = this.pair.splits;
-    const at = Math.max(this.deps.shotDueUntil(), earlier ?? now, phase === "together" ? fromSplit : now);
+    const at = Math.max(this.deps.shotDueUntil(), earlier ?? now, phase === "apart" ? now : fromSplit);
     if (now < at) return { mine: false, at };
     return phase === "apart"
       ? { ...turnOf(this.pair, facts, now), doubt: whyShotsMayCross(this.pair, facts) }

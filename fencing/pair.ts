@@ -271,7 +271,8 @@ function settleApart(pair: Pair, phase: PairPhase): void {
   pair.apartSince = null;
   pair.readsAsOff = false;
   if (phase !== "off") pair.staysOff = false;
-  if (phase !== "together") pair.splits = NO_SPLITS;
+  // A shot also outlasts the vote of the node that has fired it (F8).
+  if (phase !== "together") pair.splits = { ...NO_SPLITS, earlier: pair.splits.earlier };
   if (phase !== "together") pair.overdue.clear();
   if (phase === "alone") {
     pair.fired = [];

@@ -133,3 +133,27 @@ test("R8: a holder whose own outlets read as off in a split neither serves nor f
     [[], false, false],
   );
 });
+
+test("F8: the peer's shot from a split still counts after its farewell, and after its return", async () => {
+  const pair = await new Pair({ bound: 20_000 }).together();
+  await pair.decide({ type: "maintain", group: null, on: true, by: "root" });
+  await pair.level();
+  const { replica } = pair.at("a");
+  const reach = (phase: string) => pair.until(phase, () => replica.arbitration.phase === phase);
+  pair.cut();
+  await pair.live(22_000);
+  pair.heal();
+  await reach("together");
+  await pair.decide({ type: "maintain", group: null, on: false, by: "root" });
+  await pair.live(500);
+  pair.give(pair.at("b"), { type: "farewell" });
+  await pair.stop("b");
+  await reach("alone");
+  assert.equal(replica.turnAgainst(b, pair.now)?.mine, false);
+  await pair.boot("b");
+  await reach("together");
+  await pair.live(1000);
+  await pair.stop("b");
+  await pair.live(3000);
+  assert.deepEqual(pair.asked, []);
+});
