@@ -191,7 +191,7 @@ export async function supervise(
     if (stoppedBy !== null && units.size > 0)
       void stopUnits([...units.values()], (report) => {
         noteUnit(report);
-        job.follow(report);
+        return job.follow(report);
       });
     if (leftovers === null) job.signal(signal, last !== undefined || lease.signal.aborted);
     else killLeftovers();

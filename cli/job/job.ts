@@ -77,8 +77,8 @@ export interface Job {
   kill(): void;
   /** Like `kill`, but an ExecStopPost= or a server's start may last for as long as the lease is renewed. */
   finish(): void;
-  /** Gives the guard a further unit, in the form of its own reports. */
-  follow(report: string): void;
+  /** Gives the guard a further unit, in the form of its own reports. False after `kill`. */
+  follow(report: string): boolean;
   /** Settles when nothing of the job is left. Rejects if its guard has failed. */
   readonly ended: Promise<JobEnd>;
 }
@@ -130,7 +130,10 @@ export function startJob(request: JobRequest): Job {
     signal: (signal, isForced) => void (send === null ? early.push(signal) : send(signal, isForced)),
     kill: () => killed.abort(),
     finish: () => order("finish"),
-    follow: (report) => order(`unit ${report}`),
+    follow(report) {
+      order(`unit ${report}`);
+      return !killed.signal.aborted;
+    },
     ended: run(),
   };
 }

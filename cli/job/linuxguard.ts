@@ -151,9 +151,11 @@ sub end_job {
   for (my $tries = 0; ; ) {
     my $has_time = now() < kill_at();
     my ($has_guests, @units) = (has_containers_left() ? 1 : 0, end_units($look_at_each, $has_time));
-    last if !$has_guests && !@units;
+    # During that pass, leasehold may have named a task and then hidden it by a stop.
+    listen_until(0) if !$guard;
+    last if !$has_guests && !has_units() && !@units;
     # A unit's ExecStopPost= and a server's ExecStartPre= may run for as long as the lease is certain.
-    if (!$has_guests && $has_time) { listen_until(0); next }
+    next if !$has_guests && $has_time;
     report('survivors', @units) if ++$tries == 3;
     sleep(1) if $tries > 1;
   }

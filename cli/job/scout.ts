@@ -10,12 +10,15 @@ my ($scout, $news, $unread, %scouted_at, %left_by_client, %is_paused);
 sub is_scout { return $_[0] == $scout }
 sub tell_tasks {
   my ($to_guard, %entries) = @_;
+  $is_scouting = 1;
   for my $key (keys %entries) {
     %of_systemd = ($key => $entries{$key});
     my %found = units_at_work();
     get("/proc/$_/comm") =~ /^(systemctl|systemd-run|run0)$/ and look_at_caller($_, "$1", 1)
       for processes_of_units(grep { $_ } values %found);
     delete $of_systemd{$key};
+    # A task's own call is followed like the job's, because its unit may be tried again after that task.
+    syswrite($to_guard, "+$_\t@{$of_systemd{$_}}\n") for keys %of_systemd;
     %found = (%found, units_at_work());
     my @lines = map { $found{$_}{is_server} ? "$_ " . command_of($found{$_}) : $_ } grep { $found{$_} } keys %found;
     syswrite($to_guard, join("\t", $key, @lines) . "\n")
@@ -26,6 +29,12 @@ sub hear_scout {
   while ($scout && is_readable($news, 0)) { $scout = 0 if !sysread($news, $unread, 65536, length $unread) }
   while ($unread =~ s/^(.*)\n//) {
     my ($key, @tasks) = split(/\t/, $1);
+    if ($key =~ s/^\+//) {
+      next if $of_systemd{$key};
+      follow_unit(split(' ', "$key @tasks"));
+      report('unit', $key, @tasks);
+      next;
+    }
     $tasks_of{$key} = @tasks ? [@tasks] : undef;
     # A later run of that unit is another's.
     next if @tasks || !$left_by_client{$key} || $left_by_client{$key} != $of_systemd{$key};

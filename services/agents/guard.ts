@@ -8,7 +8,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { processesIn } from "./cgroup.ts";
-import { DOOMED, END_UNITS } from "./delegation/unitending.ts";
+import { END_UNITS } from "./delegation/unitending.ts";
 import { PERL_ESCAPEES } from "./escapees.ts";
 import { CLEANS_UP, HAD_PROCESS, LAPSED, TASKS } from "./files.ts";
 import { CLOCK_CALL, PERL_CGROUPS, PERL_CLOCK } from "./perl.ts";
@@ -150,7 +150,7 @@ for my $engine (keys %of_engine) {
 # They stand still while systemd is asked. A kill would let the next one begin, and hide their login sessions.
 sub end_tasks {
   open(my $list, '<', "$permit${TASKS}") or return;
-  my %cgroup_of = map { /^(\\S+) (.+)/ } <$list>;
+  my %cgroup_of = map { /^(\\S+ \\d) (.+)/ } <$list>;
   my @pids = map { processes($_) } values %cgroup_of;
   for (my ($i, %is_seen) = 0; $i < @pids; $i++) {
     my $pid = $pids[$i];
@@ -161,8 +161,10 @@ sub end_tasks {
   }
   my $ending = fork() // return;
   return $ending if $ending;
-  exec($^X, '-e', $ENV{END_UNITS}, '--', map { "--system $_ ${DOOMED} -" } keys %cgroup_of);
-  exit 1;
+  system($^X, '-e', $ENV{END_UNITS}, '--', map { "--system $_ -" } keys %cgroup_of);
+  # A unit that has started before may be in its stop command.
+  kill('CONT', @pids) if $? == 0;
+  exit 0;
 }
 my @ending = end_tasks();
 my ($stop, $tries) = ($unit eq '' ? 0 : stop(), 0);

@@ -125,6 +125,8 @@ export interface Watched {
   refused(why: string): void;
   /** The member has had systemd start these units. */
   asked(units: readonly string[]): void;
+  /** These tasks are at work for it. */
+  foundTasks(units: readonly string[]): void;
   warn(text: string): void;
 }
 
@@ -373,7 +375,10 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       const refusal =
         hasRestartPolicy && asked.size === 0 ? `${RESTART_POLICY}, and that container` : launched;
       for (const [text, entry] of [...looks]) {
-        const own = (await entry.look(isLast).catch(() => [])).filter((each) => !isTask(each));
+        const found = await entry.look(isLast).catch(() => []);
+        // No text names the unit that `systemd-run` makes.
+        watched.foundTasks(found.flatMap((each) => (isTask(each) && each.isTransient ? each.unit : [])));
+        const own = found.filter((each) => !isTask(each));
         isRefusing = own.length > 0;
         // A unit that ran before the command is not Leasehold's to stop.
         if (isRefusing) return refuseUnits(own, STOP_MS, before);

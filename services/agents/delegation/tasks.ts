@@ -5,10 +5,10 @@ import { emptyCgroup, waitEmpty } from "../cgroup.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { attempt } from "../tags.ts";
 import { unitStates } from "../unit.ts";
-import { isOfBoot } from "../unitstate.ts";
+import { isInstanceFor, isOfBoot } from "../unitstate.ts";
 import { unitsStartedBy } from "./askedunits.ts";
 import { isMachinesOwn } from "./command.ts";
-import { DOOMED, endUnits, stopUnits } from "./unitending.ts";
+import { DOOMED, endUnits, stopUnits, WHILE_STARTING } from "./unitending.ts";
 import { callsOfStart, startersOf } from "./wrappedunits.ts";
 
 /** A task may be the member's last word, such as a mail about its failure. */
@@ -19,7 +19,7 @@ const KILL_MS: Millis = 5000;
 const mayLeadToTask = (unit: string): boolean =>
   /\.(service|target)$/.test(unit) && !isOfBoot(unit) && !/^(network|nss)\b.*\.target$/.test(unit);
 
-/** Writes `UNIT CGROUP` to a file for each task, which the guard and the next daemon read too. */
+/** Writes `UNIT WHEN CGROUP` for each task to a file, which the guard and the next daemon read too. */
 export class TaskList {
   /** Resolves when all that was added is in the file. */
   written: Promise<void> = Promise.resolve();
@@ -45,13 +45,16 @@ export class TaskList {
     const [calls, needs]: [string[], string[]] = [[], []];
     for (const [unit, state] of await unitStates(units)) {
       if (state.loaded) this.#known.add(unit);
-      const isTask =
-        state.type === "oneshot" && !state.canBeExited && (state.isSites || called.includes(unit));
+      const isTask = state.type === "oneshot" && (state.isSites || called.includes(unit));
       if (!(isTask || unit.endsWith(".target")) || isMachinesOwn(unit, state)) continue;
       if (isTask && (await startersOf([unit])).length > 0) continue;
-      if (isTask) appendFileSync(this.#file, `${state.names[0] ?? unit} ${state.cgroup}\n`, { mode: 0o600 });
+      const when = state.canBeExited ? WHILE_STARTING : DOOMED;
+      if (isTask)
+        appendFileSync(this.#file, `${state.names[0] ?? unit} ${when} ${state.cgroup}\n`, { mode: 0o600 });
       calls.push(...(await callsOfStart(state.starts ?? [], unit)));
-      needs.push(...(state.brings?.needs ?? []), ...(state.brings?.onSuccess ?? []));
+      const { needs: before = [], onSuccess = [], onFailure = [] } = state.brings ?? {};
+      // Such an instance only reports on the task.
+      needs.push(...before, ...[...onSuccess, ...onFailure].filter((each) => !isInstanceFor(unit, each)));
     }
     await this.#follow(unitsStartedBy(calls), needs);
   }
@@ -59,15 +62,16 @@ export class TaskList {
 
 /** `graceLeft`: how long they may still take for an orderly end. Throws if one does not die. */
 export async function endTasks(file: string, graceLeft: () => Millis): Promise<void> {
-  const tasks = [...attempt(() => readFileSync(file, "utf8"), "").matchAll(/^(\S+) (.+)$/gm)];
+  const tasks = [...attempt(() => readFileSync(file, "utf8"), "").matchAll(/^(\S+) (\d) (.+)$/gm)];
   if (tasks.length === 0) return;
-  const cgroups = tasks.map(([, , cgroup]) => cgroup!);
-  const entries = tasks.map(([, unit]) => `--system ${unit} ${DOOMED} -`);
-  if (graceLeft() > 0 && !(await waitEmpty(cgroups, Math.min(LAST_WORD_MS, graceLeft() / 2)))) {
-    await stopUnits(entries, (session) => entries.push(session));
-    await waitEmpty(cgroups, graceLeft());
+  const entries = tasks.map(([, unit, when]) => `--system ${unit} ${when} -`);
+  const doomed = () => tasks.filter(([, unit]) => entries.includes(`--system ${unit} ${DOOMED} -`));
+  const cgroupsOf = (some: typeof tasks): string[] => some.map(([, , , cgroup]) => cgroup!);
+  if (graceLeft() > 0 && !(await waitEmpty(cgroupsOf(tasks), Math.min(LAST_WORD_MS, graceLeft() / 2)))) {
+    await stopUnits(entries, (atWork) => entries.push(atWork) > 0);
+    await waitEmpty(cgroupsOf(doomed()), graceLeft());
   }
   await endUnits(entries);
-  await emptyCgroup(cgroups, KILL_MS);
+  await emptyCgroup(cgroupsOf(doomed()), KILL_MS);
   rmSync(file, { force: true });
 }

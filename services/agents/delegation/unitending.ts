@@ -8,13 +8,16 @@ const CLIENT = /^(systemctl|systemd-run|run0|docker|nerdctl|podman)/;
 
 /** Nothing of such a unit may stay, whatever its state and its KillMode=. */
 export const DOOMED = 2;
+/** Such a unit is doomed while it starts. With RemainAfterExit=, it is no task afterwards. */
+export const WHILE_STARTING = 3;
 
 /**
- * A table has, by "MANAGER UNIT": 1 if the client waits beyond the start, 0 or `DOOMED`; the run's id or "-"; and when
- * the client was first seen, by systemd's clock. The calls of systemctl do not grow with the number of tasks.
+ * A table has, by "MANAGER UNIT": 1 if the client waits beyond the start, 0 or one of the above; the run's id or "-";
+ * and when the client was first seen, by systemd's clock.
+ * The calls of systemctl do not grow with the number of tasks.
  */
 export const PERL_ENDING = String.raw`
-my (%of_systemd, %tasks_of, $before_answer, $is_unanswered, @cancelled);
+my (%of_systemd, %tasks_of, $before_answer, $is_unanswered, $has_timed_out, $is_scouting, @cancelled);
 sub runtime_of { return $_[0] eq '--user' ? "/run/user/$>/systemd" : '/run/systemd' }
 sub run_of { return readlink(runtime_of($_[0]) . "/units/invocation:$_[1]") || '-' }
 sub ask_systemd { return ask_by('systemctl', '--no-ask-password', @_) }
@@ -22,14 +25,16 @@ sub ask_by {
   local ($ENV{XDG_RUNTIME_DIR}, $/) = ("/run/user/$>", undef);
   open(my $answer, '-|', 'sh', '-c', 'exec timeout -s KILL 10 "$@" 2>&1 </dev/null', 'sh', @_) or return '';
   $before_answer->($answer) if $before_answer;
-  return <$answer> // '';
+  my $text = <$answer> // '';
+  $has_timed_out = !close($answer) && ($? == 9 || $? >> 8 == 137 || $text =~ /timed out/);
+  return $text;
 }
 my $PULLED_BY = 'WantedBy,RequiredBy,BoundBy,UpheldBy';
 sub states_of {
   my ($manager, @units) = @_;
   my $names = '-pId,Type,RemainAfterExit,ActiveState,SubState,InvocationID,Job,FragmentPath,DefaultDependencies'
     . ',ControlGroup,MainPID,ControlPID,ActiveEnterTimestampMonotonic,ExecCondition,ExecStartPre,CanStop'
-    . ",KillMode,NRestarts,StateChangeTimestampMonotonic,$PULLED_BY";
+    . ",KillMode,PartOf,NRestarts,StateChangeTimestampMonotonic,$PULLED_BY";
   my @paragraphs = split(/\n\n/, ask_systemd($manager, 'show', $names, '--', @units));
   return grep { $_->{Id} } map { +{ /^(\w+)=(.*)/mg } } @paragraphs;
 }
@@ -87,10 +92,13 @@ sub tasks_before {
 sub retries_behind {
   my ($manager, $unit, $since) = @_;
   my $starting = ask_systemd($manager, qw(list-units --state=activating --type=service --plain --full));
-  my %is_starting = map { $_ => 1 } grep { $_ ne $unit } $starting =~ /^\s*(\S+\.service) /mg or return;
-  my @needed = grep { delete $is_starting{$_} } needs_of($manager, $unit) or return;
-  my @retries = grep { is_retry($_) && $_->{StateChangeTimestampMonotonic} > $since } states_of($manager, @needed);
-  return grep { $_->{Type} eq 'oneshot' && !is_machines($manager, $_, 9e15) } @retries;
+  my @others = grep { $_ ne $unit } $starting =~ /^\s*(\S+\.service) /mg or return;
+  my @retries = grep { is_retry($_) && is_at_work($_) && $_->{StateChangeTimestampMonotonic} > $since }
+    states_of($manager, @others) or return;
+  my %is_needed = map { $_ => 1 } needs_of($manager, $unit);
+  @retries = grep { $is_needed{$_->{Id}} } @retries;
+  $_->{is_server} = is_server($manager, $_) for @retries;
+  return grep { " $_->{PartOf} " =~ / \Q$unit\E / || !is_machines($manager, $_, 9e15) } @retries;
 }
 # Any other scope may be a container that the task has only entered.
 sub sessions_of { return map { get("/proc/$_/cgroup") =~ m{^0::(.*/(?:session-|run-|snap\.)[^/\n]+\.scope)}m } @_ }
@@ -127,6 +135,8 @@ sub with_sessions {
 sub awaited_of {
   my ($manager, $state, $awaits_end, $run, $since) = @_;
   return !is_over($state) || (my @left = processes_of_units($state)) ? $state : () if $awaits_end == ${DOOMED};
+  return !is_over($state) && $state->{ActiveState} =~ /^(activating|inactive|failed)$/ ? $state : ()
+    if $awaits_end == ${WHILE_STARTING};
   # A later run is another's, such as a timer's.
   return if is_over($state) || $run ne '-' && $run ne $state->{InvocationID} && !is_retry($state);
   return if !$awaits_end && $state->{ActiveEnterTimestampMonotonic} > $since;
@@ -144,9 +154,12 @@ sub units_at_work {
     my (($manager, $unit), @entry) = (split(' ', $key), @{$of_systemd{$key}});
     if ($entry[0] == ${DOOMED}) { push(@{$doomed{$manager}}, $unit); next }
     my @states = states_of($manager, $unit);
-    $found{$key} = undef if !@states && ($tasks_of{$key} || $entry[1] ne '-' && $entry[1] eq run_of($manager, $unit));
-    $found{"$manager $_->{Id}"} = $_
-      for map { (retries_behind($manager, $_->{Id}, $entry[2]), awaited_of($manager, $_, @entry)) } @states;
+    my $may_run = $has_timed_out || $tasks_of{$key} || $entry[1] ne '-' && $entry[1] eq run_of($manager, $unit);
+    $found{$key} = undef if !@states && $may_run;
+    my @awaited = map { awaited_of($manager, $_, @entry) } @states;
+    # The scout's news must not wait for these questions.
+    my @before = $is_scouting && @awaited || $entry[0] == ${WHILE_STARTING} ? () : @states;
+    $found{"$manager $_->{Id}"} = $_ for (map { retries_behind($manager, $_->{Id}, $entry[2]) } @before), @awaited;
   }
   for my $manager (keys %doomed) {
     my @states = states_of($manager, @{$doomed{$manager}});
@@ -251,14 +264,13 @@ for my $key (grep { $at_work{$_} } keys %at_work) {
 
 /**
  * Passes a signal for the job on. The stop cancels the starts by which the guard would find these units, so `follow`
- * gets a report of each first. The guard's kill follows in any case.
+ * gets a report of each first, and says whether the guard has it. The guard's kill follows in any case.
  */
-export async function stopUnits(reports: readonly string[], follow: (report: string) => void) {
+export async function stopUnits(reports: readonly string[], follow: (report: string) => boolean) {
   const { stdout } = await withUnits(reports, scriptWith(LIST_AT_WORK)).catch(() => ({ stdout: "" }));
-  const found = [...stdout.matchAll(/^(.*) (\d)$/gm)].map(([, report = "", mayStop]) => {
-    follow(report);
-    return mayStop === "1" ? report : [];
-  });
+  const found = [...stdout.matchAll(/^(.*) (\d)$/gm)].map(([, report = "", mayStop]) =>
+    follow(report) && mayStop === "1" ? report : [],
+  );
   const stop = "order_all(['stop', '--no-block'], keys %of_systemd);";
   await withUnits(found.flat(), scriptWith(stop)).catch(() => {});
 }

@@ -64,6 +64,7 @@ export class ServiceWatches {
       isAdopted,
       leftWork: this.#places.leftWork,
       refused,
+      foundTasks: (units) => this.#tasksOf(spec.name, service)?.add(units),
       asked: (units) => {
         this.#options.onUnitsAsked?.(spec.name, units);
         this.#tasksOf(spec.name, service)?.add(unitsStartedBy([`systemctl start ${units.join(" ")}`]));

@@ -293,14 +293,23 @@ test("a job leaves alone a later run of a task whose own run it has never seen",
 });
 
 test("G13: a unit that has failed is not tried again after the job", async () => {
-  const fails = "[Service]\nExecStart=sh -c 'sleep 1; false'\nRestart=on-failure\nRestartSec=1000\n";
+  const fails = "[Service]\nExecStart=sh -c 'sleep 3; false'\nRestart=on-failure\nRestartSec=1000\n";
   await machine.write("/etc/systemd/system/retried.service", `${fails}Type=oneshot\n`);
   await machine.write("/etc/systemd/system/awaited.service", fails);
   await machine.write("/etc/systemd/system/retried.target", "[Unit]\nWants=retried.service\n");
-  const states = () => machine.run(["systemctl", "show", "-PSubState", "retried", "awaited"]);
-  for (const call of ["retried", "retried.target", "--wait awaited"]) {
-    await startJob(`timeout 3 systemctl start ${call}; ${WORK}`);
-    assert.match(await states(), /auto-restart/, call);
+  await machine.write(
+    "/etc/systemd/system/prepared.service",
+    `${fails.replace("Start", "StartPre")}ExecStart=true\n`,
+  );
+  await machine.write("/etc/systemd/system/prepared.target", "[Unit]\nWants=prepared.service\n");
+  await machine.write(
+    "/etc/systemd/system/outer.service",
+    "[Service]\nType=oneshot\nExecStart=timeout 4 systemctl start retried\n",
+  );
+  const states = () => machine.run(["systemctl", "show", "-PSubState", "retried", "awaited", "prepared"]);
+  for (const call of ["retried", "retried.target", "--wait awaited", "prepared.target", "outer"]) {
+    await startJob(`timeout 5 systemctl start ${call}; ${WORK}`);
+    await until(`the failure of ${call}`, async () => /auto-restart/.test(await states()));
     await endJob("USR2");
     assert.doesNotMatch(await states(), /auto-restart/, call);
   }

@@ -55,3 +55,32 @@ test("a short task finishes before the stop, and one that a timer of the boot st
   assert.equal((await driver.ask("stop", { timeout: 10_000 })).value, null);
   assert.deepEqual([await has("/run/sent"), await isRunning(WORK)], [true, true]);
 });
+
+for (const call of [
+  `systemd-run -u migrate-now -pType=oneshot ${WORK}`,
+  "systemctl start migrate-once",
+  "systemctl start attempt",
+])
+  test(`G14: a stop also ends the work behind "${call}"`, async () => {
+    await write("migrate-once.service", `${TASK}RemainAfterExit=yes\n`);
+    await write(
+      "attempt.service",
+      "[Unit]\nOnFailure=migrate-once.service\n[Service]\nType=oneshot\nExecStart=false\n",
+    );
+    const driver = newDriver();
+    await driver.ask("start", command(`/usr/bin/${call}; sleep 1000`));
+    await until("the task", async () => (await isRunning(`.*${WORK}`)) && (await isListed()));
+    assert.equal((await driver.ask("stop", { timeout: 1000 })).value, null);
+    assert.equal(await isRunning(`.*${WORK}`), false);
+  });
+
+test("a unit that a task needs stays active once it has started", async () => {
+  const brief = "[Service]\nType=oneshot\nExecStart=true\n";
+  await write("migrate-setup.service", `${brief}RemainAfterExit=yes\n`);
+  await write("brief.service", `[Unit]\nWants=migrate-setup.service\nAfter=migrate-setup.service\n${brief}`);
+  const driver = newDriver();
+  await driver.ask("start", command("systemctl start brief; sleep 998"));
+  await until("the command", async () => (await isRunning("sleep 998")) && (await isListed()));
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.equal(await machine.run(["systemctl", "is-active", "migrate-setup"]), "active\n");
+});
