@@ -37,7 +37,8 @@ export async function launchCommand({
     const ended = (code: number | null, signal: NodeJS.Signals | null): void => {
       if (signal === "SIGKILL" && isDue()) onEnd("its guard killed it at the deadline", true);
       else if (code === 0 && hasProcesses()) onEnd(IN_BACKGROUND, false);
-      else setTimeout(() => onEnd(explain(endOf(code, signal)), false), READ_MS);
+      // After a stall, timers run before the pipes are read.
+      else setTimeout(() => setImmediate(() => onEnd(explain(endOf(code, signal)), false)), READ_MS);
     };
     if (child.exitCode !== null || child.signalCode !== null) ended(child.exitCode, child.signalCode);
     else child.once("exit", ended);
