@@ -18,6 +18,7 @@ export interface UnitState {
   readonly active: string;
   /** It is active without a process (RemainAfterExit=). */
   readonly exited: boolean;
+  readonly remainsAfterExit?: boolean;
   /** It has RemainAfterExit=, and no main process that runs or was killed. */
   readonly canBeExited: boolean;
   /** The stop command of a unit that may be active without a process. systemd never skips ExecStopPost=. */
@@ -322,6 +323,7 @@ export function stateOf(
   return {
     active: value("ActiveState"),
     exited: value("SubState") === "exited",
+    remainsAfterExit: value("RemainAfterExit") === "yes",
     canBeExited:
       value("RemainAfterExit") === "yes" &&
       value("MainPID") === "0" &&

@@ -32,7 +32,7 @@ export class TaskList {
     this.#failed = failed;
   }
 
-  /** Of the units that are only `needed`, a package's task is a helper of the machine, as the check of a disk is. */
+  /** Of the units that are only `needed`, a package's that stays active prepares the machine, and is left out. */
   add(called: readonly string[], needed: readonly string[] = []): void {
     this.written = this.written.then(() => this.#follow(called, needed)).catch(this.#failed);
   }
@@ -45,10 +45,11 @@ export class TaskList {
     const [calls, needs]: [string[], string[]] = [[], []];
     for (const [unit, state] of await unitStates(units)) {
       if (state.loaded) this.#known.add(unit);
-      const isTask = state.type === "oneshot" && (state.isSites || called.includes(unit));
+      const isHelper = !state.isSites && (state.remainsAfterExit || unit.startsWith("modprobe@"));
+      const isTask = state.type === "oneshot" && (!isHelper || called.includes(unit));
       if (!(isTask || unit.endsWith(".target")) || isMachinesOwn(unit, state)) continue;
       if (isTask && (await startersOf([unit])).length > 0) continue;
-      const when = state.canBeExited ? WHILE_STARTING : DOOMED;
+      const when = state.remainsAfterExit ? WHILE_STARTING : DOOMED;
       if (isTask)
         appendFileSync(this.#file, `${state.names[0] ?? unit} ${when} ${state.cgroup}\n`, { mode: 0o600 });
       calls.push(...(await callsOfStart(state.starts ?? [], unit)));

@@ -34,7 +34,7 @@ sub states_of {
   my ($manager, @units) = @_;
   my $names = '-pId,Type,RemainAfterExit,ActiveState,SubState,InvocationID,Job,FragmentPath,DefaultDependencies'
     . ',ControlGroup,MainPID,ControlPID,ActiveEnterTimestampMonotonic,ExecCondition,ExecStartPre,CanStop'
-    . ",KillMode,PartOf,NRestarts,StateChangeTimestampMonotonic,$PULLED_BY";
+    . ",KillMode,OnSuccess,OnFailure,PartOf,NRestarts,StateChangeTimestampMonotonic,$PULLED_BY";
   my @paragraphs = split(/\n\n/, ask_systemd($manager, 'show', $names, '--', @units));
   return grep { $_->{Id} } map { +{ /^(\w+)=(.*)/mg } } @paragraphs;
 }
@@ -100,6 +100,16 @@ sub retries_behind {
   $_->{is_server} = is_server($manager, $_) for @retries;
   return grep { " $_->{PartOf} " =~ / \Q$unit\E / || !is_machines($manager, $_, 9e15) } @retries;
 }
+# The tasks that its end has started, however indirectly. An instance with its name only reports on it.
+sub tasks_after {
+  my ($manager, $state, $since, $is_seen) = @_;
+  my $name = $state->{Id} =~ s/\.service$//r;
+  my @next = grep { !/\@\Q$name\E\./ && !$is_seen->{$_}++ } map { split } @$state{qw(OnSuccess OnFailure)} or return;
+  my @tasks = grep { $_->{Type} eq 'oneshot' } states_of($manager, @next);
+  my @begun = grep { $_->{ActiveState} eq 'inactive' || $_->{StateChangeTimestampMonotonic} > $since }
+    grep { is_at_work($_) && !is_machines($manager, $_, 9e15) } @tasks;
+  return (@begun, map { tasks_after($manager, $_, $since, $is_seen) } @tasks);
+}
 # Any other scope may be a container that the task has only entered.
 sub sessions_of { return map { get("/proc/$_/cgroup") =~ m{^0::(.*/(?:session-|run-|snap\.)[^/\n]+\.scope)}m } @_ }
 # With those that su, sudo or PAMName= has taken to a login session, which may be the main process. Of a server, only
@@ -159,7 +169,9 @@ sub units_at_work {
     my @awaited = map { awaited_of($manager, $_, @entry) } @states;
     # The scout's news must not wait for these questions.
     my @before = $is_scouting && @awaited || $entry[0] == ${WHILE_STARTING} ? () : @states;
-    $found{"$manager $_->{Id}"} = $_ for (map { retries_behind($manager, $_->{Id}, $entry[2]) } @before), @awaited;
+    my $since = $entry[2];
+    my @later = map { (retries_behind($manager, $_->{Id}, $since), tasks_after($manager, $_, $since, {})) } @before;
+    $found{"$manager $_->{Id}"} = $_ for @later, @awaited;
   }
   for my $manager (keys %doomed) {
     my @states = states_of($manager, @{$doomed{$manager}});

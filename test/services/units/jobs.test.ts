@@ -325,3 +325,14 @@ test("G13: the stop of a server does not wake its paused ExecStartPre=", async (
   await endJob("USR2");
   assert.deepEqual([await works(), await has("/run/woken")], [false, false]);
 });
+
+test("G13: a task that follows the job's own ends with the job", async () => {
+  await install("prune", "oneshot");
+  await machine.write(
+    "/etc/systemd/system/backup.service",
+    "[Unit]\nOnSuccess=prune.service\n[Service]\nType=oneshot\nExecStart=sleep 2\n",
+  );
+  await startJob("systemctl start backup; sleep 1000");
+  await endJob("USR2");
+  assert.equal(await works(), false);
+});

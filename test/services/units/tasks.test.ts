@@ -26,7 +26,8 @@ for (const [whose, member] of [
   ["unit", { unit: "shop.service" }],
 ] as const)
   test(`G14: the guard ends the task of a ${whose} whose daemon is gone`, async () => {
-    await write("migrate.service", `${TASK}Restart=on-failure\n`);
+    await machine.run(["rm", "-f", "/etc/systemd/system/migrate.service"]);
+    await machine.write("/usr/lib/systemd/system/migrate.service", `${TASK}Restart=on-failure\n`);
     await write(
       "shop.service",
       "[Unit]\nWants=migrate.service\nAfter=migrate.service\n[Service]\nExecStart=sleep 1000\n",
