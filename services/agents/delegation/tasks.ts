@@ -1,11 +1,12 @@
 /** The tasks that a member has systemd run. They are outside its cgroup, so its guard and its stop end them (G14). */
 import { appendFileSync, readFileSync, rmSync } from "node:fs";
 import type { Millis } from "../../../consensus/core/types.ts";
-import { emptyCgroup, waitEmpty } from "../cgroup.ts";
+import { emptyCgroup, isPopulated, waitEmpty } from "../cgroup.ts";
 import { hasOwnGuard } from "../reserved.ts";
+import { systemctl } from "../systemctl.ts";
 import { attempt } from "../tags.ts";
 import { unitStates } from "../unit.ts";
-import { isInstanceFor, isOfBoot } from "../unitstate.ts";
+import { isInstanceFor, isOfBoot, listProperty } from "../unitstate.ts";
 import { unitsStartedBy } from "./askedunits.ts";
 import { isMachinesOwn } from "./command.ts";
 import { DOOMED, endUnits, stopUnits, WHILE_STARTING } from "./unitending.ts";
@@ -61,10 +62,23 @@ export class TaskList {
   }
 }
 
+/** Whether another member's start waits for this task, which that member's guard then ends. */
+async function isAnothers(unit: string): Promise<boolean> {
+  const ties = await systemctl(["show", "--property=RequiredBy,WantedBy", "--", unit]);
+  const members = listProperty(ties, "RequiredBy", "WantedBy").filter(hasOwnGuard);
+  if (members.length === 0) return false;
+  return /\sstart\s+waiting/.test(await systemctl(["list-jobs", "--full", "--", ...members]));
+}
+
 /** `graceLeft`: how long they may still take for an orderly end. Throws if one does not die. */
 export async function endTasks(file: string, graceLeft: () => Millis): Promise<void> {
-  const tasks = [...attempt(() => readFileSync(file, "utf8"), "").matchAll(/^(\S+) (\d) (.+)$/gm)];
-  if (tasks.length === 0) return;
+  const listed = [...attempt(() => readFileSync(file, "utf8"), "").matchAll(/^(\S+) (\d) (.+)$/gm)];
+  if (listed.length === 0) return;
+  // Without an answer, it counts as this member's.
+  const spared = await Promise.all(
+    listed.map(([, unit, , cgroup]) => isPopulated(cgroup!) && isAnothers(unit!).catch(() => false)),
+  );
+  const tasks = listed.filter((_, i) => !spared[i]);
   const entries = tasks.map(([, unit, when]) => `--system ${unit} ${when} -`);
   const doomed = () => tasks.filter(([, unit]) => entries.includes(`--system ${unit} ${DOOMED} -`));
   const cgroupsOf = (some: typeof tasks): string[] => some.map(([, , , cgroup]) => cgroup!);

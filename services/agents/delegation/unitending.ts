@@ -187,10 +187,19 @@ sub order_all {
     ask_systemd($manager, @$order, '--', @units);
   }
 }
+# systemd would pass the stop of such a task on to a service that runs. Its death fails only waiting starts.
+sub is_required {
+  my ($manager, $state) = ((split(' ', $_[0]))[0], $_[1]);
+  my @users = $state->{Type} eq 'oneshot' ? split(' ', $state->{RequiredBy}) : () or return 0;
+  return scalar(ask_systemd($manager, 'is-active', '--', @users) =~ /^(active|reloading)$/m);
+}
 my $conflicts;
 # RefuseManualStop= yields to a conflict. systemd-run cannot ask for one that replaces a start.
 sub stop_all {
-  my ($states, @keys) = @_;
+  my ($states, @all) = @_;
+  my (@keys, @required);
+  push(@{is_required($_, $states->{$_}) ? \@required : \@keys}, $_) for @all;
+  order_all([qw(stop --no-block --job-mode=ignore-dependencies)], grep { !command_of($states->{$_}) } @required);
   order_all(['stop', '--no-block'], grep { $states->{$_}{CanStop} ne 'no' } @keys);
   for my $key (grep { $states->{$_}{CanStop} eq 'no' } @keys) {
     my ($manager, $unit) = split(' ', $key);
@@ -271,7 +280,8 @@ for my $key (grep { $at_work{$_} } keys %at_work) {
   my (undef, $unit) = split(' ', $key);
   my @apart = grep { index(get("/proc/$_/cgroup"), $unit) < 0 || get("/proc/$_/comm") =~ m'${CLIENT.source}' }
     processes_of_units($at_work{$key});
-  print("$key @{entry_of($at_work{$key})} ", @apart || $at_work{$key}{is_server} ? 0 : 1, $/);
+  my $waits = @apart || $at_work{$key}{is_server} || is_required($key, $at_work{$key});
+  print("$key @{entry_of($at_work{$key})} ", $waits ? 0 : 1, $/);
 }`;
 
 /**

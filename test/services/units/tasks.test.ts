@@ -85,3 +85,16 @@ test("a unit that a task needs stays active once it has started", async () => {
   assert.equal((await driver.ask("stop")).value, null);
   assert.equal(await machine.run(["systemctl", "is-active", "migrate-setup"]), "active\n");
 });
+
+test("the end of a task leaves a server running that requires it too", async (t) => {
+  const unit = "migrate-shared.service";
+  await write(unit, `[Service]\nType=oneshot\nExecStart=sh -c 'mkdir /run/first || ${WORK}'\n`);
+  await write("other.service", `[Unit]\nRequires=${unit}\nAfter=${unit}\n[Service]\nExecStart=sleep 997\n`);
+  await machine.run(["systemctl", "start", "other"]);
+  t.after(() => machine.run(["systemctl", "stop", "other"]));
+  const driver = newDriver();
+  await driver.ask("start", command(`systemctl start ${unit}; sleep 1000`));
+  await until("the task", async () => (await isRunning(WORK)) && (await isListed()));
+  assert.equal((await driver.ask("stop", { timeout: 1000 })).value, null);
+  assert.deepEqual([await isRunning(WORK), await isRunning("sleep 997")], [false, true]);
+});
