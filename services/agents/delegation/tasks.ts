@@ -35,7 +35,13 @@ export class TaskList {
 
   /** Of the units that are only `needed`, a package's that stays active prepares the machine, and is left out. */
   add(called: readonly string[], needed: readonly string[] = []): void {
-    this.written = this.written.then(() => this.#follow(called, needed)).catch(this.#failed);
+    this.written = this.written
+      .then(() => this.#follow(called, needed))
+      .catch((error: unknown) => {
+        // A task may not have reached the file, so the next call asks again.
+        this.#known.clear();
+        this.#failed(error);
+      });
   }
 
   async #follow(called: readonly string[], needed: readonly string[]): Promise<void> {
