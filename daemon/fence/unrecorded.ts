@@ -84,14 +84,15 @@ export class UnrecordedShots {
     return this.#deps.now() < (this.#landsBy.get(node) ?? NEVER);
   }
 
-  /** Answers `HOLD_FIRE`. Never rejects, because a refusal would pass for that of 0.5.0. */
-  async note({ target, lasts, returns }: NotedShot): Promise<NotedShot[]> {
+  /** Answers `HOLD_FIRE`. False if the note would not outlast a restart: a refusal would pass for that of 0.5.0. */
+  async note({ target, lasts, returns }: NotedShot): Promise<NotedShot[] | false> {
     const { now } = this.#deps;
     await this.recalled;
     const heldUntil = now() + lasts;
     this.#keep(target, heldUntil);
     if (returns) this.#owed.add(target);
-    await this.#save({ heldFor: target, heldUntil, returns }).catch(() => {});
+    if ((await this.#save({ heldFor: target, heldUntil, returns }).catch(() => false)) === false)
+      return false;
     return [...this.#landsBy].flatMap(([other, at]) =>
       other !== target && now() < at ? { target: other, lasts: at - now() } : [],
     );
@@ -146,6 +147,7 @@ export class UnrecordedShots {
           // A daemon of 0.5.0 refuses the call. A cluster with one must still take over.
           if (error.code !== "refused") throw error;
         });
+        if (others === false) return;
         for (const { target, lasts } of (others ?? []) as NotedShot[])
           this.#keep(target, this.#deps.now() + lasts);
         if (voter && name !== shot.target) answered.push(name);

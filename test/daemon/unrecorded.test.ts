@@ -24,14 +24,16 @@ function voters(...further: string[]) {
   });
   for (const id of names.map((name) => session(name)))
     ledger.sessions.set(sessionKey(id), { id } as SessionRecord);
-  const state = { now: 0, away: [] as string[], older: [] as string[] };
+  const state = { now: 0, away: [] as string[], older: [] as string[], full: "" };
   async function ask(to: string, _topic: string, shot: unknown): Promise<unknown> {
     if (state.away.includes(to)) throw new LeaseholdError("unavailable", "no answer");
     if (state.older.includes(to)) throw new LeaseholdError("refused", "cannot answer that");
     return on(to).note(shot as NotedShot);
   }
   const deps = { journal: "/nowhere", now: () => state.now, ledger: () => ledger, calls: { ask } };
-  const all = new Map(names.map((self) => [self, new UnrecordedShots({ ...deps, self }, async () => {})]));
+  const save = (self: string) =>
+    self === state.full ? Promise.reject(new Error("ENOSPC")) : Promise.resolve();
+  const all = new Map(names.map((self) => [self, new UnrecordedShots({ ...deps, self }, () => save(self))]));
   const on = (name: string) => all.get(nodeId(name))!;
   /** Whether `by` may fire at `target`, which is cut off meanwhile. */
   async function fires(by: string, target: string, ...alsoAway: string[]): Promise<boolean> {
@@ -67,6 +69,12 @@ test("F8: an unrecorded shot needs a majority's answer, for which a refusal by 0
   assert.ok(!(await fires(beta, alpha, gamma)));
   state.older = [gamma];
   assert.ok(await fires(beta, alpha));
+});
+
+test("F8: a voter that cannot write its note does not count", async () => {
+  const { state, fires } = voters();
+  state.full = gamma;
+  assert.ok(!(await fires(beta, alpha)));
 });
 
 test("F8: five voters allow two unrecorded shots, and no third", async () => {
