@@ -6,7 +6,7 @@ import { DOOMED } from "../../services/agents/delegation/unitending.ts";
  * again. A pause can be undone if that list was stale, and unlike a kill, it lets no queued task begin.
  */
 export const PERL_SCOUT = String.raw`
-my ($scout, $news, $unread, %scouted_at, %left_by_client, %is_paused);
+my ($scout, $news, $unread, %scouted_at, %left_by_client, %is_paused, $has_answer);
 sub is_scout { return $_[0] == $scout }
 sub tell_tasks {
   my ($to_guard, %entries) = @_;
@@ -75,9 +75,31 @@ sub cgroup_of_unit {
   my $slices = '(?:/[^/\n]+\.slice)*';
   return $root . $slices . ($manager eq '--user' ? "/user\@$>\\.service$slices" : '') . '/_?' . quotemeta($unit);
 }
+sub text_of_unit {
+  my ($manager, $unit) = @_;
+  my ($kind, $runtime) = (substr($manager, 2), runtime_of($manager));
+  my @folders = map { "$_/systemd/$kind" } "$ENV{HOME}/.config", qw(/etc /run /usr/local/lib /usr/lib /lib);
+  return '' if -e "/etc/systemd/$kind/$unit.d/zz-leasehold.conf";
+  my @names = ($unit, $unit =~ s/\@.*\./\@./r);
+  return join("\n", map { my $folder = $_; map { get("$folder/$_") } @names } @folders, "$runtime/transient");
+}
+# Before the scout has named anything, the files stand in: the unit itself, and any task that has begun since the call.
+sub suspects_of {
+  my ($manager, $named) = split(' ', $_[0]);
+  my $since = $of_systemd{$_[0]}[2] or return;
+  my ($runs, $called_at) = (runtime_of($manager) . '/units', time() - (monotonic_micros() - $since) / 1e6 - 2);
+  opendir(my $folder, $runs) or return;
+  my @begun = grep { (lstat("$runs/invocation:$_"))[9] >= $called_at } map { /^invocation:(.*\.service)$/ }
+    readdir($folder);
+  return map { "$manager $_" } grep {
+    my $text = /^(systemd-|dbus|leasehold)/ ? '' : text_of_unit($manager, $_);
+    $text =~ /^\s*Type\s*=\s*oneshot/m || $_ eq $named && $text =~ /^\s*Exec(StartPre|Condition)\s*=/m;
+  } @begun;
+}
+sub to_pause { return ($of_systemd{$_[0]}[0] ? @_ : (), @{$tasks_of{$_[0]} || [$has_answer ? () : suspects_of(@_)]}) }
 # systemd waits until a child of its own has run its program. So that child must not be stopped, and no cgroup frozen.
 sub pause_units {
-  my %is_awaited = map { $_ => 1 } map { ($of_systemd{$_}[0] ? $_ : (), @{$tasks_of{$_} || []}) } keys %of_systemd;
+  my %is_awaited = map { $_ => 1 } map { to_pause("$_") } keys %of_systemd;
   # A server is named with the process of its command.
   my (@cgroups, @commands);
   for my $task (keys %is_awaited) {
@@ -90,6 +112,8 @@ sub pause_units {
   # A process may have forked since the search.
   for (1 .. 5) {
     my @found = grep { get("/proc/$_/comm") ne "systemd\n" } processes_in(\@cgroups, @commands);
+    # Another's pause must outlast this one.
+    @found = grep { $is_paused{$_} || (status_of($_))[0] ne 'T' } @found;
     kill('STOP', @found);
     last if !grep { !$is_paused{$_}++ } @found;
   }
@@ -103,6 +127,7 @@ sub end_units {
     do { pause_units() } until is_readable($_[0], 0.1);
   };
   my @units = units_left($look_at, $has_time);
+  $has_answer = 1 if !$is_unanswered && !$has_time;
   # The deadline may have come during this pass, and then the next one kills.
   resume_units() if !$is_unanswered && !($has_time && @units);
   report('cancelled', $_) for splice(@cancelled);

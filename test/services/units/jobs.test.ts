@@ -232,25 +232,28 @@ test("G13: a server that a job has started stays, and so does a later run of its
   await machine.run(["systemctl", "stop", "task"]);
 });
 
-test("G13: at the deadline, the tasks stand still while systemd gives no answer", async () => {
-  await install("task@", "oneshot");
-  await machine.write("/etc/systemd/system/many.target", "[Unit]\nWants=task@1.service task@2.service\n");
-  await startJob("systemctl start many.target; true");
-  // The guard's systemctl now waits for a file, as it would for a busy systemd.
-  const slow = `#!/bin/sh\nuntil [ -e /run/answer ]; do sleep 0.1; done\nexec /run/real/systemctl "$@"\n`;
-  await machine.write("/run/slow", slow);
-  const delay = "chmod +x /run/slow; mkdir -p /run/real; cp /usr/bin/systemctl /run/real";
-  await machine.run(["sh", "-c", `${delay}; mount --bind /run/slow /usr/bin/systemctl`]);
-  try {
-    await machine.run(["pkill", "-USR2", "-f", "^[^ ]*node /run/supervising"]);
-    const states = `for pid in $(pgrep -fx "${WORK}"); do ps -o state= $pid; done | grep -c T; :`;
-    await until("the pause", async () => /^2$/m.test(await machine.run(["sh", "-c", states])));
-  } finally {
-    await machine.run(["sh", "-c", ": >/run/answer; umount -l /usr/bin/systemctl"]);
-  }
-  await until("the work's end", async () => !(await works()));
-  await until("the end of its unit", async () => !(await has("/run/systemd/transient/waiter.service")));
-});
+for (const when of ["never answers", "stops answering"])
+  test(`G13: at the deadline, the tasks stand still if systemd ${when}`, async () => {
+    await install("task@", "oneshot");
+    await machine.write("/etc/systemd/system/many.target", "[Unit]\nWants=task@1.service task@2.service\n");
+    // The guard's systemctl waits for a file, as it would for a busy systemd.
+    const slow = `#!/bin/sh\nuntil [ -e /run/answer ]; do sleep 0.1; done\nexec /run/real/systemctl "$@"\n`;
+    await machine.write("/run/slow", slow);
+    const delay = "chmod +x /run/slow; mkdir -p /run/real; cp /usr/bin/systemctl /run/real";
+    await machine.run(["sh", "-c", `${delay}; : >/run/answer; mount --bind /run/slow /usr/bin/systemctl`]);
+    try {
+      if (when === "never answers") await machine.run(["rm", "/run/answer"]);
+      await startJob("/run/real/systemctl restart many.target; true");
+      await machine.run(["rm", "-f", "/run/answer"]);
+      await machine.run(["pkill", "-USR2", "-f", "^[^ ]*node /run/supervising"]);
+      const states = `for pid in $(pgrep -fx "${WORK}"); do ps -o state= $pid; done | grep -c T; :`;
+      await until("the pause", async () => /^2$/m.test(await machine.run(["sh", "-c", states])));
+    } finally {
+      await machine.run(["sh", "-c", ": >/run/answer; umount -l /usr/bin/systemctl"]);
+    }
+    await until("the work's end", async () => !(await works()));
+    await until("the end of its unit", async () => !(await has("/run/systemd/transient/waiter.service")));
+  });
 
 test("G13: a server's ExecStartPre= ends with the lease, and may finish while that lasts", async () => {
   const unit = (step: string) => `[Service]\nExecStartPre=${step}\nExecStart=sleep 1000\n`;
