@@ -198,6 +198,7 @@ while (1) {
 waitpid($_, 0) for @ending;
 # The member may have asked for one in its last moment.
 waitpid($_, 0) for end_tasks();
+kill_cgroup($_) for @ending && $tag && !%spared ? scopes($users, $tag) : ();
 exit 3;
 `;
 const MARK = "leasehold-guard";

@@ -175,7 +175,8 @@ sub units_at_work {
   }
   for my $manager (keys %doomed) {
     my @states = states_of($manager, @{$doomed{$manager}});
-    $found{"$manager $_"} //= undef for @states ? () : grep { run_of($manager, $_) ne '-' } @{$doomed{$manager}};
+    my @may_run = grep { $has_timed_out || run_of($manager, $_) ne '-' } @{$doomed{$manager}};
+    $found{"$manager $_"} //= undef for @states ? () : @may_run;
     $found{"$manager $_->{Id}"} = $_ for map { awaited_of($manager, $_, ${DOOMED}) } @states;
   }
   return my @all = with_sessions(%found);
@@ -297,7 +298,10 @@ export async function stopUnits(reports: readonly string[], follow: (report: str
   await withUnits(found.flat(), scriptWith(stop)).catch(() => {});
 }
 
-/** Kills them without a guard. Never throws: the caller or the operator looks for what is left. */
-export async function endUnits(reports: readonly string[]): Promise<void> {
-  await withUnits(reports, END_UNITS).catch(() => {});
+/** Kills them without a guard, and returns whether systemd has confirmed their end. */
+export function endUnits(reports: readonly string[]): Promise<boolean> {
+  return withUnits(reports, END_UNITS).then(
+    () => true,
+    () => false,
+  );
 }

@@ -159,7 +159,10 @@ export class CgroupRunner implements ServiceRunner {
     await Promise.all([
       service.containers.cover(cgroups),
       this.#watches.enabling(spec, service, left !== null),
-    ]);
+    ]).catch(async (error: unknown) => {
+      await this.#stops.discard(spec.name);
+      throw error;
+    });
     if (spec.type === "resource" && spec.reliesOnGuard)
       await this.#watches.delegation(spec, service, left !== null);
     if (spec.type === "resource") return; // its agent starts it

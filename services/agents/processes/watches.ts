@@ -24,6 +24,8 @@ import type { RunningService } from "./stops.ts";
 export type CommandSpec = Extract<ServiceSpec, { type: "command" }>;
 export type UnitSpec = Extract<ServiceSpec, { type: "unit" }>;
 
+const LIST_AGAIN_MS = 2000;
+
 type Refuse = (name: string, service: RunningService, why: string) => void;
 type Options = Pick<RunnerOptions, "runtimeDirectory" | "now" | "onTrouble" | "onUnitsAsked">;
 
@@ -64,21 +66,35 @@ export class ServiceWatches {
       isAdopted,
       leftWork: this.#places.leftWork,
       refused,
-      foundTasks: (units) => this.#tasksOf(spec.name, service)?.add(units),
+      foundTasks: (units) => this.#addTasks(spec.name, service, units),
       asked: (units) => {
         this.#options.onUnitsAsked?.(spec.name, units);
-        this.#tasksOf(spec.name, service)?.add(unitsStartedBy([`systemctl start ${units.join(" ")}`]));
+        this.#addTasks(spec.name, service, unitsStartedBy([`systemctl start ${units.join(" ")}`]));
       },
       warn: (text) => this.#options.onTrouble(spec.name, text),
     });
     return service.delegation;
   }
 
-  #tasksOf(name: string, service: RunningService): TaskList | undefined {
-    const failed = (error: unknown): void =>
-      this.#options.onTrouble(name, `a task that it starts may have no guard: ${messageOf(error)}`);
-    if (hasSystemd()) service.tasks ??= new TaskList(this.#places.files(name).tasks, failed);
+  #tasksOf(name: string, service: RunningService): TaskList {
+    service.tasks ??= new TaskList(
+      this.#places.files(name).tasks,
+      tagOf(this.#options.runtimeDirectory, name),
+    );
     return service.tasks;
+  }
+
+  /** For a member that runs. It tries until systemd answers. */
+  #addTasks(name: string, service: RunningService, called: readonly string[]): void {
+    const add = (isFirst: boolean): Promise<void> =>
+      this.#tasksOf(name, service)
+        .add(called)
+        .catch((error: unknown) => {
+          if (isFirst)
+            this.#options.onTrouble(name, `a task that it starts has no guard yet: ${messageOf(error)}`);
+          setTimeout(() => service.over || add(false), LIST_AGAIN_MS).unref();
+        });
+    if (hasSystemd()) void add(true);
   }
 
   /** A unit or a resource may later run the work of others, as cron does. */
@@ -90,16 +106,18 @@ export class ServiceWatches {
     const note = (calls: readonly string[]): void => {
       if (over.signal.aborted) return;
       noteStartedUnits(this.#options.runtimeDirectory, name, calls);
-      this.#tasksOf(name, service)?.add(unitsStartedBy(calls));
+      this.#addTasks(name, service, unitsStartedBy(calls));
     };
-    this.#tasksOf(name, service)?.add(
-      [],
-      service.callers.flatMap(({ brings }) => brings?.needs ?? []),
-    );
-    // A script may skip its call while the unit runs. If its text cannot be read, the calls themselves remain.
+    const needed = service.callers.flatMap(({ brings }) => brings?.needs ?? []);
     const starts =
       spec.type === "command" ? [spec.command] : service.callers.flatMap(({ starts = [] }) => starts);
-    if (hasSystemd()) void callsOfStart(starts, service.callers[0]?.names[0]).then(note, () => {});
+    const read = async (): Promise<void> => {
+      // A script may skip its call while the unit runs. If its text cannot be read, the calls themselves remain.
+      const calls = await callsOfStart(starts, service.callers[0]?.names[0]).catch(() => []);
+      // A task needs its guard and its tag before it begins.
+      if (!isAdopted) await this.#tasksOf(name, service).add(unitsStartedBy(calls), needed);
+      note(calls);
+    };
     const member = {
       called: (line: string) => note([line]),
       cgroups: service.cgroups,
@@ -108,7 +126,8 @@ export class ServiceWatches {
       repeatsCalls: type === "command",
       warn: (text: string) => this.#options.onTrouble(name, text),
     };
-    await watchEnabling(member, over.signal);
+    if (isAdopted && hasSystemd()) read().catch(() => {});
+    await Promise.all([watchEnabling(member, over.signal), !isAdopted && hasSystemd() && read()]);
   }
 
   containers(

@@ -98,3 +98,25 @@ test("the end of a task leaves a server running that requires it too", async (t)
   assert.equal((await driver.ask("stop", { timeout: 1000 })).value, null);
   assert.deepEqual([await isRunning(WORK), await isRunning("sleep 997")], [false, true]);
 });
+
+for (const how of ["stop", "guard"])
+  test(`G14: the ${how} ends what a task has left in a login session`, async () => {
+    const leaves = `setsid -f systemd-run --scope --slice=user.slice -u session-${how} ${WORK}`;
+    const task = `migrate-${how}.service`;
+    await write(task, `[Service]\nType=oneshot\nExecStart=${leaves}\nKillMode=process\n`);
+    // systemd then keeps the task in its memory.
+    await write(`${how}.target`, `[Unit]\nAfter=${task}\n`);
+    await write(`${how}.service`, `[Unit]\nWants=${task}\nAfter=${task}\n[Service]\nExecStart=sleep 1000\n`);
+    await machine.run(["systemctl", "start", `${how}.target`]);
+    const driver = newDriver();
+    await driver.ask("start", { unit: `${how}.service`, deadline: 5000, renewed: true });
+    await until("the worker", () => isRunning(`/usr/bin/${WORK}`));
+    if (how === "guard") {
+      await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+      return until("its end", async () => !(await isRunning(`/usr/bin/${WORK}`)));
+    }
+    assert.equal((await driver.ask("stop")).value, null);
+    assert.equal(await isRunning(`/usr/bin/${WORK}`), false);
+    const slack = () => machine.run(["systemctl", "show", "-PTimerSlackNSec", task]);
+    await until("the end of its tag", async () => (await slack()) === "50000\n");
+  });
