@@ -12,7 +12,7 @@ import type { Millis } from "../../consensus/core/types.ts";
 import { recallMain } from "./exec.ts";
 import { filesOf } from "./files.ts";
 import { processOf } from "./resources/strays.ts";
-import { attempt, memberOf, memberWith, userSlice } from "./tags.ts";
+import { attempt, memberOf, memberWith, OF_TASK, userSlice } from "./tags.ts";
 
 /**
  * What has another owner: systemd's services, the logins (tags.ts), Leasehold, and what Docker, Kubernetes or
@@ -87,7 +87,10 @@ export async function endEscapees(
   for (let isFirst = true; ; isFirst = false) {
     const left = new Set(escapees(runtimeDirectory).flatMap((each) => (each.name === name ? each.pid : [])));
     // A command's own process ends wherever it is.
-    const main = signal === "SIGKILL" ? recallMain(filesOf(runtimeDirectory, name).main) : null;
+    const main =
+      signal === "SIGKILL" && !name.startsWith(OF_TASK)
+        ? recallMain(filesOf(runtimeDirectory, name).main)
+        : null;
     if (main !== null) left.add(main.pid);
     if (left.size === 0) return true;
     // What a process starts for its orderly end gets no SIGTERM.

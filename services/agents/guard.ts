@@ -147,11 +147,16 @@ for my $engine (keys %of_engine) {
   exec(qw(timeout -s KILL 5), $engine, qw(stop -t 0), @{$of_engine{$engine}});
   exit 1;
 }
+sub left_by {
+  return ((map { processes($_) } map { scopes($users, $_) } @_), map { escapees($users =~ s{/[^/]+$}{}r, $_) } @_);
+}
 # They stand still while systemd is asked. A kill would let the next one begin, and hide their login sessions.
 sub end_tasks {
   open(my $list, '<', "$permit${TASKS}") or return;
-  my %cgroup_of = map { /^(\\S+ \\d) (.+)/ } <$list>;
-  my @pids = map { processes($_) } values %cgroup_of;
+  my @lines = <$list>;
+  my %cgroup_of = map { /^(\\S+ \\d) (.+)/ } @lines;
+  my @tags = $users ? map { /^tag (\\d+)/ } @lines : ();
+  my @pids = ((map { processes($_) } values %cgroup_of), left_by(@tags));
   for (my ($i, %is_seen) = 0; $i < @pids; $i++) {
     my $pid = $pids[$i];
     # systemd waits until a child of its own has run its program.
@@ -162,6 +167,7 @@ sub end_tasks {
   my $ending = fork() // return;
   return $ending if $ending;
   system($^X, '-e', $ENV{END_UNITS}, '--', map { "--system $_ -" } keys %cgroup_of);
+  select(undef, undef, undef, 0.005) while kill('KILL', left_by(@tags));
   # A unit that has started before may be in its stop command.
   kill('CONT', @pids) if $? == 0;
   exit 0;
@@ -198,7 +204,6 @@ while (1) {
 waitpid($_, 0) for @ending;
 # The member may have asked for one in its last moment.
 waitpid($_, 0) for end_tasks();
-kill_cgroup($_) for @ending && $tag && !%spared ? scopes($users, $tag) : ();
 exit 3;
 `;
 const MARK = "leasehold-guard";

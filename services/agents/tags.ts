@@ -19,6 +19,8 @@ const TAGS = 25_000;
 const SAMPLE = 16;
 /** Holds a link from each tag to its member. A tag is never given to another member. */
 const FOLDER = "@tags";
+/** Precedes the name of a task that has a tag. No member has such a name. */
+export const OF_TASK = "@";
 
 export function attempt<T>(read: () => T, otherwise: T): T {
   try {

@@ -1,22 +1,28 @@
 /** The tasks that a member has systemd run. They are outside its cgroup, so its guard and its stop end them (G14). */
-import { appendFileSync, readFileSync, rmSync } from "node:fs";
+import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { LeaseholdError } from "../../../errors.ts";
-import { emptyCgroup, isPopulated, waitEmpty } from "../cgroup.ts";
+import { emptyCgroup, waitEmpty } from "../cgroup.ts";
+import { filesOf } from "../files.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { systemctl } from "../systemctl.ts";
-import { attempt } from "../tags.ts";
+import { attempt, memberOf } from "../tags.ts";
 import { type UnitState, unitStates } from "../unit.ts";
 import { isInstanceFor, isOfBoot, listProperty } from "../unitstate.ts";
 import { unitsStartedBy } from "./askedunits.ts";
+import { unitRuns } from "./begununits.ts";
 import { isMachinesOwn } from "./command.ts";
-import { tagTasks, untagTasks } from "./tasktags.ts";
+import { endLeftBy, tagOfTask, tagTasks } from "./tasktags.ts";
+import { shellStepsIn } from "./texts.ts";
 import { DOOMED, endUnits, stopUnits, WHILE_STARTING } from "./unitending.ts";
 import { callsOfStart, startersOf } from "./wrappedunits.ts";
 
 /** A task may be the member's last word, such as a mail about its failure. */
 const LAST_WORD_MS: Millis = 2000;
 const KILL_MS: Millis = 5000;
+/** A script that makes up names must not use up the machine's tags. */
+const MOST_TAGGED = 200;
 
 /** Many units want the network, and their starts need no question to systemd for that. */
 const mayLeadToTask = (unit: string): boolean =>
@@ -24,17 +30,27 @@ const mayLeadToTask = (unit: string): boolean =>
   !isOfBoot(unit) &&
   !/^(network|nss)\b.*\.target$/.test(unit);
 
-/** Writes `UNIT WHEN CGROUP` for each task to a file, which the guard and the next daemon read too. */
+/** Such a unit has no stop command for the daemon that it may leave in a login session. */
+async function mayLeaveDaemon(
+  { endsBy, active, starts = [] }: UnitState,
+  isCalled: boolean,
+): Promise<boolean> {
+  if (endsBy !== undefined || active === "active") return false;
+  return isCalled || (await shellStepsIn(starts)).some((step) => /\b(su|runuser|sudo)\s/.test(step));
+}
+
+/** Writes `UNIT WHEN CGROUP` and `tag TAG` for each task to a file, which the guard and the next daemon read too. */
 export class TaskList {
   /** Resolves when all that was added is in the file. */
   written: Promise<void> = Promise.resolve();
   readonly #file: string;
-  readonly #tag: number;
+  readonly #runtimeDirectory: string;
   readonly #known = new Set<string>();
+  #tagged = 0;
 
-  constructor(file: string, tag: number) {
-    this.#file = file;
-    this.#tag = tag;
+  constructor(runtimeDirectory: string, member: string) {
+    this.#file = filesOf(runtimeDirectory, member).tasks;
+    this.#runtimeDirectory = runtimeDirectory;
   }
 
   /** Of the units that are only `needed`, a package's that stays active prepares the machine, and is left out. */
@@ -42,7 +58,7 @@ export class TaskList {
     const added = this.written.then(async () => {
       const toTag = new Map<string, UnitState>();
       await this.#follow(called, needed, toTag);
-      await tagTasks(toTag, this.#tag);
+      await tagTasks(this.#runtimeDirectory, toTag);
     });
     // A task may not have reached the file, so the next call asks again.
     this.written = added.catch(() => this.#known.clear());
@@ -65,10 +81,16 @@ export class TaskList {
       const isTask = state.type === "oneshot" && (!isHelper || called.includes(unit));
       if (!(isTask || unit.endsWith(".target")) || isMachinesOwn(unit, state)) continue;
       if (isTask && (await startersOf([unit])).length > 0) continue;
-      const when = state.remainsAfterExit ? WHILE_STARTING : DOOMED;
-      if (isTask)
-        appendFileSync(this.#file, `${state.names[0] ?? unit} ${when} ${state.cgroup}\n`, { mode: 0o600 });
-      if (isTask && when === DOOMED) toTag.set(state.names[0] ?? unit, state);
+      if (isTask) {
+        const name = state.names[0] ?? unit;
+        const stays = state.remainsAfterExit && !(await mayLeaveDaemon(state, called.includes(unit)));
+        const isTagged = !stays && state.file !== "transient" && this.#tagged++ < MOST_TAGGED;
+        const tag = isTagged ? `tag ${tagOfTask(this.#runtimeDirectory, name)}\n` : "";
+        appendFileSync(this.#file, `${name} ${stays ? WHILE_STARTING : DOOMED} ${state.cgroup}\n${tag}`, {
+          mode: 0o600,
+        });
+        if (isTagged) toTag.set(name, state);
+      }
       calls.push(...(await callsOfStart(state.starts ?? [], unit)));
       const { needs: before = [], onSuccess = [], onFailure = [] } = state.brings ?? {};
       // Such an instance only reports on the task.
@@ -78,21 +100,51 @@ export class TaskList {
   }
 }
 
-/** Whether another member's start waits for this task, which that member's guard then ends. */
-async function isAnothers(unit: string): Promise<boolean> {
+const textOf = (file: string): string => attempt(() => readFileSync(file, "utf8"), "");
+const listedIn = (file: string) => [...textOf(file).matchAll(/^(\S+) (\d) (.+)$/gm)];
+
+/** The tasks of the members that have a permit, and whose call of systemctl waits for a start. */
+async function tasksCalledFor(runtimeDirectory: string): Promise<string[]> {
+  const tasks: string[] = [];
+  for (const pid of readdirSync("/proc").filter((name) => /^\d+$/.test(name))) {
+    const call = (await readFile(`/proc/${pid}/cmdline`, "utf8").catch(() => "")).replaceAll("\0", " ");
+    if (!/^\S*systemctl /.test(call) || unitsStartedBy([call]).length === 0) continue;
+    const files = attempt(
+      () => filesOf(runtimeDirectory, memberOf(runtimeDirectory, Number(pid)) ?? ""),
+      null,
+    );
+    if (files !== null && existsSync(files.permit))
+      tasks.push(...listedIn(files.tasks).map(([, unit]) => unit!));
+  }
+  return tasks;
+}
+
+/** Whether the start of another member's unit waits for this task. */
+async function isAwaited(unit: string): Promise<boolean> {
   const ties = await systemctl(["show", "--property=RequiredBy,WantedBy", "--", unit]);
   const members = listProperty(ties, "RequiredBy", "WantedBy").filter(hasOwnGuard);
   if (members.length === 0) return false;
   return /\sstart\s+waiting/.test(await systemctl(["list-jobs", "--full", "--", ...members]));
 }
 
-/** `graceLeft`: how long they may still take for an orderly end. Returns whether it had any, or throws. */
-export async function endTasks(file: string, tag: number, graceLeft: () => Millis): Promise<boolean> {
-  const listed = [...attempt(() => readFileSync(file, "utf8"), "").matchAll(/^(\S+) (\d) (.+)$/gm)];
-  if (listed.length === 0) return false;
-  // Without an answer, it counts as this member's.
+/** `graceLeft`: how long they may still take for an orderly end. Throws if one may still run. */
+export async function endTasks(
+  runtimeDirectory: string,
+  member: string,
+  graceLeft: () => Millis,
+): Promise<void> {
+  const file = filesOf(runtimeDirectory, member).tasks;
+  const listed = listedIn(file);
+  if (listed.length === 0) return;
+  const runs = unitRuns();
+  const running = listed.flatMap(([, unit]) => (runs.has(unit!) ? unit! : []));
+  const calledFor = running.length === 0 ? [] : await tasksCalledFor(runtimeDirectory);
+  // The other member's guard ends such a run. Without an answer, it counts as this member's.
   const spared = await Promise.all(
-    listed.map(([, unit, , cgroup]) => isPopulated(cgroup!) && isAnothers(unit!).catch(() => false)),
+    listed.map(
+      ([, unit = ""]) =>
+        running.includes(unit) && (calledFor.includes(unit) || isAwaited(unit).catch(() => false)),
+    ),
   );
   const tasks = listed.filter((_, i) => !spared[i]);
   const entries = tasks.map(([, unit, when]) => `--system ${unit} ${when} -`);
@@ -104,15 +156,13 @@ export async function endTasks(file: string, tag: number, graceLeft: () => Milli
   }
   const isConfirmed = await endUnits(entries);
   await emptyCgroup(cgroupsOf(doomed()), KILL_MS);
-  const names = listed.map(([, unit]) => unit!);
+  const names = [...new Set(tasks.map(([, unit]) => unit!))];
+  await Promise.all(names.map((unit) => endLeftBy(runtimeDirectory, unit, graceLeft())));
   // One that is queued has no process yet.
   if (!isConfirmed)
     throw new LeaseholdError(
       "service",
       `systemd does not confirm the end of ${names.join(", ")}; see: systemctl list-jobs`,
     );
-  // A successor need not wait for the reload. Without one, only a run by hand has the tag wrongly.
-  untagTasks(names, tag).catch(() => {});
   rmSync(file, { force: true });
-  return true;
 }

@@ -1,51 +1,66 @@
-/** Lends a member's tag to its tasks, so that what they leave in a login session ends with that member (G14). */
-import { mkdirSync, readdirSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { processesIn } from "../cgroup.ts";
+/**
+ * Finds what a task has left in a login session or another scope (G14). Several members may use one task, so it has a
+ * tag of its own. That stays until the next boot, because each change may need a reload of systemd.
+ */
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import type { Millis } from "../../../consensus/core/types.ts";
+import { LeaseholdError } from "../../../errors.ts";
+import { processesIn, signalAll, waitEmpty } from "../cgroup.ts";
+import { endEscapees, relaysAmong } from "../escapees.ts";
 import { RUNTIME_UNITS, systemctl } from "../systemctl.ts";
-import { attempt, hasDefaultSlack } from "../tags.ts";
-import { monotonicNow, reloadSystemd, type UnitState } from "../unit.ts";
+import { attempt, emptyMember, hasDefaultSlack, OF_TASK, scopesOf, tagOf } from "../tags.ts";
+import { reloadSystemd, type UnitState } from "../unit.ts";
 
-const folderOf = (unit: string): string => join(RUNTIME_UNITS, `${unit}.d`);
+/** It sorts before a reservation, whose tag must win if the task becomes a member. */
+const DROP_IN = "zy-leasehold-task.conf";
+const KILL_MS: Millis = 5000;
 
-const dropInsOf = (unit: string, tag: number): string[] =>
-  attempt(() => readdirSync(folderOf(unit)), []).flatMap((name) =>
-    new RegExp(`^zz-task-\\d+-${tag}\\.conf$`).test(name) ? join(folderOf(unit), name) : [],
-  );
+export const tagOfTask = (runtimeDirectory: string, unit: string): number =>
+  tagOf(runtimeDirectory, OF_TASK + unit);
 
-/** systemd forgets an idle unit that no other names, and reads its files again by itself. */
-async function takeEffect(units: readonly string[], isOutdated: (slack: number) => boolean): Promise<void> {
-  if (units.length === 0) return;
-  const slacks = await systemctl(["show", "--value", "--property=TimerSlackNSec", "--", ...units]);
-  if (slacks.match(/\d+/g)?.map(Number).some(isOutdated)) await reloadSystemd();
-}
-
-/** Of several members, the last to ask has its way, because systemd reads drop-ins in the order of their names. */
-export async function tagTasks(tasks: ReadonlyMap<string, UnitState>, tag: number): Promise<void> {
-  const name = `zz-task-${String(monotonicNow()).padStart(13, "0")}-${tag}.conf`;
-  const text = `# Leasehold ends this task with the member that uses it, and then removes this file.
+const dropInWith = (
+  tag: number,
+): string => `# By these, Leasehold finds what this task leaves in a login session.
 [Service]
 TimerSlackNSec=${tag}
 LimitLOCKS=${tag}:infinity
 `;
-  // A name that a script has computed is learnt only from the call.
-  for (const pid of [...tasks.values()].flatMap(({ cgroup }) => processesIn(cgroup)).filter(hasDefaultSlack))
-    attempt(() => writeFileSync(`/proc/${pid}/timerslack_ns`, String(tag)), undefined);
-  const units = [...tasks].flatMap(([unit, { file }]) =>
-    file === "transient" || dropInsOf(unit, tag).length > 0 ? [] : unit,
-  );
-  for (const unit of units) {
-    mkdirSync(folderOf(unit), { recursive: true });
-    writeFileSync(join(folderOf(unit), name), text);
+
+export async function tagTasks(
+  runtimeDirectory: string,
+  tasks: ReadonlyMap<string, UnitState>,
+): Promise<void> {
+  const changed: string[] = [];
+  for (const [unit, { cgroup, dropIns }] of tasks) {
+    const [tag, path] = [tagOfTask(runtimeDirectory, unit), join(RUNTIME_UNITS, `${unit}.d`, DROP_IN)];
+    // A name that a script has computed is learnt only from the call.
+    for (const pid of processesIn(cgroup).filter(hasDefaultSlack))
+      attempt(() => writeFileSync(`/proc/${pid}/timerslack_ns`, String(tag)), undefined);
+    const isInForce =
+      dropIns.includes(path) && attempt(() => readFileSync(path, "utf8"), "") === dropInWith(tag);
+    if (isInForce) continue;
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, dropInWith(tag));
+    changed.push(unit);
   }
-  await takeEffect(units, (slack) => slack !== tag);
+  if (changed.length === 0) return;
+  // systemd forgets an idle unit that no other names, and reads its files again by itself.
+  const slacks = await systemctl(["show", "--value", "--property=TimerSlackNSec", "--", ...changed]);
+  if (slacks.match(/\d+/g)?.join() !== changed.map((unit) => tagOfTask(runtimeDirectory, unit)).join())
+    await reloadSystemd();
 }
 
-export async function untagTasks(tasks: readonly string[], tag: number): Promise<void> {
-  const units = [...new Set(tasks)].filter((unit) => dropInsOf(unit, tag).length > 0);
-  for (const unit of units) {
-    for (const file of dropInsOf(unit, tag)) rmSync(file);
-    attempt(() => rmdirSync(folderOf(unit)), undefined);
+/** SIGKILL follows SIGTERM after `grace`. Throws if a process does not die. */
+export async function endLeftBy(runtimeDirectory: string, unit: string, grace: Millis): Promise<void> {
+  const owner = OF_TASK + unit;
+  if (grace > 0) {
+    const scopes = scopesOf(runtimeDirectory, owner);
+    const relays = relaysAmong(scopes.flatMap((scope) => processesIn(scope)));
+    for (const scope of scopes) signalAll(scope, "SIGTERM", (pid) => relays.includes(pid));
+    await Promise.all([waitEmpty(scopes, grace), endEscapees(runtimeDirectory, owner, "SIGTERM", grace)]);
   }
-  await takeEffect(units, (slack) => slack === tag);
+  await emptyMember(runtimeDirectory, owner, [], KILL_MS);
+  if (!(await endEscapees(runtimeDirectory, owner, "SIGKILL", KILL_MS)))
+    throw new LeaseholdError("service", `a process that ${unit} has left does not die`);
 }

@@ -18,7 +18,7 @@ import {
 import { guardedCgroups } from "../guard.ts";
 import { hasFailedStop, processlessIn } from "../processless.ts";
 import { ownTurn } from "../spawnqueue.ts";
-import { scopesOf, taggedScopes } from "../tags.ts";
+import { OF_TASK, scopesOf, taggedScopes } from "../tags.ts";
 import { type UnguardedProcess, unguardedOf } from "../unguarded.ts";
 import { runs, type UnitState, unitStates } from "../unit.ts";
 import { forgetUnitCgroup, recallUnitCgroups, recordUnitCgroup, type UnitCgroup } from "../unitcgroups.ts";
@@ -116,7 +116,7 @@ export class ServicePlaces {
           .map((entry) => entry.name)
       : [];
     const elsewhere = [taggedScopes, escapees].flatMap((find) =>
-      find(this.#runtimeDirectory).map(({ name }) => name),
+      find(this.#runtimeDirectory).flatMap(({ name }) => (name.startsWith(OF_TASK) ? [] : name)),
     );
     const names = [...new Set([...commands, ...elsewhere, ...this.#unitCgroups.keys()])];
     const populated = names.filter(

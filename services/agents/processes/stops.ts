@@ -14,7 +14,7 @@ import type { EscapeWatch } from "../escapewatch.ts";
 import { endOtherGuards, type ServiceGuard } from "../guard.ts";
 import { leaveInactive, verifyStops } from "../processless.ts";
 import type { Reservations } from "../reserved.ts";
-import { attempt, emptyMember, tagOf } from "../tags.ts";
+import { attempt, emptyMember } from "../tags.ts";
 import { stopUnit, type UnitState, unitState } from "../unit.ts";
 import type { Endings } from "./endings.ts";
 import { type ServicePlaces, unitsIn } from "./places.ts";
@@ -219,10 +219,7 @@ export class ServiceStops {
       if (this.#reservations.hasHardProofs(place.unit)) await leaveInactive(place.unit, KILL_MS);
     }
     await this.#services.get(name)?.tasks?.written;
-    const graceLeft = (): Millis => Math.max(0, graceUntil - this.#options.now());
-    const tag = tagOf(this.#options.runtimeDirectory, name);
-    // A task can open a session until it is dead.
-    if (await endTasks(this.#places.files(name).tasks, tag, graceLeft)) await empty();
+    await endTasks(this.#options.runtimeDirectory, name, () => Math.max(0, graceUntil - this.#options.now()));
     if (!(await endEscapees(this.#options.runtimeDirectory, name, "SIGKILL", KILL_MS)))
       throw new LeaseholdError(
         "service",

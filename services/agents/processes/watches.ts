@@ -77,10 +77,7 @@ export class ServiceWatches {
   }
 
   #tasksOf(name: string, service: RunningService): TaskList {
-    service.tasks ??= new TaskList(
-      this.#places.files(name).tasks,
-      tagOf(this.#options.runtimeDirectory, name),
-    );
+    service.tasks ??= new TaskList(this.#options.runtimeDirectory, name);
     return service.tasks;
   }
 

@@ -117,6 +117,34 @@ for (const how of ["stop", "guard"])
     }
     assert.equal((await driver.ask("stop")).value, null);
     assert.equal(await isRunning(`/usr/bin/${WORK}`), false);
-    const slack = () => machine.run(["systemctl", "show", "-PTimerSlackNSec", task]);
-    await until("the end of its tag", async () => (await slack()) === "50000\n");
   });
+
+test("G14: a refused task with RemainAfterExit= leaves nothing in a login session", async () => {
+  const leaves = `setsid -f systemd-run --scope --slice=user.slice -u session-once ${WORK}; sleep 1`;
+  await write("once.service", `[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=sh -c '${leaves}'\n`);
+  const driver = newDriver();
+  await driver.ask("start", command("/usr/bin/systemctl start once; sleep 1000"));
+  await until("the worker", () => isRunning(`/usr/bin/${WORK}`));
+  await until(
+    "the refusal",
+    async () => (await machine.run(["systemctl", "show", "-PActiveState", "once"])) === "inactive\n",
+  );
+  await driver.ask("stop");
+  assert.equal(await isRunning(`/usr/bin/${WORK}`), false);
+});
+
+test("a stop leaves a task for which another member's call waits", async () => {
+  await write("migrate-both.service", TASK);
+  const driver = newDriver();
+  for (const name of ["one.app", "two.app"])
+    await driver.ask("start", {
+      spec: { ...command("/usr/bin/systemctl start migrate-both; sleep 1000").spec, name },
+      name,
+    });
+  const calls = () => machine.run(["sh", "-c", "pgrep -cf '^/usr/bin/systemctl start migrate-both'; :"]);
+  await until("both calls", async () => (await isRunning(WORK)) && Number(await calls()) === 2);
+  await driver.ask("stop", { name: "one.app", timeout: 1000 });
+  assert.ok(await isRunning(WORK));
+  await driver.ask("stop", { name: "two.app", timeout: 1000 });
+  assert.equal(await isRunning(WORK), false);
+});
