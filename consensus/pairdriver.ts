@@ -83,6 +83,7 @@ export class PairDriver {
   private published = "";
   /** When this node last found the pair split. */
   private apartAt: Millis = Number.NEGATIVE_INFINITY;
+  private readonly beganAt: Millis;
   private firstBeatAt: Millis | null = null;
   /** Heartbeats from now on are farewells. */
   leaving = false;
@@ -93,6 +94,7 @@ export class PairDriver {
 
   constructor(deps: PairDeps, now: Millis) {
     this.deps = deps;
+    this.beganAt = now;
     this.pair = createPair(now);
     this.view = new PairView(deps);
     const { handed, incarnation, core } = deps;
@@ -441,8 +443,10 @@ export class PairDriver {
     const facts = this.facts(now);
     if (facts?.peer !== target || facts.ownLevels.length === 0) return null;
     const phase = phaseOf(this.pair, facts, now);
-    // The peer's shot outlasts the split in which it was fired.
-    const fromSplit = this.apartAt + facts.timing.ttl + reachOf(this.deps.ledger, facts.self);
+    // The peer's shot outlasts the split in which it was fired, and the process that has seen that split.
+    const gapAt = this.deps.followsGap && !this.pair.met ? this.beganAt : Number.NEGATIVE_INFINITY;
+    const fromSplit =
+      Math.max(this.apartAt, gapAt) + facts.timing.ttl + reachOf(this.deps.ledger, facts.self);
     const { earlier } = this.pair.splits;
     const at = Math.max(this.deps.shotDueUntil(), earlier ?? now, phase === "apart" ? now : fromSplit);
     if (now < at) return { mine: false, at };

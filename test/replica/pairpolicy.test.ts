@@ -157,3 +157,18 @@ test("F8: the peer's shot from a split still counts after its farewell, and afte
   await pair.live(3000);
   assert.deepEqual(pair.asked, []);
 });
+
+test("F8: a solo node's next daemon lets its peer's shot land before an operator's", async () => {
+  const pair = await new Pair({ bound: 20_000 }).together();
+  pair.give(pair.at("b"), { type: "farewell" });
+  await pair.stop("b");
+  await pair.until("solo", () => pair.at("a").replica.arbitration.phase === "alone");
+  await pair.live(500);
+  await pair.stop("a");
+  pair.followGaps.add(a);
+  const { replica } = await pair.start("a");
+  await pair.live(2000);
+  assert.equal(replica.turnAgainst(b, pair.now)?.mine, false);
+  await pair.live(60_000);
+  assert.equal(replica.turnAgainst(b, pair.now), null);
+});
