@@ -1,4 +1,5 @@
 import { DOOMED } from "../../services/agents/delegation/unitending.ts";
+import { PERL_PAUSES } from "../../services/agents/perl.ts";
 
 /**
  * On a busy machine, systemd needs seconds to say which tasks a start waits for. A child of the guard, the scout,
@@ -6,6 +7,7 @@ import { DOOMED } from "../../services/agents/delegation/unitending.ts";
  * again. A pause can be undone if that list was stale, and unlike a kill, it lets no queued task begin.
  */
 export const PERL_SCOUT = String.raw`
+${PERL_PAUSES}
 my ($scout, $news, $unread, %scouted_at, %left_by_client, %is_paused, $has_answer);
 sub is_scout { return $_[0] == $scout }
 sub tell_tasks {
@@ -114,11 +116,11 @@ sub pause_units {
     my @found = grep { get("/proc/$_/comm") ne "systemd\n" } processes_in(\@cgroups, @commands);
     # Another's pause must outlast this one.
     @found = grep { $is_paused{$_} || (status_of($_))[0] ne 'T' } @found;
-    kill('STOP', @found);
+    pause(@found);
     last if !grep { !$is_paused{$_}++ } @found;
   }
 }
-sub resume_units { kill('CONT', keys %is_paused); %is_paused = () }
+sub resume_units { resume(keys %is_paused); %is_paused = () }
 # One pass at the job's end. It returns the names of the units that were still there.
 sub end_units {
   my ($look_at, $has_time) = @_;

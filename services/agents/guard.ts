@@ -11,7 +11,7 @@ import { processesIn } from "./cgroup.ts";
 import { END_UNITS } from "./delegation/unitending.ts";
 import { PERL_ESCAPEES } from "./escapees.ts";
 import { CLEANS_UP, HAD_PROCESS, LAPSED, TASKS } from "./files.ts";
-import { CLOCK_CALL, PERL_CGROUPS, PERL_CLOCK } from "./perl.ts";
+import { CLOCK_CALL, PERL_CGROUPS, PERL_CLOCK, PERL_PAUSES } from "./perl.ts";
 import { PERL_SCOPES, userSlice } from "./tags.ts";
 
 export { CLOCK_CALL, PERL_CLOCK };
@@ -40,6 +40,7 @@ $0 = "leasehold-guard $cgroup";
 $SIG{$_} = 'IGNORE' for qw(TERM HUP INT QUIT PIPE ALRM USR1 USR2);
 ${PERL_CLOCK}
 ${PERL_CGROUPS}
+${PERL_PAUSES}
 ${PERL_SCOPES}
 ${PERL_ESCAPEES}
 sub populated { return grep { is_populated($_) } ($cgroup, @parts) }
@@ -126,13 +127,15 @@ sub is_stop_command { return has_result(@_) || is_in_exec(@_) || has_result(@_) 
 # One may have overwritten its environment. The doubtful ones stand still while systemd is asked.
 sub without_stop_commands {
   my @doubtful = grep { !is_stop_command($_) } @_ or return;
-  kill('STOP', @doubtful);
+  pause(@doubtful);
   my @ask = (qw(timeout 1 systemctl show -pControlPID -pSubState --), units(keys %spared));
   if (open(my $states, '-|', @ask)) {
     local $/ = '';
     /^SubState=stop(-post)?$/m && /^ControlPID=(\\d+)/m and $is_control{$1} = 1 for <$states>;
   }
-  return grep { !(has_result($_) && kill('CONT', $_)) } @doubtful;
+  my %may_go_on = map { $_ => 1 } grep { has_result($_) } @doubtful;
+  resume(keys %may_go_on);
+  return grep { !$may_go_on{$_} } @doubtful;
 }
 # The engine may hang, but only it knows a container that has just begun, and heeds a restart policy.
 my %of_engine;
@@ -156,7 +159,7 @@ sub end_tasks {
   my @lines = <$list>;
   my %cgroup_of = map { /^(\\S+ \\d) (.+)/ } @lines;
   my @tags = $users ? map { /^tag (\\d+)/ } @lines : ();
-  my @pids = ((map { processes($_) } values %cgroup_of), left_by(@tags));
+  my @pids = parents_first((map { processes($_) } values %cgroup_of), left_by(@tags));
   for (my ($i, %is_seen) = 0; $i < @pids; $i++) {
     my $pid = $pids[$i];
     # systemd waits until a child of its own has run its program.
@@ -169,7 +172,7 @@ sub end_tasks {
   system($^X, '-e', $ENV{END_UNITS}, '--', map { "--system $_ -" } keys %cgroup_of);
   select(undef, undef, undef, 0.005) while kill('KILL', left_by(@tags));
   # A unit that has started before may be in its stop command.
-  kill('CONT', @pids) if $? == 0;
+  resume(@pids) if $? == 0;
   exit 0;
 }
 my @ending = end_tasks();

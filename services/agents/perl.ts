@@ -41,3 +41,15 @@ export const SYSTEM_CALLS = {
   recvmsg: numberOf(47, 372, 297, 342, 372, 212),
 };
 export const CLOCK_CALL = String(SYSTEM_CALLS.clock);
+
+/** su and sudo stop themselves when they find their child stopped, so a child stops last and goes on first. */
+export const PERL_PAUSES = String.raw`sub parents_first {
+  my %parent_of = map { $_ => (get("/proc/$_/stat") =~ /.*\) \S (\d+)/s)[0] // 0 } @_;
+  my %depth;
+  for my $pid (keys %parent_of) {
+    for (my $above = $pid; $above && ++$depth{$pid} < 1000; $above = $parent_of{$above}) {}
+  }
+  return sort { $depth{$a} <=> $depth{$b} } keys %depth;
+}
+sub pause { kill('STOP', parents_first(@_)) }
+sub resume { kill('CONT', reverse(parents_first(@_))) }`;

@@ -339,3 +339,24 @@ test("G13: a task that follows the job's own ends with the job", async () => {
   await endJob("USR2");
   assert.equal(await works(), false);
 });
+
+test("a stranger's task that the guard has paused goes on, also under runuser", async (t) => {
+  const chain = `${"runuser -u root -- ".repeat(8)}sleep 4713`;
+  await machine.write(
+    "/etc/systemd/system/stranger@.service",
+    `[Service]\nType=oneshot\nExecStart=${chain}\n`,
+  );
+  await install("slow", "notify");
+  t.after(() => machine.run(["sh", "-c", "systemctl kill -sKILL 'stranger@*'; systemctl stop slow"]));
+  await startJob("systemctl start slow; true");
+  await machine.run(["sh", "-c", "systemctl start --no-block $(seq -f stranger@%g 8)"]);
+  const leasehold = (signal: string) =>
+    machine.run(["systemctl", "kill", "--kill-whom=main", `-s${signal}`, "waiter"]);
+  await leasehold("STOP");
+  await until(
+    "the deadline",
+    async () => (await machine.tryRun(["pgrep", "-fx", "systemctl start slow"])).status !== 0,
+  );
+  await endJob("CONT");
+  assert.doesNotMatch(await machine.run(["ps", "-C", "runuser,sleep", "-o", "state="]), /T/);
+});
