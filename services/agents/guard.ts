@@ -169,7 +169,7 @@ sub end_tasks {
   }
   my $ending = fork() // return;
   return $ending if $ending;
-  system($^X, '-e', $ENV{END_UNITS}, '--', map { "--system $_ -" } keys %cgroup_of);
+  system($^X, '-e', $ENV{END_UNITS}, '--', map { "--system $_ -" } reverse(sort(keys %cgroup_of)));
   select(undef, undef, undef, 0.005) while kill('KILL', left_by(@tags));
   # A unit that has started before may be in its stop command.
   resume(@pids) if $? == 0;

@@ -46,11 +46,23 @@ export class TaskList {
   readonly #file: string;
   readonly #runtimeDirectory: string;
   readonly #known = new Set<string>();
-  #tagged = 0;
+  /** An earlier daemon may have listed them. */
+  readonly #listed: Map<string, number>;
 
   constructor(runtimeDirectory: string, member: string) {
     this.#file = filesOf(runtimeDirectory, member).tasks;
     this.#runtimeDirectory = runtimeDirectory;
+    this.#listed = new Map(listedIn(this.#file).map(([, unit, when]) => [unit!, Number(when)]));
+  }
+
+  get units(): string[] {
+    return [...this.#listed.keys()].slice(0, MOST_TAGGED);
+  }
+
+  /** As `add`, but it reads the units again that it knows. */
+  renew(called: readonly string[], needed: readonly string[]): Promise<void> {
+    this.written = this.written.then(() => this.#known.clear());
+    return this.add(called, [...needed, ...this.units]);
   }
 
   /** Of the units that are only `needed`, a package's that stays active prepares the machine, and is left out. */
@@ -81,22 +93,27 @@ export class TaskList {
       const isTask = state.type === "oneshot" && (!isHelper || called.includes(unit));
       if (!(isTask || unit.endsWith(".target")) || isMachinesOwn(unit, state)) continue;
       if (isTask && (await startersOf([unit])).length > 0) continue;
-      if (isTask) {
-        const name = state.names[0] ?? unit;
-        const stays = state.remainsAfterExit && !(await mayLeaveDaemon(state, called.includes(unit)));
-        const isTagged = !stays && state.file !== "transient" && this.#tagged++ < MOST_TAGGED;
-        const tag = isTagged ? `tag ${tagOfTask(this.#runtimeDirectory, name)}\n` : "";
-        appendFileSync(this.#file, `${name} ${stays ? WHILE_STARTING : DOOMED} ${state.cgroup}\n${tag}`, {
-          mode: 0o600,
-        });
-        if (isTagged) toTag.set(name, state);
-      }
+      const name = state.names[0] ?? unit;
+      if (isTask && (await this.#write(name, state, called.includes(unit)))) toTag.set(name, state);
       calls.push(...(await callsOfStart(state.starts ?? [], unit)));
       const { needs: before = [], onSuccess = [], onFailure = [] } = state.brings ?? {};
       // Such an instance only reports on the task.
       needs.push(...before, ...[...onSuccess, ...onFailure].filter((each) => !isInstanceFor(unit, each)));
     }
     await this.#follow(unitsStartedBy(calls), needs, toTag);
+  }
+
+  /** Returns whether the task is to have a tag. */
+  async #write(unit: string, state: UnitState, isCalled: boolean): Promise<boolean> {
+    const stays =
+      this.#listed.get(unit) !== DOOMED && state.remainsAfterExit && !(await mayLeaveDaemon(state, isCalled));
+    const when = stays ? WHILE_STARTING : DOOMED;
+    const isTagged = !stays && state.file !== "transient" && this.#listed.size < MOST_TAGGED;
+    const tag = isTagged ? `tag ${tagOfTask(this.#runtimeDirectory, unit)}\n` : "";
+    const lines = `${unit} ${when} ${state.cgroup}\n${tag}`;
+    if (!`\n${textOf(this.#file)}`.includes(`\n${lines}`)) appendFileSync(this.#file, lines, { mode: 0o600 });
+    this.#listed.set(unit, when);
+    return isTagged;
   }
 }
 

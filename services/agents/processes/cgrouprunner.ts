@@ -158,6 +158,7 @@ export class CgroupRunner implements ServiceRunner {
     service.containers = this.#watches.containers(spec, service, state, left !== null);
     await Promise.all([
       service.containers.cover(cgroups),
+      this.#watches.tasks(spec, service, left !== null),
       this.#watches.enabling(spec, service, left !== null),
     ]).catch(async (error: unknown) => {
       await this.#stops.discard(spec.name);

@@ -8,7 +8,8 @@ import { emptyCgroup, isPopulated, killAll, processesIn, signalAll, waitEmpty } 
 import type { DelegationWatch } from "../delegation/command.ts";
 import type { ContainerWatch } from "../delegation/containerwatch.ts";
 import { endContainers, recallContainers, unpauseContainers } from "../delegation/owncontainers.ts";
-import { endTasks, type TaskList } from "../delegation/tasks.ts";
+import { endTasks } from "../delegation/tasks.ts";
+import type { TaskWatch } from "../delegation/taskwatch.ts";
 import { endEscapees, relaysAmong } from "../escapees.ts";
 import type { EscapeWatch } from "../escapewatch.ts";
 import { endOtherGuards, type ServiceGuard } from "../guard.ts";
@@ -44,7 +45,7 @@ export interface RunningService {
   /** Null when adopted. */
   child: ChildProcess | null;
   delegation?: DelegationWatch;
-  tasks?: TaskList;
+  tasks?: TaskWatch;
   containers?: ContainerWatch;
   /** Its login sessions without a tag. A stop ends them, and the guard does not. */
   readonly untagged: string[];
@@ -218,7 +219,7 @@ export class ServiceStops {
       await verifyStops([...processless, ...(await this.#endings.brokenStops(name, KILL_MS))], KILL_MS);
       if (this.#reservations.hasHardProofs(place.unit)) await leaveInactive(place.unit, KILL_MS);
     }
-    await this.#services.get(name)?.tasks?.written;
+    await this.#services.get(name)?.tasks?.complete();
     await endTasks(this.#options.runtimeDirectory, name, () => Math.max(0, graceUntil - this.#options.now()));
     if (!(await endEscapees(this.#options.runtimeDirectory, name, "SIGKILL", KILL_MS)))
       throw new LeaseholdError(

@@ -1,4 +1,4 @@
-import { messageOf } from "../../../errors.ts";
+import { basename } from "node:path";
 import { isStorage } from "../../disknames.ts";
 import type { ServiceSpec } from "../../port.ts";
 import { killAll } from "../cgroup.ts";
@@ -9,11 +9,12 @@ import { watchEnabling } from "../delegation/enabledunits.ts";
 import { laterGuestIn } from "../delegation/laterguests.ts";
 import { SessionWatch } from "../delegation/sessions.ts";
 import { noteStartedUnits } from "../delegation/startedunits.ts";
-import { TaskList } from "../delegation/tasks.ts";
+import { type Callers, TaskWatch } from "../delegation/taskwatch.ts";
 import { callsOfStart } from "../delegation/wrappedunits.ts";
 import type { EscapeWatch } from "../escapewatch.ts";
 import { recallMain } from "../exec.ts";
 import { groupOf } from "../files.ts";
+import { mayWrapUnits, programOf } from "../resources/kinds.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { tagOf } from "../tags.ts";
 import { type UnitState, unitState } from "../unit.ts";
@@ -24,8 +25,6 @@ import type { RunningService } from "./stops.ts";
 export type CommandSpec = Extract<ServiceSpec, { type: "command" }>;
 export type UnitSpec = Extract<ServiceSpec, { type: "unit" }>;
 
-const LIST_AGAIN_MS = 2000;
-
 type Refuse = (name: string, service: RunningService, why: string) => void;
 type Options = Pick<RunnerOptions, "runtimeDirectory" | "now" | "onTrouble" | "onUnitsAsked">;
 
@@ -34,6 +33,15 @@ export const callersIn = (state: UnitState): UnitState[] => [
   state,
   ...[...state.parts.values()].filter(({ isOnDemand, endsBy }) => !isOnDemand && endsBy === undefined),
 ];
+
+/** Stock agents serve many kinds of setup, so their texts say little about this one. */
+function programsOf(spec: Exclude<ServiceSpec, UnitSpec>): Callers {
+  if (spec.type === "command") return [{ names: [], starts: [spec.command] }];
+  const program = programOf(spec);
+  return mayWrapUnits(spec)
+    ? [{ names: [`${basename(program, ".sh")}.service`], starts: [[program, "start"]] }]
+    : [];
+}
 
 export class ServiceWatches {
   readonly #options: Options;
@@ -66,32 +74,27 @@ export class ServiceWatches {
       isAdopted,
       leftWork: this.#places.leftWork,
       refused,
-      foundTasks: (units) => this.#addTasks(spec.name, service, units),
+      foundTasks: (units) => service.tasks?.add(units),
       asked: (units) => {
         this.#options.onUnitsAsked?.(spec.name, units);
-        this.#addTasks(spec.name, service, unitsStartedBy([`systemctl start ${units.join(" ")}`]));
+        service.tasks?.add(unitsStartedBy([`systemctl start ${units.join(" ")}`]));
       },
       warn: (text) => this.#options.onTrouble(spec.name, text),
     });
     return service.delegation;
   }
 
-  #tasksOf(name: string, service: RunningService): TaskList {
-    service.tasks ??= new TaskList(this.#options.runtimeDirectory, name);
-    return service.tasks;
-  }
-
-  /** For a member that runs. It tries until systemd answers. */
-  #addTasks(name: string, service: RunningService, called: readonly string[]): void {
-    const add = (isFirst: boolean): Promise<void> =>
-      this.#tasksOf(name, service)
-        .add(called)
-        .catch((error: unknown) => {
-          if (isFirst)
-            this.#options.onTrouble(name, `a task that it starts has no guard yet: ${messageOf(error)}`);
-          setTimeout(() => service.over || add(false), LIST_AGAIN_MS).unref();
-        });
-    if (hasSystemd()) void add(true);
+  async tasks(spec: ServiceSpec, service: RunningService, isAdopted: boolean): Promise<void> {
+    if (!hasSystemd()) return;
+    const { name } = spec;
+    const own = spec.type === "unit" ? service.callers : programsOf(spec);
+    service.tasks = new TaskWatch(this.#options.runtimeDirectory, {
+      name,
+      callers: async () => (spec.type === "unit" ? callersIn(await unitState(spec.unit)) : own),
+      isOver: () => service.over,
+      warn: (text) => this.#options.onTrouble(name, text),
+    });
+    if (!isAdopted) await service.tasks.read(own);
   }
 
   /** A unit or a resource may later run the work of others, as cron does. */
@@ -103,18 +106,12 @@ export class ServiceWatches {
     const note = (calls: readonly string[]): void => {
       if (over.signal.aborted) return;
       noteStartedUnits(this.#options.runtimeDirectory, name, calls);
-      this.#addTasks(name, service, unitsStartedBy(calls));
+      service.tasks?.add(unitsStartedBy(calls));
     };
-    const needed = service.callers.flatMap(({ brings }) => brings?.needs ?? []);
+    // A script may skip its call while the unit runs. If its text cannot be read, the calls themselves remain.
     const starts =
       spec.type === "command" ? [spec.command] : service.callers.flatMap(({ starts = [] }) => starts);
-    const read = async (): Promise<void> => {
-      // A script may skip its call while the unit runs. If its text cannot be read, the calls themselves remain.
-      const calls = await callsOfStart(starts, service.callers[0]?.names[0]).catch(() => []);
-      // A task needs its guard and its tag before it begins.
-      if (!isAdopted) await this.#tasksOf(name, service).add(unitsStartedBy(calls), needed);
-      note(calls);
-    };
+    if (hasSystemd()) void callsOfStart(starts, service.callers[0]?.names[0]).then(note, () => {});
     const member = {
       called: (line: string) => note([line]),
       cgroups: service.cgroups,
@@ -123,8 +120,7 @@ export class ServiceWatches {
       repeatsCalls: type === "command",
       warn: (text: string) => this.#options.onTrouble(name, text),
     };
-    if (isAdopted && hasSystemd()) read().catch(() => {});
-    await Promise.all([watchEnabling(member, over.signal), !isAdopted && hasSystemd() && read()]);
+    await watchEnabling(member, over.signal);
   }
 
   containers(

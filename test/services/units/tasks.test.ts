@@ -7,8 +7,8 @@ import { command, isRunning } from "./members.ts";
 const WORK = "sleep 4712";
 const TASK = `[Service]\nType=oneshot\nExecStart=sh -c 'trap "" TERM; ${WORK}; true'\n`;
 const write = (unit: string, text: string) => machine.write(`/etc/systemd/system/${unit}`, text);
-const isListed = async (): Promise<boolean> =>
-  (await machine.tryRun(["grep", "-rqs", "--include=*.tasks", "^migrate", "/run"])).status === 0;
+const isListed = async (task = "migrate"): Promise<boolean> =>
+  (await machine.tryRun(["grep", "-rqs", "--include=*.tasks", `^${task}`, "/run"])).status === 0;
 
 for (const call of ["migrate", "--no-block $(echo migrate)", "deploy"])
   test(`G14: the task of "systemctl start ${call}" ends with a command's stop`, async () => {
@@ -147,4 +147,16 @@ test("a stop leaves a task for which another member's call waits", async () => {
   assert.ok(await isRunning(WORK));
   await driver.ask("stop", { name: "two.app", timeout: 1000 });
   assert.equal(await isRunning(WORK), false);
+});
+
+test("G14: the guard ends a task that a running unit has got by a reload", async () => {
+  const server = "[Service]\nExecStart=sleep 1000\n";
+  await write("deployed.service", server);
+  await write("added.service", TASK);
+  await newDriver().ask("start", { unit: "deployed.service", deadline: 5000, renewed: true });
+  await write("deployed.service", `[Unit]\nRequires=added.service\nAfter=added.service\n${server}`);
+  await machine.run(["sh", "-c", "systemctl daemon-reload; systemctl restart --no-block deployed"]);
+  await until("the task", async () => (await isRunning(WORK)) && (await isListed("added")));
+  await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+  await until("its end", async () => !(await isRunning(WORK)));
 });

@@ -1,0 +1,110 @@
+/** Keeps the members' lists of tasks complete while a deployment changes units and scripts (G14). */
+import type { Millis } from "../../../consensus/core/types.ts";
+import { messageOf } from "../../../errors.ts";
+import { lastReload } from "../systemctl.ts";
+import type { UnitState } from "../unit.ts";
+import { unitsStartedBy } from "./askedunits.ts";
+import { type UnitRuns, unitRuns } from "./begununits.ts";
+import { TaskList } from "./tasks.ts";
+import { callsOfStart } from "./wrappedunits.ts";
+
+const LOOK_MS: Millis = 250;
+/** Between two readings for one member, unless systemd is reloaded. */
+const REST_MS: Millis = 2000;
+
+/** A unit and its parts, or a program. */
+export type Callers = readonly Pick<UnitState, "names" | "starts" | "brings">[];
+
+export interface TaskOwner {
+  readonly name: string;
+  /** As they are now. */
+  callers(): Promise<Callers>;
+  isOver(): boolean;
+  warn(text: string): void;
+}
+
+const watched = new Set<TaskWatch>();
+
+function lookAtAll(): void {
+  const reload = lastReload();
+  let runs: UnitRuns | undefined;
+  for (const watch of watched) watch.look(reload, () => (runs ??= unitRuns()));
+  if (watched.size > 0) setTimeout(lookAtAll, LOOK_MS).unref();
+}
+
+export class TaskWatch {
+  readonly #owner: TaskOwner;
+  readonly #list: TaskList;
+  /** The reload of systemd and the runs of its tasks, when the list was last complete. */
+  #reload: number | null = null;
+  #runs = "";
+  #restsUntil = 0;
+  #reading: Promise<void> | null = null;
+  /** The calls for which systemd has given no answer. */
+  #unlisted: string[] = [];
+  #hasWarned = false;
+
+  constructor(runtimeDirectory: string, owner: TaskOwner) {
+    this.#owner = owner;
+    this.#list = new TaskList(runtimeDirectory, owner.name);
+    watched.add(this);
+    if (watched.size === 1) setTimeout(lookAtAll, LOOK_MS).unref();
+  }
+
+  /** A start awaits this, because a task needs its guard and its tag before it begins. */
+  async read(callers: Callers | Promise<Callers>): Promise<void> {
+    this.#reload = lastReload();
+    const all = await callers;
+    // If a text cannot be read, the calls themselves remain.
+    const calls = await callsOfStart(
+      all.flatMap(({ starts = [] }) => starts),
+      all[0]?.names[0],
+    ).catch(() => []);
+    const unlisted = [...this.#unlisted];
+    await this.#list.renew(
+      [...unitsStartedBy(calls), ...unlisted],
+      all.flatMap(({ brings }) => brings?.needs ?? []),
+    );
+    this.#unlisted = this.#unlisted.filter((unit) => !unlisted.includes(unit));
+  }
+
+  /** The member has asked for these units. */
+  add(called: readonly string[]): void {
+    this.#list.add(called).catch((error: unknown) => {
+      this.#unlisted.push(...called);
+      this.#failed(error);
+    });
+  }
+
+  look(reload: number, allRuns: () => UnitRuns): void {
+    if (this.#owner.isOver()) return void watched.delete(this);
+    // A task's script is edited without a reload.
+    const runs = this.#list.units.map((unit) => allRuns().get(unit) ?? "").join("");
+    const isDue = this.#reload === null || (runs !== "" && runs !== this.#runs);
+    const isReloaded = this.#reload !== null && this.#reload !== reload;
+    if (this.#reading !== null || !(isReloaded || (isDue && performance.now() >= this.#restsUntil))) return;
+    this.#runs = runs;
+    void this.#readAgain();
+  }
+
+  /** For a stop, which may follow a reload at once. */
+  async complete(): Promise<void> {
+    await this.#reading;
+    if (this.#reload !== lastReload()) await this.#readAgain();
+    await this.#list.written;
+  }
+
+  #readAgain(): Promise<void> {
+    this.#reading = this.read(this.#owner.callers())
+      .catch((error: unknown) => this.#failed(error))
+      .finally(() => {
+        [this.#reading, this.#restsUntil] = [null, performance.now() + REST_MS];
+      });
+    return this.#reading;
+  }
+
+  #failed(error: unknown): void {
+    if (!this.#hasWarned) this.#owner.warn(`a new task of it would have no guard yet: ${messageOf(error)}`);
+    [this.#reload, this.#hasWarned] = [null, true];
+  }
+}
