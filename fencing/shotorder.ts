@@ -39,6 +39,8 @@ const TURNS = 4;
 const LEVEL_4_TURNS = 6;
 /** A node that has kept this many counts of its peer may have dropped one. */
 export const STARTS_MAX = 64;
+/** A shorter bound was meant as seconds. Turns of that length keep no shots apart, whatever release the peer runs. */
+const MISREAD_BOUND_MS = 1000;
 /** With this many measured shots, the measurements replace the configured bound. */
 const MEASURED_SHOTS_MIN = 10;
 
@@ -68,7 +70,7 @@ function raceOf({ holds, stops, devices, outlets, timing, isLevel4 }: TurnFacts)
   const used = devices.filter(({ name }) => outlets.some(({ device }) => device === name));
   // A real device answers much sooner for a machine that is off already, so its bound is the minimum (R11).
   const boundOf = ({ type, bound, timeout }: FenceDeviceSpec): Millis =>
-    isLevel4 && type !== "lab" ? Math.max(bound, timeout) : bound;
+    (isLevel4 || bound < MISREAD_BOUND_MS) && type !== "lab" ? Math.max(bound, timeout) : bound;
   const least = Math.max(0, ...used.map((spec) => (spec.type === "lab" ? 0 : boundOf(spec))));
   const measured = measuredShots(stops).map((ms) => Math.max(ms, least));
   return {

@@ -1,5 +1,8 @@
 /** What `status` says when a machine is silent, and its fence devices fail. */
+
+import { formatDuration } from "../../configuration/duration.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
+import { SHOTS_FROM } from "../../consensus/ledger/shots.ts";
 import type { NodeParts } from "../parts.ts";
 import { isHeard } from "./outlets.ts";
 
@@ -38,3 +41,15 @@ export const keptOffWarnings = (parts: NodeParts): string[] =>
 /** An order runs on when its command is interrupted, and may wait a minute for its turn. */
 export const requestWarnings = ({ fencing }: NodeParts): string[] =>
   [...fencing.requested].map(([node, by]) => `an order of ${by} to switch ${node} off is under way`);
+
+/** Below level 4, a pair's turns may go by `bound` alone (R11). */
+export function shortBoundWarnings({ replica: { ledger } }: NodeParts): string[] {
+  if (ledger.level >= SHOTS_FROM || ledger.document?.arbitration === undefined) return [];
+  return (ledger.document.devices ?? [])
+    .filter(({ type, bound, timeout }) => type !== "lab" && bound < timeout)
+    .map(
+      ({ name, bound, timeout }) =>
+        `the bound of ${name} is ${formatDuration(bound)}, so a slower shot may leave both nodes off; ` +
+        `raise it to ${formatDuration(timeout)}, or run: leasehold upgrade finish`,
+    );
+}

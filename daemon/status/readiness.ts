@@ -28,7 +28,7 @@ import { leftActiveWarnings } from "../../services/placement/verdicts.ts";
 import { ownLoginAdvice } from "../fence/liars.ts";
 import { cablingAdvice, outletsNow, untriedWarnings } from "../fence/outlets.ts";
 import { hasSpentShotsAt } from "../fence/spentshots.ts";
-import { keptOffWarnings } from "../fence/unanswered.ts";
+import { keptOffWarnings, shortBoundWarnings } from "../fence/unanswered.ts";
 import { tooOldWarnings } from "../operations/upgrade.ts";
 import type { NodeParts } from "../parts.ts";
 import { diskOf, diskWarnings } from "./disk.ts";
@@ -70,6 +70,7 @@ export function* readinessSteps(
       ...fencingTroubles(parts),
       ...untriedWarnings(parts),
       ...keptOffWarnings(parts),
+      ...shortBoundWarnings(parts),
       ...cablingAdvice(parts),
       ...ownLoginAdvice(ledger.document),
       ...nestedMounts(ledger.document).map(({ text }) => text),

@@ -6,6 +6,8 @@ import { incarnation } from "../../consensus/ledger/types.ts";
 import { afterQuery, mayRepeat } from "../../fencing/overdue.ts";
 import { considerPair, onStall } from "../../fencing/pair.ts";
 import type { PairAct, PairFacts } from "../../fencing/pairfacts.ts";
+import { turnFactsOf } from "../../fencing/pairshots.ts";
+import { lengthOf } from "../../fencing/shotorder.ts";
 import { NO_SPLITS } from "../../fencing/splits.ts";
 import { fc } from "../property.ts";
 import { SEED } from "../seed.ts";
@@ -255,4 +257,14 @@ test("a node pings while its peer is going deaf, so that a dead target does not 
   assert.ok(considerPair(holder.pair, hear(true).facts, holder.now).some(({ type }) => type === "probe"));
   holder.pinged().now += 15;
   assert.equal(hear(false).shoots()?.type, "power");
+});
+
+test("R11: below level 4 a turn goes by the bound, unless that was meant as seconds", () => {
+  const { facts } = side(a, a);
+  const lengthWith = (bound: number): number => {
+    const devices = facts.devices.map((device) => ({ ...device, bound, timeout: 20_000 }));
+    return lengthOf(turnFactsOf({ ...facts, devices, isLevel4: false }));
+  };
+  assert.equal(lengthWith(20), lengthWith(20_000));
+  assert.equal(lengthWith(5000), lengthWith(20_000) - 15_000);
 });
