@@ -193,6 +193,11 @@ async function ask(
   if (lacking !== undefined)
     return { ...ran, failure: `${metadata.name} needs ${lacking[0]}; install the package ${lacking[1]}` };
   const end = ran.code === null ? "did not finish" : `exited with ${ran.code}`;
+  if (metadata.name === "fence_redfish" && ran.code === 1 && said === "")
+    return {
+      ...ran,
+      failure: `fence_redfish ${end}: it finds no system there; check the address, the port and the login`,
+    };
   const isWrapped = own.program === program && variables.IPMI_PASSWORD !== undefined && !metadata.isInTable;
   const hint = isWrapped
     ? `; ${program} must pass its environment on, and may need options: {cipher: 3}`
