@@ -105,6 +105,8 @@ export interface Monitors {
 export interface DelegationWatch {
   /** A resource's calls are judged from then on, because its start may be repeated as a trial. */
   started(monitors: Monitors): void;
+  /** A task may start what the machine runs anyway, and no other server. */
+  calledByTask(call: readonly string[]): void;
   /** Ends the watch with a last look. Resolves with the reason for a refusal, once its units are stopped. */
   end(): Promise<string | null>;
   /** It has found units and stops them, which may end the member. */
@@ -400,6 +402,17 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
         void watchCalls(monitors.cgroup, { tag: 0, youth, until, listener }, monitors.over);
       if (isOnTrial) [isOnTrial, startEnds] = [false, bootNow() + startTimeout];
       news.abort();
+    },
+    calledByTask(call) {
+      const text = call.join(" ");
+      if (OF_PODMAN.test(text) || looks.has(text)) return;
+      if (basename(call[0] ?? "") === "systemd-run") add(text, lookForSteps(watched, [text], before));
+      else if (namesToStart(call).length > 0) {
+        const look = lookForCall(watched, call, before, beganAt);
+        const isNew = ({ unit, state, isRestart }: BegunUnit): boolean =>
+          !isRestart && !(state && isMachinesOwn(unit, state));
+        add(text, async (isLast) => (await look(isLast)).filter(isNew));
+      }
     },
     isRefusing: () => isRefusing,
     end() {

@@ -39,17 +39,22 @@ async function mayLeaveDaemon(
   return isCalled || (await shellStepsIn(starts)).some((step) => /\b(su|runuser|sudo)\s/.test(step));
 }
 
+/** Gets each task, also again. Its tag is 0 if it has none. */
+type Found = (cgroup: string, tag: number) => Promise<unknown>;
+
 /** Writes `UNIT WHEN CGROUP` and `tag TAG` for each task to a file, which the guard and the next daemon read too. */
 export class TaskList {
   /** Resolves when all that was added is in the file. */
   written: Promise<void> = Promise.resolve();
   readonly #file: string;
   readonly #runtimeDirectory: string;
+  readonly #found: Found;
   readonly #known = new Set<string>();
   /** An earlier daemon may have listed them. */
   readonly #listed: Map<string, number>;
 
-  constructor(runtimeDirectory: string, member: string) {
+  constructor(runtimeDirectory: string, member: string, found: Found) {
+    this.#found = found;
     this.#file = filesOf(runtimeDirectory, member).tasks;
     this.#runtimeDirectory = runtimeDirectory;
     this.#listed = new Map(listedIn(this.#file).map(([, unit, when]) => [unit!, Number(when)]));
@@ -109,10 +114,11 @@ export class TaskList {
       this.#listed.get(unit) !== DOOMED && state.remainsAfterExit && !(await mayLeaveDaemon(state, isCalled));
     const when = stays ? WHILE_STARTING : DOOMED;
     const isTagged = !stays && state.file !== "transient" && this.#listed.size < MOST_TAGGED;
-    const tag = isTagged ? `tag ${tagOfTask(this.#runtimeDirectory, unit)}\n` : "";
-    const lines = `${unit} ${when} ${state.cgroup}\n${tag}`;
+    const tag = isTagged ? tagOfTask(this.#runtimeDirectory, unit) : 0;
+    const lines = `${unit} ${when} ${state.cgroup}\n${isTagged ? `tag ${tag}\n` : ""}`;
     if (!`\n${textOf(this.#file)}`.includes(`\n${lines}`)) appendFileSync(this.#file, lines, { mode: 0o600 });
     this.#listed.set(unit, when);
+    if (this.#listed.size < MOST_TAGGED) await this.#found(state.cgroup, tag);
     return isTagged;
   }
 }

@@ -1,10 +1,12 @@
 /** Keeps the members' lists of tasks complete while a deployment changes units and scripts (G14). */
+import { setMaxListeners } from "node:events";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import { lastReload } from "../systemctl.ts";
 import type { UnitState } from "../unit.ts";
 import { unitsStartedBy } from "./askedunits.ts";
 import { type UnitRuns, unitRuns } from "./begununits.ts";
+import { type Call, watchCalls } from "./calls.ts";
 import { TaskList } from "./tasks.ts";
 import { callsOfStart } from "./wrappedunits.ts";
 
@@ -19,6 +21,8 @@ export interface TaskOwner {
   readonly name: string;
   /** As they are now. */
   callers(): Promise<Callers>;
+  /** One of its tasks has run this client of systemd. */
+  called(words: readonly string[]): void;
   isOver(): boolean;
   warn(text: string): void;
 }
@@ -35,6 +39,8 @@ function lookAtAll(): void {
 export class TaskWatch {
   readonly #owner: TaskOwner;
   readonly #list: TaskList;
+  readonly #cgroups = new Set<string>();
+  readonly #over = new AbortController();
   /** The reload of systemd and the runs of its tasks, when the list was last complete. */
   #reload: number | null = null;
   #runs = "";
@@ -46,7 +52,8 @@ export class TaskWatch {
 
   constructor(runtimeDirectory: string, owner: TaskOwner) {
     this.#owner = owner;
-    this.#list = new TaskList(runtimeDirectory, owner.name);
+    this.#list = new TaskList(runtimeDirectory, owner.name, (cgroup, tag) => this.#watchCalls(cgroup, tag));
+    setMaxListeners(0, this.#over.signal);
     watched.add(this);
     if (watched.size === 1) setTimeout(lookAtAll, LOOK_MS).unref();
   }
@@ -77,7 +84,11 @@ export class TaskWatch {
   }
 
   look(reload: number, allRuns: () => UnitRuns): void {
-    if (this.#owner.isOver()) return void watched.delete(this);
+    if (this.#owner.isOver()) {
+      watched.delete(this);
+      this.#over.abort();
+      return;
+    }
     // A task's script is edited without a reload.
     const runs = this.#list.units.map((unit) => allRuns().get(unit) ?? "").join("");
     const isDue = this.#reload === null || (runs !== "" && runs !== this.#runs);
@@ -92,6 +103,18 @@ export class TaskWatch {
     await this.#reading;
     if (this.#reload !== lastReload()) await this.#readAgain();
     await this.#list.written;
+  }
+
+  /** Only a shell script shows its calls beforehand. */
+  async #watchCalls(cgroup: string, tag: number): Promise<void> {
+    if (this.#cgroups.has(cgroup) || this.#owner.isOver()) return;
+    this.#cgroups.add(cgroup);
+    const listener = ({ words }: Call): void => {
+      if (!/(^|\/)(systemctl|systemd-run)$/.test(words[0] ?? "")) return;
+      this.add(unitsStartedBy([words.join(" ")]));
+      this.#owner.called(words);
+    };
+    await watchCalls(cgroup, { tag, youth: Number.POSITIVE_INFINITY, until: 0, listener }, this.#over.signal);
   }
 
   #readAgain(): Promise<void> {

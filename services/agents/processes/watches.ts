@@ -91,6 +91,7 @@ export class ServiceWatches {
     service.tasks = new TaskWatch(this.#options.runtimeDirectory, {
       name,
       callers: async () => (spec.type === "unit" ? callersIn(await unitState(spec.unit)) : own),
+      called: (words) => service.delegation?.calledByTask(words),
       isOver: () => service.over,
       warn: (text) => this.#options.onTrouble(name, text),
     });

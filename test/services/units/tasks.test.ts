@@ -1,7 +1,7 @@
 /** The tasks that a member has systemd run (G14). */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { has, machine, newDriver, until } from "./machine.ts";
+import { built, has, machine, newDriver, until } from "./machine.ts";
 import { command, isRunning } from "./members.ts";
 
 const WORK = "sleep 4712";
@@ -159,4 +159,37 @@ test("G14: the guard ends a task that a running unit has got by a reload", async
   await until("the task", async () => (await isRunning(WORK)) && (await isListed("added")));
   await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
   await until("its end", async () => !(await isRunning(WORK)));
+});
+
+test("G14: a task's own call counts, in whatever language it is written", async () => {
+  await machine.write("/run/calls.pl", 'sleep 1; system("systemctl", "start", "inner-$ARGV[0]");');
+  await write("outer@.service", "[Service]\nType=oneshot\nExecStart=perl /run/calls.pl %i\n");
+  await write("inner-task.service", TASK);
+  await write(
+    "inner-server.service",
+    `[Service]\nExecStartPre=touch /run/served\nExecStartPre=sleep 0.2\nExecStart=${WORK}\n`,
+  );
+  const driver = newDriver();
+  await driver.ask("start", command("systemctl start outer@task; sleep 1000"));
+  await until("the task", async () => (await isRunning(WORK)) && (await isListed("inner")));
+  await driver.ask("stop", { timeout: 1000 });
+  assert.equal(await isRunning(WORK), false);
+
+  await driver.ask("start", command("systemctl start outer@server; sleep 1000"));
+  const state = () => machine.run(["systemctl", "show", "-PActiveState", "inner-server"]);
+  await until(
+    "its refusal",
+    async () => (await has("/run/served")) && /^(inactive|failed)/.test(await state()),
+  );
+});
+
+test("G14: a member needs --force for a task that a timer of the boot starts too", async () => {
+  await write("yearly.service", TASK);
+  await write("yearly.timer", "[Timer]\nOnCalendar=yearly\n[Install]\nWantedBy=timers.target\n");
+  const script = `import { enabledUnitFault } from "${built}/daemon/outliving/units.js";
+    console.log(await enabledUnitFault({ type: "command", command: ["sh", "-c", "systemctl start yearly; app"] }));`;
+  const fault = () => machine.run([process.execPath, "--input-type=module", "-e", script]);
+  assert.equal(await fault(), "null\n");
+  await machine.run(["systemctl", "enable", "yearly.timer"]);
+  assert.match(await fault(), /disable --now yearly.timer.*--force/);
 });
