@@ -3,7 +3,7 @@ import { DEFAULTS } from "../../configuration/members.ts";
 import type { UnitMember } from "../../consensus/ledger/spec.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { unitsStartedBy } from "../../services/agents/delegation/askedunits.ts";
-import { enabledAmong, enabledTasksAmong } from "../../services/agents/delegation/startedunits.ts";
+import { enabledAmong } from "../../services/agents/delegation/startedunits.ts";
 import { callsOfStart } from "../../services/agents/delegation/wrappedunits.ts";
 import { hasOwnGuard } from "../../services/agents/reserved.ts";
 import { mayWrapUnits, programOf } from "../../services/agents/resources/kinds.ts";
@@ -156,25 +156,17 @@ export const IF_ONLY_NEEDED = "If it only needs that unit, remove the call, or w
 function startCallsOf(member: MemberSpec, state: UnitState | undefined): Promise<string[]> {
   if (member.type === "command") return callsOfStart([member.command]);
   if (member.type === "resource" && mayWrapUnits(member)) return callsOfStart([[programOf(member), "start"]]);
-  return callsOfStart(state?.starts ?? [], state?.names[0]);
+  // Without a stop command, a unit cannot end another, which is then the machine's.
+  return callsOfStart(state?.stops?.length ? (state.starts ?? []) : [], state?.names[0]);
 }
 
 /** No text shows whether a stop ends that unit, so each start counts. Without an answer, the holder reports it. */
 export async function enabledUnitFault(member: MemberSpec, state?: UnitState): Promise<string | null> {
   // The node is unfit while the script's own unit is enabled.
   const own = member.type === "resource" ? packageUnitsOf(member).map((unit) => `${unit}.service`) : [];
-  const called = unitsStartedBy(await startCallsOf(member, state).catch(() => [])).filter(
-    (unit) => !own.includes(unit),
-  );
-  const ofTasks = await enabledTasksAmong(called).catch(() => []);
-  if (ofTasks.length > 0)
-    return (
-      "it starts a task that each machine also runs by itself, so that task does not end with the lease. " +
-      `Run on each node: systemctl disable --now ${ofTasks.join(" ")}. If it may run on two nodes at once, add --force`
-    );
-  // Without a stop command, a unit cannot end another, which is then the machine's.
-  const enabled =
-    member.type === "unit" && !state?.stops?.length ? [] : await enabledAmong(called).catch(() => []);
+  const enabled = await startCallsOf(member, state)
+    .then((calls) => enabledAmong(unitsStartedBy(calls).filter((unit) => !own.includes(unit))))
+    .catch(() => []);
   return enabled.length === 0
     ? null
     : "it starts a unit that also starts at boot, without a lease. If that is its service, run on each node: " +

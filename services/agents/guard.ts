@@ -8,7 +8,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { processesIn } from "./cgroup.ts";
-import { END_UNITS } from "./delegation/unitending.ts";
+import { DOOMED, END_UNITS } from "./delegation/unitending.ts";
 import { PERL_ESCAPEES } from "./escapees.ts";
 import { CLEANS_UP, HAD_PROCESS, LAPSED, TASKS } from "./files.ts";
 import { CLOCK_CALL, PERL_CGROUPS, PERL_CLOCK, PERL_PAUSES } from "./perl.ts";
@@ -150,16 +150,25 @@ for my $engine (keys %of_engine) {
   exec(qw(timeout -s KILL 5), $engine, qw(stop -t 0), @{$of_engine{$engine}});
   exit 1;
 }
+sub is_triggered { return get('/proc/' . ((processes($_[0]))[0] // 0) . '/environ') =~ /(^|\\0)TRIGGER_UNIT=/ }
 sub left_by {
   return ((map { processes($_) } map { scopes($users, $_) } @_), map { escapees($users =~ s{/[^/]+$}{}r, $_) } @_);
 }
 # They stand still while systemd is asked. A kill would let the next one begin, and hide their login sessions.
 sub end_tasks {
   open(my $list, '<', "$permit${TASKS}") or return;
-  my @lines = <$list>;
-  my %cgroup_of = map { /^(\\S+ \\d) (.+)/ } @lines;
-  my @tags = $users ? map { /^tag (\\d+)/ } @lines : ();
-  my @pids = parents_first((map { processes($_) } values %cgroup_of), left_by(@tags));
+  my ($text, %cgroup_of, %tag_of) = join('', <$list>);
+  while ($text =~ /^(\\S+ \\d) (.+)(?:\\ntag (\\d+))?/mg) {
+    my ($task, $place, $own) = ($1, $2, $3);
+    next if is_triggered($place);
+    $cgroup_of{$task} = $place;
+    $tag_of{$task} = $own if $own && $users;
+  }
+  # One that has started and stays active is a server, and its sessions are its own.
+  my $left = sub {
+    return left_by(@tag_of{grep { / ${DOOMED}$/ || !-l '/run/systemd/units/invocation:' . (split)[0] } keys %tag_of});
+  };
+  my @pids = parents_first((map { processes($_) } values %cgroup_of), $left->());
   for (my ($i, %is_seen) = 0; $i < @pids; $i++) {
     my $pid = $pids[$i];
     # systemd waits until a child of its own has run its program.
@@ -170,7 +179,7 @@ sub end_tasks {
   my $ending = fork() // return;
   return $ending if $ending;
   system($^X, '-e', $ENV{END_UNITS}, '--', map { "--system $_ -" } reverse(sort(keys %cgroup_of)));
-  select(undef, undef, undef, 0.005) while kill('KILL', left_by(@tags));
+  select(undef, undef, undef, 0.005) while kill('KILL', $left->());
   # A unit that has started before may be in its stop command.
   resume(@pids) if $? == 0;
   exit 0;

@@ -17,7 +17,7 @@ import { isPopulated, processesIn } from "../cgroup.ts";
 import { startingServices } from "../leftjobs.ts";
 import { standIns, suFolder } from "../resources/path.ts";
 import { hasBootedBy, hasSystemd, systemctl } from "../systemctl.ts";
-import { memberOf, tagOf } from "../tags.ts";
+import { memberOf, OF_TASK, scopesOf, tagOf } from "../tags.ts";
 import { comesBack, containerStepsAmong, GUEST_PROGRAMS, RESTART_POLICY } from "../unguarded.ts";
 import { monotonicNow, type UnitState, unitStates } from "../unit.ts";
 import { startsAtBoot } from "../unitstate.ts";
@@ -149,8 +149,11 @@ const computesUnit = (step: string): boolean =>
   (STARTS.test(step) && /[$`{]|\bxargs\b/.test(step)) ||
   /\b(systemctl( +-\S+)*|(service|invoke-rc\.d) +\S+) +[$`]/.test(step);
 
+export const isOfSystem = (unit: string, state: UnitState): boolean =>
+  /^(systemd-(?!\w+spawn@)|dbus[-.]|polkit\.)/.test(unit) && !state.isSites;
+
 export const isMachinesOwn = (unit: string, state: UnitState): boolean =>
-  (/^(systemd-(?!\w+spawn@)|dbus[-.]|polkit\.)/.test(unit) && !state.isSites) || startsAtBoot(state);
+  isOfSystem(unit, state) || startsAtBoot(state);
 
 /** As `systemctl.sh`, it lets a command restart a unit that the machine runs anyway. */
 function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns, beganAt: Millis): Look {
@@ -171,7 +174,8 @@ function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns
     state !== undefined &&
     !isRestart &&
     isStartedByCall(state) &&
-    (state.type !== "oneshot" || isPopulated(state.cgroup)) &&
+    (state.type !== "oneshot" ||
+      isPopulated([state.cgroup, ...scopesOf(watched.runtimeDirectory, OF_TASK + unit)])) &&
     !isMachinesOwn(unit, state);
   let asked: readonly string[] | undefined;
   let needs: Needs | undefined;

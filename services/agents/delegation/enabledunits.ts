@@ -79,6 +79,8 @@ export interface Enabler {
   readonly lasts: Millis;
   /** Then only a link of the call itself counts, or an operator could never enable that unit. */
   readonly repeatsCalls: boolean;
+  /** Whether the calls of this moment are another's. */
+  isExempt?(): boolean;
   /** Gets each call that counts. */
   called(line: string): void;
   warn(text: string): void;
@@ -111,7 +113,7 @@ export async function watchEnabling(member: Enabler, over: AbortSignal): Promise
   }
   const listener = (call: Call): void => {
     const names = unitsNamedBy(call.words);
-    if (names.length === 0 || call.phase === "stop" || bootNow() >= until) return;
+    if (names.length === 0 || call.phase === "stop" || bootNow() >= until || member.isExempt?.()) return;
     member.called(call.words.join(" "));
     undo(names, call).catch((error) =>
       member.warn(`what it has enabled may start at boot (${call.words.join(" ")}): ${messageOf(error)}`),

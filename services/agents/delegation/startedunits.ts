@@ -50,15 +50,6 @@ export async function enabledAmong(units: readonly string[]): Promise<string[]> 
   return [...new Set(enabled)];
 }
 
-/** The same for the site's own tasks among them. No guard ends those, because a run may be the machine's. */
-export async function enabledTasksAmong(units: readonly string[]): Promise<string[]> {
-  if (!hasSystemd() || units.length === 0) return [];
-  const tasks = [...(await unitStates(units))].filter(
-    ([, { type, remainsAfterExit, isSites }]) => type === "oneshot" && !remainsAfterExit && isSites,
-  );
-  return startersOf(tasks.map(([unit]) => unit));
-}
-
 /** Those of the units that run here, although they are no members and no running member has asked for them. */
 export async function straysAmong(folder: string, units: readonly string[]): Promise<string[]> {
   const others = units.filter((unit) => !hasOwnGuard(unit) && !/\.(target|mount)$/.test(unit));

@@ -3,7 +3,7 @@ import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync } from "n
 import { readFile } from "node:fs/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { LeaseholdError } from "../../../errors.ts";
-import { emptyCgroup, waitEmpty } from "../cgroup.ts";
+import { emptyCgroup, processesIn, waitEmpty } from "../cgroup.ts";
 import { filesOf } from "../files.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { systemctl } from "../systemctl.ts";
@@ -12,9 +12,8 @@ import { type UnitState, unitStates } from "../unit.ts";
 import { isInstanceFor, isOfBoot, listProperty } from "../unitstate.ts";
 import { unitsStartedBy } from "./askedunits.ts";
 import { unitRuns } from "./begununits.ts";
-import { isMachinesOwn } from "./command.ts";
+import { isMachinesOwn, isOfSystem } from "./command.ts";
 import { endLeftBy, tagOfTask, tagTasks } from "./tasktags.ts";
-import { shellStepsIn } from "./texts.ts";
 import { DOOMED, endUnits, stopUnits, WHILE_STARTING } from "./unitending.ts";
 import { callsOfStart, startersOf } from "./wrappedunits.ts";
 
@@ -30,14 +29,18 @@ const mayLeadToTask = (unit: string): boolean =>
   !isOfBoot(unit) &&
   !/^(network|nss)\b.*\.target$/.test(unit);
 
-/** Such a unit has no stop command for the daemon that it may leave in a login session. */
-async function mayLeaveDaemon(
-  { endsBy, active, starts = [] }: UnitState,
-  isCalled: boolean,
-): Promise<boolean> {
-  if (endsBy !== undefined || active === "active") return false;
-  return isCalled || (await shellStepsIn(starts)).some((step) => /\b(su|runuser|sudo)\s/.test(step));
+/** A package's unit that stays active prepares the machine, unless the member itself asks for it. */
+async function isMembersTask(unit: string, state: UnitState, isCalled: boolean): Promise<boolean> {
+  if (state.type !== "oneshot" || isOfSystem(unit, state)) return false;
+  if (state.isSites || !(state.remainsAfterExit || unit.startsWith("modprobe@"))) return true;
+  return isCalled && (await startersOf([unit])).length === 0;
 }
+
+/** Whether a timer or a path has started this run, which is then the machine's. */
+export const isTriggered = (cgroup: string): boolean =>
+  processesIn(cgroup)
+    .slice(0, 1)
+    .some((pid) => /(^|\0)TRIGGER_UNIT=/.test(textOf(`/proc/${pid}/environ`)));
 
 /** Gets each task, also again. Its tag is 0 if it has none. */
 type Found = (cgroup: string, tag: number) => Promise<unknown>;
@@ -51,17 +54,17 @@ export class TaskList {
   readonly #found: Found;
   readonly #known = new Set<string>();
   /** An earlier daemon may have listed them. */
-  readonly #listed: Map<string, number>;
+  readonly #listed: Set<string>;
 
   constructor(runtimeDirectory: string, member: string, found: Found) {
     this.#found = found;
     this.#file = filesOf(runtimeDirectory, member).tasks;
     this.#runtimeDirectory = runtimeDirectory;
-    this.#listed = new Map(listedIn(this.#file).map(([, unit, when]) => [unit!, Number(when)]));
+    this.#listed = new Set(listedIn(this.#file).map(([, unit]) => unit!));
   }
 
   get units(): string[] {
-    return [...this.#listed.keys()].slice(0, MOST_TAGGED);
+    return [...this.#listed].slice(0, MOST_TAGGED);
   }
 
   /** As `add`, but it reads the units again that it knows. */
@@ -70,7 +73,6 @@ export class TaskList {
     return this.add(called, [...needed, ...this.units]);
   }
 
-  /** Of the units that are only `needed`, a package's that stays active prepares the machine, and is left out. */
   add(called: readonly string[], needed: readonly string[] = []): Promise<void> {
     const added = this.written.then(async () => {
       const toTag = new Map<string, UnitState>();
@@ -94,12 +96,10 @@ export class TaskList {
     const [calls, needs]: [string[], string[]] = [[], []];
     for (const [unit, state] of await unitStates(units)) {
       if (state.loaded) this.#known.add(unit);
-      const isHelper = !state.isSites && (state.remainsAfterExit || unit.startsWith("modprobe@"));
-      const isTask = state.type === "oneshot" && (!isHelper || called.includes(unit));
-      if (!(isTask || unit.endsWith(".target")) || isMachinesOwn(unit, state)) continue;
-      if (isTask && (await startersOf([unit])).length > 0) continue;
+      const isTask = await isMembersTask(unit, state, called.includes(unit));
+      if (!isTask && (!unit.endsWith(".target") || isMachinesOwn(unit, state))) continue;
       const name = state.names[0] ?? unit;
-      if (isTask && (await this.#write(name, state, called.includes(unit)))) toTag.set(name, state);
+      if (isTask && (await this.#write(name, state))) toTag.set(name, state);
       calls.push(...(await callsOfStart(state.starts ?? [], unit)));
       const { needs: before = [], onSuccess = [], onFailure = [] } = state.brings ?? {};
       // Such an instance only reports on the task.
@@ -109,15 +109,13 @@ export class TaskList {
   }
 
   /** Returns whether the task is to have a tag. */
-  async #write(unit: string, state: UnitState, isCalled: boolean): Promise<boolean> {
-    const stays =
-      this.#listed.get(unit) !== DOOMED && state.remainsAfterExit && !(await mayLeaveDaemon(state, isCalled));
-    const when = stays ? WHILE_STARTING : DOOMED;
-    const isTagged = !stays && state.file !== "transient" && this.#listed.size < MOST_TAGGED;
+  async #write(unit: string, state: UnitState): Promise<boolean> {
+    const when = state.remainsAfterExit ? WHILE_STARTING : DOOMED;
+    const isTagged = state.file !== "transient" && this.#listed.size < MOST_TAGGED;
     const tag = isTagged ? tagOfTask(this.#runtimeDirectory, unit) : 0;
     const lines = `${unit} ${when} ${state.cgroup}\n${isTagged ? `tag ${tag}\n` : ""}`;
     if (!`\n${textOf(this.#file)}`.includes(`\n${lines}`)) appendFileSync(this.#file, lines, { mode: 0o600 });
-    this.#listed.set(unit, when);
+    this.#listed.add(unit);
     if (this.#listed.size < MOST_TAGGED) await this.#found(state.cgroup, tag);
     return isTagged;
   }
@@ -165,8 +163,9 @@ export async function endTasks(
   // The other member's guard ends such a run. Without an answer, it counts as this member's.
   const spared = await Promise.all(
     listed.map(
-      ([, unit = ""]) =>
-        running.includes(unit) && (calledFor.includes(unit) || isAwaited(unit).catch(() => false)),
+      ([, unit = "", , cgroup = ""]) =>
+        running.includes(unit) &&
+        (isTriggered(cgroup) || calledFor.includes(unit) || isAwaited(unit).catch(() => false)),
     ),
   );
   const tasks = listed.filter((_, i) => !spared[i]);
@@ -180,7 +179,10 @@ export async function endTasks(
   const isConfirmed = await endUnits(entries);
   await emptyCgroup(cgroupsOf(doomed()), KILL_MS);
   const names = [...new Set(tasks.map(([, unit]) => unit!))];
-  await Promise.all(names.map((unit) => endLeftBy(runtimeDirectory, unit, graceLeft())));
+  // One that has started and stays active is a server, and its sessions are its own.
+  const active = unitRuns();
+  const ended = names.filter((unit) => !active.has(unit) || doomed().some(([, each]) => each === unit));
+  await Promise.all(ended.map((unit) => endLeftBy(runtimeDirectory, unit, graceLeft())));
   // One that is queued has no process yet.
   if (!isConfirmed)
     throw new LeaseholdError(

@@ -7,7 +7,8 @@ import type { UnitState } from "../unit.ts";
 import { unitsStartedBy } from "./askedunits.ts";
 import { type UnitRuns, unitRuns } from "./begununits.ts";
 import { type Call, watchCalls } from "./calls.ts";
-import { TaskList } from "./tasks.ts";
+import { watchEnabling } from "./enabledunits.ts";
+import { isTriggered, TaskList } from "./tasks.ts";
 import { callsOfStart } from "./wrappedunits.ts";
 
 const LOOK_MS: Millis = 250;
@@ -109,12 +110,16 @@ export class TaskWatch {
   async #watchCalls(cgroup: string, tag: number): Promise<void> {
     if (this.#cgroups.has(cgroup) || this.#owner.isOver()) return;
     this.#cgroups.add(cgroup);
+    const [{ signal }, { warn }, lasts] = [this.#over, this.#owner, Number.POSITIVE_INFINITY];
+    const isExempt = (): boolean => isTriggered(cgroup);
     const listener = ({ words }: Call): void => {
-      if (!/(^|\/)(systemctl|systemd-run)$/.test(words[0] ?? "")) return;
-      this.add(unitsStartedBy([words.join(" ")]));
-      this.#owner.called(words);
+      if (/(^|\/)(systemctl|systemd-run)$/.test(words[0] ?? "") && !isExempt()) this.#owner.called(words);
     };
-    await watchCalls(cgroup, { tag, youth: Number.POSITIVE_INFINITY, until: 0, listener }, this.#over.signal);
+    const called = (line: string): void => this.add(unitsStartedBy([line]));
+    await Promise.all([
+      watchCalls(cgroup, { tag, youth: 0, until: lasts, listener }, signal),
+      watchEnabling({ cgroups: [cgroup], tag, lasts, repeatsCalls: true, isExempt, called, warn }, signal),
+    ]);
   }
 
   #readAgain(): Promise<void> {
@@ -127,7 +132,8 @@ export class TaskWatch {
   }
 
   #failed(error: unknown): void {
-    if (!this.#hasWarned) this.#owner.warn(`a new task of it would have no guard yet: ${messageOf(error)}`);
+    if (!this.#hasWarned && !this.#owner.isOver())
+      this.#owner.warn(`a new task of it would have no guard yet: ${messageOf(error)}`);
     [this.#reload, this.#hasWarned] = [null, true];
   }
 }

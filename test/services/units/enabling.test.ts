@@ -242,8 +242,11 @@ test("G14: a new script that starts an enabled server needs --force, whatever it
     String(await faultOf("pgrep needed || systemctl start needed")),
     /disable --now needed.*--force/,
   );
-  assert.match(String(await faultOf("systemctl start chore")), /a task.*disable --now chore.*--force/);
-  for (const start of ["systemctl try-restart needed", "ssh db systemctl start needed"])
+  for (const start of [
+    "systemctl try-restart needed",
+    "systemctl start chore",
+    "ssh db systemctl start needed",
+  ])
     assert.equal(await faultOf(start), null, start);
 });
 

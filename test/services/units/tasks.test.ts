@@ -1,7 +1,7 @@
 /** The tasks that a member has systemd run (G14). */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { built, has, machine, newDriver, until } from "./machine.ts";
+import { has, machine, newDriver, until } from "./machine.ts";
 import { command, isRunning } from "./members.ts";
 
 const WORK = "sleep 4712";
@@ -42,12 +42,13 @@ for (const [whose, member] of [
     assert.equal(await isRunning(WORK), false);
   });
 
-test("a short task finishes before the stop, and one that a timer of the boot starts too runs on", async (t) => {
+test("a short task finishes before the stop, and a run that a timer has started goes on", async (t) => {
   const waits = 'while pgrep -fx "sleep 999" || ! [ -e /run/go ]; do sleep 0.1; done';
   await write("migrate.service", `[Service]\nType=oneshot\nExecStart=sh -c '${waits}; : >/run/sent'\n`);
   await write("nightly.service", TASK);
-  await write("nightly.timer", "[Timer]\nOnCalendar=yearly\n[Install]\nWantedBy=timers.target\n");
+  await write("nightly.timer", "[Timer]\nOnActiveSec=0\n[Install]\nWantedBy=timers.target\n");
   await machine.run(["systemctl", "enable", "--now", "nightly.timer"]);
+  await until("the timer's run", () => isRunning(WORK));
   t.after(() => machine.run(["pkill", "-KILL", "-fx", WORK]));
   const driver = newDriver();
   await driver.ask("start", command("systemctl start --no-block nightly migrate; sleep 999"));
@@ -121,7 +122,10 @@ for (const how of ["stop", "guard"])
 
 test("G14: a refused task with RemainAfterExit= leaves nothing in a login session", async () => {
   const leaves = `setsid -f systemd-run --scope --slice=user.slice -u session-once ${WORK}; sleep 1`;
-  await write("once.service", `[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=sh -c '${leaves}'\n`);
+  await write(
+    "once.service",
+    `[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStop=true\nExecStart=sh -c '${leaves}'\n`,
+  );
   const driver = newDriver();
   await driver.ask("start", command("/usr/bin/systemctl start once; sleep 1000"));
   await until("the worker", () => isRunning(`/usr/bin/${WORK}`));
@@ -183,13 +187,31 @@ test("G14: a task's own call counts, in whatever language it is written", async 
   );
 });
 
-test("G14: a member needs --force for a task that a timer of the boot starts too", async () => {
-  await write("yearly.service", TASK);
-  await write("yearly.timer", "[Timer]\nOnCalendar=yearly\n[Install]\nWantedBy=timers.target\n");
-  const script = `import { enabledUnitFault } from "${built}/daemon/outliving/units.js";
-    console.log(await enabledUnitFault({ type: "command", command: ["sh", "-c", "systemctl start yearly; app"] }));`;
-  const fault = () => machine.run([process.execPath, "--input-type=module", "-e", script]);
-  assert.equal(await fault(), "null\n");
-  await machine.run(["systemctl", "enable", "yearly.timer"]);
-  assert.match(await fault(), /disable --now yearly.timer.*--force/);
+for (const how of ["stop", "guard"])
+  test(`G14: the ${how} ends the member's run of a task that a timer of the boot starts too`, async () => {
+    await write("yearly.service", TASK);
+    await write("yearly.timer", "[Timer]\nOnCalendar=yearly\n[Install]\nWantedBy=timers.target\n");
+    await machine.run(["systemctl", "enable", "--now", "yearly.timer"]);
+    const driver = newDriver();
+    await driver.ask("start", {
+      ...command("systemctl start yearly; sleep 1000"),
+      deadline: 5000,
+      renewed: true,
+    });
+    await until("the task", () => isRunning(WORK));
+    if (how === "stop") await driver.ask("stop", { timeout: 1000 });
+    else await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+    await until("its end", async () => !(await isRunning(WORK)));
+  });
+
+test("G14: a server that a task enables is disabled again and refused", async () => {
+  const atBoot = "[Install]\nWantedBy=multi-user.target\n";
+  await write("cache.service", `[Service]\nExecStartPre=touch /run/cached\nExecStart=${WORK}\n${atBoot}`);
+  await write("setup.service", "[Service]\nType=oneshot\nExecStart=systemctl enable --now cache\n");
+  await newDriver().ask("start", command("systemctl start setup; sleep 1000"));
+  const state = () => machine.run(["systemctl", "show", "-PActiveState,UnitFileState", "cache"]);
+  await until(
+    "its refusal",
+    async () => (await has("/run/cached")) && /^(inactive|failed)\ndisabled/.test(await state()),
+  );
 });
