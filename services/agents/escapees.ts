@@ -12,7 +12,7 @@ import type { Millis } from "../../consensus/core/types.ts";
 import { recallMain } from "./exec.ts";
 import { filesOf } from "./files.ts";
 import { processOf } from "./resources/strays.ts";
-import { attempt, memberOf, memberWith, OF_TASK, userSlice } from "./tags.ts";
+import { attempt, locksOf, memberOf, memberWith, OF_TASK, userSlice } from "./tags.ts";
 
 /**
  * What has another owner: systemd's services, the logins (tags.ts), Leasehold, and what Docker, Kubernetes or
@@ -40,9 +40,6 @@ function unmanagedBelow(cgroup: string): number[] {
     ...inner.flatMap(({ name }) => unmanagedBelow(join(cgroup, name))),
   ];
 }
-
-const locksOf = (pid: number): number =>
-  Number(/^Max file locks +(\d+)/m.exec(textOf(`/proc/${pid}/limits`))?.[1]);
 
 /** The member whose tag the process has, in either form. */
 export const ownerOf = (runtimeDirectory: string, pid: number): string | null =>

@@ -14,6 +14,10 @@ const PRIVATE_SOCKET = "/run/systemd/private";
 const ASK_MS = 10_000;
 const AGAIN_MS = 100;
 
+/** systemd runs its jobs only while no question is pending, so those take turns. */
+let lastQuestion: Promise<void> = Promise.resolve();
+let answeredAt: Millis = 0;
+
 /** Whether systemd runs this machine at all. */
 export const hasSystemd = (): boolean => existsSync(RUNTIME_UNITS);
 
@@ -28,7 +32,19 @@ export async function systemctl(args: readonly string[], timeout: Millis = ASK_M
     const text = "no systemd runs this machine, so it cannot run units; use a command member instead";
     throw new LeaseholdError("service", text);
   }
-  const end = performance.now() + timeout;
+  const askedAt = performance.now();
+  if (args[0] !== "show" || timeout !== ASK_MS) return persist(args, timeout, askedAt + timeout);
+  const answer = lastQuestion.then(() => persist(args, timeout, Math.max(askedAt, answeredAt) + timeout));
+  lastQuestion = answer.then(
+    () => {
+      answeredAt = performance.now();
+    },
+    () => {},
+  );
+  return answer;
+}
+
+async function persist(args: readonly string[], timeout: Millis, end: Millis): Promise<string> {
   for (;;) {
     const socket = socketNow();
     const result = await run(args, Math.max(1, Math.ceil(end - performance.now())));

@@ -60,6 +60,15 @@ export const hasDefaultSlack = (pid: number): boolean => slackOf(pid) === DEFAUL
 export const memberOf = (runtimeDirectory: string, pid: number): string | null =>
   memberWith(runtimeDirectory, slackOf(pid));
 
+export const locksOf = (pid: number): number =>
+  Number(/^Max file locks +(\d+)/m.exec(attempt(() => readFileSync(`/proc/${pid}/limits`, "utf8"), ""))?.[1]);
+
+/** A task with a real-time policy has no slack, and may be over before any look could refuse its session. */
+function taskByLocks(runtimeDirectory: string, pid: number): string | null {
+  const owner = memberWith(runtimeDirectory, locksOf(pid));
+  return owner?.startsWith(OF_TASK) ? owner : null;
+}
+
 /** The slack of any other process needs CAP_SYS_NICE. */
 export const canReadTags = (): boolean =>
   attempt(() => readFileSync("/proc/1/timerslack_ns").length > 0, false);
@@ -89,7 +98,11 @@ export function membersIn(runtimeDirectory: string, scope: string): string[] {
     0,
     /\/session-\w+\.scope$/.test(scope) ? SAMPLE : 1,
   );
-  return [...new Set(pids.flatMap((pid) => memberOf(runtimeDirectory, pid) ?? []))];
+  return [
+    ...new Set(
+      pids.flatMap((pid) => memberOf(runtimeDirectory, pid) ?? taskByLocks(runtimeDirectory, pid) ?? []),
+    ),
+  ];
 }
 
 /** The scopes that hold descendants of members. */
@@ -121,7 +134,8 @@ export const PERL_SCOPES = String.raw`sub scopes {
   if ($place =~ /\.scope$/) {
     my @pids = processes($place);
     my $count = $place =~ /\/session-\w+\.scope$/ ? ${SAMPLE} : 1;
-    return (grep { get("/proc/$_/timerslack_ns") eq "$tag\n" } splice(@pids, 0, $count)) ? $place : ();
+    return (grep { get("/proc/$_/timerslack_ns") eq "$tag\n" || get("/proc/$_/limits") =~ /^Max file locks +$tag /m }
+      splice(@pids, 0, $count)) ? $place : ();
   }
   opendir(my $folder, $place) or return;
   return map { scopes("$place/$_", $tag) } grep { !/^\.\.?$/ && -d "$place/$_" } readdir($folder);

@@ -127,6 +127,10 @@ const askUnits = sharedPoll(unitStates, 0);
 /** For a question that is asked again and again. */
 export const pollUnits: AskUnits = sharedPoll(unitStates, POLL_PAUSE_MS);
 
+/** As `unitStates`, by one question for all members that ask meanwhile. */
+export const sharedStates = async (units: readonly string[]): Promise<Map<string, UnitState>> =>
+  new Map([...(await askUnits(units))].filter(([unit]) => units.includes(unit)));
+
 /** The output of `systemctl show` for each unit. */
 const describe = async (units: readonly string[]): Promise<Map<string, string>> =>
   paragraphsOf(units, await systemctl(["show", `--property=${PROPERTIES.join(",")}`, "--", ...units]));

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { systemctl } from "../systemctl.ts";
-import { runs as isRunning, type UnitState, unitStates } from "../unit.ts";
+import { runs as isRunning, sharedStates, type UnitState, unitStates } from "../unit.ts";
 import { startsAtBoot } from "../unitstate.ts";
 import { armedAmong, servicesAskedBy } from "./askedunits.ts";
 import { ITSELF } from "./launchers.ts";
@@ -85,7 +85,7 @@ export async function unitsBegunSince(before: UnitRuns, asked: readonly string[]
 async function unitsOutside(units: readonly string[], before: UnitRuns) {
   const others = units.filter((unit) => !hasOwnGuard(unit));
   if (others.length === 0) return [];
-  return [...(await unitStates(others))].map(([unit, state]) => ({
+  return [...(await sharedStates(others))].map(([unit, state]) => ({
     unit,
     state,
     isRestart: before.has(unit),

@@ -300,7 +300,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   const [before, beganAt] = [unitRuns(), monotonicNow()];
   const over = new AbortController();
   /** By the text of the call, which a command may repeat without end. */
-  const looks = new Map<string, { readonly look: Look; readonly until: Millis }>();
+  const looks = new Map<string, { readonly look: Look; until: Millis }>();
   let news = new AbortController();
   const add = (text: string, look: Look): void => {
     looks.set(text, { look, until: monotonicNow() + startTimeout });
@@ -388,6 +388,8 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
         isRefusing = own.length > 0;
         // A unit that ran before the command is not Leasehold's to stop.
         if (isRefusing) return refuseUnits(own, STOP_MS, before);
+        // A task can start a server at its end, however late that is.
+        if (found.length > 0) entry.until = monotonicNow() + Math.max(startTimeout, NEWS_MS);
         if (monotonicNow() > entry.until && looks.get(text) === entry) looks.delete(text);
       }
       if (isLast || refusal !== null) return refusal;
@@ -409,6 +411,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     },
     calledByTask(call) {
       const text = call.join(" ");
+      if (launcherAskedBy(text) !== undefined) return called({ words: call, phase: "start" });
       if (OF_PODMAN.test(text) || looks.has(text)) return;
       if (basename(call[0] ?? "") === "systemd-run") add(text, lookForSteps(watched, [text], before));
       else if (namesToStart(call).length > 0) {

@@ -1,4 +1,5 @@
 /** Finds and records what launchers and servers of guests have started for a command or unit (G14). */
+
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
@@ -18,6 +19,7 @@ import {
 import type { LeftWork, Work } from "./leftwork.ts";
 import { containersOfOthers } from "./owncontainers.ts";
 import { workOfOrder } from "./supervised.ts";
+import { isTagOf } from "./tasktags.ts";
 
 /** How long before and after the news of a call a launcher may start its program. */
 export const LAUNCH_MS: Millis = 1000;
@@ -57,7 +59,9 @@ async function workOf(
   await wait(LAUNCH_MS);
   const all = await allProcesses(runtimeDirectory);
   const isOwn = (member: string | null): boolean =>
-    launcher.isSupervisor ? member?.split(".")[0] === spec.name.split(".")[0] : member === spec.name;
+    launcher.isSupervisor
+      ? member?.split(".")[0] === spec.name.split(".")[0]
+      : isTagOf(runtimeDirectory, spec.name, member);
   const hasOneServer = !BRIEF_CLIENTS.includes(launcher.name);
   if (hasOneServer && all.some(({ member, program }) => isOwn(member) && launcher.server?.test(program)))
     return [];

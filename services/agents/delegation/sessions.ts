@@ -9,6 +9,7 @@ import { hasSystemd } from "../systemctl.ts";
 import { allScopes, canReadTags, memberOf, membersIn, scopesOfPodman } from "../tags.ts";
 import { loginFactOf } from "./launchers.ts";
 import { endOrderOnceEmpty, stopAfterDaemon } from "./sessionorder.ts";
+import { isTagOf } from "./tasktags.ts";
 
 const LOOK_MS: Millis = 1000;
 /** The looks after its start at which a member's own tag is read. */
@@ -109,7 +110,7 @@ export class SessionWatch {
 
   async #sessionIn(scope: string): Promise<Session | null> {
     const [name] = membersIn(this.#runtimeDirectory, scope);
-    const owner = name === undefined ? await this.#openerOf(scope) : this.#watched.get(name)?.owner;
+    const owner = name === undefined ? await this.#openerOf(scope) : this.#bearerOf(name);
     if (owner === undefined) return null;
     // A person who has logged in through a member does not speak for it.
     const mustBeGuarded = !owner.isAdopted && owner.mustBeGuarded() && loginFactOf(scope, "REMOTE") === "0";
@@ -120,6 +121,10 @@ export class SessionWatch {
       isOrdered: false,
       hasWarned: false,
     };
+  }
+
+  #bearerOf(tagged: string): SessionOwner | undefined {
+    return [...this.#watched].find(([name]) => isTagOf(this.#runtimeDirectory, name, tagged))?.[1].owner;
   }
 
   /** Without a tag, only the descent of the process that has opened a session proves whose it is. */
@@ -137,7 +142,9 @@ export class SessionWatch {
   /** A process may end while its tag is read, so it takes two looks. */
   #judge(scope: string, session: Session): "stays" | "refused" {
     const { owner } = session;
-    const isTagged = membersIn(this.#runtimeDirectory, scope).includes(owner.name);
+    const isTagged = membersIn(this.#runtimeDirectory, scope).some((each) =>
+      isTagOf(this.#runtimeDirectory, owner.name, each),
+    );
     session.untaggedLooks = isTagged ? 0 : session.untaggedLooks + 1;
     if (session.untaggedLooks !== 2 || !basename(scope).startsWith("session-")) return "stays";
     const why = `no guard ends its login session ${basename(scope)}, because ${whyUntagged()}; ${INSTEAD}`;

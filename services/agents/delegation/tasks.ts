@@ -8,7 +8,7 @@ import { filesOf } from "../files.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { systemctl } from "../systemctl.ts";
 import { attempt, memberOf } from "../tags.ts";
-import { type UnitState, unitStates } from "../unit.ts";
+import { sharedStates, type UnitState } from "../unit.ts";
 import { isInstanceFor, isOfBoot, listProperty } from "../unitstate.ts";
 import { unitsStartedBy } from "./askedunits.ts";
 import { unitRuns } from "./begununits.ts";
@@ -94,7 +94,7 @@ export class TaskList {
     );
     if (units.length === 0) return;
     const [calls, needs]: [string[], string[]] = [[], []];
-    for (const [unit, state] of await unitStates(units)) {
+    for (const [unit, state] of await sharedStates(units)) {
       if (state.loaded) this.#known.add(unit);
       const isTask = await isMembersTask(unit, state, called.includes(unit));
       if (!isTask && (!unit.endsWith(".target") || isMachinesOwn(unit, state))) continue;
@@ -148,6 +148,12 @@ async function isAwaited(unit: string): Promise<boolean> {
   return /\sstart\s+waiting/.test(await systemctl(["list-jobs", "--full", "--", ...members]));
 }
 
+const areIdle = (units: readonly string[]): Promise<boolean> =>
+  sharedStates(units).then(
+    (states) => units.every((unit) => states.get(unit)?.active === "inactive" && !states.get(unit)?.busy),
+    () => false,
+  );
+
 /** `graceLeft`: how long they may still take for an orderly end. Throws if one may still run. */
 export async function endTasks(
   runtimeDirectory: string,
@@ -176,9 +182,9 @@ export async function endTasks(
     await stopUnits(entries, (atWork) => entries.push(atWork) > 0);
     await waitEmpty(cgroupsOf(doomed()), graceLeft());
   }
-  const isConfirmed = await endUnits(entries);
-  await emptyCgroup(cgroupsOf(doomed()), KILL_MS);
   const names = [...new Set(tasks.map(([, unit]) => unit!))];
+  const isConfirmed = (await areIdle(names)) || (await endUnits(entries));
+  await emptyCgroup(cgroupsOf(doomed()), KILL_MS);
   // One that has started and stays active is a server, and its sessions are its own.
   const active = unitRuns();
   const ended = names.filter((unit) => !active.has(unit) || doomed().some(([, each]) => each === unit));

@@ -2,15 +2,17 @@
  * Finds what a task has left in a login session or another scope (G14). Several members may use one task, so it has a
  * tag of its own. That stays until the next boot, because each change may need a reload of systemd.
  */
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { LeaseholdError } from "../../../errors.ts";
 import { processesIn, signalAll, waitEmpty } from "../cgroup.ts";
 import { endEscapees, relaysAmong } from "../escapees.ts";
+import { filesOf } from "../files.ts";
 import { RUNTIME_UNITS, systemctl } from "../systemctl.ts";
 import { attempt, emptyMember, hasDefaultSlack, OF_TASK, scopesOf, tagOf } from "../tags.ts";
 import { reloadSystemd, type UnitState } from "../unit.ts";
+import { sharedPoll } from "../unitpoll.ts";
 
 /** It sorts before a reservation, whose tag must win if the task becomes a member. */
 const DROP_IN = "zy-leasehold-task.conf";
@@ -19,6 +21,14 @@ const KILL_MS: Millis = 5000;
 export const tagOfTask = (runtimeDirectory: string, unit: string): number =>
   tagOf(runtimeDirectory, OF_TASK + unit);
 
+/** Whether the tag of `owner` is the member's own, or that of one of its tasks. */
+export const isTagOf = (runtimeDirectory: string, member: string, owner: string | null): boolean =>
+  owner === member ||
+  (owner?.startsWith(OF_TASK) === true &&
+    attempt(() => readFileSync(filesOf(runtimeDirectory, member).tasks, "utf8"), "").includes(
+      `\ntag ${tagOf(runtimeDirectory, owner)}\n`,
+    ));
+
 const dropInWith = (
   tag: number,
 ): string => `# By these, Leasehold finds what this task leaves in a login session.
@@ -26,6 +36,8 @@ const dropInWith = (
 TimerSlackNSec=${tag}
 LimitLOCKS=${tag}:infinity
 `;
+
+const reloadForAll = sharedPoll(() => reloadSystemd().then(() => new Map()), 0);
 
 export async function tagTasks(
   runtimeDirectory: string,
@@ -42,13 +54,16 @@ export async function tagTasks(
     if (isInForce) continue;
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, dropInWith(tag));
+    // systemd complains of any other mode at each reading.
+    chmodSync(dirname(path), 0o755);
+    chmodSync(path, 0o644);
     changed.push(unit);
   }
   if (changed.length === 0) return;
   // systemd forgets an idle unit that no other names, and reads its files again by itself.
   const slacks = await systemctl(["show", "--value", "--property=TimerSlackNSec", "--", ...changed]);
   if (slacks.match(/\d+/g)?.join() !== changed.map((unit) => tagOfTask(runtimeDirectory, unit)).join())
-    await reloadSystemd();
+    await reloadForAll([]);
 }
 
 /** SIGKILL follows SIGTERM after `grace`. Throws if a process does not die. */

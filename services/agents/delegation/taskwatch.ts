@@ -22,7 +22,7 @@ export interface TaskOwner {
   readonly name: string;
   /** As they are now. */
   callers(): Promise<Callers>;
-  /** One of its tasks has run this client of systemd. */
+  /** One of its tasks has run this client. */
   called(words: readonly string[]): void;
   isOver(): boolean;
   warn(text: string): void;
@@ -113,7 +113,7 @@ export class TaskWatch {
     const [{ signal }, { warn }, lasts] = [this.#over, this.#owner, Number.POSITIVE_INFINITY];
     const isExempt = (): boolean => isTriggered(cgroup);
     const listener = ({ words }: Call): void => {
-      if (/(^|\/)(systemctl|systemd-run)$/.test(words[0] ?? "") && !isExempt()) this.#owner.called(words);
+      if (!isExempt()) this.#owner.called(words);
     };
     const called = (line: string): void => this.add(unitsStartedBy([line]));
     await Promise.all([

@@ -263,7 +263,18 @@ sub units_left {
 const TABLE = String.raw`/^(\S+ \S+) (.*)/ and $of_systemd{$1} = [split(' ', $2)] for @ARGV;`;
 const scriptWith = (code: string): string => [PERL_CGROUPS, PERL_ENDING, TABLE, code].join("\n");
 /** A whole program. Its arguments are the table's entries, as `withUnits` takes them. */
-export const END_UNITS = scriptWith("1 while units_left();");
+export const END_UNITS = scriptWith(`
+# systemd runs no stop while questions are pending, so the guards of many members take turns. One may be frozen.
+umask(077);
+open(my $turn, '>>', '/run/leasehold-units.lock');
+my ($LOCK_EX, $LOCK_UN, $is_left) = (2, 8);
+$SIG{ALRM} = sub {};
+do {
+  alarm(10); flock($turn, $LOCK_EX); alarm(0);
+  $is_left = units_left();
+  flock($turn, $LOCK_UN);
+  select(undef, undef, undef, 0.01) if $is_left;
+} while ($is_left);`);
 
 /** Each of `reports` is as the guard has given it. */
 function withUnits(reports: readonly string[], script: string): Promise<{ stdout: string }> {

@@ -215,3 +215,33 @@ test("G14: a server that a task enables is disabled again and refused", async ()
     async () => (await has("/run/cached")) && /^(inactive|failed)\ndisabled/.test(await state()),
   );
 });
+
+test("G14: so is a server that follows a task which has outlasted startTimeout", async () => {
+  await write("late.service", `[Service]\nExecStartPre=touch /run/late\nExecStart=${WORK}\n`);
+  await write("slow.service", "[Unit]\nOnSuccess=late.service\n[Service]\nType=oneshot\nExecStart=sleep 5\n");
+  await newDriver().ask("start", {
+    spec: { ...command("systemctl start slow; sleep 1000").spec, startTimeout: 2000 },
+  });
+  const state = () => machine.run(["systemctl", "show", "-PActiveState", "late"]);
+  await until(
+    "its refusal",
+    async () => (await has("/run/late")) && /^(inactive|failed)/.test(await state()),
+  );
+});
+
+test("the questions about many members' tasks leave systemd the time to run them", async () => {
+  await write("step@.service", "[Service]\nType=oneshot\nExecStart=true\n");
+  const names = Array.from({ length: 16 }, (_, i) => `g${i}.app`);
+  const driver = newDriver();
+  const specOf = (name: string) => ({
+    ...command(`/usr/bin/systemctl start step@${name}; exec sleep 996`).spec,
+    name,
+  });
+  await Promise.all(names.map((name) => driver.ask("start", { name, spec: specOf(name) })));
+  await until(
+    "all",
+    async () => Number(await machine.run(["sh", "-c", "pgrep -cfx 'sleep 996'; :"])) === names.length,
+  );
+  const stops = await Promise.all(names.map((name) => driver.ask("stop", { name })));
+  assert.deepEqual(new Set(stops.map(({ value }) => value)), new Set([null]));
+});
