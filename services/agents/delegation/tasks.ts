@@ -29,11 +29,12 @@ const mayLeadToTask = (unit: string): boolean =>
   !isOfBoot(unit) &&
   !/^(network|nss)\b.*\.target$/.test(unit);
 
-/** A package's unit that stays active prepares the machine, unless the member itself asks for it. */
+/** A unit that stays active may prepare the machine, as a firewall does. */
 async function isMembersTask(unit: string, state: UnitState, isCalled: boolean): Promise<boolean> {
   if (state.type !== "oneshot" || isOfSystem(unit, state)) return false;
-  if (state.isSites || !(state.remainsAfterExit || unit.startsWith("modprobe@"))) return true;
-  return isCalled && (await startersOf([unit])).length === 0;
+  if (!state.remainsAfterExit && !unit.startsWith("modprobe@")) return true;
+  if (state.isSites && isCalled) return true;
+  return (state.isSites || isCalled) && (await startersOf([unit])).length === 0;
 }
 
 /** Whether a timer or a path has started this run, which is then the machine's. */

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { has, machine, newDriver, until } from "./machine.ts";
-import { command, isRunning } from "./members.ts";
+import { command, hasLogind, isRunning } from "./members.ts";
 
 const WORK = "sleep 4712";
 const TASK = `[Service]\nType=oneshot\nExecStart=sh -c 'trap "" TERM; ${WORK}; true'\n`;
@@ -244,4 +244,56 @@ test("the questions about many members' tasks leave systemd the time to run them
   );
   const stops = await Promise.all(names.map((name) => driver.ask("stop", { name })));
   assert.deepEqual(new Set(stops.map(({ value }) => value)), new Set([null]));
+});
+
+test("a unit of the boot that stays active is no task of a member that needs it", async () => {
+  const stays = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=true\n";
+  await write("firewall.service", `${stays}[Install]\nWantedBy=multi-user.target\n`);
+  await write("behind.service", "[Unit]\nWants=firewall.service\n[Service]\nExecStart=sleep 1000\n");
+  await machine.run(["systemctl", "enable", "--now", "firewall"]);
+  assert.equal((await newDriver().ask("start", { unit: "behind.service" })).value, null);
+  assert.equal(await isListed("firewall"), false);
+});
+
+test("G14: a stop finds a task's session that has lost its timer slack", async () => {
+  const leaves = `setsid -f systemd-run --scope --slice=user.slice -u session-fifo ${WORK}`;
+  await machine.write(
+    "/run/fifo.pl",
+    `open(F, ">/proc/self/timerslack_ns"); print F 1000; close(F); system("${leaves}");`,
+  );
+  await write("fifo.service", "[Service]\nType=oneshot\nKillMode=process\nExecStart=perl /run/fifo.pl\n");
+  const driver = newDriver();
+  await driver.ask("start", command("systemctl start fifo; sleep 1000"));
+  await until("the worker", () => isRunning(`/usr/bin/${WORK}`));
+  await driver.ask("stop");
+  assert.equal(await isRunning(`/usr/bin/${WORK}`), false);
+});
+
+test("G14: a task's login session is ordered for a shutdown", async (t) => {
+  if (!(await hasLogind())) return t.skip("no logind");
+  await machine.run(["systemd-run", "-u", "leaseholdd", "sleep", "1000"]);
+  t.after(() => machine.tryRun(["systemctl", "stop", "leaseholdd"]));
+  await write("login.service", `[Service]\nType=oneshot\nExecStart=su -c 'setsid -f ${WORK}'\n`);
+  const driver = newDriver();
+  await driver.ask("start", command("systemctl start login; sleep 1000"));
+  await until(
+    "the order",
+    async () => (await machine.tryRun(["systemctl", "is-active", "leasehold-after-*"])).status === 0,
+  );
+  await driver.ask("stop");
+  assert.equal(await isRunning(WORK), false);
+});
+
+test("G14: a member whose task uses a stranger's launcher is refused", async (t) => {
+  if ((await machine.tryRun(["tmux", "-V"])).status !== 0) return t.skip("no tmux");
+  await machine.run(["systemd-run", "-pType=forking", "tmux", "-L", "other", "new", "-d", "sleep 995"]);
+  t.after(() => machine.tryRun(["tmux", "-L", "other", "kill-server"]));
+  await write(
+    "window.service",
+    `[Service]\nType=oneshot\nExecStart=tmux -L other new -d ${WORK} \\; run "sleep 0.3"\n`,
+  );
+  const driver = newDriver();
+  await driver.ask("start", command("systemctl start window; sleep 1000"));
+  await until("its refusal", () => driver.exits.length > 0);
+  assert.match(JSON.stringify(driver.exits), /it has tmux run/);
 });
