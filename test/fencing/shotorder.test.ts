@@ -86,7 +86,7 @@ test("both know the same bound: the slowest device that is used, until ten shots
   const waits = (stops: readonly StopRecord[]): number => turnAt(factsOf(a, { stops }), 0, 0).at;
   assert.equal(waits([shot(80)]), waits([]));
   assert.equal(waits(Array.from({ length: 10 }, () => shot(80))), waits([]) - 200);
-  const devices = [{ name: "pdu", type: "ipmi", bound: 300, timeout: 1000 }] as const;
+  const devices = [{ name: "pdu", type: "ipmi", bound: 300, timeout: 300 }] as const;
   const withBmc = (ms: number) => turnAt(factsOf(a, { devices, stops: Array(10).fill(shot(ms)) }), 0, 0).at;
   assert.deepEqual(
     [withBmc(80), withBmc(480)],
