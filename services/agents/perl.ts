@@ -52,4 +52,14 @@ export const PERL_PAUSES = String.raw`sub parents_first {
   return sort { $depth{$a} <=> $depth{$b} } keys %depth;
 }
 sub pause { kill('STOP', parents_first(@_)) }
-sub resume { kill('CONT', reverse(parents_first(@_))) }`;
+sub in_state { my $state = shift; return grep { get("/proc/$_/status") =~ /^State:\s+(?:$state)/m } @_ }
+sub resume {
+  my @all = reverse(parents_first(@_));
+  kill('CONT', @all);
+  # On a busy machine, a parent may have seen that stop before its own, and acts on it now.
+  my @relays = grep { get("/proc/$_/comm") =~ /^(su|sudo|runuser)$/ } @all;
+  for (my $looks = 0; $looks < 300 && in_state('T|R|D', @relays); $looks++) {
+    select(undef, undef, undef, 0.01);
+    kill('CONT', in_state('T', @relays));
+  }
+}`;
