@@ -22,6 +22,7 @@ import {
 import { neededMountOf, optionFault, selfMountFault } from "./mounts.ts";
 import {
   type AskUnits,
+  calledTaskFault,
   describeCleanup,
   describeCutStop,
   describeFalseParts,
@@ -169,8 +170,10 @@ export async function withOutlivingChecks(
       const isChecked = isInForce && !(reliesOnGuard(was!) && asksForHardProofs(group));
       const steps = member.type === "command" && !isChecked ? await shellStepsIn([member.command]) : [];
       const isJudged = force || isInForce || state?.bootStarters?.length;
-      const enabled = isJudged ? null : await enabledUnitFault(member, state);
-      if (enabled !== null) refuse(`${member.name}: ${enabled}`);
+      const called = isJudged
+        ? null
+        : ((await enabledUnitFault(member, state)) ?? (await calledTaskFault(member, state)));
+      if (called !== null) refuse(`${member.name}: ${called}`);
       // Hard proofs wait for the stop command of a unit without a process.
       const servers =
         isChecked || !state ? [] : [state, ...state.parts.values()].filter((each) => !each.endsBy);

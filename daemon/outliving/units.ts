@@ -9,7 +9,7 @@ import { hasOwnGuard } from "../../services/agents/reserved.ts";
 import { mayWrapUnits, programOf } from "../../services/agents/resources/kinds.ts";
 import { lsbProgram } from "../../services/agents/resources/lsb.ts";
 import { packageUnitsOf } from "../../services/agents/resources/packageunit.ts";
-import type { UnitState } from "../../services/agents/unit.ts";
+import { plainStates, type UnitState } from "../../services/agents/unit.ts";
 import { CONNECTION } from "../../services/agents/unitstate.ts";
 
 export type UnitStates = ReadonlyMap<string, UnitState>;
@@ -156,12 +156,13 @@ export const IF_ONLY_NEEDED = "If it only needs that unit, remove the call, or w
 function startCallsOf(member: MemberSpec, state: UnitState | undefined): Promise<string[]> {
   if (member.type === "command") return callsOfStart([member.command]);
   if (member.type === "resource" && mayWrapUnits(member)) return callsOfStart([[programOf(member), "start"]]);
-  // Without a stop command, a unit cannot end another, which is then the machine's.
-  return callsOfStart(state?.stops?.length ? (state.starts ?? []) : [], state?.names[0]);
+  return callsOfStart(state?.starts ?? [], state?.names[0]);
 }
 
 /** No text shows whether a stop ends that unit, so each start counts. Without an answer, the holder reports it. */
 export async function enabledUnitFault(member: MemberSpec, state?: UnitState): Promise<string | null> {
+  // Without a stop command, a unit cannot end another, which is then the machine's.
+  if (member.type === "unit" && !state?.stops?.length) return null;
   // The node is unfit while the script's own unit is enabled.
   const own = member.type === "resource" ? packageUnitsOf(member).map((unit) => `${unit}.service`) : [];
   const enabled = await startCallsOf(member, state)
@@ -171,4 +172,19 @@ export async function enabledUnitFault(member: MemberSpec, state?: UnitState): P
     ? null
     : "it starts a unit that also starts at boot, without a lease. If that is its service, run on each node: " +
         `systemctl disable --now ${enabled.join(" ")}. ${IF_ONLY_NEEDED}, or add --force`;
+}
+
+/** Only a part is reserved before it runs (G14). Without an answer, the holder still ends the task as an aid. */
+export async function calledTaskFault(member: MemberSpec, state?: UnitState): Promise<string | null> {
+  const callers = [state, ...(state?.parts.values() ?? [])];
+  const calls = (await Promise.all(callers.map((each) => startCallsOf(member, each).catch(() => [])))).flat();
+  const units = unitsStartedBy(calls).filter((unit) => !state?.parts.has(unit) && !hasOwnGuard(unit));
+  const called = units.length === 0 ? [] : await plainStates(units).catch(() => []);
+  const [task] = [...called].find(([, each]) => each.type === "oneshot" && each.isSites) ?? [];
+  if (task === undefined) return null;
+  const remedy =
+    member.type === "unit"
+      ? `Give it PartOf=${member.unit}, and that unit Requires= and After= in place of the call`
+      : "Run its program in place of the call";
+  return `it starts the task ${task}, which needs no lease. ${remedy}, or add --force if it may run on two nodes`;
 }

@@ -1,6 +1,6 @@
 /**
  * Follows every way by which a member can make systemd start another unit, and sorts what it finds (G14). A unit is
- * harmless only if it is known to be: guarded, the machine's own, a report, or a task that the start awaits. Pure.
+ * harmless only if it is known to be: guarded, the machine's own, a report, or a package's awaited task. Pure.
  */
 import { CONNECTION, isInstanceFor, isOfBoot, startsAtBoot, type UnitState } from "./unitstate.ts";
 
@@ -62,14 +62,13 @@ function stepsFrom(from: Reached, time: Time, isPart: boolean): (readonly [strin
 }
 
 /** Of a service that is neither a part nor the machine's. Null if it is harmless by itself. */
-function verdictOn(member: UnitState, state: Reached, { unit, time, from, first }: Step) {
+function verdictOn(member: UnitState, state: Reached, { unit, time, from }: Step) {
   const isTask = state.type === "oneshot";
   if (time === "later" || state.delegates || (time === "end" && !isTask)) return "furtherJobs";
   if (isTask && state.starts?.length === 1 && PREPARES.test(state.starts[0]!.join(" "))) return null;
   if (time === "end") return isInstanceFor(from.names[0] ?? "", unit) ? null : "leftUnits";
-  // The guard ends a task that the unit itself needs, and may not find one behind other units.
-  if (time === "before" && isTask && !state.canBeExited)
-    return state.isSites && first !== unit ? "leftUnits" : null;
+  // A package's task prepares the machine, as by making host keys. The site's may be the service's own work.
+  if (time === "before" && isTask && !state.canBeExited) return state.isSites ? "furtherJobs" : null;
   // Between two units of packages, it may be a helper that every machine needs, such as rpc.statd.
   return member.isSites || state.isSites ? "furtherJobs" : "leftUnits";
 }

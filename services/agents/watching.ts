@@ -20,6 +20,8 @@ export function watchMain(cgroups: Cgroups, main: MainProcess, ended: (why: stri
 }
 
 export interface UnitListener {
+  /** It is down, but its parts may run, as in a restart. */
+  waiting?(state: UnitState): void;
   /** The unit has ended, for this reason. Null when it runs again. */
   changed(why: string | null): void;
   /** Each answer in which it runs. */
@@ -72,6 +74,7 @@ export function watchUnit(
         whyEnded(state) ?? (isHollow && hasOutstayed() ? "runs nothing: its parts were stopped" : null);
       if (why === null && !isHollow) waitingSince = null;
       if (runs(state)) listener.running(state);
+      else listener.waiting?.(state);
       if (runs(state) && listener.isInDoubt?.()) again = true;
       if (down !== (why !== null)) {
         if (why === null ? state.busy : isOnItsWay(state)) again = true;

@@ -100,7 +100,7 @@ const SCENES: readonly (readonly [string, Record<string, string>, object])[] = [
     { furtherJobs: ["b.service", "a.service", "c.service", "d.service"] },
   ],
   [
-    "a task of the site is refused, unless it is over when the unit runs",
+    "a task of the site is refused, also one that is over when the unit runs",
     {
       "app.service":
         "Wants=beside.service lasting.service first.service, After=lasting.service first.service",
@@ -108,7 +108,7 @@ const SCENES: readonly (readonly [string, Record<string, string>, object])[] = [
       "lasting.service": `${TASK}, RemainAfterExit=yes, MainPID=0`,
       "first.service": TASK,
     },
-    { furtherJobs: ["beside.service", "lasting.service"] },
+    { furtherJobs: ["beside.service", "lasting.service", "first.service"] },
   ],
   [
     "a job's next step that is enabled is named",

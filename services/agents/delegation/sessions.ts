@@ -89,6 +89,12 @@ export class SessionWatch {
       if (!scopes.has(scope) || session?.owner.isOver()) this.#sessions.delete(scope);
     for (const scope of scopes) {
       const session = this.#sessions.get(scope);
+      // One that has begun before its tag may get that later (earlysessions.ts).
+      if (
+        session === null &&
+        membersIn(this.#runtimeDirectory, scope).some((name) => this.#watched.has(name))
+      )
+        this.#sessions.delete(scope);
       if (session === null || !isPopulated(scope)) continue;
       // A session that ends before the next look, as that of a monitor, costs systemd nothing.
       if (session === undefined) this.#sessions.set(scope, await this.#sessionIn(scope));

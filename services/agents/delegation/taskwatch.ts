@@ -7,6 +7,7 @@ import type { UnitState } from "../unit.ts";
 import { unitsStartedBy } from "./askedunits.ts";
 import { type UnitRuns, unitRuns } from "./begununits.ts";
 import { type Call, watchCalls } from "./calls.ts";
+import { EarlySessions } from "./earlysessions.ts";
 import { watchEnabling } from "./enabledunits.ts";
 import { isTriggered, TaskList } from "./tasks.ts";
 import { callsOfStart } from "./wrappedunits.ts";
@@ -16,7 +17,7 @@ const LOOK_MS: Millis = 250;
 const REST_MS: Millis = 2000;
 
 /** A unit and its parts, or a program. */
-export type Callers = readonly Pick<UnitState, "names" | "starts" | "brings">[];
+export type Callers = readonly Pick<UnitState, "names" | "starts" | "brings" | "family">[];
 
 export interface TaskOwner {
   readonly name: string;
@@ -40,6 +41,7 @@ function lookAtAll(): void {
 export class TaskWatch {
   readonly #owner: TaskOwner;
   readonly #list: TaskList;
+  readonly #early: EarlySessions;
   readonly #cgroups = new Set<string>();
   readonly #over = new AbortController();
   /** The reload of systemd and the runs of its tasks, when the list was last complete. */
@@ -47,6 +49,7 @@ export class TaskWatch {
   #runs = "";
   #restsUntil = 0;
   #reading: Promise<void> | null = null;
+  #claiming: Promise<void> | null = null;
   /** The calls for which systemd has given no answer. */
   #unlisted: string[] = [];
   #hasWarned = false;
@@ -54,6 +57,7 @@ export class TaskWatch {
   constructor(runtimeDirectory: string, owner: TaskOwner) {
     this.#owner = owner;
     this.#list = new TaskList(runtimeDirectory, owner.name, (cgroup, tag) => this.#watchCalls(cgroup, tag));
+    this.#early = new EarlySessions(runtimeDirectory, owner.name, owner.warn);
     setMaxListeners(0, this.#over.signal);
     watched.add(this);
     if (watched.size === 1) setTimeout(lookAtAll, LOOK_MS).unref();
@@ -74,6 +78,10 @@ export class TaskWatch {
       all.flatMap(({ brings }) => brings?.needs ?? []),
     );
     this.#unlisted = this.#unlisted.filter((unit) => !unlisted.includes(unit));
+    const { steady = [], onDemand = [] } = all[0]?.family ?? {};
+    this.#early.note(
+      [...steady, ...onDemand, ...this.#list.units].filter((unit) => unit.endsWith(".service")),
+    );
   }
 
   /** The member has asked for these units. */
@@ -94,16 +102,25 @@ export class TaskWatch {
     const runs = this.#list.units.map((unit) => allRuns().get(unit) ?? "").join("");
     const isDue = this.#reload === null || (runs !== "" && runs !== this.#runs);
     const isReloaded = this.#reload !== null && this.#reload !== reload;
+    this.#claiming ??= this.#early
+      .claim()
+      .catch((error: unknown) => this.#failed(error))
+      .finally(() => (this.#claiming = null));
     if (this.#reading !== null || !(isReloaded || (isDue && performance.now() >= this.#restsUntil))) return;
     this.#runs = runs;
     void this.#readAgain();
   }
 
-  /** For a stop, which may follow a reload at once. */
+  /** For a stop, which may follow a reload at once. Throws if systemd does not answer. */
   async complete(): Promise<void> {
     await this.#reading;
-    if (this.#reload !== lastReload()) await this.#readAgain();
+    if (this.#reload !== lastReload())
+      await this.read(this.#owner.callers()).catch((error: unknown) => {
+        this.#failed(error);
+        throw error;
+      });
     await this.#list.written;
+    await this.#early.claim();
   }
 
   /** Only a shell script shows its calls beforehand. */

@@ -301,11 +301,13 @@ export class CgroupRunner implements ServiceRunner {
     const { name, unit } = spec;
     for (const unwatch of service.unwatch.splice(0)) unwatch();
     const changed = (why: string | null): void => this.#unitChanged(name, service, why);
+    const follow = (state: UnitState): void =>
+      void this.#queues.inTurn(name, () => this.#follow(spec, granted, service, state));
+    const waiting = (state: UnitState): void => void (state.busy && !covers(service, state) && follow(state));
     const running = (state: UnitState): void => {
       service.mainPids = mainPidsOf(state);
       void this.#watches.readAgain(spec, service, state);
-      if (!covers(service, state))
-        void this.#queues.inTurn(name, () => this.#follow(spec, granted, service, state));
+      if (!covers(service, state)) follow(state);
       else
         this.#letStop(
           name,
@@ -315,7 +317,7 @@ export class CgroupRunner implements ServiceRunner {
     };
     // A reload of a unit without a process may leave a daemon.
     const isInDoubt = (): boolean => isPopulated(this.#endings.spared(name));
-    const listener = { changed, running, isInDoubt };
+    const listener = { changed, running, waiting, isInDoubt };
     service.unwatch.push(
       watchUnit(this.#places.cgroups(name), { ...spec, isDown: service.isDown }, listener),
     );

@@ -35,7 +35,7 @@ export interface RunningService {
   /** For a unit: the sockets, timers and paths that start it. Null if it was adopted without asking systemd. */
   readonly triggers: readonly string[] | null;
   /** A unit, and the parts that start with it. */
-  readonly callers: readonly Pick<UnitState, "cgroup" | "names" | "starts" | "brings">[];
+  readonly callers: readonly Pick<UnitState, "cgroup" | "names" | "starts" | "brings" | "family">[];
   /** Of a unit and its parts, as systemd has last named them. */
   mainPids: readonly number[];
   /** The unit's main process when its texts were last read. */
@@ -108,6 +108,8 @@ export class ServiceStops {
     const service = this.#services.get(name);
     const scopes = () => [...this.#places.scopes(name), ...(service?.untagged ?? [])];
     if (unit !== undefined) {
+      // systemd forgets the times of a stopped unit's tasks. `#clear` asks again, and reports a failure.
+      await service?.tasks?.complete().catch(() => {});
       const until = this.#options.now() + timeout;
       await this.stopInOrder(name, unit, timeout);
       // systemd has sent its SIGTERM only to the unit's cgroup and main process.
@@ -219,8 +221,15 @@ export class ServiceStops {
       await verifyStops([...processless, ...(await this.#endings.brokenStops(name, KILL_MS))], KILL_MS);
       if (this.#reservations.hasHardProofs(place.unit)) await leaveInactive(place.unit, KILL_MS);
     }
-    await this.#services.get(name)?.tasks?.complete();
-    await endTasks(this.#options.runtimeDirectory, name, () => Math.max(0, graceUntil - this.#options.now()));
+    try {
+      await this.#services.get(name)?.tasks?.complete();
+    } finally {
+      await endTasks(this.#options.runtimeDirectory, name, () =>
+        Math.max(0, graceUntil - this.#options.now()),
+      );
+    }
+    // A session may have got its tag only now.
+    await emptyMember(this.#options.runtimeDirectory, name, [], KILL_MS);
     if (!(await endEscapees(this.#options.runtimeDirectory, name, "SIGKILL", KILL_MS)))
       throw new LeaseholdError(
         "service",

@@ -97,14 +97,13 @@ test("G14: a job's scope ends with the member, and its containers and transient 
 });
 
 test("G14: the package's server that a unit's task starts is named, unless the boot starts it", async () => {
-  const write = (name: string, text: string) => machine.write(`/etc/systemd/system/${name}`, text);
   const server = "[Service]\nExecStart=/bin/sleep 999\n";
   await machine.write(
     "/usr/lib/systemd/system/head.service",
-    `[Unit]\nWants=setup.service systemd-journald.service\nAfter=setup.service\n${server}`,
+    `[Unit]\nWants=prepare.service systemd-journald.service\nAfter=prepare.service\n${server}`,
   );
-  await write(
-    "setup.service",
+  await machine.write(
+    "/usr/lib/systemd/system/prepare.service",
     "[Unit]\nOnSuccess=tail.service\n[Service]\nType=oneshot\nExecStart=/bin/true\n",
   );
   await machine.write("/usr/lib/systemd/system/tail.service", server);

@@ -297,3 +297,60 @@ test("G14: a member whose task uses a stranger's launcher is refused", async (t)
   await until("its refusal", () => driver.exits.length > 0);
   assert.match(JSON.stringify(driver.exits), /it has tmux run/);
 });
+
+test("G14: a new member that calls a task of the site needs --force, unless that is its part", async () => {
+  await write("called.service", TASK);
+  const calls = "[Service]\nExecStartPre=systemctl start called\nExecStart=sleep 1000\n";
+  await write("caller.service", calls);
+  const driver = newDriver();
+  const ofUnit = () => driver.ask("task-fault", { member: "{unit: caller.service}", unit: "caller.service" });
+  const ofCommand = (task: string) =>
+    driver.ask("task-fault", { member: `{name: c, command: [sh, -c, "systemctl start ${task}; sleep 9"]}` });
+  assert.match(String((await ofCommand("called")).value), /task called.service.*--force/);
+  assert.equal((await ofCommand("systemd-tmpfiles-clean")).value, null);
+  assert.match(String((await ofUnit()).value), /PartOf=caller.service/);
+  await write("called.service", `[Unit]\nPartOf=caller.service\n${TASK}`);
+  await write("caller.service", `[Unit]\nWants=called.service\n${calls}`);
+  await machine.run(["systemctl", "daemon-reload"]);
+  assert.equal((await ofUnit()).value, null);
+});
+
+for (const kind of ["task", "part"])
+  test(`G14: a session that a new ${kind} has opened before its tag ends, and a stranger's goes on`, async (t) => {
+    if (!(await hasLogind())) return t.skip("no logind");
+    const [unit, task] = [`site-${kind}.service`, `early-${kind}.service`];
+    const server = "[Service]\nExecStart=sleep 1000\n";
+    const stranger = (n: number) =>
+      machine.run(["systemd-run", "--wait", "su", "-c", `setsid -f sleep ${n}`]);
+    t.after(() => machine.tryRun(["pkill", "-fx", "sleep (993|994|4712)"]));
+    await write(unit, server);
+    const driver = newDriver();
+    await driver.ask("start", { unit });
+    await stranger(993);
+    const tie = kind === "part" ? `[Unit]\nPartOf=${unit}\n` : "";
+    await write(task, `${tie}[Service]\nType=oneshot\nExecStart=su -c 'setsid -f ${WORK}'\n`);
+    await write(unit, `[Unit]\nRequires=${task}\nAfter=${task}\n${server}`);
+    await machine.run(["pkill", "-STOP", "-f", "unitdriver"]);
+    await machine.run(["sh", "-c", `systemctl daemon-reload; systemctl restart ${unit}`]);
+    await stranger(994);
+    await machine.run(["pkill", "-CONT", "-f", "unitdriver"]);
+    assert.ok(await isRunning(WORK));
+    assert.equal((await driver.ask("stop")).value, null);
+    assert.deepEqual(await Promise.all([WORK, "sleep 993", "sleep 994"].map(isRunning)), [false, true, true]);
+  });
+
+test("G14: the guard covers a new part while the restarted unit still waits for it", async () => {
+  const [unit, server] = ["grown.service", "[Service]\nExecStart=sleep 1000\n"];
+  await write(unit, server);
+  await newDriver().ask("start", { unit, deadline: 5000, renewed: true });
+  const guards = () => machine.run(["pgrep", "-f", `^leasehold-guard .*/${unit}`]);
+  const first = await guards();
+  // As after its reservation, which keeps it off the list of tasks.
+  await machine.run(["cp", "-r", `/etc/systemd/system/${unit}.d`, "/etc/systemd/system/schema.service.d"]);
+  await write("schema.service", `[Unit]\nPartOf=${unit}\n${TASK}`);
+  await write(unit, `[Unit]\nRequires=schema.service\nAfter=schema.service\n${server}`);
+  await machine.run(["sh", "-c", `systemctl daemon-reload; systemctl restart --no-block ${unit}`]);
+  await until("its guard", async () => (await isRunning(WORK)) && !(await guards()).includes(first));
+  await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+  await until("its end", async () => !(await isRunning(WORK)));
+});

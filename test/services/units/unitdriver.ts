@@ -4,7 +4,7 @@
  */
 import { existsSync } from "node:fs";
 import { createInterface } from "node:readline";
-import { enabledUnitFault } from "../../../daemon/outliving/units.ts";
+import { calledTaskFault, enabledUnitFault } from "../../../daemon/outliving/units.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { activatorsOf } from "../../../services/agents/activators.ts";
 import { describeBlockedJobs } from "../../../services/agents/blockedunits.ts";
@@ -46,6 +46,7 @@ interface Order {
     | "tell"
     | "told-strays"
     | "enabled-fault"
+    | "task-fault"
     | "enabled-started"
     | "boot-starters"
     | "mounts"
@@ -149,6 +150,11 @@ async function obey(order: Order): Promise<unknown> {
       return Object.values(await runner.startedStrays([name])).flat();
     case "enabled-fault":
       return enabledUnitFault(groupWith(order.member ?? "").members[0]!);
+    case "task-fault":
+      return calledTaskFault(
+        groupWith(order.member ?? "").members[0]!,
+        order.unit === undefined ? undefined : await unitState(order.unit),
+      );
     case "enabled-started":
       return enabledAmong(runner.startedUnits().flatMap(([, units]) => units));
     case "untried": {
