@@ -148,7 +148,10 @@ export async function testBySwitching(switching: Switching): Promise<string> {
   }
   // One of two supplies passes alone while the other is broken.
   for (const level of levels) if (leftOnBy(level).length > 0) await pass(level);
-  return `${node} went off and came back with its outlets. It stays on standby until: leasehold online ${node}`;
+  const next = parts.replica.ledger.standby.has(node)
+    ? `. It stays on standby until: leasehold online ${node}`
+    : "";
+  return `${node} went off and came back with its outlets${next}`;
 }
 
 /** An agent may say so by its exit code alone. */

@@ -26,14 +26,18 @@ async function portOf(t: TestContext, server: Server, host = "127.0.0.1"): Promi
 async function served(
   t: TestContext,
   type: string,
-  answer: (path: string, sent: string) => object,
+  answer: (path: string, sent: string, login: string) => object,
   options = "",
   host = "127.0.0.1",
   login = LOGIN,
 ) {
   const { certificate: cert, key } = await makeInviterCertificate(await newAuthority());
   const server = createHttps({ cert, key }, async (request, response) => {
-    const { httpStatus = 200, ...body } = (await answer(request.url ?? "", await text(request))) as {
+    const { httpStatus = 200, ...body } = (await answer(
+      request.url ?? "",
+      await text(request),
+      request.headers.authorization ?? "",
+    )) as {
       httpStatus?: number;
     };
     response.writeHead(httpStatus).end(JSON.stringify(body));
@@ -141,6 +145,23 @@ test("R8: redfish: of several systems, the document must name one", async (t) =>
 test("redfish: a refused login is named", async (t) => {
   const refusal = () => ({ error: { code: "Base.1.0.NoValidSession" } });
   assert.match(await answerOf(await served(t, "redfish", refusal)), /check the user and the password/);
+});
+
+for (const encoding of ["utf8", "latin1"] as const)
+  test(`redfish: a password with an umlaut opens a BMC that reads ${encoding}`, async (t) => {
+    const file = join(folder, encoding);
+    writeFileSync(file, "Bär\n", { mode: 0o600 });
+    const right = `Basic ${Buffer.from("admin:Bär", encoding).toString("base64")}`;
+    let refusals = 0;
+    const bmc = (path: string, _: string, login: string) =>
+      login === right ? systems(["Host"])(path) : { httpStatus: 401, count: ++refusals };
+    const device = await served(t, "redfish", bmc, "", "127.0.0.1", `user: admin, password-file: ${file}`);
+    assert.equal(await answerOf(device), "on");
+    assert.equal(refusals, encoding === "utf8" ? 1 : 0);
+  });
+
+test("redfish: a server without systems is named", async (t) => {
+  assert.match(await answerOf(await served(t, "redfish", () => ({}))), /finds no system there/);
 });
 
 test("redfish: an error that has only an id is named by that", async (t) => {

@@ -130,6 +130,7 @@ def redfish(agent):
     get = agent.send_get_request
     request = agent.requests.Session.request
     commands = []
+    reads_utf8 = False
 
     def reason(response):
         try:
@@ -141,12 +142,20 @@ def redfish(agent):
         except (ValueError, LookupError, TypeError, AttributeError):
             return response.reason
 
+    def logged_in(*asked, auth=(), **more):
+        """The library sends Latin-1, and most BMCs read UTF-8. Its error would show a part of the password."""
+        nonlocal reads_utf8
+        highest = max(map(ord, "".join(auth or ())), default=0)
+        if highest < 256 and not reads_utf8:
+            response = request(*asked, auth=auth, **more)
+            if highest < 128 or response.status_code != 401:
+                return response
+        reads_utf8 = True
+        return request(*asked, auth=tuple(word.encode() for word in auth or ()), **more)
+
     def explained(*asked, **more):
-        # The library knows only Latin-1, and its error would show a part of the password.
-        if any(ord(letter) > 255 for letter in "".join(more.get("auth") or ())):
-            more["auth"] = tuple(word.encode() for word in more["auth"])
         try:
-            response = request(*asked, **more)
+            response = logged_in(*asked, **more)
         except agent.requests.ConnectionError as error:
             unreached(str(error))
         if response.status_code in (401, 403):
