@@ -26,6 +26,7 @@ import {
   describeCleanup,
   describeCutStop,
   describeFalseParts,
+  describeLeftUnits,
   describeRootlessPodman,
   enabledUnitFault,
   groupWithTwinOf,
@@ -35,6 +36,7 @@ import {
   stopFaultOf,
   type UnitStates,
   unitsOf,
+  untaggedLoginFault,
   workOf,
 } from "./units.ts";
 
@@ -79,7 +81,9 @@ export const hasFaultElsewhere = ({ groups }: ClusterDocument, peers: PeerUnits)
     ),
   ) ||
   [...peers.values()].some((states) =>
-    [...states.values()].some((each) => each.mountStep ?? each.bootDoubt ?? each.unended),
+    [...states.values()].some(
+      (each) => each.mountStep ?? each.bootDoubt ?? each.unended ?? each.leftUnits?.[0],
+    ),
   );
 
 /**
@@ -153,12 +157,13 @@ export async function withOutlivingChecks(
         if (advice) warnings.push(`group ${group.name}: ${advice}`);
       }
       const everywhere = isInForce || member.type !== "unit" ? [] : [states, ...peers.values()];
-      const left = [...new Set(everywhere.flatMap((each) => each.get(workOf(member)!)?.leftUnits ?? []))];
-      if (left.length > 0)
-        warnings.push(
-          `group ${group.name}: ${workOf(member)} starts ${left.join(" and ")}, which a move does not stop; ` +
-            `if it must run on one node only, give it PartOf=${workOf(member)}`,
-        );
+      for (const kind of ["leftUnits", "reports"] as const) {
+        const left = [...new Set(everywhere.flatMap((each) => each.get(workOf(member)!)?.[kind] ?? []))];
+        if (left.length === 0) continue;
+        const text = describeLeftUnits(workOf(member)!, left);
+        if (force || kind === "reports") warnings.push(`group ${group.name}: ${text}`);
+        else refuse(`${member.name}: ${text}; otherwise add --force`);
+      }
       const cleanup =
         state &&
         (!isInForce || was?.proofs !== group.proofs) &&
@@ -170,10 +175,10 @@ export async function withOutlivingChecks(
       const isChecked = isInForce && !(reliesOnGuard(was!) && asksForHardProofs(group));
       const steps = member.type === "command" && !isChecked ? await shellStepsIn([member.command]) : [];
       const isJudged = force || isInForce || state?.bootStarters?.length;
-      const called = isJudged
-        ? null
-        : ((await enabledUnitFault(member, state)) ?? (await calledTaskFault(member, state)));
-      if (called !== null) refuse(`${member.name}: ${called}`);
+      for (const faultInText of isJudged ? [] : [enabledUnitFault, calledTaskFault, untaggedLoginFault]) {
+        const text = await faultInText(member, state);
+        if (text !== null) refuse(`${member.name}: ${text}`);
+      }
       // Hard proofs wait for the stop command of a unit without a process.
       const servers =
         isChecked || !state ? [] : [state, ...state.parts.values()].filter((each) => !each.endsBy);

@@ -3,6 +3,7 @@ import { DEFAULTS } from "../../configuration/members.ts";
 import type { UnitMember } from "../../consensus/ledger/spec.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { unitsStartedBy } from "../../services/agents/delegation/askedunits.ts";
+import { isOfSystem } from "../../services/agents/delegation/command.ts";
 import { enabledAmong } from "../../services/agents/delegation/startedunits.ts";
 import { callsOfStart } from "../../services/agents/delegation/wrappedunits.ts";
 import { hasOwnGuard } from "../../services/agents/reserved.ts";
@@ -38,7 +39,7 @@ export function stopCommandFault(group: GroupSpec, unit: string, state: UnitStat
   if (job !== undefined)
     return (
       `${unit} starts ${job}, whose work would go on after a move; ` +
-      `give that PartOf=${unit} (and Wants= in place of a call), or let the boot start it. ` +
+      `give that PartOf=${unit} (and Wants= in place of a call), or enable it if each node may run it. ` +
       "If it only reports a failure, name it as OnFailure=NAME@%n.service, with Type=oneshot"
     );
   const [starter] = state.bootStarters ?? [];
@@ -122,6 +123,13 @@ export function sharedUnitFault(
     if (shared !== undefined)
       return `the groups ${group.name} and ${other.name} both have ${shared}; give each its own`;
   }
+  const units = unitsOf({ groups: [group] });
+  for (const earlier of units.slice(0, Math.max(0, units.indexOf(unit)))) {
+    if (own.includes(earlier) || familyOf(earlier).includes(unit)) continue;
+    const shared = familyOf(earlier).find((each) => own.includes(each) && !units.includes(each));
+    if (shared !== undefined)
+      return `${shared} is a part of both ${earlier} and ${unit}; give it only PartOf=${earlier}, which starts first`;
+  }
   return null;
 }
 
@@ -180,11 +188,32 @@ export async function calledTaskFault(member: MemberSpec, state?: UnitState): Pr
   const calls = (await Promise.all(callers.map((each) => startCallsOf(member, each).catch(() => [])))).flat();
   const units = unitsStartedBy(calls).filter((unit) => !state?.parts.has(unit) && !hasOwnGuard(unit));
   const called = units.length === 0 ? [] : await plainStates(units).catch(() => []);
-  const [task] = [...called].find(([, each]) => each.type === "oneshot" && each.isSites) ?? [];
+  const isTask = (each: UnitState) => each.type === "oneshot" && (each.isSites || !each.remainsAfterExit);
+  const [task] = [...called].find(([unit, each]) => isTask(each) && !isOfSystem(unit, each)) ?? [];
   if (task === undefined) return null;
   const remedy =
     member.type === "unit"
       ? `Give it PartOf=${member.unit}, and that unit Requires= and After= in place of the call`
       : "Run its program in place of the call";
   return `it starts the task ${task}, which needs no lease. ${remedy}, or add --force if it may run on two nodes`;
+}
+
+/** Only its author knows whether such a unit is a helper of each machine, or the service's own work. Pure. */
+export const describeLeftUnits = (unit: string, left: readonly string[]): string =>
+  `${unit} starts ${left.join(" and ")}, which needs no lease; if it must run on one node only, ` +
+  `give it PartOf=${unit}`;
+
+/** A real-time policy erases one form of the tag, and a login may reset the other (G14). */
+export async function untaggedLoginFault(member: MemberSpec, state?: UnitState): Promise<string | null> {
+  for (const each of [state, ...(state?.parts.values() ?? [])]) {
+    const steps = await startCallsOf(member, each).catch(() => []);
+    const isRealTime =
+      each?.isRealTime || steps.some((step) => /(^|[\s/])chrt +(-[frd]|--[frd]|[1-9])/.test(step));
+    if (isRealTime && (each?.hasPamName || steps.some((step) => /(^|[\s/])(su|sudo|runuser)\s/.test(step))))
+      return (
+        "it has a real-time policy, so its guard may miss its login session. Change the user by setpriv, or by " +
+        "User= without PAMName=, or add --force if that session leaves no process"
+      );
+  }
+  return null;
 }

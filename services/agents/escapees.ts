@@ -12,7 +12,7 @@ import type { Millis } from "../../consensus/core/types.ts";
 import { recallMain } from "./exec.ts";
 import { filesOf } from "./files.ts";
 import { processOf } from "./resources/strays.ts";
-import { attempt, locksOf, memberOf, memberWith, OF_TASK, userSlice } from "./tags.ts";
+import { attempt, OF_TASK, ownerOf, userSlice } from "./tags.ts";
 
 /**
  * What has another owner: systemd's services, the logins (tags.ts), Leasehold, and what Docker, Kubernetes or
@@ -40,10 +40,6 @@ function unmanagedBelow(cgroup: string): number[] {
     ...inner.flatMap(({ name }) => unmanagedBelow(join(cgroup, name))),
   ];
 }
-
-/** The member whose tag the process has, in either form. */
-export const ownerOf = (runtimeDirectory: string, pid: number): string | null =>
-  memberOf(runtimeDirectory, pid) ?? memberWith(runtimeDirectory, locksOf(pid));
 
 export function unmanagedProcesses(): number[] {
   // A large machine has thousands of these in the root cgroup.

@@ -5,9 +5,9 @@ import { promisify } from "node:util";
 import type { Millis } from "../../consensus/core/types.ts";
 import { messageOf } from "../../errors.ts";
 import { cgroupMount } from "./cgroup.ts";
-import { ownerOf, unmanagedProcesses } from "./escapees.ts";
+import { unmanagedProcesses } from "./escapees.ts";
 import { cgroupOf, processOf } from "./resources/strays.ts";
-import { attempt, hasDefaultSlack, tagOf } from "./tags.ts";
+import { attempt, hasDefaultSlack, ownerOf, tagOf } from "./tags.ts";
 import { unguardedOf } from "./unguarded.ts";
 
 const LOOK_MS: Millis = 1000;

@@ -1,6 +1,6 @@
 /**
  * Follows every way by which a member can make systemd start another unit, and sorts what it finds (G14). A unit is
- * harmless only if it is known to be: guarded, the machine's own, a report, or a package's awaited task. Pure.
+ * harmless only if it is known to be: guarded, the machine's own, or a report. Pure.
  */
 import { CONNECTION, isInstanceFor, isOfBoot, startsAtBoot, type UnitState } from "./unitstate.ts";
 
@@ -13,7 +13,7 @@ export interface Reached extends UnitState {
   readonly delegates: boolean;
 }
 
-type Reach = Record<"furtherJobs" | "bootStarters" | "leftUnits" | "unknown", string[]>;
+type Reach = Record<"furtherJobs" | "bootStarters" | "leftUnits" | "reports" | "unknown", string[]>;
 
 /** Before the member runs, beside its start, at any time afterwards, or at the end of a unit. */
 type Time = "before" | "start" | "later" | "end";
@@ -66,9 +66,9 @@ function verdictOn(member: UnitState, state: Reached, { unit, time, from }: Step
   const isTask = state.type === "oneshot";
   if (time === "later" || state.delegates || (time === "end" && !isTask)) return "furtherJobs";
   if (isTask && state.starts?.length === 1 && PREPARES.test(state.starts[0]!.join(" "))) return null;
-  if (time === "end") return isInstanceFor(from.names[0] ?? "", unit) ? null : "leftUnits";
-  // A package's task prepares the machine, as by making host keys. The site's may be the service's own work.
-  if (time === "before" && isTask && !state.canBeExited) return state.isSites ? "furtherJobs" : null;
+  if (time === "end") return isInstanceFor(from.names[0] ?? "", unit) ? null : "reports";
+  // A package's task may only prepare the machine, as by making host keys.
+  if (time === "before" && isTask && !state.canBeExited) return state.isSites ? "furtherJobs" : "leftUnits";
   // Between two units of packages, it may be a helper that every machine needs, such as rpc.statd.
   return member.isSites || state.isSites ? "furtherJobs" : "leftUnits";
 }
@@ -91,7 +91,7 @@ export function walkFrom(
   known: ReadonlyMap<string, Reached | null>,
   isGuarded: (unit: string) => boolean,
 ): Reach {
-  const found: Reach = { furtherJobs: [], bootStarters: [], leftUnits: [], unknown: [] };
+  const found: Reach = { furtherJobs: [], bootStarters: [], leftUnits: [], reports: [], unknown: [] };
   const note = (kind: keyof Reach, unit: string): void =>
     void (found[kind].includes(unit) || found[kind].push(unit));
   const stateOf = (unit: string): Reached | null => {
@@ -134,13 +134,15 @@ export function walkFrom(
     } else if (isMachines(state, outsider)) {
       const isJob = time === "later" && state.isSites && state.type === "oneshot" && !state.canBeExited;
       if (isJob && startsAtBoot(state)) note("bootStarters", unit);
+      // Each start of the member runs it again, also one that a standby skips.
+      else if (time !== "end" && state.type === "oneshot" && !state.remainsAfterExit) note("leftUnits", unit);
     } else if (member.connections?.some(({ template }) => unit === template.replace("@", `@${CONNECTION}`)))
       follow(state, "later");
     else if (!unit.endsWith(".service"))
       follow(state, onward, PLACES.test(unit) && first === unit ? "" : first);
     else {
       const verdict = verdictOn(member, state, step);
-      if (verdict !== null) note(verdict, verdict === "leftUnits" ? unit : first);
+      if (verdict !== null) note(verdict, verdict === "furtherJobs" ? first : unit);
       if (verdict !== "furtherJobs") follow(state, time, first);
     }
   }

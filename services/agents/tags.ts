@@ -63,11 +63,9 @@ export const memberOf = (runtimeDirectory: string, pid: number): string | null =
 export const locksOf = (pid: number): number =>
   Number(/^Max file locks +(\d+)/m.exec(attempt(() => readFileSync(`/proc/${pid}/limits`, "utf8"), ""))?.[1]);
 
-/** A task with a real-time policy has no slack, and may be over before any look could refuse its session. */
-function taskByLocks(runtimeDirectory: string, pid: number): string | null {
-  const owner = memberWith(runtimeDirectory, locksOf(pid));
-  return owner?.startsWith(OF_TASK) ? owner : null;
-}
+/** The member whose tag the process has, in either form. */
+export const ownerOf = (runtimeDirectory: string, pid: number): string | null =>
+  memberOf(runtimeDirectory, pid) ?? memberWith(runtimeDirectory, locksOf(pid));
 
 /** The slack of any other process needs CAP_SYS_NICE. */
 export const canReadTags = (): boolean =>
@@ -98,11 +96,7 @@ export function membersIn(runtimeDirectory: string, scope: string): string[] {
     0,
     /\/session-\w+\.scope$/.test(scope) ? SAMPLE : 1,
   );
-  return [
-    ...new Set(
-      pids.flatMap((pid) => memberOf(runtimeDirectory, pid) ?? taskByLocks(runtimeDirectory, pid) ?? []),
-    ),
-  ];
+  return [...new Set(pids.flatMap((pid) => ownerOf(runtimeDirectory, pid) ?? []))];
 }
 
 /** The scopes that hold descendants of members. */

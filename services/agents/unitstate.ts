@@ -100,6 +100,11 @@ export interface UnitState {
   readonly bootStarters?: readonly string[];
   /** Likewise the tasks and the packages' helpers that it starts, and that have no guard. */
   readonly leftUnits?: readonly string[];
+  /** Likewise the tasks that follow its end. */
+  readonly reports?: readonly string[];
+  /** Its processes have no timer slack. */
+  readonly isRealTime?: boolean;
+  readonly hasPamName?: boolean;
   /** The templates of its sockets with Accept= that stop with it, each with the slice that holds the connections. */
   readonly connections?: readonly Readonly<Record<"template" | "slice" | "cgroup", string>>[];
 }
@@ -133,13 +138,16 @@ export const PROPERTIES = [
   "NRestarts",
   "PIDFile",
   "WorkingDirectory",
-  "User",
+  ...["User", "PAMName", "CPUSchedulingPolicy"],
   ...["ExecStartPre", "ExecStart", "ExecStartPost", "ExecStop", "ExecStopPost"],
   ...["Wants", "Requires", "BindsTo", "Upholds", "OnSuccess", "ConsistsOf", "BoundBy", "PropagatesStopTo"],
 ];
 
 /** The types by which a server says that it is ready. A unit of another type may do some work and exit. */
 export const SERVERS = ["forking", "notify", "notify-reload", "dbus"];
+
+/** SCHED_FIFO and SCHED_RR. */
+const REAL_TIME = ["1", "2"];
 
 /** CLD_KILLED and CLD_DUMPED. */
 const BY_SIGNAL = ["2", "3"];
@@ -338,6 +346,8 @@ export function stateOf(
     stops: commandsIn(output, "ExecStop"),
     workingDirectory: value("WorkingDirectory").replace(/^[-!]/, "") || "/",
     user: value("User"),
+    hasPamName: value("PAMName") !== "",
+    isRealTime: REAL_TIME.includes(value("CPUSchedulingPolicy")),
     pidFiles: pidFilesOf(value("Id") || unit, value("PIDFile")),
     wasRestarted: Number(value("NRestarts")) > 0,
     mainPid: Number(value("MainPID")),

@@ -462,3 +462,44 @@ test("a new unit that asks for a long stop is told that the default stopTimeout 
   for (const time of ["1min 30s", "5s", "500ms"]) assert.equal(await said(`TimeoutStopUSec=${time}\n`), "");
   assert.equal(await said("TimeoutStopUSec=1h\n", "", ""), "");
 });
+
+test("G14: a package's unit that a new member brings up needs --force, and a report gets a warning", async () => {
+  const yaml = yamlOf("");
+  async function judged(found: object, force: boolean) {
+    const states = new Map([
+      ["export.service", { ...stateOf("export.service", "", "/", "", new Map()), ...found }],
+    ]);
+    const source = parseYaml("c.yaml", yaml);
+    const verdict = await withOutlivingChecks(
+      verdictOf(yaml),
+      source,
+      null,
+      async () => states,
+      new Map(),
+      force,
+    );
+    assert.match(JSON.stringify(verdict), /other\.service, which needs no lease.*PartOf=export\.service/);
+    return verdict.ok;
+  }
+  assert.equal(await judged({ leftUnits: ["other.service"] }, false), false);
+  assert.equal(await judged({ leftUnits: ["other.service"] }, true), true);
+  assert.equal(await judged({ reports: ["other.service"] }, false), true);
+});
+
+test("G14: a new unit with a real-time policy opens no login session", async () => {
+  const start = (words: string) =>
+    `ExecStart={ path=/x ; argv[]=${words} ; ignore_errors=no ; status=0/0 }\n`;
+  const [fifo, su] = ["CPUSchedulingPolicy=1\n", start("/bin/su - app -c worker")];
+  for (const shown of [fifo + su, `${fifo}PAMName=login\n`, start("chrt -f 5 su - app -c worker")])
+    assert.match(await said(shown), /^refused: .*real-time.*setpriv/);
+  for (const shown of [su, fifo + start("worker")]) assert.equal(await said(shown), "");
+});
+
+test("R15: a part belongs to one member of its group", () => {
+  const { groups } = documentOf(yamlWith("{unit: a.service}, {unit: b.service}"));
+  const parts = new Map([["migrate.service", stateOf("migrate.service", "", "/", "", new Map())]]);
+  const states = new Map(
+    ["a.service", "b.service"].map((unit) => [unit, stateOf(unit, `Names=${unit}`, "/", "", parts)]),
+  );
+  assert.match(sharedUnitFault(groups, groups[0]!, "b.service", states) ?? "", /only PartOf=a\.service/);
+});

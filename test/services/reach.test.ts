@@ -47,7 +47,7 @@ const SCENES: readonly (readonly [string, Record<string, string>, object])[] = [
       "mail.service": TASK,
       "tell@app.service": `${TASK}, OnFailure=tell@tell@app.service`,
     },
-    { leftUnits: ["mail.service"] },
+    { reports: ["mail.service"] },
   ],
   [
     "a report that starts a server is refused",
@@ -79,7 +79,7 @@ const SCENES: readonly (readonly [string, Record<string, string>, object])[] = [
     {},
   ],
   [
-    "a package's task and the machine's own units are harmless",
+    "a package's task is named, and the machine's own units are harmless",
     {
       "app.service":
         "Wants=keygen.service log.service db@main.service network-online.target, After=keygen.service",
@@ -88,7 +88,16 @@ const SCENES: readonly (readonly [string, Record<string, string>, object])[] = [
       "trim.timer": "Triggers=trim.service, WantedBy=timers.target",
       "log.service": `${SERVER}, ${AT_BOOT}`,
     },
-    {},
+    { leftUnits: ["keygen.service"] },
+  ],
+  [
+    "a task of the boot is named if each start runs it again",
+    {
+      "app.service": "Requires=migrate.service firewall.service",
+      "migrate.service": `${TASK}, ${AT_BOOT}`,
+      "firewall.service": `${TASK}, ${AT_BOOT}, RemainAfterExit=yes`,
+    },
+    { leftUnits: ["migrate.service"] },
   ],
   [
     "what a job calls, needs or leaves to another unit is refused",

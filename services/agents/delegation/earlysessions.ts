@@ -2,34 +2,41 @@
 import { writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
-import { processesIn } from "../cgroup.ts";
-import { cgroupOf, processOf } from "../resources/strays.ts";
+import { isPopulated, processesIn } from "../cgroup.ts";
+import { processOf } from "../resources/strays.ts";
 import { systemctl } from "../systemctl.ts";
 import { allScopes, attempt, hasDefaultSlack, membersIn, tagOf } from "../tags.ts";
-import { monotonicNow } from "../unit.ts";
+import { monotonicNow, sharedStates } from "../unit.ts";
 import { paragraphsOf, property } from "../unitstate.ts";
 import { loginFactOf } from "./launchers.ts";
 
 /** A run that begins this long after its unit became known has its tag. */
 const TAGGED_MS: Millis = 10_000;
-/** A server's script goes on after systemd has called it started. */
-const SCRIPT_MS: Millis = 5000;
-const SHOWN = "ActiveState,SubState,InactiveExitTimestampMonotonic,StateChangeTimestampMonotonic";
-
+const SHOWN = "SubState,PAMName,InactiveExitTimestampMonotonic,StateChangeTimestampMonotonic";
 /** A person's `sudo` stays in that person's session, and cron's sessions bear its name. */
-const isOfService = (scope: string): boolean =>
-  /^(su|sudo|runuser)(-[li])?$/.test(loginFactOf(scope, "SERVICE"));
+const OPENERS = /^(su|sudo|runuser)(-[li])?$/;
+
+interface AddedUnit {
+  readonly cgroup: string;
+  readonly knownAt: Millis;
+  /** When it was seen to run, and its processes had or got a tag. */
+  readonly taggedAt: Millis[];
+}
 
 /** `shown` is what systemd says of the unit. */
-function mayHaveOpened(unit: string, shown: string, knownAt: Millis, scope: string): boolean {
+function mayHaveOpened({ cgroup, knownAt, taggedAt }: AddedUnit, shown: string, scope: string): boolean {
+  const opener = loginFactOf(scope, "SERVICE");
+  if (!OPENERS.test(opener) && opener !== property("PAMName", shown)) return false;
   const timeOf = (event: string): Millis => Number(property(`${event}TimestampMonotonic`, shown)) / 1000;
   const [from, openedAt] = [timeOf("InactiveExit"), Number(loginFactOf(scope, "MONOTONIC")) / 1000];
-  if (from === 0 || from > knownAt + TAGGED_MS || openedAt < from) return false;
+  const endedAt = /^(start|running|reload)/.test(property("SubState", shown))
+    ? openedAt
+    : timeOf("StateChange");
+  const until = Math.min(endedAt, knownAt + TAGGED_MS, ...taggedAt.filter((at) => at > from));
+  if (from === 0 || openedAt < from || openedAt > until) return false;
   const leader = Number(loginFactOf(scope, "LEADER"));
   const parent = processesIn(scope).includes(leader) ? processOf(leader)?.parent : undefined;
-  if (parent !== undefined && parent !== 1) return `${cgroupOf(parent)}/`.includes(`/${unit}/`);
-  const until = timeOf("StateChange") + (property("SubState", shown) === "running" ? SCRIPT_MS : 0);
-  return property("ActiveState", shown) === "activating" || openedAt <= until;
+  return parent === undefined || parent === 1 || processesIn(cgroup).includes(parent);
 }
 
 export class EarlySessions {
@@ -38,8 +45,7 @@ export class EarlySessions {
   readonly #warn: (text: string) => void;
   /** Null until the member's units are first known. */
   #tagged: ReadonlySet<string> | null = null;
-  /** When each later unit became known. */
-  readonly #added = new Map<string, Millis>();
+  readonly #added = new Map<string, AddedUnit>();
   #judged = new Set<string>();
 
   constructor(runtimeDirectory: string, member: string, warn: (text: string) => void) {
@@ -48,44 +54,47 @@ export class EarlySessions {
     this.#warn = warn;
   }
 
-  /** Takes all parts and tasks of the member. */
-  note(units: readonly string[]): void {
+  /** Takes all parts and tasks of the member. Throws if systemd does not answer, and so does `claim`. */
+  async note(units: readonly string[]): Promise<void> {
     this.#tagged ??= new Set(units);
-    for (const unit of units) {
-      if (this.#tagged.has(unit) || this.#added.has(unit)) continue;
-      this.#added.set(unit, monotonicNow());
-      this.#judged = new Set();
-    }
+    const added = units.filter((unit) => !this.#tagged?.has(unit) && !this.#added.has(unit));
+    if (added.length === 0) return;
+    for (const [unit, { cgroup }] of await sharedStates(added))
+      this.#added.set(unit, { cgroup, knownAt: monotonicNow(), taggedAt: [] });
+    this.#judged = new Set();
   }
 
-  /** Gives those sessions the member's tag. Throws if systemd does not answer. */
+  /** Gives the member's tag to those runs, and to the sessions that they may have opened before. */
   async claim(): Promise<void> {
     if (this.#added.size === 0) return;
-    const [judged, units] = [this.#judged, [...this.#added.keys()]];
-    const all = allScopes();
+    for (const { cgroup, knownAt, taggedAt } of this.#added.values()) {
+      if ((taggedAt.at(-1) ?? 0) > knownAt + TAGGED_MS || !isPopulated(cgroup)) continue;
+      this.#tag(cgroup);
+      taggedAt.push(monotonicNow());
+    }
+    const [judged, units, all] = [this.#judged, [...this.#added.keys()], allScopes()];
     for (const scope of judged) if (!all.includes(scope)) judged.delete(scope);
     const scopes = all.filter(
       (scope) =>
         !judged.has(scope) &&
-        isOfService(scope) &&
-        processesIn(scope).some(hasDefaultSlack) &&
-        membersIn(this.#runtimeDirectory, scope).length === 0,
+        loginFactOf(scope, "REMOTE") === "0" &&
+        membersIn(this.#runtimeDirectory, scope).length === 0 &&
+        processesIn(scope).some(hasDefaultSlack),
     );
     if (scopes.length === 0) return;
     const shown = paragraphsOf(units, await systemctl(["show", `--property=${SHOWN}`, "--", ...units]));
     for (const scope of scopes) {
-      const unit = units.find((each) =>
-        mayHaveOpened(each, shown.get(each) ?? "", this.#added.get(each)!, scope),
-      );
-      if (unit === undefined) judged.add(scope);
-      else this.#tag(scope, unit);
+      judged.add(scope);
+      const unit = units.find((each) => mayHaveOpened(this.#added.get(each)!, shown.get(each) ?? "", scope));
+      if (unit === undefined) continue;
+      this.#tag(scope);
+      this.#warn(`${basename(scope)} has begun during the first run of ${unit}, so it ends with the member`);
     }
   }
 
-  #tag(scope: string, unit: string): void {
+  #tag(cgroup: string): void {
     const tag = String(tagOf(this.#runtimeDirectory, this.#member));
-    for (const pid of processesIn(scope))
+    for (const pid of processesIn(cgroup).filter(hasDefaultSlack))
       attempt(() => writeFileSync(`/proc/${pid}/timerslack_ns`, tag), undefined);
-    this.#warn(`${basename(scope)} has begun during the first run of ${unit}, so it ends with the member`);
   }
 }

@@ -79,7 +79,7 @@ export class TaskWatch {
     );
     this.#unlisted = this.#unlisted.filter((unit) => !unlisted.includes(unit));
     const { steady = [], onDemand = [] } = all[0]?.family ?? {};
-    this.#early.note(
+    await this.#early.note(
       [...steady, ...onDemand, ...this.#list.units].filter((unit) => unit.endsWith(".service")),
     );
   }

@@ -107,7 +107,10 @@ test("G14: the package's server that a unit's task starts is named, unless the b
     "[Unit]\nOnSuccess=tail.service\n[Service]\nType=oneshot\nExecStart=/bin/true\n",
   );
   await machine.write("/usr/lib/systemd/system/tail.service", server);
-  assert.deepEqual((await newDriver().ask("left-servers", { unit: "head.service" })).value, ["tail.service"]);
+  assert.deepEqual((await newDriver().ask("left-servers", { unit: "head.service" })).value, [
+    "prepare.service",
+    "tail.service",
+  ]);
 });
 
 const SLOW_RELOAD = "/etc/systemd/system-generators/slow";

@@ -315,7 +315,13 @@ test("G14: a new member that calls a task of the site needs --force, unless that
   assert.equal((await ofUnit()).value, null);
 });
 
-for (const kind of ["task", "part"])
+const BY_SU = `su -c 'setsid -f ${WORK}'`;
+
+for (const [kind, lines] of [
+  ["task", `Type=oneshot\nExecStart=${BY_SU}`],
+  ["part", `Type=oneshot\nExecStart=${BY_SU}`],
+  ["login", `Type=oneshot\nUser=root\nPAMName=login\nExecStart=setsid -f ${WORK}`],
+])
   test(`G14: a session that a new ${kind} has opened before its tag ends, and a stranger's goes on`, async (t) => {
     if (!(await hasLogind())) return t.skip("no logind");
     const [unit, task] = [`site-${kind}.service`, `early-${kind}.service`];
@@ -327,8 +333,8 @@ for (const kind of ["task", "part"])
     const driver = newDriver();
     await driver.ask("start", { unit });
     await stranger(993);
-    const tie = kind === "part" ? `[Unit]\nPartOf=${unit}\n` : "";
-    await write(task, `${tie}[Service]\nType=oneshot\nExecStart=su -c 'setsid -f ${WORK}'\n`);
+    const tie = kind !== "task" ? `[Unit]\nPartOf=${unit}\n` : "";
+    await write(task, `${tie}[Service]\n${lines}\n`);
     await write(unit, `[Unit]\nRequires=${task}\nAfter=${task}\n${server}`);
     await machine.run(["pkill", "-STOP", "-f", "unitdriver"]);
     await machine.run(["sh", "-c", `systemctl daemon-reload; systemctl restart ${unit}`]);
@@ -353,4 +359,24 @@ test("G14: the guard covers a new part while the restarted unit still waits for 
   await until("its guard", async () => (await isRunning(WORK)) && !(await guards()).includes(first));
   await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
   await until("its end", async () => !(await isRunning(WORK)));
+});
+
+test("G14: a new part that runs gets the tag, so its later session is told from a stranger's", async (t) => {
+  if (!(await hasLogind())) return t.skip("no logind");
+  const [unit, server] = ["front.service", "[Service]\nExecStart=sleep 1000\n"];
+  t.after(() => machine.tryRun(["pkill", "-fx", "sleep (992|4712)"]));
+  await write(unit, server);
+  const driver = newDriver();
+  await driver.ask("start", { unit });
+  await machine.write(
+    "/run/back",
+    `while grep -qx 50000 /proc/$$/timerslack_ns; do sleep 0.1; done; ${BY_SU}; sleep 1000`,
+  );
+  await write("back.service", `[Unit]\nPartOf=${unit}\n[Service]\nExecStart=sh /run/back\n`);
+  await write(unit, `[Unit]\nWants=back.service\n${server}`);
+  await machine.run(["sh", "-c", `systemctl daemon-reload; systemctl restart ${unit}`]);
+  await until("its worker", () => isRunning(WORK));
+  await machine.run(["systemd-run", "--wait", "su", "-c", "setsid -f sleep 992"]);
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.deepEqual([await isRunning(WORK), await isRunning("sleep 992")], [false, true]);
 });
