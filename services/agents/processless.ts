@@ -11,6 +11,7 @@ import { HAD_PROCESS, type ServiceFiles } from "./files.ts";
 import { systemctl } from "./systemctl.ts";
 import { describeStray, runs, stateWithin, type UnitState } from "./unit.ts";
 import type { UnitCgroup } from "./unitcgroups.ts";
+import { isPlainTask } from "./unitstate.ts";
 
 /** What one start of a unit has left. */
 interface Run {
@@ -135,7 +136,7 @@ function judgeAgain({ exited, startedAt }: UnitState, known: Run, cgroups: reado
 }
 
 /** A failed start by hand counts too. A restart goes on after a failed stop, and systemd then forgets that stop. */
-export const hasFailedStop = ({ active }: UnitState): boolean => active === "failed";
+export const hasFailedStop = (state: UnitState): boolean => state.active === "failed" && !isPlainTask(state);
 
 /**
  * Those of a unit and its parts that `record` does not judge, and whose stop command has failed or was killed. A start

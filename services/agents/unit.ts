@@ -15,6 +15,7 @@ import { type AskUnits, sharedPoll } from "./unitpoll.ts";
 import {
   allPartsOf,
   connectionOf,
+  isPlainTask,
   listProperty,
   PROPERTIES,
   paragraphsOf,
@@ -157,7 +158,9 @@ export async function startUnit(unit: string, timeout: Millis): Promise<UnitStat
 export function whyEnded(state: UnitState): string | null {
   const { active, result } = state;
   if (!runs(state)) return active === "failed" ? `failed (${result})` : `is ${active} (${result})`;
-  const failed = [...state.parts].find(([, part]) => part.active === "failed" && !part.isOnDemand);
+  // systemd itself fails the start of a unit that requires its task.
+  const mayFail = (part: UnitState): boolean => part.isOnDemand || (isPlainTask(part) && !state.isUmbrella);
+  const failed = [...state.parts].find(([, part]) => part.active === "failed" && !mayFail(part));
   return failed === undefined ? null : `lacks its part ${failed[0]}, which failed (${failed[1].result})`;
 }
 

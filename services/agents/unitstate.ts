@@ -193,6 +193,10 @@ export const listProperty = (output: string, ...names: readonly string[]): strin
 const startedBy = (output: string): string[] =>
   listProperty(output, "Wants", "Requires", "BindsTo", "Upholds");
 
+/** It has no stop command, so it sets nothing up that a stop would end. */
+export const isPlainTask = ({ type, endsBy, stops = [] }: UnitState): boolean =>
+  type === "oneshot" && endsBy === undefined && stops.length === 0;
+
 export const CONNECTION = "CONNECTION";
 
 /** Of a socket with Accept=: an instance of the service that each connection gets. */

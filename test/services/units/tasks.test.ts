@@ -380,3 +380,21 @@ test("G14: a new part that runs gets the tag, so its later session is told from 
   assert.equal((await driver.ask("stop")).value, null);
   assert.deepEqual([await isRunning(WORK), await isRunning("sleep 992")], [false, true]);
 });
+
+test("a unit runs although a task has failed that it only wants", async () => {
+  const unit = "cold.service";
+  await write("warm.service", `[Unit]\nPartOf=${unit}\n[Service]\nType=oneshot\nExecStart=false\n`);
+  await write(unit, "[Unit]\nWants=warm.service\nAfter=warm.service\n[Service]\nExecStart=sleep 991\n");
+  assert.equal((await newDriver().ask("start", { unit })).value, null);
+  assert.ok(await isRunning("sleep 991"));
+});
+
+test("G8: a failed restart of a task without a stop command is no failed stop", async () => {
+  const [unit, driver] = ["store.service", newDriver()];
+  const once = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=mkdir /run/seeded\n";
+  await write("seed.service", `[Unit]\nPartOf=${unit}\n${once}`);
+  await write(unit, "[Unit]\nRequires=seed.service\nAfter=seed.service\n[Service]\nExecStart=sleep 1000\n");
+  assert.equal((await driver.ask("start", { unit })).value, null);
+  assert.notEqual((await machine.tryRun(["systemctl", "restart", unit])).status, 0);
+  assert.equal((await driver.ask("stop")).value, null);
+});
