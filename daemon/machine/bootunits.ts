@@ -6,7 +6,7 @@ import type { PeerCalls } from "../../consensus/transport/calls.ts";
 import { groupOf } from "../../services/agents/files.ts";
 import type { Finding } from "../../services/types.ts";
 import { list } from "../operations/names.ts";
-import { IF_ONLY_NEEDED } from "../outliving/units.ts";
+import { IF_ONLY_NEEDED } from "../outliving/calls.ts";
 
 const ENABLED = "enabled-units";
 const STARTED = "started-units";

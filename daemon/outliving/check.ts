@@ -12,6 +12,7 @@ import {
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
 import { unitStatesWithMounts } from "../../services/agents/storage/unitmounts.ts";
 import { containerStepsAmong, OR_ANY } from "../../services/agents/unguarded.ts";
+import { FAULTS_IN_TEXT } from "./calls.ts";
 import {
   containerFault,
   delegationFault,
@@ -22,13 +23,11 @@ import {
 import { neededMountOf, optionFault, selfMountFault } from "./mounts.ts";
 import {
   type AskUnits,
-  calledTaskFault,
   describeCleanup,
   describeCutStop,
   describeFalseParts,
   describeLeftUnits,
   describeRootlessPodman,
-  enabledUnitFault,
   groupWithTwinOf,
   type PeerUnits,
   reliesOnGuard,
@@ -36,7 +35,6 @@ import {
   stopFaultOf,
   type UnitStates,
   unitsOf,
-  untaggedLoginFault,
   workOf,
 } from "./units.ts";
 
@@ -157,13 +155,10 @@ export async function withOutlivingChecks(
         if (advice) warnings.push(`group ${group.name}: ${advice}`);
       }
       const everywhere = isInForce || member.type !== "unit" ? [] : [states, ...peers.values()];
-      for (const kind of ["leftUnits", "reports"] as const) {
-        const left = [...new Set(everywhere.flatMap((each) => each.get(workOf(member)!)?.[kind] ?? []))];
-        if (left.length === 0) continue;
-        const text = describeLeftUnits(workOf(member)!, left);
-        if (force || kind === "reports") warnings.push(`group ${group.name}: ${text}`);
-        else refuse(`${member.name}: ${text}; otherwise add --force`);
-      }
+      const left = [...new Set(everywhere.flatMap((each) => each.get(workOf(member)!)?.leftUnits ?? []))];
+      const unleased = left.length > 0 && describeLeftUnits(workOf(member)!, left);
+      if (unleased && force) warnings.push(`group ${group.name}: ${unleased}`);
+      else if (unleased) refuse(`${member.name}: ${unleased}; otherwise add --force`);
       const cleanup =
         state &&
         (!isInForce || was?.proofs !== group.proofs) &&
@@ -175,7 +170,7 @@ export async function withOutlivingChecks(
       const isChecked = isInForce && !(reliesOnGuard(was!) && asksForHardProofs(group));
       const steps = member.type === "command" && !isChecked ? await shellStepsIn([member.command]) : [];
       const isJudged = force || isInForce || state?.bootStarters?.length;
-      for (const faultInText of isJudged ? [] : [enabledUnitFault, calledTaskFault, untaggedLoginFault]) {
+      for (const faultInText of isJudged ? [] : FAULTS_IN_TEXT) {
         const text = await faultInText(member, state);
         if (text !== null) refuse(`${member.name}: ${text}`);
       }

@@ -2,15 +2,9 @@ import { formatDuration } from "../../configuration/duration.ts";
 import { DEFAULTS } from "../../configuration/members.ts";
 import type { UnitMember } from "../../consensus/ledger/spec.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
-import { unitsStartedBy } from "../../services/agents/delegation/askedunits.ts";
-import { isOfSystem } from "../../services/agents/delegation/command.ts";
-import { enabledAmong } from "../../services/agents/delegation/startedunits.ts";
-import { callsOfStart } from "../../services/agents/delegation/wrappedunits.ts";
 import { hasOwnGuard } from "../../services/agents/reserved.ts";
-import { mayWrapUnits, programOf } from "../../services/agents/resources/kinds.ts";
 import { lsbProgram } from "../../services/agents/resources/lsb.ts";
-import { packageUnitsOf } from "../../services/agents/resources/packageunit.ts";
-import { plainStates, type UnitState } from "../../services/agents/unit.ts";
+import type { UnitState } from "../../services/agents/unit.ts";
 import { CONNECTION } from "../../services/agents/unitstate.ts";
 
 export type UnitStates = ReadonlyMap<string, UnitState>;
@@ -130,6 +124,15 @@ export function sharedUnitFault(
     if (shared !== undefined)
       return `${shared} is a part of both ${earlier} and ${unit}; give it only PartOf=${earlier}, which starts first`;
   }
+  // systemd skips a task without a permit, and goes on as if that had succeeded.
+  const others = groups.filter((each) => each !== group);
+  for (const owner of [...units.slice(units.indexOf(unit) + 1), ...unitsOf({ groups: others })]) {
+    const isOwners = (each: string) =>
+      !own.includes(each) && states.get(owner)?.parts.get(each)?.type === "oneshot";
+    const task = states.get(unit)?.requires?.find(isOwners);
+    if (task !== undefined)
+      return `${unit} requires ${task}, which runs only with ${owner}; put it after that unit, in the same group`;
+  }
   return null;
 }
 
@@ -159,61 +162,7 @@ export function workOf(member: MemberSpec): string | null {
   return member.type === "unit" ? member.unit : member.type === "command" ? member.command.join(" ") : null;
 }
 
-export const IF_ONLY_NEEDED = "If it only needs that unit, remove the call, or write try-restart";
-
-function startCallsOf(member: MemberSpec, state: UnitState | undefined): Promise<string[]> {
-  if (member.type === "command") return callsOfStart([member.command]);
-  if (member.type === "resource" && mayWrapUnits(member)) return callsOfStart([[programOf(member), "start"]]);
-  return callsOfStart(state?.starts ?? [], state?.names[0]);
-}
-
-/** No text shows whether a stop ends that unit, so each start counts. Without an answer, the holder reports it. */
-export async function enabledUnitFault(member: MemberSpec, state?: UnitState): Promise<string | null> {
-  // Without a stop command, a unit cannot end another, which is then the machine's.
-  if (member.type === "unit" && !state?.stops?.length) return null;
-  // The node is unfit while the script's own unit is enabled.
-  const own = member.type === "resource" ? packageUnitsOf(member).map((unit) => `${unit}.service`) : [];
-  const enabled = await startCallsOf(member, state)
-    .then((calls) => enabledAmong(unitsStartedBy(calls).filter((unit) => !own.includes(unit))))
-    .catch(() => []);
-  return enabled.length === 0
-    ? null
-    : "it starts a unit that also starts at boot, without a lease. If that is its service, run on each node: " +
-        `systemctl disable --now ${enabled.join(" ")}. ${IF_ONLY_NEEDED}, or add --force`;
-}
-
-/** Only a part is reserved before it runs (G14). Without an answer, the holder still ends the task as an aid. */
-export async function calledTaskFault(member: MemberSpec, state?: UnitState): Promise<string | null> {
-  const callers = [state, ...(state?.parts.values() ?? [])];
-  const calls = (await Promise.all(callers.map((each) => startCallsOf(member, each).catch(() => [])))).flat();
-  const units = unitsStartedBy(calls).filter((unit) => !state?.parts.has(unit) && !hasOwnGuard(unit));
-  const called = units.length === 0 ? [] : await plainStates(units).catch(() => []);
-  const isTask = (each: UnitState) => each.type === "oneshot" && (each.isSites || !each.remainsAfterExit);
-  const [task] = [...called].find(([unit, each]) => isTask(each) && !isOfSystem(unit, each)) ?? [];
-  if (task === undefined) return null;
-  const remedy =
-    member.type === "unit"
-      ? `Give it PartOf=${member.unit}, and that unit Requires= and After= in place of the call`
-      : "Run its program in place of the call";
-  return `it starts the task ${task}, which needs no lease. ${remedy}, or add --force if it may run on two nodes`;
-}
-
 /** Only its author knows whether such a unit is a helper of each machine, or the service's own work. Pure. */
 export const describeLeftUnits = (unit: string, left: readonly string[]): string =>
   `${unit} starts ${left.join(" and ")}, which needs no lease; if it must run on one node only, ` +
   `give it PartOf=${unit}`;
-
-/** A real-time policy erases one form of the tag, and a login may reset the other (G14). */
-export async function untaggedLoginFault(member: MemberSpec, state?: UnitState): Promise<string | null> {
-  for (const each of [state, ...(state?.parts.values() ?? [])]) {
-    const steps = await startCallsOf(member, each).catch(() => []);
-    const isRealTime =
-      each?.isRealTime || steps.some((step) => /(^|[\s/])chrt +(-[frd]|--[frd]|[1-9])/.test(step));
-    if (isRealTime && (each?.hasPamName || steps.some((step) => /(^|[\s/])(su|sudo|runuser)\s/.test(step))))
-      return (
-        "it has a real-time policy, so its guard may miss its login session. Change the user by setpriv, or by " +
-        "User= without PAMName=, or add --force if that session leaves no process"
-      );
-  }
-  return null;
-}

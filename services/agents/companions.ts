@@ -79,7 +79,7 @@ async function reachOf(members: ReadonlyMap<string, UnitState>) {
   }
 }
 
-/** Completes `furtherJobs`, `bootStarters`, `leftUnits`, `reports`, `delegations`, `unended` and `bootDoubt`. */
+/** Completes `furtherJobs`, `bootStarters`, `leftUnits`, `delegations`, `unended` and `bootDoubt`. */
 export async function withCompanions(
   states: ReadonlyMap<string, UnitState>,
 ): Promise<Map<string, Accompanied>> {

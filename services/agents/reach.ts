@@ -13,7 +13,7 @@ export interface Reached extends UnitState {
   readonly delegates: boolean;
 }
 
-type Reach = Record<"furtherJobs" | "bootStarters" | "leftUnits" | "reports" | "unknown", string[]>;
+type Reach = Record<"furtherJobs" | "bootStarters" | "leftUnits" | "unknown", string[]>;
 
 /** Before the member runs, beside its start, at any time afterwards, or at the end of a unit. */
 type Time = "before" | "start" | "later" | "end";
@@ -53,7 +53,7 @@ function stepsFrom(from: Reached, time: Time, isPart: boolean): (readonly [strin
     ...(isSteady ? at("end", from.stopCalls) : at(next, from.calls)),
     // Anybody may use a socket that is no part, so its service is a server like any other.
     ...at(name.endsWith(".socket") && !isPart ? next : "later", fires),
-    ...at(isSteady ? "end" : next, onSuccess),
+    ...at(isSteady && (from.type !== "oneshot" || from.remainsAfterExit) ? "end" : next, onSuccess),
     // A drop-in for all services gives each report another.
     ...(time === "end" ? [] : onFailure).map(
       (unit) => [unit, next === "start" || isInstanceFor(name, unit) ? "end" : "later"] as const,
@@ -66,7 +66,7 @@ function verdictOn(member: UnitState, state: Reached, { unit, time, from }: Step
   const isTask = state.type === "oneshot";
   if (time === "later" || state.delegates || (time === "end" && !isTask)) return "furtherJobs";
   if (isTask && state.starts?.length === 1 && PREPARES.test(state.starts[0]!.join(" "))) return null;
-  if (time === "end") return isInstanceFor(from.names[0] ?? "", unit) ? null : "reports";
+  if (time === "end") return isInstanceFor(from.names[0] ?? "", unit) ? null : "leftUnits";
   // A package's task may only prepare the machine, as by making host keys.
   if (time === "before" && isTask && !state.canBeExited) return state.isSites ? "furtherJobs" : "leftUnits";
   // Between two units of packages, it may be a helper that every machine needs, such as rpc.statd.
@@ -91,7 +91,7 @@ export function walkFrom(
   known: ReadonlyMap<string, Reached | null>,
   isGuarded: (unit: string) => boolean,
 ): Reach {
-  const found: Reach = { furtherJobs: [], bootStarters: [], leftUnits: [], reports: [], unknown: [] };
+  const found: Reach = { furtherJobs: [], bootStarters: [], leftUnits: [], unknown: [] };
   const note = (kind: keyof Reach, unit: string): void =>
     void (found[kind].includes(unit) || found[kind].push(unit));
   const stateOf = (unit: string): Reached | null => {
@@ -135,7 +135,7 @@ export function walkFrom(
       const isJob = time === "later" && state.isSites && state.type === "oneshot" && !state.canBeExited;
       if (isJob && startsAtBoot(state)) note("bootStarters", unit);
       // Each start of the member runs it again, also one that a standby skips.
-      else if (time !== "end" && state.type === "oneshot" && !state.remainsAfterExit) note("leftUnits", unit);
+      else if (state.type === "oneshot" && !state.remainsAfterExit) note("leftUnits", unit);
     } else if (member.connections?.some(({ template }) => unit === template.replace("@", `@${CONNECTION}`)))
       follow(state, "later");
     else if (!unit.endsWith(".service"))

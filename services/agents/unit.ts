@@ -144,7 +144,10 @@ export async function reloadSystemd(): Promise<void> {
 /** Resolves once the unit is active. Throws LeaseholdError "service" with systemd's message. */
 export async function startUnit(unit: string, timeout: Millis): Promise<UnitState> {
   await systemctl(["reset-failed", "--", unit]).catch(() => {}); // it had not failed
-  await heldBack.during("start", [unit], systemctl(["start", "--", unit], timeout));
+  const overdueAt = monotonicNow() + timeout - POLL_PAUSE_MS;
+  await heldBack.during("start", [unit], systemctl(["start", "--", unit], timeout)).catch(async (error) => {
+    throw (monotonicNow() >= overdueAt && (await causeOfSlowStart(unit, timeout))) || error;
+  });
   const state = await unitState(unit);
   const why = whyEnded(state);
   if (state.active === "active" && why === null) return state;
@@ -152,6 +155,20 @@ export async function startUnit(unit: string, timeout: Millis): Promise<UnitStat
     "service",
     `the unit ${unit} was started and ${why ?? `is ${state.active}`}; see: journalctl -u ${unit}`,
   );
+}
+
+/** systemd's own message names neither the part nor the setting. */
+async function causeOfSlowStart(unit: string, timeout: Millis): Promise<LeaseholdError | null> {
+  const parts = [...((await unitState(unit).catch(() => null))?.parts ?? [])].filter(
+    ([, each]) => !each.isOnDemand,
+  );
+  const [slow] = parts.find(([, { active }]) => active === "activating") ?? [];
+  return slow === undefined
+    ? null
+    : new LeaseholdError(
+        "service",
+        `${unit} still waits for its part ${slow} after ${timeout} ms; if that needs longer, raise startTimeout`,
+      );
 }
 
 /** What is the matter with a unit ("failed (signal)"); null while it runs with all its parts. */

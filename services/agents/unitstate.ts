@@ -100,8 +100,6 @@ export interface UnitState {
   readonly bootStarters?: readonly string[];
   /** Likewise the tasks and the packages' helpers that it starts, and that have no guard. */
   readonly leftUnits?: readonly string[];
-  /** Likewise the tasks that follow its end. */
-  readonly reports?: readonly string[];
   /** Its processes have no timer slack. */
   readonly isRealTime?: boolean;
   readonly hasPamName?: boolean;

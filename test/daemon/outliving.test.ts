@@ -463,7 +463,7 @@ test("a new unit that asks for a long stop is told that the default stopTimeout 
   assert.equal(await said("TimeoutStopUSec=1h\n", "", ""), "");
 });
 
-test("G14: a package's unit that a new member brings up needs --force, and a report gets a warning", async () => {
+test("G14: a package's unit that a new member brings up needs --force", async () => {
   const yaml = yamlOf("");
   async function judged(found: object, force: boolean) {
     const states = new Map([
@@ -483,7 +483,6 @@ test("G14: a package's unit that a new member brings up needs --force, and a rep
   }
   assert.equal(await judged({ leftUnits: ["other.service"] }, false), false);
   assert.equal(await judged({ leftUnits: ["other.service"] }, true), true);
-  assert.equal(await judged({ reports: ["other.service"] }, false), true);
 });
 
 test("G14: a new unit with a real-time policy opens no login session", async () => {
@@ -502,4 +501,41 @@ test("R15: a part belongs to one member of its group", () => {
     ["a.service", "b.service"].map((unit) => [unit, stateOf(unit, `Names=${unit}`, "/", "", parts)]),
   );
   assert.match(sharedUnitFault(groups, groups[0]!, "b.service", states) ?? "", /only PartOf=a\.service/);
+});
+
+test("R15: a unit that requires another member's task follows that member", () => {
+  const parts = new Map([
+    ["migrate.service", stateOf("migrate.service", "Type=oneshot", "/", "", new Map())],
+  ]);
+  const states = new Map([
+    ["a.service", stateOf("a.service", "Names=a.service", "/", "", parts)],
+    ["b.service", stateOf("b.service", "Names=b.service\nRequires=migrate.service", "/", "", new Map())],
+  ]);
+  function faultIn(yaml: string) {
+    const { groups } = documentOf(yaml);
+    return sharedUnitFault(groups, groups.find(({ name }) => name === "web")!, "b.service", states);
+  }
+  assert.equal(faultIn(yamlWith("{unit: a.service}, {unit: b.service}")), null);
+  for (const yaml of [
+    yamlWith("{unit: b.service}, {unit: a.service}"),
+    `${yamlWith("{unit: b.service}")}  - {name: other, members: [{unit: a.service}]}\n`,
+  ])
+    assert.match(faultIn(yaml) ?? "", /runs only with a\.service/);
+});
+
+test("G14: a new unit that hands work to a user's systemd or to at needs --force", async () => {
+  const saidOf = (words: string) =>
+    said(`ExecStart={ path=/x ; argv[]=${words} ; ignore_errors=no ; status=0/0 }\n`);
+  for (const call of [
+    "su - app -c systemd-run --user worker",
+    "systemctl --user restart worker",
+    "at -f /x 03:00",
+  ])
+    assert.match(await saidOf(call), /^refused: .*needs no lease.*--force/, call);
+  for (const call of [
+    "systemd-run --scope worker",
+    "systemctl --user try-restart worker",
+    "worker --mode batch",
+  ])
+    assert.equal(await saidOf(call), "", call);
 });

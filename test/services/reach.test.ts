@@ -47,7 +47,7 @@ const SCENES: readonly (readonly [string, Record<string, string>, object])[] = [
       "mail.service": TASK,
       "tell@app.service": `${TASK}, OnFailure=tell@tell@app.service`,
     },
-    { reports: ["mail.service"] },
+    { leftUnits: ["mail.service"] },
   ],
   [
     "a report that starts a server is refused",
@@ -89,6 +89,15 @@ const SCENES: readonly (readonly [string, Record<string, string>, object])[] = [
       "log.service": `${SERVER}, ${AT_BOOT}`,
     },
     { leftUnits: ["keygen.service"] },
+  ],
+  [
+    "what follows a task that is a part belongs to the start",
+    {
+      "app.service": "Wants=one.service, ConsistsOf=one.service",
+      "one.service": `${TASK}, OnSuccess=two.service`,
+      "two.service": TASK,
+    },
+    { furtherJobs: ["two.service"] },
   ],
   [
     "a task of the boot is named if each start runs it again",

@@ -94,6 +94,12 @@ function requestOf(client: string): RegExp {
   return new RegExp(String.raw`${before}${client}\s+${order}(\s|$)`);
 }
 
+/** The clients of a user's own systemd. A scope keeps its caller's tag. */
+const OF_USERS = {
+  systemctl: /(^|[\s/])systemctl\s(?=.*--user)(.*\s)?(start|--now)(\s|$)/,
+  "systemd-run": /(^|[\s/])systemd-run\s(?!.*--scope)(.*\s)?--user\s/,
+};
+
 export const LAUNCHERS: readonly Launcher[] = [
   TMUX,
   {
@@ -115,12 +121,14 @@ export const LAUNCHERS: readonly Launcher[] = [
       loginFactOf(cgroup, "SERVICE") === "systemd-run0" || /\/user\.slice\/run-/.test(cgroup),
     instead: "setpriv or sudo",
   },
-  {
-    name: "systemctl",
-    request: /(^|[\s/])systemctl\s(?=.*--user)(.*\s)?(start|--now)(\s|$)/,
-    hasMade: (cgroup) => /\/user@\d+\.service\/app\.slice\/.*\.service(\/|$)/.test(cgroup),
-    instead: "a system unit with User=",
-  },
+  ...Object.entries(OF_USERS).map(
+    ([name, request]): Launcher => ({
+      name,
+      request,
+      hasMade: (cgroup) => /\/user@\d+\.service\/(?!session\.slice).*\.service(\/|$)/.test(cgroup),
+      instead: "a system unit with User=",
+    }),
+  ),
   ...Object.entries(SUPERVISORS).map(
     ([name, server]): Launcher => ({
       name,
@@ -178,7 +186,12 @@ export async function objectionTo(
   for (const step of steps) {
     const launcher = launcherAskedBy(step);
     // Only the run shows whether a supervisor or a session of screen is the member's own, or a user's unit lasts.
-    if (launcher === undefined || launcher.isSupervisor || ["screen", "systemctl"].includes(launcher.name))
+    if (
+      launcher === undefined ||
+      launcher.isSupervisor ||
+      launcher.name === "screen" ||
+      launcher.name in OF_USERS
+    )
       continue;
     if (launcher === TMUX) {
       if (/tmux\s+(-\w+\s+|-f\s+\S+\s+)*-\w*[LS]/.test(step)) continue;

@@ -75,7 +75,10 @@ export class TaskWatch {
     const unlisted = [...this.#unlisted];
     await this.#list.renew(
       [...unitsStartedBy(calls), ...unlisted],
-      all.flatMap(({ brings }) => brings?.needs ?? []),
+      [
+        ...all.flatMap(({ brings }) => brings?.needs ?? []),
+        ...all.slice(1).flatMap(({ brings }) => brings?.onSuccess ?? []),
+      ],
     );
     this.#unlisted = this.#unlisted.filter((unit) => !unlisted.includes(unit));
     const { steady = [], onDemand = [] } = all[0]?.family ?? {};

@@ -398,3 +398,14 @@ test("G8: a failed restart of a task without a stop command is no failed stop", 
   assert.notEqual((await machine.tryRun(["systemctl", "restart", unit])).status, 0);
   assert.equal((await driver.ask("stop")).value, null);
 });
+
+test("a start that outlasts startTimeout names the part for which it waits", async () => {
+  const unit = "patient.service";
+  await write("long.service", `[Unit]\nPartOf=${unit}\n${TASK}`);
+  await write(unit, "[Unit]\nRequires=long.service\nAfter=long.service\n[Service]\nExecStart=sleep 1000\n");
+  const spec = { type: "unit", name: command("").spec.name, unit, startTimeout: 3000 };
+  assert.match(
+    String((await newDriver().ask("start", { spec })).value),
+    /part long.service.*raise startTimeout/,
+  );
+});

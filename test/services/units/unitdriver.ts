@@ -4,7 +4,7 @@
  */
 import { existsSync } from "node:fs";
 import { createInterface } from "node:readline";
-import { calledTaskFault, enabledUnitFault } from "../../../daemon/outliving/units.ts";
+import { calledTaskFault, enabledUnitFault } from "../../../daemon/outliving/calls.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { activatorsOf } from "../../../services/agents/activators.ts";
 import { describeBlockedJobs } from "../../../services/agents/blockedunits.ts";
