@@ -390,6 +390,7 @@ for (const firmware of ["v6.9.6", "v2.5.0.8"])
       const answerTo = (line: string): string => {
         if (++step === 1) return "Password  : ";
         if (step === 2) return `Network Management Card AOS      ${firmware}\r\n\r\napc>`;
+        if (line === "olOn 1") return "E104: User Level Denial\r\n\r\napc>";
         if (line === "olOff 1") state = "Off";
         return `E000: Success\r\n${line === "olStatus all" ? ` 1: left: ${state} \r\n` : ""}\r\napc>`;
       };
@@ -404,6 +405,9 @@ for (const firmware of ["v6.9.6", "v2.5.0.8"])
     assert.ok(await device.command("1", "off", LONG_MS), device.trouble() ?? "");
     assert.deepEqual([state, await answerOf(device)], ["Off", "off"]);
     assert.match(await answerOf(device, "2:1"), /cannot reach unit 2/);
+    assert.match(await answerOf(device, "left"), /no outlet left; write one of its numbers: 1/);
+    assert.equal(await device.command("1", "on", LONG_MS), false);
+    assert.match(device.trouble() ?? "", /E104: User Level Denial/);
   });
 
 test("apc: over SSH, the request reaches the switch", async (t) => {

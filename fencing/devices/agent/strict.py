@@ -517,9 +517,25 @@ def apc(agent):
 
     def command_status(conn, options):
         require_first_unit(options)
-        return by_commands(conn, options)
+        if options["--action"] in ("list", "monitor"):
+            return by_commands(conn, options)
+        outlets = by_commands(conn, {**options, "--action": "list"})
+        require_success(conn)
+        if options["--plug"] not in outlets:
+            refuse("the switch shows this user no outlet %s; write one of its numbers: %s"
+                   % (options["--plug"], ", ".join(outlets) or "none"))
+        return outlets[options["--plug"]][1].lower()
 
-    agent.get_power_status, agent.get_power_status5 = menu_status, command_status
+    def require_success(conn):
+        error = re.search(r"(?m)^\s*(E1\d\d: [^\r\n]*)", conn.before)
+        if error:
+            refuse("the switch answers %s; check that this user may switch the outlet" % error.group(1))
+
+    def switch(conn, options, by_command=agent.set_power_status5):
+        by_command(conn, options)
+        require_success(conn)
+
+    agent.get_power_status, agent.get_power_status5, agent.set_power_status5 = menu_status, command_status, switch
 
     def by_prompt(options):
         conn = login(options)
