@@ -20,6 +20,7 @@ import type { Answer, Answers, Job } from "./operations/documentworker.ts";
 import { withOutlivingChecks } from "./outliving/check.ts";
 import { forcedIn, withGuardedMembers } from "./outliving/guardedmembers.ts";
 import { unitsOf } from "./outliving/units.ts";
+import { withAllowedWork } from "./outliving/unleased.ts";
 import { withAgentChecks } from "./resources/metadata.ts";
 
 async function check(job: Extract<Job, { type: "check" }>): Promise<ApplyVerdict> {
@@ -64,14 +65,12 @@ async function check(job: Extract<Job, { type: "check" }>): Promise<ApplyVerdict
   const asked = job.force ? unitsOf(document) : [];
   // Without an answer no unit is excused, and this node's patrol names the remedy.
   const states = asked.length === 0 ? [] : [await unitStatesWithMounts(asked).catch(() => new Map())];
+  const everywhere = [...states, ...(job.peerUnits?.values() ?? [])];
   const forced = job.force
-    ? await forcedIn(
-        checked.document,
-        [...states, ...(job.peerUnits?.values() ?? [])],
-        checked.changes.length === 0 ? job.failing : [],
-      )
+    ? await forcedIn(checked.document, everywhere, checked.changes.length === 0 ? job.failing : [])
     : [];
-  return withGuardedMembers(checked, source, job.restored ?? job.current, forced);
+  const guarded = withGuardedMembers(checked, source, job.restored ?? job.current, forced);
+  return withAllowedWork(guarded, job.current, job.force ? everywhere : null);
 }
 
 function pack(verdict: ApplyVerdict): Answers["check"] {

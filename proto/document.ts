@@ -141,6 +141,7 @@ function groupToWire(group: GroupSpec): leasehold.v1.LedgerGroupSpec.$Properties
     includes: [...(group.includes ?? [])],
     ...(group.proofs === "hard" ? { hardProofs: true } : {}),
     ...(group.guarded && { guarded: [...group.guarded] }),
+    ...(group.allowed && { allowed: [...group.allowed] }),
   };
 }
 
@@ -158,6 +159,7 @@ function groupFromWire(wire: leasehold.v1.LedgerGroupSpec): GroupSpec {
       ? {}
       : { includes: wire.includes.map((each) => groupName(name(each, "a group's name"))) }),
     ...(wire.hardProofs ? { proofs: "hard" } : {}),
+    ...(wire.allowed.length === 0 ? {} : { allowed: [...wire.allowed] }),
     ...(wire.guarded.length === 0
       ? {}
       : { guarded: wire.guarded.map((each) => name(each, "a member's name")) }),

@@ -57,7 +57,7 @@ export function levelNeeded(command: Command): number {
     case "watchdog":
       return FENCE_POLICY_FROM;
     case "configure":
-      if (command.document.groups.some(({ guarded }) => guarded !== undefined)) return GUARDED_FROM;
+      if (command.document.groups.some(({ guarded, allowed }) => guarded ?? allowed)) return GUARDED_FROM;
       if (command.document.groups.some(({ members }) => members.some(({ type }) => type === "resource")))
         return 3;
       if (command.document.groups.some(({ replicaOf }) => replicaOf !== undefined)) return 3;

@@ -32,7 +32,7 @@ import {
   sharedUnitFault,
   stopCommandFault,
 } from "../outliving/units.ts";
-import { commandsWithGuests, commandsWithUnits, restartingCommands } from "./unguarded.ts";
+import { commandsWithGuests, commandsWithUnits, restartingCommands, unleasedWorkIn } from "./unguarded.ts";
 
 export interface ForeignSources {
   /** State of each unit, by its name. */
@@ -66,6 +66,7 @@ export async function findForeign(document: ClusterDocument, sources: ForeignSou
     ...(await commandsWithGuests(document)),
     ...(hasSystemd() ? await commandsWithUnits(document, unitStates) : []),
     ...(await restartingCommands(document)),
+    ...(await unleasedWorkIn(document, "command")),
     ...(sources.lacking?.(document) ?? []),
   ];
 }
@@ -161,7 +162,7 @@ async function foreignUnits(document: ClusterDocument, sources: ForeignSources):
       for (const starter of await sources.starters(unit, state, ours.has(unit)))
         found.push(...of(unit, starter).map((each) => ({ ...each, advice: true }) as const));
     }
-    return found;
+    return [...found, ...(await unleasedWorkIn(document, "unit", states))];
   } catch (error) {
     const why = messageOf(error);
     return ofAll((unit) => `the unit ${unit} cannot be inspected: ${why}`);

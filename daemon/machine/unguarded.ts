@@ -27,6 +27,7 @@ import {
 import type { Runner } from "../../services/runner.ts";
 import type { Finding } from "../../services/types.ts";
 import { type AskUnits, type UnitStates, unitsOf } from "../outliving/units.ts";
+import { describeLaterUnleased, unleasedWorkOf } from "../outliving/unleased.ts";
 import type { Foreign } from "./foreign.ts";
 
 const SEE =
@@ -61,6 +62,28 @@ export async function commandsWithGuests({ groups }: ClusterDocument): Promise<F
       const fault = await laterGuestIn([member.command], !accepts.includes("guard"));
       if (fault !== null) found.push({ group, address: null, text: `${member.name}: ${fault}` });
     }
+  return found;
+}
+
+/** An upgrade or an edit may add what `--force` has not allowed. An older unit gets only advice (G8). */
+export async function unleasedWorkIn(
+  { groups }: ClusterDocument,
+  type: "command" | "unit",
+  states: UnitStates = new Map(),
+): Promise<Foreign[]> {
+  const found: Foreign[] = [];
+  for (const group of groups)
+    for (const member of group.members.filter(
+      (each) => each.type === type && (type === "unit" || group.guarded?.includes(each.name)),
+    ))
+      for (const work of await unleasedWorkOf(group, member, [states])) {
+        const about = { group: group.name, address: null };
+        found.push(
+          group.guarded?.includes(member.name)
+            ? { ...about, text: `${member.name}: ${describeLaterUnleased(work)}` }
+            : { ...about, text: `${member.name}: ${work.fault}, unless ${work.unless}`, advice: true },
+        );
+      }
   return found;
 }
 

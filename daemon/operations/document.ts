@@ -33,7 +33,7 @@ import { addressesOf, type Lease } from "../../consensus/ledger/types.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { prepareDocument } from "../../proto/prepare.ts";
 import { unitsToReserve } from "../../services/agents/resources/packageunit.ts";
-import { hasFaultElsewhere } from "../outliving/check.ts";
+import { mayHaveFaultElsewhere } from "../outliving/check.ts";
 import { type PeerUnits, unitsOf } from "../outliving/units.ts";
 import { inSlices } from "../slices.ts";
 import { type AskOwners, describeConflicts, newAddresses } from "./addressconflicts.ts";
@@ -326,7 +326,7 @@ export class DocumentOperations {
       )
       .map(({ name }) => name);
     const found = await this.#askUnits(peers, units);
-    return hasFaultElsewhere(document, found) ? found : null;
+    return mayHaveFaultElsewhere(document, found) ? found : null;
   }
 
   /** Groups that run on this node. */

@@ -6,6 +6,7 @@ import { groupSpecOf } from "../../consensus/ledger/query.ts";
 import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
 import { describeSuppliesApart, withSuppliesApart } from "../../fencing/devices/supplies.ts";
 import { reliesOnGuard } from "../outliving/units.ts";
+import { memberOfEntry } from "../outliving/unleased.ts";
 import type { AskUnits } from "./peerunits.ts";
 import { unprobedMembers } from "./unprobed.ts";
 
@@ -44,7 +45,7 @@ export async function forcibleIn(
 }
 
 /** The members in force that the `forced` document would no longer check for guests (G8). */
-export const describeExcused = (ledger: Ledger, forced: ClusterDocument): string[] =>
+const describeExcusedGuests = (ledger: Ledger, forced: ClusterDocument): string[] =>
   forced.groups
     .filter((group) => !reliesOnGuard(group))
     .flatMap(({ name: group, members, guarded }) =>
@@ -56,3 +57,14 @@ export const describeExcused = (ledger: Ledger, forced: ClusterDocument): string
             "keeps a disk of the group busy",
         ),
     );
+
+/** What a `--force` for another reason would allow the members in force. */
+export const describeExcused = (ledger: Ledger, forced: ClusterDocument): string[] => [
+  ...describeExcusedGuests(ledger, forced),
+  ...forced.groups.flatMap(({ name, allowed = [] }) => {
+    const was = groupSpecOf(ledger, name);
+    return allowed
+      .filter((entry) => !was?.allowed?.includes(entry) && was?.guarded?.includes(memberOfEntry(entry)))
+      .map((entry) => `--force also lets the group ${name} have ${entry} without a lease`);
+  }),
+];

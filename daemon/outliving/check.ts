@@ -12,21 +12,14 @@ import {
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
 import { unitStatesWithMounts } from "../../services/agents/storage/unitmounts.ts";
 import { containerStepsAmong, OR_ANY } from "../../services/agents/unguarded.ts";
-import { FAULTS_IN_TEXT } from "./calls.ts";
-import {
-  containerFault,
-  delegationFault,
-  policyOfResource,
-  sharedNameFault,
-  supervisorFault,
-} from "./guests.ts";
+import { enabledUnitFault } from "./calls.ts";
+import { containerFault, delegationFault, policyOfResource, sharedNameFault } from "./guests.ts";
 import { neededMountOf, optionFault, selfMountFault } from "./mounts.ts";
 import {
   type AskUnits,
   describeCleanup,
   describeCutStop,
   describeFalseParts,
-  describeLeftUnits,
   describeRootlessPodman,
   groupWithTwinOf,
   type PeerUnits,
@@ -37,6 +30,7 @@ import {
   unitsOf,
   workOf,
 } from "./units.ts";
+import { describeUnleased, unleasedWorkOf } from "./unleased.ts";
 
 const asksForHardProofs = ({ proofs, members }: GroupSpec): boolean =>
   proofs === "hard" || members.some(impliesHardProofs);
@@ -72,7 +66,7 @@ function faultElsewhere(
   return null;
 }
 
-export const hasFaultElsewhere = ({ groups }: ClusterDocument, peers: PeerUnits): boolean =>
+export const mayHaveFaultElsewhere = ({ groups }: ClusterDocument, peers: PeerUnits): boolean =>
   groups.some((group) =>
     group.members.some((member) =>
       [faultOf, neededMountOf].some((fault) => faultElsewhere(fault, group, member, peers) !== null),
@@ -80,7 +74,13 @@ export const hasFaultElsewhere = ({ groups }: ClusterDocument, peers: PeerUnits)
   ) ||
   [...peers.values()].some((states) =>
     [...states.values()].some(
-      (each) => each.mountStep ?? each.bootDoubt ?? each.unended ?? each.leftUnits?.[0],
+      (each) =>
+        each.mountStep ??
+        each.bootDoubt ??
+        each.unended ??
+        each.leftUnits?.[0] ??
+        each.unleasedCalls?.[0] ??
+        each.parts.size > 0,
     ),
   );
 
@@ -101,6 +101,7 @@ export async function withOutlivingChecks(
   const units = unitsOf(verdict.document);
   // Without an answer, each node's patrol reports the unit later.
   const states: UnitStates = units.length === 0 ? new Map() : await unitStates(units).catch(() => new Map());
+  const everywhere = [states, ...peers.values()];
   const anywhere = (fault: Fault, group: GroupSpec, member: MemberSpec): string | null =>
     fault(group, member, states) ?? faultElsewhere(fault, group, member, peers);
   const written = writtenGroups(source);
@@ -120,17 +121,17 @@ export async function withOutlivingChecks(
         (reliesOnGuard(was) || !reliesOnGuard(group));
       const needed = anywhere(neededMountOf, group, member);
       const mount =
-        needed ??
-        (isInForce ? null : await selfMountFault(group, member, [states, ...peers.values()], unitStates));
+        needed ?? (isInForce ? null : await selfMountFault(group, member, everywhere, unitStates));
       if (mount !== null) {
         const text = `${member.name}: ${mount}`;
         if (force || (isInForce && wasSame(neededMountOf))) warnings.push(`group ${group.name}: ${text}`);
         else refuse(`${text}, or add --force if that is no disk, or one that the boot mounts`);
       }
-      const shared = member.type === "unit" ? sharedUnitFault(groups, group, member.unit, states) : null;
+      const sharedIn = (all: readonly GroupSpec[], own: GroupSpec): string | null =>
+        everywhere.map((each) => sharedUnitFault(all, own, workOf(member)!, each)).find(Boolean) ?? null;
+      const shared = member.type === "unit" ? sharedIn(groups, group) : null;
       // The other group may be the new one.
-      const wasShared =
-        shared !== null && isInForce && sharedUnitFault(current!.groups, was!, workOf(member)!, states);
+      const wasShared = shared !== null && isInForce && sharedIn(current!.groups, was!);
       if (wasShared) warnings.push(`group ${group.name}: ${shared}`);
       else if (shared !== null) refuse(`${member.name}: ${shared}`);
       const twin = isInForce ? undefined : groupWithTwinOf(groups, member);
@@ -154,11 +155,6 @@ export async function withOutlivingChecks(
         const advice = state && describe(workOf(member)!, state);
         if (advice) warnings.push(`group ${group.name}: ${advice}`);
       }
-      const everywhere = isInForce || member.type !== "unit" ? [] : [states, ...peers.values()];
-      const left = [...new Set(everywhere.flatMap((each) => each.get(workOf(member)!)?.leftUnits ?? []))];
-      const unleased = left.length > 0 && describeLeftUnits(workOf(member)!, left);
-      if (unleased && force) warnings.push(`group ${group.name}: ${unleased}`);
-      else if (unleased) refuse(`${member.name}: ${unleased}; otherwise add --force`);
       const cleanup =
         state &&
         (!isInForce || was?.proofs !== group.proofs) &&
@@ -170,18 +166,21 @@ export async function withOutlivingChecks(
       const isChecked = isInForce && !(reliesOnGuard(was!) && asksForHardProofs(group));
       const steps = member.type === "command" && !isChecked ? await shellStepsIn([member.command]) : [];
       const isJudged = force || isInForce || state?.bootStarters?.length;
-      for (const faultInText of isJudged ? [] : FAULTS_IN_TEXT) {
-        const text = await faultInText(member, state);
-        if (text !== null) refuse(`${member.name}: ${text}`);
+      const enabled = isJudged ? null : await enabledUnitFault(member, state);
+      if (enabled !== null) refuse(`${member.name}: ${enabled}`);
+      const old = was?.members.find((each) => workOf(each) === workOf(member));
+      if (!isChecked || was?.guarded?.includes(old!.name)) {
+        const found = await unleasedWorkOf(group, member, everywhere, was?.allowed);
+        const known = isChecked && found.length > 0 ? await unleasedWorkOf(was!, old!, everywhere) : [];
+        for (const work of found) {
+          if (force) warnings.push(`group ${group.name}: ${work.fault}`);
+          else if (known.some(({ name }) => name === work.name))
+            warnings.push(`group ${group.name}: ${describeUnleased(work)}`);
+          else refuse(`${member.name}: ${describeUnleased(work)}`);
+        }
       }
-      // Hard proofs wait for the stop command of a unit without a process.
-      const servers =
-        isChecked || !state ? [] : [state, ...state.parts.values()].filter((each) => !each.endsBy);
-      const ofServer = await shellStepsIn(servers.flatMap(({ starts = [] }) => starts));
-      const supervised = force ? null : supervisorFault([...steps, ...ofServer]);
-      if (supervised !== null) refuse(`${member.name}: ${supervised}`);
       const ofResource = isChecked ? {} : await policyOfResource(member);
-      const ofUnit = (isChecked || member.type !== "unit" ? [] : [states, ...peers.values()]).flatMap(
+      const ofUnit = (isChecked || member.type !== "unit" ? [] : everywhere).flatMap(
         (each) => each.get(workOf(member)!) ?? [],
       );
       const doubt =

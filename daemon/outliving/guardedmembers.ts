@@ -16,7 +16,7 @@ import { OR_ANY } from "../../services/agents/unguarded.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
 import { mountOf } from "../../services/disknames.ts";
 import { writtenGroups } from "./check.ts";
-import { delegationFault } from "./guests.ts";
+import { delegationFault, hiddenWorkFault } from "./guests.ts";
 import { reliesOnGuard, stopCommandFault, type UnitStates, workOf } from "./units.ts";
 
 /** A member that is in force stays as it is, because `config` prints neither `proofs: any` nor `--force`. */
@@ -97,7 +97,11 @@ export function withGuardedMembers(
 /** Why `apply` would refuse such a unit now, or null. */
 export function faultOfGuarded(group: GroupSpec, unit: string, state: UnitState): string | null {
   if (!group.members.some((each) => workOf(each) === unit && group.guarded?.includes(each.name))) return null;
-  if (!reliesOnGuard(group)) return state.unended === undefined ? null : describeLaterGuest(state.unended);
+  // A move asks for no proof. A node takes a later restart policy off by itself (G14).
+  if (!reliesOnGuard(group))
+    return state.unended === undefined
+      ? (stopCommandFault(group, unit, state) ?? hiddenWorkFault(state))
+      : describeLaterGuest(state.unended);
   const fault = stopCommandFault(group, unit, state) ?? delegationFault(group, state);
   return fault && `${fault}, or ${OR_ANY}`;
 }

@@ -1,7 +1,6 @@
 import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
 import type { GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { type BootDoubt, bootDoubtOf, describePolicy } from "../../services/agents/delegation/bootguests.ts";
-import { launcherAskedBy } from "../../services/agents/delegation/launchers.ts";
 import { containerNamedBy } from "../../services/agents/delegation/namedcontainers.ts";
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
 import { lsbProgram } from "../../services/agents/resources/lsb.ts";
@@ -23,22 +22,20 @@ export function containerFault(group: GroupSpec, steps: readonly string[], doubt
   return describeGuest(program);
 }
 
-/** What the unit or its parts have another program run. The stop command of a unit without a process ends that. */
-export function delegationFault(
-  group: GroupSpec,
-  { command, endsBy, bootDoubt, delegations = [] }: UnitState,
-): string | null {
+export function hiddenWorkFault({ delegations = [] }: UnitState): string | null {
   const step = delegations.find((each) => containerOf(each) === null && !comesBack(each));
-  if (step !== undefined)
-    return (
-      `a job or stop command of it runs "${step.trim()}", where no guard ends that with the lease; ` +
-      (step.includes("systemd-run") ? "add --scope" : "spell the unit's name out")
-    );
-  return containerFault(
-    group,
-    [...containerStepsAmong(endsBy === undefined ? [command] : []), ...delegations],
-    bootDoubt,
+  if (step === undefined) return null;
+  return (
+    `a job or stop command of it runs "${step.trim()}", where no guard ends that with the lease; ` +
+    (step.includes("systemd-run") ? "add --scope" : "spell the unit's name out")
   );
+}
+
+/** What the unit or its parts have another program run. The stop command of a unit without a process ends that. */
+export function delegationFault(group: GroupSpec, state: UnitState): string | null {
+  const { command, endsBy, bootDoubt, delegations = [] } = state;
+  const steps = [...containerStepsAmong(endsBy === undefined ? [command] : []), ...delegations];
+  return hiddenWorkFault(state) ?? containerFault(group, steps, bootDoubt);
 }
 
 /** A resource ends its containers by its stop (X1), but no stop runs before their engine does at boot. */
@@ -65,25 +62,4 @@ export function sharedNameFault(groups: readonly GroupSpec[], member: MemberSpec
   return other === undefined
     ? null
     : `another member of ${other.name} has a container ${name} too; give each its own name`;
-}
-
-/** Any mention counts, because a variable or a function may supply the verb. The short names are also other words. */
-const NAMES_SUPERVISOR =
-  /(?<=^|[\s/=.-])(supervisorctl|circusctl|s6-svc)(?= |}|$)|(?<=bin\/|^\s*)(monit|pm2|sv)(?= |$)/;
-/** With -I, monit is the server. */
-const STARTS_NOTHING =
-  / (status|summary|pid|tail|logs|list|ls|check|stop|down|shutdown|unmonitor|-v*Iv*)( |$)/;
-function supervisorIn(step: string): string | undefined {
-  const asked = launcherAskedBy(step);
-  if (asked?.isSupervisor) return asked.name;
-  return STARTS_NOTHING.test(step) ? undefined : NAMES_SUPERVISOR.exec(step)?.[0];
-}
-
-/** A supervisor that runs already starts its program outside the command's cgroup, and without its tag (G14). */
-export function supervisorFault(steps: readonly string[]): string | null {
-  const client = steps.map(supervisorIn).find(Boolean);
-  return client === undefined
-    ? null
-    : `what ${client} starts does not end with the lease; run the program itself, ` +
-        "or add --force if that supervisor is a part of this group";
 }

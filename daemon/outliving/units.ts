@@ -42,15 +42,23 @@ export function stopCommandFault(group: GroupSpec, unit: string, state: UnitStat
       `${starter} is enabled, so a job of ${unit} also runs without a lease; if that belongs to the group, ` +
       `run: systemctl disable --now ${starter}. Otherwise let ${unit} not start it`
     );
-  for (const [name, { endsBy }] of [[unit, state] as const, ...state.parts]) {
+  for (const [name, { endsBy, file }] of [[unit, state] as const, ...state.parts]) {
     const subject = `only its stop command ends what ${name} sets up`;
+    // A package may enable a helper that few sites need, as unbound does.
+    const otherwise =
+      name !== unit && file === "enabled"
+        ? `if ${unit} works without it, run on each node: systemctl disable ${name}. Otherwise `
+        : "";
     if (endsBy !== undefined && reliesOnGuard(group))
-      return `${subject}, and a takeover does not wait for that; write proofs: hard for the group`;
+      return `${subject}, and a takeover does not wait for that; ${otherwise}write proofs: hard for the group`;
     // A pair has hard proofs by default, but probes units only on request (X3).
     if (endsBy !== undefined && group.proofs !== "hard")
-      return `${subject}, and no start looks for that on the other node; write proofs: hard for the group`;
+      return `${subject}, and no start looks for that on the other node; ${otherwise}write proofs: hard for the group`;
     if (endsBy === "ExecStop")
-      return `${subject}, and a failed start skips ExecStop=; give it an ExecStopPost=: systemctl edit ${name}`;
+      return (
+        `${subject}, and a failed start skips ExecStop=; ` +
+        `${otherwise}give it an ExecStopPost=: systemctl edit ${name}`
+      );
   }
   return null;
 }
@@ -129,9 +137,10 @@ export function sharedUnitFault(
   for (const owner of [...units.slice(units.indexOf(unit) + 1), ...unitsOf({ groups: others })]) {
     const isOwners = (each: string) =>
       !own.includes(each) && states.get(owner)?.parts.get(each)?.type === "oneshot";
-    const task = states.get(unit)?.requires?.find(isOwners);
+    const { requires = [], awaited = [] } = states.get(unit) ?? {};
+    const task = [...requires, ...awaited].find(isOwners);
     if (task !== undefined)
-      return `${unit} requires ${task}, which runs only with ${owner}; put it after that unit, in the same group`;
+      return `${unit} needs ${task}, which runs only with ${owner}; put it after that unit, in the same group`;
   }
   return null;
 }
@@ -161,8 +170,3 @@ export function workOf(member: MemberSpec): string | null {
   if (member.type === "resource") return member.subject;
   return member.type === "unit" ? member.unit : member.type === "command" ? member.command.join(" ") : null;
 }
-
-/** Only its author knows whether such a unit is a helper of each machine, or the service's own work. Pure. */
-export const describeLeftUnits = (unit: string, left: readonly string[]): string =>
-  `${unit} starts ${left.join(" and ")}, which needs no lease; if it must run on one node only, ` +
-  `give it PartOf=${unit}`;

@@ -7040,6 +7040,9 @@ export namespace leasehold {
             /** LedgerGroupSpec guarded. */
             guarded: string[];
 
+            /** LedgerGroupSpec allowed. */
+            allowed: string[];
+
             /**
              * Creates a new LedgerGroupSpec instance using the specified properties.
              * @param [properties] Properties to set
@@ -7123,6 +7126,9 @@ export namespace leasehold {
                 /** LedgerGroupSpec guarded */
                 guarded?: string[];
 
+                /** LedgerGroupSpec allowed */
+                allowed?: string[];
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -7139,6 +7145,7 @@ export namespace leasehold {
               replicaOf?: string;
               includes?: string[];
               guarded?: string[];
+              allowed?: string[];
               $unknowns?: Uint8Array[];
             };
         }

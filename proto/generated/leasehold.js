@@ -20787,6 +20787,7 @@ export const leasehold = $root.leasehold = (() => {
              * @property {string} [replicaOf] LedgerGroupSpec replicaOf
              * @property {Array.<string>} [includes] LedgerGroupSpec includes
              * @property {Array.<string>} [guarded] LedgerGroupSpec guarded
+             * @property {Array.<string>} [allowed] LedgerGroupSpec allowed
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -20811,6 +20812,7 @@ export const leasehold = $root.leasehold = (() => {
              *   replicaOf?: string;
              *   includes?: Array.<string>;
              *   guarded?: Array.<string>;
+             *   allowed?: Array.<string>;
              *   $unknowns?: Array.<Uint8Array>;
              * }} leasehold.v1.LedgerGroupSpec.$Shape
              */
@@ -20830,6 +20832,7 @@ export const leasehold = $root.leasehold = (() => {
                 this.needs = [];
                 this.includes = [];
                 this.guarded = [];
+                this.allowed = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -20916,6 +20919,14 @@ export const leasehold = $root.leasehold = (() => {
              */
             LedgerGroupSpec.prototype.guarded = $util.emptyArray;
 
+            /**
+             * LedgerGroupSpec allowed.
+             * @member {Array.<string>} allowed
+             * @memberof leasehold.v1.LedgerGroupSpec
+             * @instance
+             */
+            LedgerGroupSpec.prototype.allowed = $util.emptyArray;
+
             // OneOf field names bound to virtual getters and setters
             let $oneOfFields;
 
@@ -20980,6 +20991,9 @@ export const leasehold = $root.leasehold = (() => {
                 if (message.guarded != null && message.guarded.length)
                     for (let i = 0; i < message.guarded.length; ++i)
                         writer.uint32(/* id 43, wireType 2 =*/346).string(message.guarded[i]);
+                if (message.allowed != null && message.allowed.length)
+                    for (let i = 0; i < message.allowed.length; ++i)
+                        writer.uint32(/* id 44, wireType 2 =*/354).string(message.allowed[i]);
                 if (message.replicaOf != null && $Object.hasOwnProperty.call(message, "replicaOf") && message.replicaOf !== "")
                     writer.uint32(/* id 60, wireType 2 =*/482).string(message.replicaOf);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
@@ -21112,6 +21126,14 @@ export const leasehold = $root.leasehold = (() => {
                             if (!(message.guarded && message.guarded.length))
                                 message.guarded = [];
                             message.guarded.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 44: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.allowed && message.allowed.length))
+                                message.allowed = [];
+                            message.allowed.push(reader.stringVerify());
                             continue;
                         }
                     }
@@ -21247,6 +21269,13 @@ export const leasehold = $root.leasehold = (() => {
                     for (let i = 0; i < object.guarded.length; ++i)
                         message.guarded[i] = $String(object.guarded[i]);
                 }
+                if (object.allowed) {
+                    if (!$Array.isArray(object.allowed))
+                        throw $TypeError(".leasehold.v1.LedgerGroupSpec.allowed: array expected");
+                    message.allowed = $Array(object.allowed.length);
+                    for (let i = 0; i < object.allowed.length; ++i)
+                        message.allowed[i] = $String(object.allowed[i]);
+                }
                 return message;
             };
 
@@ -21274,6 +21303,7 @@ export const leasehold = $root.leasehold = (() => {
                     object.includes = [];
                     object.needs = [];
                     object.guarded = [];
+                    object.allowed = [];
                 }
                 if (options.defaults) {
                     object.name = "";
@@ -21315,6 +21345,11 @@ export const leasehold = $root.leasehold = (() => {
                     object.guarded = $Array(message.guarded.length);
                     for (let j = 0; j < message.guarded.length; ++j)
                         object.guarded[j] = message.guarded[j];
+                }
+                if (message.allowed && message.allowed.length) {
+                    object.allowed = $Array(message.allowed.length);
+                    for (let j = 0; j < message.allowed.length; ++j)
+                        object.allowed[j] = message.allowed[j];
                 }
                 if (message.replicaOf != null && $Object.hasOwnProperty.call(message, "replicaOf"))
                     object.replicaOf = message.replicaOf;

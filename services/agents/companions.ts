@@ -4,6 +4,7 @@ import { type BootDoubt, bootDoubtOf } from "./delegation/bootguests.ts";
 import { choosesEngine } from "./delegation/engines.ts";
 import { containerNamedBy, isProvenRun, unendedAmong } from "./delegation/namedcontainers.ts";
 import { shellStepsIn, stopStepsIn } from "./delegation/texts.ts";
+import { unleasedCallsOf } from "./delegation/unleased.ts";
 import { startersOf, unitsWrappedByUnit } from "./delegation/wrappedunits.ts";
 import { type Reached, walkFrom } from "./reach.ts";
 import { hasOwnGuard } from "./reserved.ts";
@@ -79,7 +80,7 @@ async function reachOf(members: ReadonlyMap<string, UnitState>) {
   }
 }
 
-/** Completes `furtherJobs`, `bootStarters`, `leftUnits`, `delegations`, `unended` and `bootDoubt`. */
+/** Adds to each state what only a walk through other units and through scripts can show. */
 export async function withCompanions(
   states: ReadonlyMap<string, UnitState>,
 ): Promise<Map<string, Accompanied>> {
@@ -102,6 +103,7 @@ export async function withCompanions(
           ),
         ],
         ...(await delegationsOf(state)),
+        unleasedCalls: await unleasedCallsOf(state),
         bootDoubt: await bootDoubtAbout(state),
       },
       pulled: pulled.filter((each) => !startsAtBoot(each)),

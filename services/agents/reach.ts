@@ -13,7 +13,7 @@ export interface Reached extends UnitState {
   readonly delegates: boolean;
 }
 
-type Reach = Record<"furtherJobs" | "bootStarters" | "leftUnits" | "unknown", string[]>;
+type Reach = Record<"furtherJobs" | "bootStarters" | "leftUnits" | "awaited" | "unknown", string[]>;
 
 /** Before the member runs, beside its start, at any time afterwards, or at the end of a unit. */
 type Time = "before" | "start" | "later" | "end";
@@ -46,6 +46,7 @@ function stepsFrom(from: Reached, time: Time, isPart: boolean): (readonly [strin
   const [name = ""] = from.names;
   const next = time === "before" || time === "start" ? "start" : "later";
   const isSteady = isPart && next === "start";
+  const lasts = from.type !== "oneshot" || from.remainsAfterExit;
   const at = (when: Time, units: readonly string[]) => units.map((unit) => [unit, when] as const);
   return [
     ...needs.map((unit) => [unit, time === "before" && from.after.includes(unit) ? time : next] as const),
@@ -53,7 +54,9 @@ function stepsFrom(from: Reached, time: Time, isPart: boolean): (readonly [strin
     ...(isSteady ? at("end", from.stopCalls) : at(next, from.calls)),
     // Anybody may use a socket that is no part, so its service is a server like any other.
     ...at(name.endsWith(".socket") && !isPart ? next : "later", fires),
-    ...at(isSteady && (from.type !== "oneshot" || from.remainsAfterExit) ? "end" : next, onSuccess),
+    ...onSuccess.map(
+      (unit) => [unit, isSteady && (lasts || isInstanceFor(name, unit)) ? "end" : next] as const,
+    ),
     // A drop-in for all services gives each report another.
     ...(time === "end" ? [] : onFailure).map(
       (unit) => [unit, next === "start" || isInstanceFor(name, unit) ? "end" : "later"] as const,
@@ -91,7 +94,7 @@ export function walkFrom(
   known: ReadonlyMap<string, Reached | null>,
   isGuarded: (unit: string) => boolean,
 ): Reach {
-  const found: Reach = { furtherJobs: [], bootStarters: [], leftUnits: [], unknown: [] };
+  const found: Reach = { furtherJobs: [], bootStarters: [], leftUnits: [], awaited: [], unknown: [] };
   const note = (kind: keyof Reach, unit: string): void =>
     void (found[kind].includes(unit) || found[kind].push(unit));
   const stateOf = (unit: string): Reached | null => {
@@ -119,6 +122,7 @@ export function walkFrom(
   }
   for (const step of steps) {
     const { unit, time, from, first } = step;
+    if (time === "before" && isGuarded(unit) && !own.includes(unit)) note("awaited", unit);
     const state = outsider(unit);
     if (state === null || !state.loaded || state.names.some((each) => own.includes(each))) continue;
     const [before = ""] = from.names;

@@ -25,6 +25,7 @@ import { hasSystemd, RUNTIME_UNITS } from "./systemctl.ts";
 import { tagOf } from "./tags.ts";
 import { isOver, reloadSystemd, type UnitState, unitStates } from "./unit.ts";
 import { behindDaemon } from "./unitorder.ts";
+import { isPlainTask } from "./unitstate.ts";
 
 export interface Reservation {
   readonly unit: string;
@@ -38,6 +39,8 @@ export interface Reservation {
   readonly mounts?: readonly string[];
   /** A part that a trigger starts. It may be a long task, so it keeps its timeouts and nothing waits for it. */
   readonly isOnDemand?: true;
+  /** A part that may fail, so a shorter start timeout of its own must stand. */
+  readonly isTask?: true;
 }
 
 /** The drop-in should survive a boot, when units start before the daemon. /run is for a read-only /etc. */
@@ -67,12 +70,16 @@ function withPresentMounts(reservation: Reservation): Reservation {
 const withOwnTimes = (reservation: Reservation): Reservation => ({ ...reservation, times: null });
 
 /** `first` orders the unit before the daemon, so that a shutdown stops the daemon first. */
-function dropIn(runtimeDirectory: string, { name, times, mounts = [] }: Reservation, first: boolean): string {
+function dropIn(
+  runtimeDirectory: string,
+  { name, times, mounts = [], isTask }: Reservation,
+  first: boolean,
+): string {
   const { permit, environment } = filesOf(runtimeDirectory, name);
-  const limits =
-    times === null
-      ? ""
-      : `TimeoutStartSec=${times.start + LONGER_MS}ms\nTimeoutStopSec=${times.stop + LONGER_MS}ms\n`;
+  const limit = (key: string, of: "start" | "stop"): string =>
+    times === null ? "" : `${key}=${times[of] + LONGER_MS}ms\n`;
+  const ofJob = isTask ? limit("JobRunningTimeoutSec", "start") : "";
+  const limits = (isTask ? "" : limit("TimeoutStartSec", "start")) + limit("TimeoutStopSec", "stop");
   const order = first
     ? "# A machine that shuts down lets Leasehold stop what it runs, in order.\nBefore=leaseholdd.service\n"
     : "";
@@ -89,7 +96,7 @@ If Leasehold is gone from this machine, delete it and
 [Unit]
 ConditionPathExists=${bootMarkIn(runtimeDirectory)}
 ConditionPathExists=${permit}
-${disks}${order}[Service]
+${disks}${ofJob}${order}[Service]
 Restart=no
 TimerSlackNSec=${tagOf(runtimeDirectory, name)}
 LimitLOCKS=${tagOf(runtimeDirectory, name)}:infinity
@@ -246,10 +253,11 @@ export class Reservations {
   }
 }
 
-const partOf = (whole: Reservation, unit: string, { isOnDemand }: Partial<UnitState> = {}): Reservation => ({
+const partOf = (whole: Reservation, unit: string, state: Partial<UnitState> = {}): Reservation => ({
   ...whole,
   unit,
-  ...(isOnDemand && { isOnDemand, times: null }),
+  ...(state.isOnDemand && { isOnDemand: true, times: null }),
+  ...(isPlainTask(state) && { isTask: true }),
 });
 
 /** A package starts a part right after it has made it. Until there is one, its template stands in for it. */

@@ -79,13 +79,11 @@ export async function unitStates(units: readonly string[]): Promise<Map<string, 
       const steady = steadyPartsOf(unit, partsOutput);
       const textOf = (part: string): string => partsOutput.get(part) ?? "";
       // How last night's job has ended says nothing about the unit's stop.
-      const all = family.map((part): [string, UnitState] => [
-        part,
-        {
-          ...state(part, textOf(part), new Map()),
-          ...(!steady.includes(part) && { isOnDemand: true, cleanup: undefined }),
-        },
-      ]);
+      const all = family.map((part): [string, UnitState] => {
+        const own = state(part, textOf(part), new Map());
+        const ofJob = { isOnDemand: true, cleanup: undefined, hasUnjudgedCleanup: !!own.cleanup } as const;
+        return [part, steady.includes(part) ? own : { ...own, ...ofJob }];
+      });
       const services = new Map(all.filter(([part]) => part.endsWith(".service")));
       const activeTargets = all.flatMap(([part, own]) => {
         const isTrigger = /\.(timer|path)$/.test(part) || own.perConnection !== undefined;
@@ -146,7 +144,7 @@ export async function startUnit(unit: string, timeout: Millis): Promise<UnitStat
   await systemctl(["reset-failed", "--", unit]).catch(() => {}); // it had not failed
   const overdueAt = monotonicNow() + timeout - POLL_PAUSE_MS;
   await heldBack.during("start", [unit], systemctl(["start", "--", unit], timeout)).catch(async (error) => {
-    throw (monotonicNow() >= overdueAt && (await causeOfSlowStart(unit, timeout))) || error;
+    throw (await causeInParts(unit, timeout, monotonicNow() >= overdueAt)) ?? error;
   });
   const state = await unitState(unit);
   const why = whyEnded(state);
@@ -158,17 +156,24 @@ export async function startUnit(unit: string, timeout: Millis): Promise<UnitStat
 }
 
 /** systemd's own message names neither the part nor the setting. */
-async function causeOfSlowStart(unit: string, timeout: Millis): Promise<LeaseholdError | null> {
-  const parts = [...((await unitState(unit).catch(() => null))?.parts ?? [])].filter(
-    ([, each]) => !each.isOnDemand,
+async function causeInParts(
+  unit: string,
+  timeout: Millis,
+  isOverdue: boolean,
+): Promise<LeaseholdError | null> {
+  const { parts = [], requires = [], active } = (await unitState(unit).catch(() => null)) ?? {};
+  const isCause = ([name, part]: [string, UnitState]): boolean =>
+    isOverdue
+      ? part.active === "activating" && !part.isOnDemand
+      : part.active === "failed" && active === "inactive" && requires.includes(name);
+  const [part] = [...parts].find(isCause) ?? [];
+  if (part === undefined) return null;
+  return new LeaseholdError(
+    "service",
+    isOverdue
+      ? `${unit} still waits for its part ${part} after ${timeout} ms; if that needs longer, raise startTimeout`
+      : `${unit} requires ${part}, which has failed; see: journalctl -u ${part}`,
   );
-  const [slow] = parts.find(([, { active }]) => active === "activating") ?? [];
-  return slow === undefined
-    ? null
-    : new LeaseholdError(
-        "service",
-        `${unit} still waits for its part ${slow} after ${timeout} ms; if that needs longer, raise startTimeout`,
-      );
 }
 
 /** What is the matter with a unit ("failed (signal)"); null while it runs with all its parts. */

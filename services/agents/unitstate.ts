@@ -1,6 +1,7 @@
 /** Parses the output of `systemctl show`. Pure. */
 import { join } from "node:path";
 import type { BootDoubt } from "./delegation/bootguests.ts";
+import type { Unleased } from "./delegation/unleased.ts";
 
 export interface UnitState {
   /** Where systemd would mount a disk for it. Only `unitStatesWithMounts` asks for that. */
@@ -27,6 +28,8 @@ export interface UnitState {
   readonly hasBrokenStop?: boolean;
   /** How its last run has left the ExecStopPost= commands whose failure matters. Undefined if it has none. */
   readonly cleanup?: "done" | "undone" | undefined;
+  /** It is a job with such commands. Its next run, or a reload of systemd, erases their result. */
+  readonly hasUnjudgedCleanup?: boolean;
   /** The words of all its start and stop commands. */
   readonly starts?: readonly (readonly string[])[];
   readonly stops?: readonly (readonly string[])[];
@@ -100,6 +103,10 @@ export interface UnitState {
   readonly bootStarters?: readonly string[];
   /** Likewise the tasks and the packages' helpers that it starts, and that have no guard. */
   readonly leftUnits?: readonly string[];
+  /** Likewise the other members and their parts for which its start waits. */
+  readonly awaited?: readonly string[];
+  /** Likewise what its texts and those of its parts have others run. */
+  readonly unleasedCalls?: readonly Unleased[];
   /** Its processes have no timer slack. */
   readonly isRealTime?: boolean;
   readonly hasPamName?: boolean;
@@ -192,7 +199,7 @@ const startedBy = (output: string): string[] =>
   listProperty(output, "Wants", "Requires", "BindsTo", "Upholds");
 
 /** It has no stop command, so it sets nothing up that a stop would end. */
-export const isPlainTask = ({ type, endsBy, stops = [] }: UnitState): boolean =>
+export const isPlainTask = ({ type, endsBy, stops = [] }: Partial<UnitState>): boolean =>
   type === "oneshot" && endsBy === undefined && stops.length === 0;
 
 export const CONNECTION = "CONNECTION";

@@ -10,10 +10,10 @@ import { nodeId } from "../../consensus/core/types.ts";
 import { PeerCalls } from "../../consensus/transport/calls.ts";
 import { exchangeUnits } from "../../daemon/operations/peerunits.ts";
 import { withOutlivingChecks } from "../../daemon/outliving/check.ts";
-import { supervisorFault } from "../../daemon/outliving/guests.ts";
 import { jobFault, mountFault } from "../../daemon/outliving/mounts.ts";
 import { sharedUnitFault, stopCommandFault } from "../../daemon/outliving/units.ts";
 import { stepsOf } from "../../services/agents/delegation/texts.ts";
+import { supervisedWork } from "../../services/agents/delegation/unleased.ts";
 import { stateOf } from "../../services/agents/unitstate.ts";
 import { documentOf, verdictOf, yamlWith } from "../services/resources/documents.ts";
 
@@ -431,7 +431,7 @@ test("G14: a supervisor's client counts also behind a variable or a function", (
     "ln -s /etc/dnscache /service",
     "update-service --add /etc/sv/app",
   ];
-  for (const text of hidden) assert.notEqual(supervisorFault(stepsOf(text)), null, text);
+  for (const text of hidden) assert.notDeepEqual(supervisedWork(stepsOf(text)), [], text);
   for (const text of [
     "LANG=sv app --lang sv",
     "cd /etc/monit",
@@ -440,7 +440,7 @@ test("G14: a supervisor's client counts also behind a variable or a function", (
     "/usr/bin/monit -I",
     "pm2-runtime app.js",
   ])
-    assert.equal(supervisorFault(stepsOf(text)), null, text);
+    assert.deepEqual(supervisedWork(stepsOf(text)), [], text);
 });
 
 for (const option of ["upperdir=/srv/b", "degraded"])

@@ -101,7 +101,7 @@ test("a unit that is stopped and started under maintenance runs on, and ends wit
 test("a stop of the daemon cancels a start job that systemd holds back for that stop", async () => {
   await machine.write(
     "/etc/systemd/system/slow.service",
-    "[Service]\nType=oneshot\nExecStart=/bin/sleep 3\n",
+    "[Unit]\nPartOf=app.service\n[Service]\nType=oneshot\nExecStart=/bin/sleep 3\n",
   );
   const waits = "[Unit]\nWants=slow.service\nAfter=slow.service\n[Service]\nExecStart=/bin/sleep 1000\n";
   await machine.write("/etc/systemd/system/app.service", waits);

@@ -222,6 +222,23 @@ const SCENES: readonly (readonly [string, Record<string, string>, object])[] = [
     { "app.service": "Wants=worker.service", "worker.service": SERVER },
     { furtherJobs: ["worker.service"] },
   ],
+  [
+    "a part task's report of its success is free",
+    {
+      "app.service": "Wants=mig.service, After=mig.service, ConsistsOf=mig.service",
+      "mig.service": `${TASK}, OnSuccess=tell@mig.service`,
+      "tell@mig.service": TASK,
+    },
+    {},
+  ],
+  [
+    "another member's unit is named if the start waits for it behind a target",
+    {
+      "app.service": "Wants=ready.target, After=ready.target",
+      "ready.target": "Wants=member.service, After=member.service",
+    },
+    { awaited: ["member.service"] },
+  ],
 ];
 
 for (const [title, units, expected] of SCENES)

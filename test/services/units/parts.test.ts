@@ -261,3 +261,25 @@ test("G14: so it is at any later start of the part, and whenever its own text sp
     await machine.run(["sh", "-c", "pkill -KILL -f 'unitdrive[r]'; systemctl stop aside"]);
   }
 });
+
+test("a task keeps its shorter start timeout, and is named if the unit requires it", async () => {
+  const [driver, unit] = [newDriver(), "warm.service"];
+  const write = (name: string, text: string) => machine.write(`/etc/systemd/system/${name}`, text);
+  await write(
+    "cache.service",
+    `[Unit]\nPartOf=${unit}\n[Service]\nType=oneshot\nTimeoutStartSec=1\nExecStart=/bin/sleep 999\n`,
+  );
+  for (const [tie, answer] of [
+    ["Wants", /^null$/],
+    ["Requires", /requires cache\.service, which has failed/],
+  ] as const) {
+    await write(
+      unit,
+      `[Unit]\n${tie}=cache.service\nAfter=cache.service\n[Service]\nExecStart=/bin/sleep 999\n`,
+    );
+    await machine.run(["systemctl", "daemon-reload"]);
+    await driver.ask("reserve", { unit });
+    assert.match(String((await driver.ask("start", { unit })).value), answer);
+    assert.equal((await driver.ask("stop")).value, null);
+  }
+});

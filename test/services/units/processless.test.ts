@@ -257,7 +257,7 @@ test("G8: a unit whose start has failed only in a part needs its stop command", 
   await prepare(": > busy");
   await machine.write(
     "/etc/systemd/system/broken.service",
-    "[Unit]\nPartOf=lacking.service\n[Service]\nType=oneshot\nExecStart=/bin/false\n",
+    "[Unit]\nPartOf=lacking.service\n[Service]\nType=forking\nExecStart=/bin/false\n",
   );
   await machine.write(
     "/etc/systemd/system/lacking.service",

@@ -4,7 +4,8 @@
  */
 import { existsSync } from "node:fs";
 import { createInterface } from "node:readline";
-import { calledTaskFault, enabledUnitFault } from "../../../daemon/outliving/calls.ts";
+import { enabledUnitFault } from "../../../daemon/outliving/calls.ts";
+import { describeUnleased, unleasedWorkOf } from "../../../daemon/outliving/unleased.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { activatorsOf } from "../../../services/agents/activators.ts";
 import { describeBlockedJobs } from "../../../services/agents/blockedunits.ts";
@@ -150,11 +151,11 @@ async function obey(order: Order): Promise<unknown> {
       return Object.values(await runner.startedStrays([name])).flat();
     case "enabled-fault":
       return enabledUnitFault(groupWith(order.member ?? "").members[0]!);
-    case "task-fault":
-      return calledTaskFault(
-        groupWith(order.member ?? "").members[0]!,
-        order.unit === undefined ? undefined : await unitState(order.unit),
-      );
+    case "task-fault": {
+      const group = groupWith(order.member ?? "");
+      const states = order.unit === undefined ? [] : [new Map([[order.unit, await unitState(order.unit)]])];
+      return (await unleasedWorkOf(group, group.members[0]!, states)).map(describeUnleased)[0] ?? null;
+    }
     case "enabled-started":
       return enabledAmong(runner.startedUnits().flatMap(([, units]) => units));
     case "untried": {

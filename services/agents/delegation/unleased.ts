@@ -1,0 +1,96 @@
+/** Finds the work in a member's texts that needs no lease. Only its author knows whether that is harmless (G14). */
+import { hasOwnGuard } from "../reserved.ts";
+import { plainStates, type UnitState } from "../unit.ts";
+import { unitsStartedBy } from "./askedunits.ts";
+import { isOfSystem } from "./command.ts";
+import { launcherAskedBy } from "./launchers.ts";
+import { shellStepsIn } from "./texts.ts";
+import { callsOfStart } from "./wrappedunits.ts";
+
+export interface Unleased {
+  /** A unit or a program. Revisions keep it, so it is never a script's text, which may hold a secret. */
+  readonly name: string;
+  /** What the member does, and what to write instead. */
+  readonly fault: string;
+  /** What `--force` vouches for. */
+  readonly unless: string;
+}
+
+export const MAY_RUN_TWICE = "it may run on two nodes";
+
+/** Only a part is reserved before it runs. Without an answer, the holder still ends the task as an aid. */
+export async function calledTasks(calls: readonly string[], caller?: UnitState): Promise<Unleased[]> {
+  const units = unitsStartedBy(calls).filter((unit) => !caller?.parts.has(unit) && !hasOwnGuard(unit));
+  const called = units.length === 0 ? [] : await plainStates(units).catch(() => []);
+  const isTask = (each: UnitState) => each.type === "oneshot" && (each.isSites || !each.remainsAfterExit);
+  const remedy =
+    caller === undefined
+      ? "Run its program in place of the call"
+      : `Give it PartOf=${caller.names[0]}, and that unit Requires= and After= in place of the call`;
+  return [...called]
+    .filter(([unit, each]) => isTask(each) && !isOfSystem(unit, each))
+    .map(([name]) => ({
+      name,
+      fault: `it starts the task ${name}, which needs no lease. ${remedy}`,
+      unless: MAY_RUN_TWICE,
+    }));
+}
+
+/** A real-time policy erases one form of the tag, and a login may reset the other. */
+export function untaggedLogins(calls: readonly string[], caller?: UnitState): Unleased[] {
+  const isRealTime =
+    caller?.isRealTime || calls.some((call) => /(^|[\s/])chrt +(-[frd]|--[frd]|[1-9])/.test(call));
+  const logsIn = caller?.hasPamName || calls.some((call) => /(^|[\s/])(su|sudo|runuser)\s/.test(call));
+  const fault =
+    "it has a real-time policy, so its guard may miss its login session. Change the user by setpriv, or by " +
+    "User= without PAMName=";
+  return isRealTime && logsIn ? [{ name: "a login", fault, unless: "that session leaves no process" }] : [];
+}
+
+/** What these start is no unit that a node could reserve, and may begin at any later time. */
+const HANDS_OVER = {
+  "systemd-run": /(^|[\s/])systemd-run\s(?!.*--(scope|help|version))/,
+  "systemctl --user": /(^|[\s/])systemctl\s(?=.*--user)(.*\s)?(start|(reload-or-)?restart|enable)\s/,
+  at: /(^\s*|\s-c\s+|bin\/)(at\s+(-[fmMqt]|now|noon|midnight|\d)|batch\s*($|<))/,
+};
+
+export const handOvers = (calls: readonly string[]): Unleased[] =>
+  Object.entries(HANDS_OVER).flatMap(([name, pattern]) => {
+    const call = calls.find((each) => !/^\s*(echo|printf)\s/.test(each) && pattern.test(each));
+    if (call === undefined) return [];
+    const fault = `it runs "${call.trim()}", whose work needs no lease. Run that program directly`;
+    return { name, fault, unless: "it is brief and may run on two nodes" };
+  });
+
+/** Any mention counts, because a variable or a function may supply the verb. The short names are also other words. */
+const NAMES_SUPERVISOR =
+  /(?<=^|[\s/=.-])(supervisorctl|circusctl|s6-svc)(?= |}|$)|(?<=bin\/|^\s*)(monit|pm2|sv)(?= |$)/;
+/** With -I, monit is the server. */
+const STARTS_NOTHING =
+  / (status|summary|pid|tail|logs|list|ls|check|stop|down|shutdown|unmonitor|-v*Iv*)( |$)/;
+function supervisorIn(step: string): string | undefined {
+  const asked = launcherAskedBy(step);
+  if (asked?.isSupervisor) return asked.name;
+  return STARTS_NOTHING.test(step) ? undefined : NAMES_SUPERVISOR.exec(step)?.[0];
+}
+
+/** A supervisor that runs already starts its program outside the member's cgroup, and without its tag. */
+export const supervisedWork = (steps: readonly string[]): Unleased[] =>
+  [...new Set(steps.flatMap((step) => supervisorIn(step) ?? []))].map((name) => ({
+    name,
+    fault: `what ${name} starts does not end with the lease; run the program itself`,
+    unless: "that supervisor is a part of this group",
+  }));
+
+/** Of a unit and its parts, by this machine's scripts. */
+export async function unleasedCallsOf(state: UnitState): Promise<Unleased[]> {
+  const found: Unleased[] = [];
+  for (const each of [state, ...state.parts.values()]) {
+    const { starts = [], names, endsBy } = each;
+    const calls = await callsOfStart(starts, names[0]).catch(() => []);
+    found.push(...(await calledTasks(calls, state)), ...untaggedLogins(calls, each));
+    // A unit without a process answers by its stop command (G8).
+    if (endsBy === undefined) found.push(...handOvers(calls), ...supervisedWork(await shellStepsIn(starts)));
+  }
+  return found;
+}

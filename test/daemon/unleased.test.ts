@@ -1,0 +1,101 @@
+/** Work without a lease needs `--force`, whenever it arrives and on whichever node (G8, G14). */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { parseYaml } from "../../configuration/yaml.ts";
+import type { ClusterDocument } from "../../consensus/ledger/types.ts";
+import { unleasedWorkIn } from "../../daemon/machine/unguarded.ts";
+import { mayHaveFaultElsewhere, withOutlivingChecks } from "../../daemon/outliving/check.ts";
+import { faultOfGuarded, withGuardedMembers } from "../../daemon/outliving/guardedmembers.ts";
+import { stopCommandFault, type UnitStates } from "../../daemon/outliving/units.ts";
+import { withAllowedWork } from "../../daemon/outliving/unleased.ts";
+import { launcherAskedBy } from "../../services/agents/delegation/launchers.ts";
+import { handOvers } from "../../services/agents/delegation/unleased.ts";
+import { stateOf, type UnitState } from "../../services/agents/unitstate.ts";
+import { documentOf, verdictOf, yamlWith } from "../services/resources/documents.ts";
+
+const UNIT = "app.service";
+const MEMBER = `{unit: ${UNIT}}`;
+const stateWith = (more: Partial<UnitState>): UnitState => ({
+  ...stateOf(UNIT, "", "/", "", new Map()),
+  ...more,
+});
+const statesWith = (more: Partial<UnitState> = {}): UnitStates => new Map([[UNIT, stateWith(more)]]);
+
+/** On a node that lacks the unit. Throws the refusal. */
+async function apply(
+  ofPeer: UnitStates,
+  { current = null as ClusterDocument | null, force = false, proofs = "", member = MEMBER } = {},
+) {
+  const [yaml, peers] = [yamlWith(member, proofs), new Map([["peer", ofPeer]])];
+  const source = parseYaml("c.yaml", yaml);
+  if (!mayHaveFaultElsewhere(documentOf(yaml), peers)) peers.clear();
+  const checked = await withOutlivingChecks(
+    verdictOf(yaml),
+    source,
+    current,
+    async () => new Map(),
+    peers,
+    force,
+  );
+  const verdict = await withAllowedWork(
+    withGuardedMembers(checked, source, current),
+    current,
+    force ? [ofPeer] : null,
+  );
+  if (!verdict.ok) throw new Error(verdict.problems[0]?.text);
+  return verdict;
+}
+
+const unfitFor = async (document: ClusterDocument, states: UnitStates): Promise<string> =>
+  (await unleasedWorkIn(document, "unit", states)).flatMap(({ text, advice }) => (advice ? [] : text)).join();
+
+test("G8: a helper that an upgrade adds makes the node unfit, and --force allows only that one", async () => {
+  const { document: first } = await apply(statesWith());
+  const upgraded = statesWith({ leftUnits: ["keys.service"] });
+  assert.match(await unfitFor(first, upgraded), /starts keys\.service.*--force/);
+  assert.match((await apply(upgraded, { current: first })).warnings.join(), /keys\.service/);
+  const forced = await apply(upgraded, { current: first, force: true });
+  assert.match(forced.changes.join(), /allows keys\.service for app/);
+  const { document } = await apply(upgraded, { current: forced.document });
+  assert.equal(await unfitFor(document, upgraded), "");
+  const again = statesWith({ leftUnits: ["keys.service", "worker.service"] });
+  assert.match(await unfitFor(document, again), /^app: app\.service starts worker\.service/);
+  await assert.rejects(
+    apply(upgraded, { current: document, member: `{unit: ${UNIT}, name: other}` }),
+    /--force/,
+  );
+});
+
+test("G8: a member from before level 4 stays fit with such a helper", async () => {
+  assert.equal(await unfitFor(documentOf(yamlWith(MEMBER)), statesWith({ leftUnits: ["keys.service"] })), "");
+});
+
+test("G14: a restart of a user's unit counts in another node's text, and as a call", async () => {
+  const call = "systemctl --user restart worker";
+  await assert.rejects(apply(statesWith({ unleasedCalls: handOvers([call]) })), /needs no lease/);
+  assert.equal(launcherAskedBy(call)?.name, "systemctl");
+  assert.equal(launcherAskedBy("systemctl --user try-restart worker"), undefined);
+});
+
+test("G8: a later worker makes a node unfit with hard proofs too", async () => {
+  const [group] = (await apply(statesWith(), { proofs: "proofs: hard" })).document.groups;
+  assert.match(faultOfGuarded(group!, UNIT, stateWith({ furtherJobs: ["worker.service"] })) ?? "", /worker/);
+});
+
+test("G8: a job's ExecStopPost= needs --force once its group has hard proofs", async () => {
+  const states = statesWith({ parts: new Map([["job.service", stateWith({ hasUnjudgedCleanup: true })]]) });
+  const { document: current } = await apply(states);
+  await assert.rejects(
+    apply(states, { current, proofs: "proofs: hard" }),
+    /job\.service does not hold a move/,
+  );
+});
+
+test("a refusal for an enabled part says how to do without it", () => {
+  const parts = new Map([["helper.service", stateWith({ endsBy: "ExecStop", file: "enabled" })]]);
+  const [group] = documentOf(yamlWith(MEMBER)).groups;
+  assert.match(
+    stopCommandFault(group!, UNIT, stateWith({ parts })) ?? "",
+    /systemctl disable helper\.service/,
+  );
+});
