@@ -8,6 +8,7 @@ import { mayHaveFaultElsewhere, withOutlivingChecks } from "../../daemon/outlivi
 import { faultOfGuarded, withGuardedMembers } from "../../daemon/outliving/guardedmembers.ts";
 import { stopCommandFault, type UnitStates } from "../../daemon/outliving/units.ts";
 import { withAllowedWork } from "../../daemon/outliving/unleased.ts";
+import { groupCodec } from "../../proto/document.ts";
 import { launcherAskedBy } from "../../services/agents/delegation/launchers.ts";
 import { handOvers } from "../../services/agents/delegation/unleased.ts";
 import { stateOf, type UnitState } from "../../services/agents/unitstate.ts";
@@ -58,6 +59,10 @@ test("G8: a helper that an upgrade adds makes the node unfit, and --force allows
   assert.match(forced.changes.join(), /allows keys\.service for app/);
   const { document } = await apply(upgraded, { current: forced.document });
   assert.equal(await unfitFor(document, upgraded), "");
+  assert.deepEqual(
+    groupCodec.decode(document.groups.map((each) => groupCodec.encode(each))).next().value,
+    document.groups,
+  );
   const again = statesWith({ leftUnits: ["keys.service", "worker.service"] });
   assert.match(await unfitFor(document, again), /^app: app\.service starts worker\.service/);
   await assert.rejects(

@@ -409,3 +409,30 @@ test("a start that outlasts startTimeout names the part for which it waits", asy
     /part long.service.*raise startTimeout/,
   );
 });
+
+test("T4: a member does not start if its lease ends while systemd names its tasks", async () => {
+  await write("tardy.service", TASK);
+  const [slow, wait] = [
+    "/usr/local/bin/systemctl",
+    'case "$*" in *tardy*) mkdir /run/waited 2>&- && sleep 4;; esac',
+  ];
+  await machine.write(slow, `#!/bin/sh\n${wait}\nexec /usr/bin/systemctl "$@"\n`);
+  await machine.run(["chmod", "+x", slow]);
+  const restore = () => machine.run(["rm", slow]);
+  const member = { ...command(": >/run/too-late; systemctl start tardy"), deadline: 3000 };
+  const { value } = await newDriver().ask("start", member).finally(restore);
+  assert.match(String(value), /its deadline has passed/);
+  assert.deepEqual([await has("/run/waited"), await has("/run/too-late")], [true, false]);
+});
+
+test("G14: a stop fails until systemd confirms the end of the member's tasks", async () => {
+  await write("unsure.service", TASK);
+  const driver = newDriver();
+  await driver.ask("start", command("systemctl start unsure; sleep 1000"));
+  await until("the task", () => isRunning(WORK));
+  await machine.run(["mount", "--bind", "/bin/false", "/usr/bin/systemctl"]);
+  const restore = () => machine.run(["umount", "--lazy", "/usr/bin/systemctl"]);
+  assert.equal((await driver.ask("stop", { timeout: 1000 }).finally(restore)).ok, false);
+  assert.equal((await driver.ask("stop", { timeout: 1000 })).value, null);
+  assert.equal(await isRunning(WORK), false);
+});
