@@ -62,15 +62,22 @@ async function check(job: Extract<Job, { type: "check" }>): Promise<ApplyVerdict
     job.outlets,
   );
   if (!checked.ok || level < GUARDED_FROM) return checked;
-  const asked = job.force ? unitsOf(document) : [];
+  const { current, restored, force } = job;
+  const hasSpared = current?.groups.some(({ members, guarded }) =>
+    members.some(({ type, name }) => type === "unit" && !guarded?.includes(name)),
+  );
+  const asked = force || hasSpared ? unitsOf(document) : [];
   // Without an answer no unit is excused, and this node's patrol names the remedy.
-  const states = asked.length === 0 ? [] : [await unitStatesWithMounts(asked).catch(() => new Map())];
-  const everywhere = [...states, ...(job.peerUnits?.values() ?? [])];
-  const forced = job.force
-    ? await forcedIn(checked.document, everywhere, checked.changes.length === 0 ? job.failing : [])
-    : [];
-  const guarded = withGuardedMembers(checked, source, job.restored ?? job.current, forced);
-  return withAllowedWork(guarded, job.current, job.force ? everywhere : null);
+  const own = asked.length === 0 ? [] : [await unitStatesWithMounts(asked).catch(() => new Map())];
+  const states = [...own, ...(job.peerUnits?.values() ?? [])];
+  const guarded = withGuardedMembers(checked, source, restored ?? current, states);
+  if (!force) return withAllowedWork(guarded, current, null);
+  const withGuests = await forcedIn(
+    checked.document,
+    states,
+    checked.changes.length === 0 ? job.failing : [],
+  );
+  return withAllowedWork(guarded, current, { states, withGuests, restored });
 }
 
 function pack(verdict: ApplyVerdict): Answers["check"] {

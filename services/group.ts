@@ -9,6 +9,7 @@
  */
 
 import type { Millis } from "../consensus/core/types.ts";
+import { mustProveGuests } from "../consensus/ledger/allowances.ts";
 import { type Cause, PHRASES } from "../consensus/ledger/causes.ts";
 import { impliesHardProofs } from "../consensus/ledger/fencepolicy.ts";
 import { addressesOf, type GroupSpec } from "../consensus/ledger/types.ts";
@@ -396,7 +397,7 @@ function serviceSpecOf(local: LocalGroup, { spec }: LocalService): ServiceSpec {
   }
   const storage = local.spec?.members.some(impliesHardProofs) && { hasStorage: true as const };
   const proofs = local.spec?.accepts.includes("guard") === false && { isHard: true as const };
-  const guarded = local.spec?.guarded?.includes(spec.name) && { isGuarded: true as const };
+  const guarded = local.spec && mustProveGuests(local.spec, spec.name) && { isGuarded: true as const };
   const common = { name, startTimeout, ...storage, ...proofs, ...guarded };
   return spec.type === "unit"
     ? { type: "unit", unit: spec.unit, ...common }

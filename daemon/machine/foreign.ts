@@ -142,7 +142,7 @@ async function foreignUnits(document: ClusterDocument, sources: ForeignSources):
             text: `${unit}: ${describeMountStep(state.mountStep)}`,
             advice: true,
           });
-        const outliving = faultOfGuarded(spec, unit, state);
+        const outliving = faultOfGuarded(document.groups, spec, unit, states);
         if (outliving !== null) {
           found.push({ group, address: null, text: `${unit}: ${outliving}` });
           continue;

@@ -1,5 +1,6 @@
 /** Reports work that a group runs outside its guard, where it would outlive the lease. */
 
+import { mustProveGuests } from "../../consensus/ledger/allowances.ts";
 import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
 import {
   type ClusterDocument,
@@ -40,8 +41,8 @@ export function describeDelegation(service: string, command: string): string | n
 }
 
 /** Its containers provably end before a takeover, or the node is unfit for it (G14). */
-export const isProven = ({ guarded, accepts }: GroupSpec, { name }: MemberSpec): boolean =>
-  !accepts.includes("guard") && guarded?.includes(name) === true;
+export const isProven = (group: GroupSpec, { name }: MemberSpec): boolean =>
+  !group.accepts.includes("guard") && mustProveGuests(group, name);
 
 /** Covers commands only. The patrol gets the commands of units from systemd. */
 export const delegatingCommands = ({ groups }: ClusterDocument): Foreign[] =>
@@ -56,11 +57,11 @@ export const delegatingCommands = ({ groups }: ClusterDocument): Foreign[] =>
 /** This node's script may differ from the one that `apply` has read (G8). */
 export async function commandsWithGuests({ groups }: ClusterDocument): Promise<Foreign[]> {
   const found: Foreign[] = [];
-  for (const { name: group, members, guarded, accepts } of groups)
-    for (const member of members) {
-      if (member.type !== "command" || !guarded?.includes(member.name)) continue;
-      const fault = await laterGuestIn([member.command], !accepts.includes("guard"));
-      if (fault !== null) found.push({ group, address: null, text: `${member.name}: ${fault}` });
+  for (const group of groups)
+    for (const member of group.members) {
+      if (member.type !== "command" || !mustProveGuests(group, member.name)) continue;
+      const fault = await laterGuestIn([member.command], !group.accepts.includes("guard"));
+      if (fault !== null) found.push({ group: group.name, address: null, text: `${member.name}: ${fault}` });
     }
   return found;
 }

@@ -1,12 +1,13 @@
 /** What `--force` overrules beyond a document's text. It overrules all of it at once, so a refusal names all (X3). */
 
 import { activeFault } from "../../consensus/ledger/activemembers.ts";
+import { allowedTo, GUESTS } from "../../consensus/ledger/allowances.ts";
 import { weakenedBy } from "../../consensus/ledger/outlets.ts";
 import { groupSpecOf } from "../../consensus/ledger/query.ts";
 import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
+import { describePausable, isPhysicalMachine } from "../../fencing/devices/pauses.ts";
 import { describeSuppliesApart, withSuppliesApart } from "../../fencing/devices/supplies.ts";
-import { reliesOnGuard } from "../outliving/units.ts";
-import { memberOfEntry } from "../outliving/unleased.ts";
+import { allowedBefore } from "../outliving/unleased.ts";
 import type { AskUnits } from "./peerunits.ts";
 import { unprobedMembers } from "./unprobed.ts";
 
@@ -21,6 +22,7 @@ export async function forcibleIn(
   ledger: Ledger,
   next: ClusterDocument,
   askUnits: AskUnits,
+  isPhysical = isPhysicalMachine,
 ): Promise<Forcible> {
   const active = ledger.active.flatMap(
     (record) => activeFault({ ...ledger, active: [record] }, next, { force: false }) ?? [],
@@ -33,38 +35,34 @@ export async function forcibleIn(
       `Repeat leasehold fence test ${node} --really after this change`,
   );
   const apart = withSuppliesApart(next, ledger.document).map(describeSuppliesApart);
+  const pausable = [describePausable(next, ledger.document) ?? []].flat();
+  const mayPause = pausable.length > 0 && !(await isPhysical());
   return {
     refusals: [
       ...new Set(active),
       ...unprobed.map((text) => `${text}, and add --force`),
       ...weakened.map((text) => `${text}, which needs --force`),
       ...apart.map((text) => `${text}. If each alone cuts all its power, add --force`),
+      ...(mayPause ? [`${pausable}. If nothing ever pauses it, add --force`] : []),
     ],
-    warnings: [...unprobed, ...weakened, ...apart],
+    warnings: [...unprobed, ...weakened, ...apart, ...pausable],
   };
 }
 
-/** The members in force that the `forced` document would no longer check for guests (G8). */
-const describeExcusedGuests = (ledger: Ledger, forced: ClusterDocument): string[] =>
-  forced.groups
-    .filter((group) => !reliesOnGuard(group))
-    .flatMap(({ name: group, members, guarded }) =>
-      members
-        .filter(({ name }) => groupSpecOf(ledger, group)?.guarded?.includes(name) && !guarded?.includes(name))
-        .map(
-          ({ name }) =>
-            `--force is also your word that any container or virtual machine of ${group}.${name} ` +
-            "keeps a disk of the group busy",
-        ),
-    );
+/** What the `forced` document would allow the members in force (G8). */
+export const describeExcused = (ledger: Ledger, forced: ClusterDocument): string[] =>
+  forced.groups.flatMap((group) => {
+    const was = groupSpecOf(ledger, group.name) ?? undefined;
+    return group.members
+      .filter(({ name }) => was?.guarded?.includes(name))
+      .flatMap((member) =>
+        allowedTo(group, member.name)
+          .filter((work) => !allowedBefore(was, member).includes(work))
+          .map((work) => describeWord(work, `${group.name}.${member.name}`)),
+      );
+  });
 
-/** What a `--force` for another reason would allow the members in force. */
-export const describeExcused = (ledger: Ledger, forced: ClusterDocument): string[] => [
-  ...describeExcusedGuests(ledger, forced),
-  ...forced.groups.flatMap(({ name, allowed = [] }) => {
-    const was = groupSpecOf(ledger, name);
-    return allowed
-      .filter((entry) => !was?.allowed?.includes(entry) && was?.guarded?.includes(memberOfEntry(entry)))
-      .map((entry) => `--force also lets the group ${name} have ${entry} without a lease`);
-  }),
-];
+const describeWord = (work: string, member: string): string =>
+  work === GUESTS
+    ? `--force is also your word that any container or virtual machine of ${member} keeps a disk of the group busy`
+    : `--force is also your word that ${member} may have ${work} without a lease`;

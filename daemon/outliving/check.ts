@@ -30,10 +30,11 @@ import {
   unitsOf,
   workOf,
 } from "./units.ts";
-import { describeUnleased, unleasedWorkOf } from "./unleased.ts";
+import { allowedBefore, describeUnleased, unleasedWorkOf } from "./unleased.ts";
 
-const asksForHardProofs = ({ proofs, members }: GroupSpec): boolean =>
-  proofs === "hard" || members.some(impliesHardProofs);
+/** `proofs: any` may have spared its members some checks, so `apply` judges them anew. */
+export const hardens = (was: GroupSpec, { proofs, members }: GroupSpec): boolean =>
+  reliesOnGuard(was) && (proofs === "hard" || members.some(impliesHardProofs));
 
 /** A third voter ends a pair's default, and no line of the document shows that. */
 const losesProofsOfPair = (was: GroupSpec | undefined, group: GroupSpec): boolean =>
@@ -162,15 +163,14 @@ export async function withOutlivingChecks(
       if (cleanup) warnings.push(`group ${group.name}: ${cleanup}`);
       if (!force && losesProofsOfPair(was, group) && member.type === "resource" && member.kind === "lsb")
         refuse(`${member.name}: ${NEEDS_CHOICE}`);
-      // `proofs: any` may have spared its containers these checks.
-      const isChecked = isInForce && !(reliesOnGuard(was!) && asksForHardProofs(group));
+      const isChecked = isInForce && !hardens(was!, group);
       const steps = member.type === "command" && !isChecked ? await shellStepsIn([member.command]) : [];
       const isJudged = force || isInForce || state?.bootStarters?.length;
       const enabled = isJudged ? null : await enabledUnitFault(member, state);
       if (enabled !== null) refuse(`${member.name}: ${enabled}`);
       const old = was?.members.find((each) => workOf(each) === workOf(member));
       if (!isChecked || was?.guarded?.includes(old!.name)) {
-        const found = await unleasedWorkOf(group, member, everywhere, was?.allowed);
+        const found = await unleasedWorkOf(group, member, everywhere, allowedBefore(was, member));
         const known = isChecked && found.length > 0 ? await unleasedWorkOf(was!, old!, everywhere) : [];
         for (const work of found) {
           if (force) warnings.push(`group ${group.name}: ${work.fault}`);

@@ -6,6 +6,7 @@
 import { isAbsolute } from "node:path";
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import type { Source } from "../../configuration/yaml.ts";
+import { mustProveGuests } from "../../consensus/ledger/allowances.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { describeLaterGuest, laterGuestIn } from "../../services/agents/delegation/laterguests.ts";
 import { isProvenRun } from "../../services/agents/delegation/namedcontainers.ts";
@@ -15,14 +16,36 @@ import { isWithin } from "../../services/agents/storage/mounts.ts";
 import { OR_ANY } from "../../services/agents/unguarded.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
 import { mountOf } from "../../services/disknames.ts";
-import { writtenGroups } from "./check.ts";
+import { hardens, writtenGroups } from "./check.ts";
 import { delegationFault, hiddenWorkFault } from "./guests.ts";
-import { reliesOnGuard, stopCommandFault, type UnitStates, workOf } from "./units.ts";
+import {
+  reliesOnGuard,
+  sharedUnitFault,
+  stopCommandFault,
+  stopFaultOf,
+  type UnitStates,
+  workOf,
+} from "./units.ts";
 
-/** A member that is in force stays as it is, because `config` prints neither `proofs: any` nor `--force`. */
-function guardedIn(group: GroupSpec, was: GroupSpec | undefined): MemberSpec[] {
+/** A member that is in force stays as it is, because `config` prints no `proofs: any`. */
+function guardedIn(
+  group: GroupSpec,
+  was: GroupSpec | undefined,
+  states: readonly UnitStates[],
+): MemberSpec[] {
   const isInForce = was !== undefined && (reliesOnGuard(was) || !reliesOnGuard(group));
-  const spared = isInForce ? was.members.filter(({ name }) => !was.guarded?.includes(name)) : [];
+  const spared = (isInForce ? was.members : [])
+    .filter(({ name }) => !was!.guarded?.includes(name))
+    // Such a fault has got only a warning.
+    .filter(
+      (old) =>
+        !hardens(was!, group) ||
+        states.some(
+          (each) =>
+            stopFaultOf(was!, old, each) &&
+            (stopFaultOf(group, old, each) ?? hiddenWorkFault(each.get(workOf(old)!)!)),
+        ),
+    );
   return group.members
     .filter(({ type }) => type === "command" || type === "unit")
     .filter((member) => !spared.some((old) => workOf(old) === workOf(member)));
@@ -77,7 +100,7 @@ export function withGuardedMembers(
   verdict: ApplyVerdict,
   source: Source,
   current: ClusterDocument | null,
-  forced: readonly MemberSpec[] = [],
+  states: readonly UnitStates[] = [],
 ): ApplyVerdict {
   if (!verdict.ok) return verdict;
   const written = writtenGroups(source);
@@ -85,21 +108,30 @@ export function withGuardedMembers(
   const changes = [...verdict.changes];
   const groups = verdict.document.groups.map((group) => {
     const was = before.get(group.name);
-    const isAllowed = (member: MemberSpec) => written.get(group.name)?.saysAny || forced.includes(member);
-    if (group.members.some((member) => isAllowed(member) && was?.guarded?.includes(member.name)))
+    const { saysAny } = written.get(group.name) ?? {};
+    if (saysAny && group.members.some(({ name }) => was?.guarded?.includes(name)))
       changes.push(`~ group ${group.name} may have work outside its guard`);
-    const guarded = guardedIn(group, was).flatMap((member) => (isAllowed(member) ? [] : member.name));
+    const guarded = saysAny ? [] : guardedIn(group, was, states).map(({ name }) => name);
     return guarded.length === 0 ? group : { ...group, guarded };
   });
   return { ...verdict, changes, document: { ...verdict.document, groups } };
 }
 
 /** Why `apply` would refuse such a unit now, or null. */
-export function faultOfGuarded(group: GroupSpec, unit: string, state: UnitState): string | null {
-  if (!group.members.some((each) => workOf(each) === unit && group.guarded?.includes(each.name))) return null;
+export function faultOfGuarded(
+  groups: readonly GroupSpec[],
+  group: GroupSpec,
+  unit: string,
+  states: UnitStates,
+): string | null {
+  const member = group.members.find((each) => workOf(each) === unit && group.guarded?.includes(each.name));
+  const state = states.get(unit);
+  if (member === undefined || state === undefined) return null;
+  const shared = sharedUnitFault(groups, group, unit, states);
+  if (shared !== null) return shared;
   // A move asks for no proof. A node takes a later restart policy off by itself (G14).
   if (!reliesOnGuard(group))
-    return state.unended === undefined
+    return state.unended === undefined || !mustProveGuests(group, member.name)
       ? (stopCommandFault(group, unit, state) ?? hiddenWorkFault(state))
       : describeLaterGuest(state.unended);
   const fault = stopCommandFault(group, unit, state) ?? delegationFault(group, state);

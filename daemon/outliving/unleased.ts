@@ -2,7 +2,9 @@
  * The work of a member that needs `--force`. A revision lists what that has allowed, so `apply` and each node ask
  * the same question, and an upgrade or an edit cannot add more (G8).
  */
+
 import type { ApplyVerdict } from "../../configuration/apply.ts";
+import { allowanceOf, allowedTo, GUESTS } from "../../consensus/ledger/allowances.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
 import {
@@ -16,7 +18,7 @@ import {
 } from "../../services/agents/delegation/unleased.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
 import { startCallsOf } from "./calls.ts";
-import type { UnitStates } from "./units.ts";
+import { reliesOnGuard, type UnitStates, workOf } from "./units.ts";
 
 async function ofUnit({ proofs }: GroupSpec, unit: string, state: UnitState): Promise<Unleased[]> {
   const left = (state.leftUnits ?? []).map((name) => ({
@@ -42,26 +44,32 @@ async function ofProgram(member: MemberSpec): Promise<Unleased[]> {
   const found = [...(await calledTasks(calls)), ...untaggedLogins(calls)];
   // A resource's start is tried out.
   if (member.type === "resource") return found;
-  return [...found, ...handOvers(calls), ...supervisedWork(await shellStepsIn([member.command]))];
+  return [
+    ...found,
+    ...handOvers(calls, "that call never runs"),
+    ...supervisedWork(await shellStepsIn([member.command])),
+  ];
 }
 
-const entryOf = (member: MemberSpec, { name }: Unleased): string => `${name} for ${member.name}`;
-export const memberOfEntry = (entry: string): string => entry.slice(entry.lastIndexOf(" ") + 1);
+/** An allowance belongs to what the member runs, whatever its name. */
+export const allowedBefore = (was: GroupSpec | undefined, member: MemberSpec): string[] =>
+  was?.allowed === undefined
+    ? []
+    : was.members.flatMap((old) => (workOf(old) === workOf(member) ? allowedTo(was, old.name) : []));
 
 /** What is not `allowed` yet. `states` are those of each node. */
 export async function unleasedWorkOf(
   group: GroupSpec,
   member: MemberSpec,
   states: readonly UnitStates[],
-  allowed: readonly string[] = group.allowed ?? [],
+  allowed: readonly string[] = allowedTo(group, member.name),
 ): Promise<Unleased[]> {
   const found = await ofProgram(member);
   if (member.type === "unit")
     for (const state of states.flatMap((each) => each.get(member.unit) ?? []))
       found.push(...(await ofUnit(group, member.unit, state)));
   return found.filter(
-    (work, i) =>
-      !allowed.includes(entryOf(member, work)) && found.findIndex(({ name }) => name === work.name) === i,
+    (work, i) => !allowed.includes(work.name) && found.findIndex(({ name }) => name === work.name) === i,
   );
 }
 
@@ -71,24 +79,42 @@ export const describeUnleased = ({ fault, unless }: Unleased): string =>
 export const describeLaterUnleased = ({ fault, unless }: Unleased): string =>
   `${fault}, or apply the document with --force on this node if ${unless}`;
 
-/** Keeps what was allowed, because `config` prints no `--force`. `forced`: each node's states, or null. */
+export interface Forced {
+  /** Of each node. */
+  readonly states: readonly UnitStates[];
+  readonly withGuests?: readonly MemberSpec[];
+  /** Of a rollback. */
+  readonly restored?: ClusterDocument | undefined;
+}
+
+const byName = (document: ClusterDocument | null | undefined) =>
+  new Map(document?.groups.map((group) => [group.name, group]));
+
+/** Keeps what was allowed, because `config` prints no `--force`. */
 export async function withAllowedWork(
   verdict: ApplyVerdict,
   current: ClusterDocument | null,
-  forced: readonly UnitStates[] | null,
+  forced: Forced | null,
 ): Promise<ApplyVerdict> {
   if (!verdict.ok) return verdict;
-  const before = new Map(current?.groups.map(({ name, allowed }) => [name, allowed]));
+  const [before, restored] = [byName(current), byName(forced?.restored)];
   const [changes, groups] = [[...verdict.changes], [] as GroupSpec[]];
   for (const group of verdict.document.groups) {
-    const allowed = (before.get(group.name) ?? []).filter((entry) =>
-      group.members.some(({ name }) => name === memberOfEntry(entry)),
-    );
-    for (const member of group.members)
-      for (const work of forced === null ? [] : await unleasedWorkOf(group, member, forced, allowed)) {
-        allowed.push(entryOf(member, work));
-        changes.push(`~ group ${group.name} allows ${entryOf(member, work)} without a lease`);
+    const allowed: string[] = [];
+    for (const member of group.members) {
+      const kept = allowedBefore(before.get(group.name), member);
+      const all = new Set([...kept, ...allowedBefore(restored.get(group.name), member)]);
+      for (const { name } of forced === null ? [] : await unleasedWorkOf(group, member, forced.states))
+        all.add(name);
+      if (forced?.withGuests?.includes(member)) all.add(GUESTS);
+      // A takeover by the guard does not wait for a busy disk.
+      if (reliesOnGuard(group)) all.delete(GUESTS);
+      for (const work of all) {
+        allowed.push(allowanceOf(work, member.name));
+        if (!kept.includes(work))
+          changes.push(`~ group ${group.name} may have work outside its guard: ${allowed.at(-1)}`);
       }
+    }
     groups.push(allowed.length === 0 ? group : { ...group, allowed });
   }
   return { ...verdict, changes, document: { ...verdict.document, groups } };

@@ -39,8 +39,8 @@ export interface Reservation {
   readonly mounts?: readonly string[];
   /** A part that a trigger starts. It may be a long task, so it keeps its timeouts and nothing waits for it. */
   readonly isOnDemand?: true;
-  /** A part that may fail, so a shorter start timeout of its own must stand. */
-  readonly isTask?: true;
+  /** A task that may fail, and has a start timeout of its own for that. */
+  readonly limitsItsStart?: true;
 }
 
 /** The drop-in should survive a boot, when units start before the daemon. /run is for a read-only /etc. */
@@ -72,14 +72,13 @@ const withOwnTimes = (reservation: Reservation): Reservation => ({ ...reservatio
 /** `first` orders the unit before the daemon, so that a shutdown stops the daemon first. */
 function dropIn(
   runtimeDirectory: string,
-  { name, times, mounts = [], isTask }: Reservation,
+  { name, times, mounts = [], limitsItsStart }: Reservation,
   first: boolean,
 ): string {
   const { permit, environment } = filesOf(runtimeDirectory, name);
   const limit = (key: string, of: "start" | "stop"): string =>
     times === null ? "" : `${key}=${times[of] + LONGER_MS}ms\n`;
-  const ofJob = isTask ? limit("JobRunningTimeoutSec", "start") : "";
-  const limits = (isTask ? "" : limit("TimeoutStartSec", "start")) + limit("TimeoutStopSec", "stop");
+  const limits = (limitsItsStart ? "" : limit("TimeoutStartSec", "start")) + limit("TimeoutStopSec", "stop");
   const order = first
     ? "# A machine that shuts down lets Leasehold stop what it runs, in order.\nBefore=leaseholdd.service\n"
     : "";
@@ -96,7 +95,7 @@ If Leasehold is gone from this machine, delete it and
 [Unit]
 ConditionPathExists=${bootMarkIn(runtimeDirectory)}
 ConditionPathExists=${permit}
-${disks}${ofJob}${order}[Service]
+${disks}${order}[Service]
 Restart=no
 TimerSlackNSec=${tagOf(runtimeDirectory, name)}
 LimitLOCKS=${tagOf(runtimeDirectory, name)}:infinity
@@ -253,11 +252,17 @@ export class Reservations {
   }
 }
 
+/** systemd shows only the value in force, which may be the reservation's. */
+function hasOwnStartTimeout({ path = "", dropIns = [] }: Partial<UnitState>): boolean {
+  const text = [path, ...dropIns.filter((file) => !file.endsWith(DROP_IN))].map(readText).join("\n");
+  return /[1-9]/.test(text.match(/^\s*Timeout(Start)?Sec\s*=.*/gm)?.at(-1) ?? "");
+}
+
 const partOf = (whole: Reservation, unit: string, state: Partial<UnitState> = {}): Reservation => ({
   ...whole,
   unit,
   ...(state.isOnDemand && { isOnDemand: true, times: null }),
-  ...(isPlainTask(state) && { isTask: true }),
+  ...(isPlainTask(state) && hasOwnStartTimeout(state) && { limitsItsStart: true }),
 });
 
 /** A package starts a part right after it has made it. Until there is one, its template stands in for it. */

@@ -58,6 +58,8 @@ export interface UnitState {
   readonly stoppedAt: number;
   /** When its main process last ended, on the same clock. */
   readonly mainEndedAt: number;
+  /** Of its own file. */
+  readonly path?: string;
   /** The drop-ins that systemd has read. */
   readonly dropIns: readonly string[];
   /** The unit's files have changed since systemd loaded them. */
@@ -371,6 +373,7 @@ export function stateOf(
     startedAt: Number(value("InactiveExitTimestampMonotonic")) / 1000,
     stoppedAt: Number(value("ActiveExitTimestampMonotonic")) / 1000,
     mainEndedAt: Number(value("ExecMainExitTimestampMonotonic")) / 1000,
+    path: value("FragmentPath"),
     dropIns: listProperty(output, "DropInPaths"),
     outdated: value("NeedDaemonReload") === "yes",
     names: listProperty(output, "Names"),

@@ -1,4 +1,5 @@
 /** A member that `apply` has taken as guarded must stay so (G8). */
+
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -11,6 +12,7 @@ import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { commandsWithGuests, commandsWithUnits } from "../../daemon/machine/unguarded.ts";
 import { UnitChanges } from "../../daemon/machine/unitchanges.ts";
 import { forcedIn, withGuardedMembers } from "../../daemon/outliving/guardedmembers.ts";
+import { withAllowedWork } from "../../daemon/outliving/unleased.ts";
 import { documentOf, verdictOf, yamlWith } from "../services/resources/documents.ts";
 
 function applied(members: string, proofs: string, current: ClusterDocument | null) {
@@ -26,7 +28,7 @@ test("G8: a new member stays guarded until its group writes proofs: any, and an 
   assert.deepEqual(guarded, ["new"]);
   assert.equal(levelNeeded({ type: "configure", baseRevision: 0, document, by: "", note: "" }), 4);
   assert.deepEqual(applied("{unit: new.service, name: renamed}", "", document).guarded, ["renamed"]);
-  assert.deepEqual(applied(both, "proofs: hard", document).guarded, ["new"]);
+  assert.deepEqual(applied(both, "proofs: hard", document).guarded, ["old", "new"]);
   const allowed = applied(both, "proofs: any", document);
   assert.match(allowed.changes.join(), /web may have work outside its guard/);
   assert.equal(applied(both, "", allowed.document).guarded, undefined);
@@ -50,8 +52,18 @@ test("G8: a node is unfit once the script of such a member runs a container", as
   const yaml = yamlWith(`{command: [${folder}/app]}, {unit: plain.service}`, "proofs: hard");
   const [verdict, source] = [verdictOf(yaml), parseYaml("c.yaml", yaml)];
   assert.ok(verdict.ok);
-  const forced = withGuardedMembers(verdict, source, null, await forcedIn(verdict.document, []));
-  assert.deepEqual(forced.ok && forced.document.groups[0]!.guarded, ["plain"]);
+  const withGuests = await forcedIn(verdict.document, []);
+  const forced = await withAllowedWork(withGuardedMembers(verdict, source, null), null, {
+    states: [],
+    withGuests,
+  });
+  assert.ok(forced.ok);
+  assert.deepEqual(await commandsWithGuests(forced.document), []);
+  assert.deepEqual(
+    forced.document.groups[0]!.guarded,
+    ["service", "plain"],
+    "its other work is still judged",
+  );
 });
 
 test("G14: a node is unfit for a command that begins by starting a disabled server", async () => {

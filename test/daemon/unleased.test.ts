@@ -39,9 +39,9 @@ async function apply(
     force,
   );
   const verdict = await withAllowedWork(
-    withGuardedMembers(checked, source, current),
+    withGuardedMembers(checked, source, current, [ofPeer]),
     current,
-    force ? [ofPeer] : null,
+    force ? { states: [ofPeer] } : null,
   );
   if (!verdict.ok) throw new Error(verdict.problems[0]?.text);
   return verdict;
@@ -56,7 +56,7 @@ test("G8: a helper that an upgrade adds makes the node unfit, and --force allows
   assert.match(await unfitFor(first, upgraded), /starts keys\.service.*--force/);
   assert.match((await apply(upgraded, { current: first })).warnings.join(), /keys\.service/);
   const forced = await apply(upgraded, { current: first, force: true });
-  assert.match(forced.changes.join(), /allows keys\.service for app/);
+  assert.match(forced.changes.join(), /guard: keys\.service for app/);
   const { document } = await apply(upgraded, { current: forced.document });
   assert.equal(await unfitFor(document, upgraded), "");
   assert.deepEqual(
@@ -65,10 +65,31 @@ test("G8: a helper that an upgrade adds makes the node unfit, and --force allows
   );
   const again = statesWith({ leftUnits: ["keys.service", "worker.service"] });
   assert.match(await unfitFor(document, again), /^app: app\.service starts worker\.service/);
-  await assert.rejects(
-    apply(upgraded, { current: document, member: `{unit: ${UNIT}, name: other}` }),
-    /--force/,
+  const renamed = await apply(upgraded, { current: document, member: `{unit: ${UNIT}, name: other}` });
+  assert.equal(await unfitFor(renamed.document, upgraded), "");
+  const back = await withAllowedWork(await apply(statesWith()), first, { states: [], restored: document });
+  assert.equal(back.ok && (await unfitFor(back.document, upgraded)), "", "a rollback allows it again");
+});
+
+test("G8: hard proofs end what proofs: any has allowed, unless the unit has that work already", async () => {
+  const { document: current } = await apply(statesWith(), { proofs: "proofs: any" });
+  const guardedWith = async (more: Partial<UnitState>) =>
+    (await apply(statesWith(more), { current, proofs: "proofs: hard" })).document.groups[0]!.guarded;
+  assert.deepEqual(
+    [await guardedWith({}), await guardedWith({ furtherJobs: ["w.service"] })],
+    [["app"], undefined],
   );
+});
+
+test("G8: a node is unfit once a unit needs the task of a later member", async () => {
+  const { groups } = (await apply(statesWith(), { member: `${MEMBER}, {unit: late.service}` })).document;
+  const late = stateWith({ parts: new Map([["task.service", stateWith({ type: "oneshot" })]]) });
+  const states = new Map([...statesWith({ awaited: ["task.service"] }), ["late.service", late]]);
+  assert.match(faultOfGuarded(groups, groups[0]!, UNIT, states) ?? "", /runs only with late\.service/);
+});
+
+test("a script may ask whether systemd-run exists", () => {
+  assert.deepEqual(handOvers(["command -v systemd-run >/dev/null", "if [ -x /usr/bin/systemd-run ]"]), []);
 });
 
 test("G8: a member from before level 4 stays fit with such a helper", async () => {
@@ -84,7 +105,10 @@ test("G14: a restart of a user's unit counts in another node's text, and as a ca
 
 test("G8: a later worker makes a node unfit with hard proofs too", async () => {
   const [group] = (await apply(statesWith(), { proofs: "proofs: hard" })).document.groups;
-  assert.match(faultOfGuarded(group!, UNIT, stateWith({ furtherJobs: ["worker.service"] })) ?? "", /worker/);
+  assert.match(
+    faultOfGuarded([group!], group!, UNIT, statesWith({ furtherJobs: ["worker.service"] })) ?? "",
+    /worker/,
+  );
 });
 
 test("G8: a job's ExecStopPost= needs --force once its group has hard proofs", async () => {

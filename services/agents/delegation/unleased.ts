@@ -54,12 +54,19 @@ const HANDS_OVER = {
   at: /(^\s*|\s-c\s+|bin\/)(at\s+(-[fmMqt]|now|noon|midnight|\d)|batch\s*($|<))/,
 };
 
-export const handOvers = (calls: readonly string[]): Unleased[] =>
+const ONLY_NAMES =
+  /^\s*((if|elif|then|else|!)\s+)*(echo|printf|command +-[vV]|which|type|hash|test|\[\[?|pgrep|pidof)\s/;
+
+/** The node refuses such a call whenever it counts, also after `--force`. */
+export const handOvers = (
+  calls: readonly string[],
+  unless = "that call is no part of its start, and its work may run on two nodes",
+): Unleased[] =>
   Object.entries(HANDS_OVER).flatMap(([name, pattern]) => {
-    const call = calls.find((each) => !/^\s*(echo|printf)\s/.test(each) && pattern.test(each));
+    const call = calls.find((each) => !ONLY_NAMES.test(each) && pattern.test(each));
     if (call === undefined) return [];
     const fault = `it runs "${call.trim()}", whose work needs no lease. Run that program directly`;
-    return { name, fault, unless: "it is brief and may run on two nodes" };
+    return { name, fault, unless };
   });
 
 /** Any mention counts, because a variable or a function may supply the verb. The short names are also other words. */
@@ -71,7 +78,9 @@ const STARTS_NOTHING =
 function supervisorIn(step: string): string | undefined {
   const asked = launcherAskedBy(step);
   if (asked?.isSupervisor) return asked.name;
-  return STARTS_NOTHING.test(step) ? undefined : NAMES_SUPERVISOR.exec(step)?.[0];
+  return STARTS_NOTHING.test(step) || /\b(pgrep|pidof) /.test(step)
+    ? undefined
+    : NAMES_SUPERVISOR.exec(step)?.[0];
 }
 
 /** A supervisor that runs already starts its program outside the member's cgroup, and without its tag. */

@@ -282,4 +282,11 @@ test("a task keeps its shorter start timeout, and is named if the unit requires 
     assert.match(String((await driver.ask("start", { unit })).value), answer);
     assert.equal((await driver.ask("stop")).value, null);
   }
+  await machine.run([
+    "sh",
+    "-c",
+    "sed -i /Timeout/d /etc/systemd/system/cache.service; systemctl daemon-reload",
+  ]);
+  await driver.ask("reserve", { unit });
+  assert.match(await machine.run(["systemctl", "show", "-PTimeoutStartUSec", "cache"]), /^\d+s/);
 });

@@ -1,0 +1,18 @@
+/** The entries of a group's `allowed`: what `--force` has allowed each member (G8). Pure. */
+import type { GroupSpec } from "./spec.ts";
+
+/** Stands for all containers and virtual machines of a member. */
+export const GUESTS = "guests";
+
+const FOR = " for ";
+
+export const allowanceOf = (work: string, member: string): string => work + FOR + member;
+
+export const allowedTo = (group: Pick<GroupSpec, "allowed"> | undefined, member: string): string[] =>
+  group?.allowed?.flatMap((entry) =>
+    entry.endsWith(FOR + member) ? entry.slice(0, entry.lastIndexOf(FOR)) : [],
+  ) ?? [];
+
+/** The member may have no guest whose end is unproven. */
+export const mustProveGuests = (group: GroupSpec, member: string): boolean =>
+  group.guarded?.includes(member) === true && !allowedTo(group, member).includes(GUESTS);

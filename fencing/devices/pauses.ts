@@ -1,0 +1,40 @@
+/** sbd and a watchdog stand still with a paused machine, which counts as off and then goes on (R8). */
+import { execFile } from "node:child_process";
+import { basename } from "node:path";
+import type { ClusterDocument } from "../../consensus/ledger/types.ts";
+
+const ASK_MS = 5000;
+const NO_VIRTUALIZATION = 1;
+
+/** The nodes that one of their proofs trusts to reset themselves. Pure. */
+function selfResettingIn({ nodes, devices = [] }: ClusterDocument): string[] {
+  const isSbd = (name: string): boolean =>
+    devices.some(
+      (each) => each.name === name && each.type !== "lab" && basename(each.agent ?? "") === "fence_sbd",
+    );
+  return nodes
+    .filter(({ role }) => role !== "witness")
+    .filter(
+      ({ watchdog, power = [] }) =>
+        watchdog !== undefined || power.some((level) => level.every(({ device }) => isSbd(device))),
+    )
+    .map(({ name }) => name);
+}
+
+/** Null if `next` gives no further node such a proof. Pure. */
+export function describePausable(next: ClusterDocument, current: ClusterDocument | null): string | null {
+  const before = current === null ? [] : selfResettingIn(current);
+  const added = selfResettingIn(next).filter((node) => !before.includes(node));
+  if (added.length === 0) return null;
+  return (
+    `sbd and watchdogs cannot reset a virtual machine that is paused, so a pause of ${added.join(" or ")} could ` +
+    "leave a disk mounted twice; give a virtual machine its hypervisor as the device instead"
+  );
+}
+
+export const isPhysicalMachine = (): Promise<boolean> =>
+  new Promise((resolve) => {
+    execFile("systemd-detect-virt", ["--quiet"], { timeout: ASK_MS }, (error) =>
+      resolve(error?.code === NO_VIRTUALIZATION),
+    );
+  });

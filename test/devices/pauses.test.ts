@@ -1,0 +1,29 @@
+/** A proof that a pause of the machine makes false (R8). */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { createLedger } from "../../consensus/ledger/apply.ts";
+import { forcibleIn } from "../../daemon/operations/forcible.ts";
+import { documentOf, yamlWith } from "../services/resources/documents.ts";
+
+const PLAIN = yamlWith("{address: 10.0.0.9/24}");
+const SBD =
+  "fencing: {devices: [{name: d, type: agent, agent: fence_sbd, options: {devices: /dev/x}, settle: 10s}]}";
+
+for (const [proof, field, more] of [
+  ["watchdog", "watchdog: true", ""],
+  ["sbd outlet", "power: [{device: d, outlet: alpha}]", SBD],
+])
+  test(`R8: a new ${proof} needs --force on a virtual machine, and gets a warning elsewhere`, async () => {
+    const next = documentOf(PLAIN.replace("alpha,", `alpha, ${field},`) + more);
+    const said = (isPhysical: boolean, document = documentOf(PLAIN)) =>
+      forcibleIn(
+        { ...createLedger(), document },
+        next,
+        async () => new Map(),
+        async () => isPhysical,
+      );
+    assert.match((await said(false)).refusals.join(), /a pause of alpha.*--force/);
+    assert.deepEqual((await said(true)).refusals, []);
+    assert.match((await said(true)).warnings.join(), /a pause of alpha/);
+    assert.deepEqual(await said(false, next), { refusals: [], warnings: [] });
+  });
