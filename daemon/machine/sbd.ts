@@ -10,6 +10,8 @@ import { hasSystemd, systemctl } from "../../services/agents/systemctl.ts";
 import { unitState } from "../../services/agents/unit.ts";
 
 const ASK_MS = 5000;
+/** Starting a process holds the engine up, so not each look reads the headers. */
+const HEADER_MS = 30_000;
 const SYSTEM_PATH = "/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin";
 /** sbd's default for -I, which the agent's own check of `settle` allows for. */
 const READ_SECONDS = 3;
@@ -64,11 +66,36 @@ export function optionFault(steps: readonly string[], dump: string, settle: Mill
   return null;
 }
 
+/**
+ * `sbd create` writes new times and slots, and an sbd that runs keeps the old. `begunWith` gets each disk's UUID from
+ * its first reader, because sbd restarts those.
+ */
+export async function headerFault(
+  titles: readonly string[],
+  begunWith: Map<string, string>,
+  dump = (disk: string) => askSbd(disk, "dump"),
+): Promise<string | null> {
+  for (const [, disk = "", uuid = ""] of titles
+    .join("\n")
+    .matchAll(/watcher: (.+) - slot: \d+ - uuid: ([\da-f-]+)/g))
+    if (!begunWith.has(disk)) begunWith.set(disk, uuid);
+  for (const [disk, uuid] of begunWith) {
+    // A disk without an answer takes no message either. A title may be cut short.
+    const [, now = uuid] = /^UUID\s*:\s*(\S+)/m.exec(await dump(disk).catch(() => "")) ?? [];
+    if (!now.startsWith(uuid))
+      return `${disk} has got a new header since sbd began, so its reset may come late; restart sbd`;
+  }
+  return null;
+}
+
 export function thisSbd(): Sbd {
   let pids: readonly string[] = [];
   let disksOfSbd: readonly string[] = [];
   /** Read once for a process, because an edit has no effect on an sbd that runs. */
-  let start: { pid: string | undefined; steps: string[]; dump: string } | undefined;
+  let start:
+    | { pid: string | undefined; steps: string[]; dump: string; uuids: Map<string, string> }
+    | undefined;
+  let headersRead = { at: Number.NEGATIVE_INFINITY, settle: 0 };
   const slotOf = slotReader();
   const unit = async (): Promise<string | undefined> =>
     hasSystemd() ? /\/([^/\n]+\.service)$/m.exec(await procFile(pids[0], "cgroup"))?.[1] : undefined;
@@ -87,9 +114,23 @@ export function thisSbd(): Sbd {
     async sbdOptionFault(settle) {
       if (start === undefined || start.pid !== pids[0]) {
         const name = await unit();
-        start = { pid: pids[0], steps: name === undefined ? [] : await startStepsOf(name), dump: "" };
+        start = {
+          pid: pids[0],
+          steps: name === undefined ? [] : await startStepsOf(name),
+          dump: "",
+          uuids: new Map(),
+        };
+        headersRead.at = Number.NEGATIVE_INFINITY;
       }
       for (const disk of disksOfSbd) start.dump ||= await askSbd(disk, "dump").catch(() => "");
+      if (settle !== headersRead.settle || performance.now() - headersRead.at >= HEADER_MS) {
+        const fault = await headerFault(
+          await Promise.all(pids.map((pid) => procFile(pid, "cmdline"))),
+          start.uuids,
+        );
+        if (fault !== null) return fault;
+        headersRead = { at: performance.now(), settle };
+      }
       return optionFault(start.steps, start.dump, settle);
     },
     async isSbdDue() {

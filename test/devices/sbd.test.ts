@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
-import { isSbd, optionFault, readsSlots, slotReader } from "../../daemon/machine/sbd.ts";
+import { headerFault, isSbd, optionFault, readsSlots, slotReader } from "../../daemon/machine/sbd.ts";
 import { stepsOf } from "../../services/agents/delegation/texts.ts";
 import { until } from "../lab/shell.ts";
 import { LONG_MS } from "./fixture.ts";
@@ -60,4 +60,17 @@ test("R8: a node knows by name which slot its sbd reads", async (t) => {
   const slotOf = slotReader(async () => "0\talpha\tclear\t\n1\talpha.example.org\tclear\t\n");
   await until("its slot", LONG_MS, 5, async () => (await slotOf(`${reader.pid}`)) ?? null);
   assert.equal(await slotOf(`${reader.pid}`), "alpha.example.org");
+});
+
+test("R8: an sbd that is older than its disk's header gives no proof, also after its reader's restart", async () => {
+  const begunWith = new Map<string, string>();
+  const faultWith = (ofReader: string, ofDisk: string) =>
+    headerFault(
+      [`sbd: watcher: /dev/x - slot: 1 - uuid: ${ofReader}\0`],
+      begunWith,
+      async () => `UUID   : ${ofDisk}\n${DUMP}`,
+    );
+  assert.equal(await faultWith("a7f6", "a7f6-1b5c"), null);
+  for (const ofReader of ["a7f6", "0c3d"])
+    assert.match((await faultWith(ofReader, "0c3d-77e1")) ?? "", /restart sbd/);
 });
