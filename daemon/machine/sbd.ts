@@ -1,17 +1,18 @@
 /** Whether this machine's sbd would reset it in time, so that a message on its disks proves that it is off (R8). */
 
 import { execFile } from "node:child_process";
-import { readdir, readFile, readlink, realpath } from "node:fs/promises";
+import { readdir, readFile, readlink, realpath, writeFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import type { Millis } from "../../consensus/core/types.ts";
 import { headOf, shellStepsIn, stepsOf, textWithin } from "../../services/agents/delegation/texts.ts";
+import { processOf } from "../../services/agents/resources/strays.ts";
 import { hasSystemd, systemctl } from "../../services/agents/systemctl.ts";
 import { unitState } from "../../services/agents/unit.ts";
 
 const ASK_MS = 5000;
-/** Starting a process holds the engine up, so not each look reads the headers. */
-const HEADER_MS = 30_000;
+/** Not in the runtime folder, because sbd outlasts that. */
+const FIRST_HEADER = "/run/leasehold-sbd";
 const SYSTEM_PATH = "/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin";
 /** sbd's default for -I, which the agent's own check of `settle` allows for. */
 const READ_SECONDS = 3;
@@ -48,57 +49,73 @@ export function readsSlots(
 const WATCH = /sbd.* watch\b/i;
 const OPTION = /(?:^|[\s=])-[czDPRWv]*(?:([ZT])|I *(\S+))/g;
 
-/** `steps` start sbd or set its variables, and `dump` is the header of its disk. Pure. */
-export function optionFault(steps: readonly string[], dump: string, settle: Millis): string | null {
+/**
+ * `steps` start sbd or set its variables, and `dump` is the header with which it began. `armed` is the watchdog's
+ * timeout in seconds, if the kernel shows it. Pure.
+ */
+export function optionFault(
+  steps: readonly string[],
+  dump: string,
+  settle: Millis,
+  armed = 0,
+): string | null {
   const timeOf = (name: string) => Number(new RegExp(`\\(${name}\\)\\s*:\\s*(\\d+)`).exec(dump)?.[1]);
   if (!steps.some((step) => WATCH.test(step)))
     return "no unit shows the options of this sbd, so its reset may come late; put sbd watch into an ExecStart=";
+  const afterRead = timeOf("loop") + Math.max(timeOf("watchdog"), armed) + 1;
   const relevant = steps.filter((step) => WATCH.test(step) || /^\s*(export +)?\w+=/.test(step));
   for (const [, flag, read] of relevant.join("\n").matchAll(OPTION)) {
     if (flag !== undefined)
       return `sbd runs with -${flag}, so its reset may come late or never; restart it without that`;
     if (Number(read) <= READ_SECONDS) continue;
-    const reset = Number(read) + timeOf("loop") + timeOf("watchdog") + 1;
+    const reset = Number(read) + afterRead;
     if (Number.isNaN(reset)) return `sbd runs with -I ${read}; write a number there, and restart it`;
     if (reset * 1000 > settle)
       return `sbd runs with -I ${read}, and can outlive its disk by ${reset}s; set settle to at least that`;
   }
-  return null;
+  const reset = READ_SECONDS + afterRead;
+  return reset * 1000 > settle
+    ? `the sbd that runs can outlive its disk by ${reset}s; ` +
+        "set settle to at least that, or restart sbd if its disk has new times"
+    : null;
 }
 
-/**
- * `sbd create` writes new times and slots, and an sbd that runs keeps the old. `begunWith` gets each disk's UUID from
- * its first reader, because sbd restarts those.
- */
-export async function headerFault(
-  titles: readonly string[],
-  begunWith: Map<string, string>,
-  dump = (disk: string) => askSbd(disk, "dump"),
-): Promise<string | null> {
-  for (const [, disk = "", uuid = ""] of titles
-    .join("\n")
-    .matchAll(/watcher: (.+) - slot: \d+ - uuid: ([\da-f-]+)/g))
-    if (!begunWith.has(disk)) begunWith.set(disk, uuid);
-  for (const [disk, uuid] of begunWith) {
-    // A disk without an answer takes no message either. A title may be cut short.
-    const [, now = uuid] = /^UUID\s*:\s*(\S+)/m.exec(await dump(disk).catch(() => "")) ?? [];
-    if (!now.startsWith(uuid))
-      return `${disk} has got a new header since sbd began, so its reset may come late; restart sbd`;
-  }
-  return null;
+/** An sbd keeps its times after another `sbd create`, so the next daemon needs the header that this one has seen. */
+export async function firstHeaderOf(
+  run: string,
+  dump: () => Promise<string>,
+  file = FIRST_HEADER,
+): Promise<string> {
+  const kept = await readFile(file, "utf8").catch(() => "");
+  if (kept.startsWith(`${run}\n`)) return kept;
+  const header = await dump();
+  // With a full /run, this daemon still knows it.
+  if (header !== "") await writeFile(file, `${run}\n${header}`).catch(() => {});
+  return header;
+}
+
+/** sbd restarts its readers, and commands such as `sbd list` come and go. */
+async function mainAmong(pids: readonly string[]): Promise<string | undefined> {
+  for (const pid of pids) if ((await procFile(pid, "cmdline")).startsWith("sbd: inquisitor")) return pid;
+  return pids[0];
+}
+
+async function armedSecondsOf(pid = ""): Promise<number> {
+  const [, number] = /^\/dev\/watchdog(\d*)$/m.exec((await openFilesOf(pid)).join("\n")) ?? [];
+  if (number === undefined) return 0;
+  return Number(await readFile(`/sys/class/watchdog/watchdog${number || 0}/timeout`, "utf8").catch(() => 0));
 }
 
 export function thisSbd(): Sbd {
   let pids: readonly string[] = [];
   let disksOfSbd: readonly string[] = [];
   /** Read once for a process, because an edit has no effect on an sbd that runs. */
-  let start:
-    | { pid: string | undefined; steps: string[]; dump: string; uuids: Map<string, string> }
-    | undefined;
-  let headersRead = { at: Number.NEGATIVE_INFINITY, settle: 0 };
+  let start: { pid: string | undefined; steps: string[]; dump: string } | undefined;
   const slotOf = slotReader();
   const unit = async (): Promise<string | undefined> =>
-    hasSystemd() ? /\/([^/\n]+\.service)$/m.exec(await procFile(pids[0], "cgroup"))?.[1] : undefined;
+    hasSystemd()
+      ? /\/([^/\n]+\.service)$/m.exec(await procFile(await mainAmong(pids), "cgroup"))?.[1]
+      : undefined;
   return {
     async runsSbd(disks, slots) {
       disksOfSbd = await Promise.all(disks.map((disk) => realpath(disk).catch(() => disk)));
@@ -112,26 +129,15 @@ export function thisSbd(): Sbd {
       return watches();
     },
     async sbdOptionFault(settle) {
-      if (start === undefined || start.pid !== pids[0]) {
+      const pid = await mainAmong(pids);
+      if (start === undefined || start.pid !== pid) {
         const name = await unit();
-        start = {
-          pid: pids[0],
-          steps: name === undefined ? [] : await startStepsOf(name),
-          dump: "",
-          uuids: new Map(),
-        };
-        headersRead.at = Number.NEGATIVE_INFINITY;
+        start = { pid, steps: name === undefined ? [] : await startStepsOf(name), dump: "" };
       }
-      for (const disk of disksOfSbd) start.dump ||= await askSbd(disk, "dump").catch(() => "");
-      if (settle !== headersRead.settle || performance.now() - headersRead.at >= HEADER_MS) {
-        const fault = await headerFault(
-          await Promise.all(pids.map((pid) => procFile(pid, "cmdline"))),
-          start.uuids,
-        );
-        if (fault !== null) return fault;
-        headersRead = { at: performance.now(), settle };
-      }
-      return optionFault(start.steps, start.dump, settle);
+      const run = `${pid} ${processOf(Number(pid))?.startedAt}`;
+      for (const disk of disksOfSbd)
+        start.dump ||= await firstHeaderOf(run, () => askSbd(disk, "dump").catch(() => ""));
+      return optionFault(start.steps, start.dump, settle, await armedSecondsOf(pid));
     },
     async isSbdDue() {
       const name = await unit();

@@ -5,7 +5,7 @@ import { allowedTo, GUESTS } from "../../consensus/ledger/allowances.ts";
 import { weakenedBy } from "../../consensus/ledger/outlets.ts";
 import { groupSpecOf } from "../../consensus/ledger/query.ts";
 import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
-import { describePausable, isPhysicalMachine } from "../../fencing/devices/pauses.ts";
+import { describePausable, isPhysicalMachine, UNLESS_NEVER_PAUSED } from "../../fencing/devices/pauses.ts";
 import { describeSuppliesApart, withSuppliesApart } from "../../fencing/devices/supplies.ts";
 import { allowedBefore } from "../outliving/unleased.ts";
 import type { AskUnits } from "./peerunits.ts";
@@ -43,7 +43,7 @@ export async function forcibleIn(
       ...unprobed.map((text) => `${text}, and add --force`),
       ...weakened.map((text) => `${text}, which needs --force`),
       ...apart.map((text) => `${text}. If each alone cuts all its power, add --force`),
-      ...(mayPause ? [`${pausable}. If nothing ever pauses it, add --force`] : []),
+      ...(mayPause ? [`${pausable}. ${UNLESS_NEVER_PAUSED}`] : []),
     ],
     warnings: [...unprobed, ...weakened, ...apart, ...pausable],
   };

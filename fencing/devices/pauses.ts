@@ -32,6 +32,8 @@ export function describePausable(next: ClusterDocument, current: ClusterDocument
   );
 }
 
+export const UNLESS_NEVER_PAUSED = "If nothing ever pauses it, add --force";
+
 export const isPhysicalMachine = (): Promise<boolean> =>
   new Promise((resolve) => {
     execFile("systemd-detect-virt", ["--quiet"], { timeout: ASK_MS }, (error) =>

@@ -530,12 +530,17 @@ test("G14: a new unit that hands work to a user's systemd or to at needs --force
     "su - app -c systemd-run --user worker",
     "systemctl --user restart worker",
     "at -f /x 03:00",
+    "sh -c if true; then at -f /x now + 1 minute; fi",
+    "sh -c echo x | sudo -u app at teatime",
+    "sh -c TZ=UTC at $WHEN",
   ])
     assert.match(await saidOf(call), /^refused: .*needs no lease.*--force/, call);
   for (const call of [
     "systemd-run --scope worker",
     "systemctl --user try-restart worker",
     "worker --mode batch",
+    "sh -c exec worker --mode batch",
+    "sh -c note started at 10",
   ])
     assert.equal(await saidOf(call), "", call);
 });

@@ -1,9 +1,12 @@
 /** A node judges its own sbd. */
+
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { test } from "node:test";
-import { headerFault, isSbd, optionFault, readsSlots, slotReader } from "../../daemon/machine/sbd.ts";
+import { firstHeaderOf, isSbd, optionFault, readsSlots, slotReader } from "../../daemon/machine/sbd.ts";
 import { stepsOf } from "../../services/agents/delegation/texts.ts";
 import { until } from "../lab/shell.ts";
 import { LONG_MS } from "./fixture.ts";
@@ -62,15 +65,18 @@ test("R8: a node knows by name which slot its sbd reads", async (t) => {
   assert.equal(await slotOf(`${reader.pid}`), "alpha.example.org");
 });
 
-test("R8: an sbd that is older than its disk's header gives no proof, also after its reader's restart", async () => {
-  const begunWith = new Map<string, string>();
-  const faultWith = (ofReader: string, ofDisk: string) =>
-    headerFault(
-      [`sbd: watcher: /dev/x - slot: 1 - uuid: ${ofReader}\0`],
-      begunWith,
-      async () => `UUID   : ${ofDisk}\n${DUMP}`,
-    );
-  assert.equal(await faultWith("a7f6", "a7f6-1b5c"), null);
-  for (const ofReader of ["a7f6", "0c3d"])
-    assert.match((await faultWith(ofReader, "0c3d-77e1")) ?? "", /restart sbd/);
+test("R8: settle must cover the times with which sbd began, also for the next daemon", async (t) => {
+  const folder = mkdtempSync(`${tmpdir()}/leasehold-sbd-`);
+  t.after(() => rmSync(folder, { recursive: true }));
+  const faultWith = async (run: string, onDisk: string, armed = 0) =>
+    optionFault(
+      ["sbd watch"],
+      await firstHeaderOf(run, async () => onDisk, `${folder}/first`),
+      10_000,
+      armed,
+    ) ?? "";
+  for (const onDisk of [DUMP.replace(": 5", ": 60"), DUMP])
+    assert.match(await faultWith("1", onDisk), /by 65s/);
+  assert.equal(await faultWith("2", DUMP), "");
+  assert.match(await faultWith("2", DUMP, 30), /by 35s/);
 });

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer as createHttps } from "node:https";
 import { type AddressInfo, createServer, type Server } from "node:net";
 import { join } from "node:path";
@@ -501,8 +501,12 @@ test("R8: fence_sbd: settle must cover the disks' msgwait, and most disks must h
   assert.match(await read("10", "off", "off", "off"), /settle is 10 ms.*msgwait.* is 1s/);
   assert.equal(await read("1s", "clear", "clear", "off"), "on");
   assert.equal(await read("1s", "off", "off", "clear"), "off");
+  rmSync(disks[2]!);
+  assert.equal(await read("1s", "off", "off", ""), "off", "one of three may be lost");
   writeFileSync(header, "Timeout (watchdog) : 90\nTimeout (loop)     : 1\nTimeout (msgwait)  : 10\n");
   assert.match(await read("10s", "off", "off", "off"), /can run on for 95s/);
+  rmSync(disks[1]!);
+  assert.match(await read("1s", "off", "", ""), /does not exist/);
 });
 
 /** A device on telnet. After the login, `answerTo` answers each line, and Ctrl-C. */

@@ -15,7 +15,7 @@ export const TIMING =
 
 /** `leasehold init`: keys for every node of the document and for the client `admin`. */
 export async function makeSecrets(document: string, folder: string): Promise<void> {
-  await run([...LEASEHOLD, "init", "--cluster", document, "--out", folder], LONG);
+  await run([...LEASEHOLD, "init", "--force", "--cluster", document, "--out", folder], LONG);
 }
 
 /** From /disk/node.yaml; what it says goes to /disk/log. */

@@ -310,7 +310,16 @@ def sbd(agent):
         # sbd keeps a machine running while it reads a majority of the disks.
         return "off" if 2 * sum(state in ("off", "reset") for state in states) > len(disks) else "on"
 
-    agent.get_power_status = status
+    def check(options, disk, check_one=agent.check_sbd_device):
+        """The agent gives up at the first broken disk, though a majority is enough."""
+        result = check_one(options, disk)
+        if result == agent.DEVICE_INIT:
+            return result
+        disks = agent.parse_sbd_devices(options)
+        sound = sum(each != disk and check_one(options, each) == agent.DEVICE_INIT for each in disks)
+        return agent.DEVICE_INIT if 2 * sound > len(disks) else result
+
+    agent.get_power_status, agent.check_sbd_device = status, check
 
 
 def vmware(agent):

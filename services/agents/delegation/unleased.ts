@@ -47,11 +47,18 @@ export function untaggedLogins(calls: readonly string[], caller?: UnitState): Un
   return isRealTime && logsIn ? [{ name: "a login", fault, unless: "that session leaves no process" }] : [];
 }
 
+const KEYWORD = String.raw`(if|then|elif|else|do|while|until|[!{]|\w+=\S*)`;
+/** With its options, and the values of those. */
+const WRAPPER = String.raw`(\S*/)?(sudo|runuser|setpriv|env|nice|timeout|nohup|exec)(\s+(-u\s+[a-z]\S*|[-\d]\S*))*`;
+/** What precedes a word that is run, for names that are also plain English. */
+const AS_PROGRAM = String.raw`(^\s*((${KEYWORD}|${WRAPPER})\s+)*|\s-\w*c\s+|bin/|\x60)`;
+const AT_ARGUMENT = String.raw`(-[fmqtuvb]|[\d$<+]|now|noon|midnight|teatime|tomorrow|next|\w+day|\w{3} \d)`;
+
 /** What these start is no unit that a node could reserve, and may begin at any later time. */
 const HANDS_OVER = {
   "systemd-run": /(^|[\s/])systemd-run\s(?!.*--(scope|help|version))/,
   "systemctl --user": /(^|[\s/])systemctl\s(?=.*--user)(.*\s)?(start|(reload-or-)?restart|enable)\s/,
-  at: /(^\s*|\s-c\s+|bin\/)(at\s+(-[fmMqt]|now|noon|midnight|\d)|batch\s*($|<))/,
+  at: new RegExp(String.raw`${AS_PROGRAM}(at\s+${AT_ARGUMENT}|batch\s*($|\d?[<>]))`, "i"),
 };
 
 const ONLY_NAMES =
