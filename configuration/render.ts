@@ -1,5 +1,6 @@
 /** Renders a document as YAML. The output is deterministic, and reading it gives the same document. */
 
+import { allowsAnything } from "../consensus/ledger/allowances.ts";
 import { suggestsHardProofs } from "../consensus/ledger/fencepolicy.ts";
 import type {
   Arbitration,
@@ -108,7 +109,7 @@ function groupLines(group: GroupSpec): string[] {
   if (needs !== undefined) lines.push(`    needs: [${needs.map(formatCidr).map(scalar).join(", ")}]`);
   if (prefers.length > 0) lines.push(`    prefers: ${preferences(prefers)}`);
   if (proofs !== undefined) lines.push(`    proofs: ${proofs}`);
-  else if (members.some(suggestsHardProofs)) lines.push("    proofs: any");
+  else if (members.some(suggestsHardProofs) || allowsAnything(group)) lines.push("    proofs: any");
   if (replicaOf !== undefined) lines.push(`    replicaOf: ${scalar(replicaOf)}`);
   if (failback === null) lines.push("    failback: never");
   else if (failback.after === 0) lines.push("    failback: immediate");

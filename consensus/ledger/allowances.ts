@@ -1,8 +1,10 @@
-/** The entries of a group's `allowed`: what `--force` has allowed each member (G8). Pure. */
+/** The entries of a group's `allowed`: what an operator has allowed each member (G8). Pure. */
 import type { GroupSpec } from "./spec.ts";
 
 /** Stands for all containers and virtual machines of a member. */
 export const GUESTS = "guests";
+/** The group has written `proofs: any`. */
+export const ANYTHING = "anything";
 
 const FOR = " for ";
 
@@ -16,3 +18,6 @@ export const allowedTo = (group: Pick<GroupSpec, "allowed"> | undefined, member:
 /** The member may have no guest whose end is unproven. */
 export const mustProveGuests = (group: GroupSpec, member: string): boolean =>
   group.guarded?.includes(member) === true && !allowedTo(group, member).includes(GUESTS);
+
+export const allowsAnything = ({ allowed = [] }: GroupSpec): boolean =>
+  allowed.some((entry) => entry.startsWith(ANYTHING + FOR));

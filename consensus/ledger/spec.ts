@@ -168,7 +168,7 @@ export interface GroupSpec {
   readonly proofs?: "hard";
   /** The members that `apply` has taken because all their work provably ends. They must stay so (G8). */
   readonly guarded?: readonly string[];
-  /** The work without a lease that `--force` has allowed, each as "WORK for MEMBER" (G8). */
+  /** The work without a lease that `--force` or `proofs: any` has allowed, each as "WORK for MEMBER" (G8). */
   readonly allowed?: readonly string[];
   /** Subnets that its node must have working, besides those of its addresses. */
   readonly needs?: readonly Cidr[];

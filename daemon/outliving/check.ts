@@ -1,5 +1,6 @@
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import { fieldName, inOrder, type Problem, type Source } from "../../configuration/yaml.ts";
+import { ANYTHING, allowedTo } from "../../consensus/ledger/allowances.ts";
 import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { bootDoubtOf } from "../../services/agents/delegation/bootguests.ts";
@@ -106,7 +107,7 @@ export async function withOutlivingChecks(
   const anywhere = (fault: Fault, group: GroupSpec, member: MemberSpec): string | null =>
     fault(group, member, states) ?? faultElsewhere(fault, group, member, peers);
   const written = writtenGroups(source);
-  const before = new Map(current?.groups.map((group) => [group.name, group]));
+  const before = judgedGroupsOf(current, source);
   const problems: Problem[] = [];
   const warnings = [...verdict.warnings];
   for (const group of groups) {
@@ -211,7 +212,22 @@ export async function withOutlivingChecks(
   return problems.length > 0 ? { ok: false, problems: inOrder(problems) } : { ...verdict, warnings };
 }
 
-/** The document does not keep whether `proofs: any` was written. */
+/** The groups in force. A member that loses its `proofs: any` has never been judged, so it counts as new. */
+export function judgedGroupsOf(current: ClusterDocument | null, source: Source): Map<string, GroupSpec> {
+  const written = writtenGroups(source);
+  return new Map(
+    current?.groups.map((group) => {
+      const isJudged = ({ name }: MemberSpec) =>
+        written.get(group.name)?.saysAny || !allowedTo(group, name).includes(ANYTHING);
+      return [
+        group.name,
+        group.members.every(isJudged) ? group : { ...group, members: group.members.filter(isJudged) },
+      ];
+    }),
+  );
+}
+
+/** Reading a file drops its `proofs: any`, which is the default. */
 export function writtenGroups({ value }: Source): Map<unknown, { at: number; saysAny: boolean }> {
   const groups = value instanceof Map ? value.get("groups") : null;
   return new Map(

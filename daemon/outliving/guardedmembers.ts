@@ -6,7 +6,7 @@
 import { isAbsolute } from "node:path";
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import type { Source } from "../../configuration/yaml.ts";
-import { mustProveGuests } from "../../consensus/ledger/allowances.ts";
+import { ANYTHING, allowanceOf, mustProveGuests } from "../../consensus/ledger/allowances.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { describeLaterGuest, laterGuestIn } from "../../services/agents/delegation/laterguests.ts";
 import { isProvenRun } from "../../services/agents/delegation/namedcontainers.ts";
@@ -16,7 +16,7 @@ import { isWithin } from "../../services/agents/storage/mounts.ts";
 import { OR_ANY } from "../../services/agents/unguarded.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
 import { mountOf } from "../../services/disknames.ts";
-import { hardens, writtenGroups } from "./check.ts";
+import { hardens, judgedGroupsOf, writtenGroups } from "./check.ts";
 import { delegationFault, hiddenWorkFault } from "./guests.ts";
 import {
   reliesOnGuard,
@@ -27,7 +27,7 @@ import {
   workOf,
 } from "./units.ts";
 
-/** A member that is in force stays as it is, because `config` prints no `proofs: any`. */
+/** An older member stays as it is, because its revision does not say whether it had `proofs: any`. */
 function guardedIn(
   group: GroupSpec,
   was: GroupSpec | undefined,
@@ -104,17 +104,17 @@ export function withGuardedMembers(
 ): ApplyVerdict {
   if (!verdict.ok) return verdict;
   const written = writtenGroups(source);
-  const before = new Map(current?.groups.map((group) => [group.name, group]));
-  const changes = [...verdict.changes];
+  const before = judgedGroupsOf(current, source);
   const groups = verdict.document.groups.map((group) => {
     const was = before.get(group.name);
     const { saysAny } = written.get(group.name) ?? {};
-    if (saysAny && group.members.some(({ name }) => was?.guarded?.includes(name)))
-      changes.push(`~ group ${group.name} may have work outside its guard`);
-    const guarded = saysAny ? [] : guardedIn(group, was, states).map(({ name }) => name);
-    return guarded.length === 0 ? group : { ...group, guarded };
+    const names = guardedIn(group, saysAny ? undefined : was, states).map(({ name }) => name);
+    if (names.length === 0) return group;
+    return saysAny
+      ? { ...group, allowed: names.map((name) => allowanceOf(ANYTHING, name)) }
+      : { ...group, guarded: names };
   });
-  return { ...verdict, changes, document: { ...verdict.document, groups } };
+  return { ...verdict, document: { ...verdict.document, groups } };
 }
 
 /** Why `apply` would refuse such a unit now, or null. */

@@ -4,7 +4,13 @@
  */
 
 import type { ApplyVerdict } from "../../configuration/apply.ts";
-import { allowanceOf, allowedTo, GUESTS } from "../../consensus/ledger/allowances.ts";
+import {
+  ANYTHING,
+  allowanceOf,
+  allowedTo,
+  allowsAnything,
+  GUESTS,
+} from "../../consensus/ledger/allowances.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
 import {
@@ -100,13 +106,19 @@ export async function withAllowedWork(
   const [before, restored] = [byName(current), byName(forced?.restored)];
   const [changes, groups] = [[...verdict.changes], [] as GroupSpec[]];
   for (const group of verdict.document.groups) {
-    const allowed: string[] = [];
+    const [was, allowed] = [before.get(group.name), [...(group.allowed ?? [])]];
+    if (was !== undefined && allowsAnything(was) !== allowsAnything(group))
+      changes.push(
+        `~ group ${group.name} may ${allowsAnything(was) ? "no longer " : ""}have work outside its guard`,
+      );
     for (const member of group.members) {
-      const kept = allowedBefore(before.get(group.name), member);
+      const kept = allowedBefore(was, member);
       const all = new Set([...kept, ...allowedBefore(restored.get(group.name), member)]);
       for (const { name } of forced === null ? [] : await unleasedWorkOf(group, member, forced.states))
         all.add(name);
       if (forced?.withGuests?.includes(member)) all.add(GUESTS);
+      // Only the file itself gives that.
+      all.delete(ANYTHING);
       // A takeover by the guard does not wait for a busy disk.
       if (reliesOnGuard(group)) all.delete(GUESTS);
       for (const work of all) {

@@ -1,6 +1,5 @@
 /** sbd and a watchdog stand still with a paused machine, which counts as off and then goes on (R8). */
 import { execFile } from "node:child_process";
-import { basename } from "node:path";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 
 const ASK_MS = 5000;
@@ -8,10 +7,9 @@ const NO_VIRTUALIZATION = 1;
 
 /** The nodes that one of their proofs trusts to reset themselves. Pure. */
 function selfResettingIn({ nodes, devices = [] }: ClusterDocument): string[] {
+  // By its option, because the agent may be a link or a copy. The stock agents that share it are refused.
   const isSbd = (name: string): boolean =>
-    devices.some(
-      (each) => each.name === name && each.type !== "lab" && basename(each.agent ?? "") === "fence_sbd",
-    );
+    devices.some((each) => each.name === name && each.type !== "lab" && each.options?.devices !== undefined);
   return nodes
     .filter(({ role }) => role !== "witness")
     .filter(

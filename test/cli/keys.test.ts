@@ -106,3 +106,11 @@ test("create does not choose between a power device and none", () => {
   const { err, code } = run(["create", "shop", "--power", "type=ipmi", "--no-power"]);
   assert.deepEqual([code, err], [2, "leasehold: give either --power or --no-power\n"]);
 });
+
+test("R8: init asks for --force for a watchdog, unless the machine is known to be physical", () => {
+  const nodes = [1, 2, 3].map((i) => `{name: n${i}, addresses: [10.0.0.${i}], watchdog: true}`);
+  writeFileSync(join(folder, "dogs.yaml"), `cluster: shop\nnodes: [${nodes}]\n`);
+  const argv = ["init", "--cluster", "dogs.yaml", "--out", "dogs"];
+  assert.match(run(argv, { PATH: folder }).err, /a pause of n1.*add --force/);
+  assert.equal(run([...argv, "--force"]).code, 0);
+});

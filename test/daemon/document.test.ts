@@ -160,12 +160,17 @@ test("a dry run returns the revision that it compared with, even if another arri
   assert.deepEqual([revision, ledger.revision], [1, 2]);
 });
 
-test("a rollback to a member that proofs: any has allowed asks for --force, and takes it", async () => {
+test("a rollback to a proofs: any from before level 4 asks for --force, and takes it", async () => {
   const { commit, ask, applying } = cluster();
-  commit([{ type: "raise-level", to: 4, by: "root" }]);
   const member = "  - {name: box, proofs: any, members: [{name: db, command: [sh, -c, docker run db]}]}\n";
-  for (const yaml of [CLUSTER.replace("groups:\n", `groups:\n${member}`), CLUSTER])
-    assert.deepEqual((await ask(yaml, false)).problems, []);
+  const addAndRemove = async () => {
+    for (const yaml of [CLUSTER.replace("groups:\n", `groups:\n${member}`), CLUSTER])
+      assert.deepEqual((await ask(yaml, false)).problems, []);
+  };
+  await addAndRemove();
+  commit([{ type: "raise-level", to: 4, by: "root" }]);
+  await addAndRemove();
+  assert.ok((await applying.rollback({ revision: 4, by: "root", dryRun: true })).ok);
   const back = { revision: 2, by: "root", dryRun: false };
   assert.match(
     (await applying.rollback(back)).problems.at(-1)?.text ?? "",

@@ -30,8 +30,8 @@ test("G8: a new member stays guarded until its group writes proofs: any, and an 
   assert.deepEqual(applied("{unit: new.service, name: renamed}", "", document).guarded, ["renamed"]);
   assert.deepEqual(applied(both, "proofs: hard", document).guarded, ["old", "new"]);
   const allowed = applied(both, "proofs: any", document);
-  assert.match(allowed.changes.join(), /web may have work outside its guard/);
-  assert.equal(applied(both, "", allowed.document).guarded, undefined);
+  assert.equal(allowed.guarded, undefined);
+  assert.deepEqual(applied(both, "", allowed.document).guarded, ["old", "new"]);
 });
 
 test("G8: a node is unfit once the script of such a member runs a container", async (t) => {

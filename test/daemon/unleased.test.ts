@@ -1,6 +1,8 @@
 /** Work without a lease needs `--force`, whenever it arrives and on whichever node (G8, G14). */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { render } from "../../configuration/render.ts";
 import { parseYaml } from "../../configuration/yaml.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { unleasedWorkIn } from "../../daemon/machine/unguarded.ts";
@@ -71,8 +73,23 @@ test("G8: a helper that an upgrade adds makes the node unfit, and --force allows
   assert.equal(back.ok && (await unfitFor(back.document, upgraded)), "", "a rollback allows it again");
 });
 
-test("G8: hard proofs end what proofs: any has allowed, unless the unit has that work already", async () => {
-  const { document: current } = await apply(statesWith(), { proofs: "proofs: any" });
+test("G8: config prints a written proofs: any, and without it the members are judged anew", async () => {
+  const { document: first } = await apply(statesWith());
+  const { document: current, changes } = await apply(statesWith(), { current: first, proofs: "proofs: any" });
+  assert.match(changes.join(), /web may have work outside its guard/);
+  assert.match(render(current), /proofs: any/);
+  const back = await apply(statesWith(), { current });
+  assert.match(back.changes.join(), /web may no longer have work/);
+  assert.deepEqual(back.document, first);
+  for (const proofs of ["", "proofs: hard"])
+    await assert.rejects(
+      apply(statesWith({ furtherJobs: ["w.service"] }), { current, proofs }),
+      /w\.service/,
+    );
+});
+
+test("G8: hard proofs make an older member guarded, unless it has work outside already", async () => {
+  const current = documentOf(yamlWith(MEMBER));
   const guardedWith = async (more: Partial<UnitState>) =>
     (await apply(statesWith(more), { current, proofs: "proofs: hard" })).document.groups[0]!.guarded;
   assert.deepEqual(

@@ -12,6 +12,11 @@ const SBD =
 for (const [proof, field, more] of [
   ["watchdog", "watchdog: true", ""],
   ["sbd outlet", "power: [{device: d, outlet: alpha}]", SBD],
+  [
+    "outlet of a link to sbd",
+    "power: [{device: d, outlet: alpha}]",
+    SBD.replace("fence_sbd", "/opt/fence_disk"),
+  ],
 ])
   test(`R8: a new ${proof} needs --force on a virtual machine, and gets a warning elsewhere`, async () => {
     const next = documentOf(PLAIN.replace("alpha,", `alpha, ${field},`) + more);
