@@ -2,9 +2,10 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import type { LogIndex } from "../../consensus/core/types.ts";
+import type { LogIndex, Millis, NodeId } from "../../consensus/core/types.ts";
 import { switchesOn } from "../../consensus/ledger/fencepolicy.ts";
 import { currentSession } from "../../consensus/ledger/query.ts";
+import { awayAndUntested } from "../../consensus/ledger/shots.ts";
 import type { Command, FenceAttempt, NodeSpec } from "../../consensus/ledger/types.ts";
 import { newestOf } from "../../consensus/sessions/liveness.ts";
 import { COMMIT_PATIENCE_MS } from "../../fencing/succession.ts";
@@ -75,7 +76,7 @@ export async function noteFatalShots({ self, replica, fencing, log, wallClock }:
 }
 
 /** Switches on what this node has shot, or noted as shot. Resolves with whether nothing is left to do. */
-export async function recallByJournal(parts: NodeParts): Promise<boolean> {
+export async function recallByJournal(parts: NodeParts, only?: NodeId): Promise<boolean> {
   const { replica, fencing } = parts;
   const { document } = replica.ledger;
   if (!switchesOn(document) || document?.arbitration?.switchOn === false) return true;
@@ -84,7 +85,7 @@ export async function recallByJournal(parts: NodeParts): Promise<boolean> {
   let isDone = pending.size === 0;
   for (const { name: node, voter, power = [] } of document?.nodes ?? []) {
     const isOwed = shot.has(node) || pending.has(node) || fencing.deserted.get(node)?.();
-    if (!voter || isHeard(parts, node) || !isOwed) continue;
+    if (!(only === undefined ? voter : node === only) || isHeard(parts, node) || !isOwed) continue;
     // A request that is under way does it itself. A shot may land after an early "on".
     if (fencing.requested.has(node) || fencing.unrecorded.mayLandOn(node)) {
       isDone = false;
@@ -94,6 +95,28 @@ export async function recallByJournal(parts: NodeParts): Promise<boolean> {
     isDone = (await fencing.power(on)).attempts.every(({ accepted }) => accepted) && isDone;
   }
   return isDone;
+}
+
+/**
+ * A target that this node has left off may bar the shot at a lost holder (F3, F9). Call it while there is a majority.
+ * `dueAt` has the time for each such record, by its index.
+ */
+export async function recallForOrphans(parts: NodeParts, dueAt: Map<LogIndex, Millis>): Promise<void> {
+  const { ledger } = parts.replica;
+  if (ledger.shots.size === 0) return dueAt.clear();
+  for (const [node, { by, staysOff, lasts, index }] of ledger.shots) {
+    if (by !== parts.self || staysOff) continue;
+    const due = dueAt.get(index);
+    if (due !== undefined && parts.now() < due) continue;
+    dueAt.set(index, parts.now() + Math.max(COMMIT_PATIENCE_MS, lasts));
+    const lost = [...ledger.leases.values()].flatMap(({ state, holder }) =>
+      state === "orphaned" && holder ? holder.node : [],
+    );
+    // An "on" would spoil the reading that proves a holder off.
+    const isInTheWay =
+      !lost.includes(node) && lost.some((each) => awayAndUntested(ledger, each).includes(node));
+    if (due !== undefined && isInTheWay) await recallByJournal(parts, node);
+  }
 }
 
 /** Whether an operator wants this machine off by an order from before its boot (F9). `openedAt`: its first session. */
@@ -108,6 +131,7 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
   let recallAt = now() + COMMIT_PATIENCE_MS;
   let shotAt = Number.NEGATIVE_INFINITY;
   let isBusy = false;
+  const dueAt = new Map<LogIndex, Millis>();
   let isFirst = true;
   let openedAt: LogIndex | undefined;
   const look = async (): Promise<void> => {
@@ -128,6 +152,7 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
       parts.fencing.late.follow(replica.ledger);
       void parts.fencing.findings.record();
       void parts.fencing.readings.record();
+      await recallForOrphans(parts, dueAt);
     }
     // A late shot of the last boot can still end the majority.
     if (now() < replica.validUntil) recallAt = now() + COMMIT_PATIENCE_MS;

@@ -130,7 +130,7 @@ async function fire(switching: Switching, outlets: readonly Outlet[]) {
 }
 
 function describeMiss(node: NodeId, where: string, isRunning: boolean, hit: string): string {
-  if (!isRunning) return `${hit} fell silent while ${where} was off, so that does not feed ${node} alone`;
+  if (!isRunning) return `${hit} fell silent while ${where} was off, so that may not feed ${node} alone`;
   return (
     `${node} kept running while ${where} was off` +
     (hit
@@ -152,7 +152,7 @@ async function takeBack(
   );
   await noted;
   throw new Error(
-    `${why}. Correct its power in the document now. The outlet is not used until ` +
+    `${why}. Check its power in the document now. The outlet is not used until ` +
       `leasehold fence test ${node} --really has passed`,
   );
 }

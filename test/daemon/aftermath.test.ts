@@ -13,6 +13,7 @@ import {
   noteFatalShots,
   noteOutlivedShots,
   recallByJournal,
+  recallForOrphans,
   watchAftermath,
 } from "../../daemon/fence/aftermath.ts";
 import { readJournal } from "../../daemon/fence/journal.ts";
@@ -314,5 +315,31 @@ test("F9: a node without a majority completes the reboot that a lost node had an
     parts.fencing.deserted.set(alpha, () => isDeserted);
     await recallByJournal(parts);
     assert.equal(state.isOn, isDeserted);
+  }
+});
+
+test("F9: an interrupted reboot is completed if its target bars the shot at a lost holder", async (t) => {
+  for (const [lost, staysOff, isOn] of [
+    [["gamma"], false, true],
+    [["gamma"], true, false],
+    [["gamma", alpha], false, false],
+    [[], false, false],
+  ] as const) {
+    const { state, ledger, boot } = await rack(t);
+    const nodes = ledger.document!.nodes.map((node) => ({
+      power: [[{ ...outlet, outlet: node.name }]],
+      ...node,
+    }));
+    Object.assign(ledger, { level: 4, document: { ...ledger.document, nodes } });
+    await boot().fencing.power(order, { by: "root", reason: "hangs", returns: true });
+    ledger.shots.set(alpha, { by: beta, id: "1", lasts: 40_000, staysOff, index: logIndex(20) });
+    for (const node of lost)
+      ledger.leases.set(node as never, { state: "orphaned", holder: { node } } as never);
+    const [parts, dueAt, seen] = [boot(), new Map(), [] as boolean[]];
+    for (const now of [0, 39_000, 40_000]) {
+      await recallForOrphans({ ...parts, now: () => now }, dueAt);
+      seen.push(state.isOn);
+    }
+    assert.deepEqual(seen, [false, false, isOn], `${lost}`);
   }
 });
