@@ -86,6 +86,8 @@ export async function recallByJournal(parts: NodeParts, only?: NodeId): Promise<
   for (const { name: node, voter, power = [] } of document?.nodes ?? []) {
     const isOwed = shot.has(node) || pending.has(node) || fencing.deserted.get(node)?.();
     if (!(only === undefined ? voter : node === only) || isHeard(parts, node) || !isOwed) continue;
+    // An operator may have spoken while the journal was read.
+    if (only !== undefined && replica.ledger.shots.get(node)?.staysOff) continue;
     // A request that is under way does it itself. A shot may land after an early "on".
     if (fencing.requested.has(node) || fencing.unrecorded.mayLandOn(node)) {
       isDone = false;

@@ -73,7 +73,7 @@ export function optionFault(
     if (reset * 1000 > settle)
       return `sbd runs with -I ${read}, and can outlive its disk by ${reset}s; set settle to at least that`;
   }
-  const reset = READ_SECONDS + afterRead;
+  const reset = READ_SECONDS + (Number.isNaN(afterRead) ? armed : afterRead);
   return reset * 1000 > settle
     ? `the sbd that runs can outlive its disk by ${reset}s; ` +
         "set settle to at least that, or restart sbd if its disk has new times"

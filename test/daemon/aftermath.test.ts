@@ -343,3 +343,12 @@ test("F9: an interrupted reboot is completed if its target bars the shot at a lo
     assert.deepEqual(seen, [false, false, isOn], `${lost}`);
   }
 });
+
+test("F9: an operator's --off counts if it arrives while the journal is read", async (t) => {
+  const { state, ledger, boot } = await rack(t);
+  await boot().fencing.power(order);
+  const recalled = recallByJournal(boot(), alpha);
+  ledger.shots.set(alpha, { by: beta, id: "2", lasts: 9000, staysOff: true, index: logIndex(21) });
+  await recalled;
+  assert.equal(state.isOn, false);
+});

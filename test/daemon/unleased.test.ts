@@ -145,3 +145,7 @@ test("a refusal for an enabled part says how to do without it", () => {
     /systemctl disable helper\.service/,
   );
 });
+
+test("a report of such a call leaves its arguments out", () => {
+  assert.doesNotMatch(handOvers(["systemd-run dump --password=sesame"])[0]!.fault, /sesame/);
+});

@@ -79,4 +79,5 @@ test("R8: settle must cover the times with which sbd began, also for the next da
     assert.match(await faultWith("1", onDisk), /by 65s/);
   assert.equal(await faultWith("2", DUMP), "");
   assert.match(await faultWith("2", DUMP, 30), /by 35s/);
+  assert.match(await faultWith("3", "", 30), /by 33s/, "also without a header");
 });

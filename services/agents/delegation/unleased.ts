@@ -70,9 +70,9 @@ export const handOvers = (
   unless = "that call is no part of its start, and its work may run on two nodes",
 ): Unleased[] =>
   Object.entries(HANDS_OVER).flatMap(([name, pattern]) => {
-    const call = calls.find((each) => !ONLY_NAMES.test(each) && pattern.test(each));
-    if (call === undefined) return [];
-    const fault = `it runs "${call.trim()}", whose work needs no lease. Run that program directly`;
+    if (!calls.some((each) => !ONLY_NAMES.test(each) && pattern.test(each))) return [];
+    // The line itself may hold a secret, and this goes to the log.
+    const fault = `it calls "${name}", whose work needs no lease. Run that work directly`;
     return { name, fault, unless };
   });
 
