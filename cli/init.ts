@@ -17,10 +17,10 @@ async function check(path: string, force: boolean) {
     const why = spec.type === "agent" ? refusalOf(basename(spec.agent ?? "")) : null;
     return why === null ? [] : `${path}: the agent of ${spec.name} ${why}`;
   });
-  const { describePausable, isPhysicalMachine, UNLESS_NEVER_PAUSED } = await import(
+  const { describePausable, pausableIn, isPhysicalMachine, UNLESS_NEVER_PAUSED } = await import(
     "../fencing/devices/pauses.ts"
   );
-  const pausable = describePausable(document, null);
+  const pausable = describePausable(pausableIn(document, null));
   if (pausable !== null && !force && !(await isPhysicalMachine()))
     refused.push(`${path}: ${pausable}. ${UNLESS_NEVER_PAUSED}`);
   if (refused.length > 0 && !force) throw new LeaseholdError("config-invalid", refused.join("\n"));

@@ -18,7 +18,7 @@ import { unitStates } from "../services/agents/unit.ts";
 import { missingChecks, missingPrograms, missingUnits, withLacks } from "./machine/programs.ts";
 import type { Answer, Answers, Job } from "./operations/documentworker.ts";
 import { withOutlivingChecks } from "./outliving/check.ts";
-import { forcedIn, withGuardedMembers } from "./outliving/guardedmembers.ts";
+import { forcedIn, withGuardedMembers, withOlderMembers } from "./outliving/guardedmembers.ts";
 import { unitsOf } from "./outliving/units.ts";
 import { withAllowedWork } from "./outliving/unleased.ts";
 import { withAgentChecks } from "./resources/metadata.ts";
@@ -71,13 +71,11 @@ async function check(job: Extract<Job, { type: "check" }>): Promise<ApplyVerdict
   const own = asked.length === 0 ? [] : [await unitStatesWithMounts(asked).catch(() => new Map())];
   const states = [...own, ...(job.peerUnits?.values() ?? [])];
   const guarded = withGuardedMembers(checked, source, restored ?? current, states);
-  if (!force) return withAllowedWork(guarded, current, null);
-  const withGuests = await forcedIn(
-    checked.document,
-    states,
-    checked.changes.length === 0 ? job.failing : [],
-  );
-  return withAllowedWork(guarded, current, { states, withGuests, restored });
+  const failing = checked.changes.length === 0 ? job.failing : [];
+  const forced = force
+    ? { states, withGuests: await forcedIn(checked.document, states, failing), restored }
+    : null;
+  return withOlderMembers(await withAllowedWork(guarded, current, forced), states, force === true);
 }
 
 function pack(verdict: ApplyVerdict): Answers["check"] {

@@ -41,6 +41,7 @@ import { confirmStop } from "./operations/confirmstop.ts";
 import type { Deferred } from "./operations/deferred.ts";
 import { DocumentOperations } from "./operations/document.ts";
 import { DocumentWorker, type Ports } from "./operations/documentworker.ts";
+import type { IsPhysical } from "./operations/forcible.ts";
 import { wholeGroupOf } from "./operations/includedgroups.ts";
 import { changeNodes } from "./operations/membership.ts";
 import { tryAddresses } from "./operations/nodeaddress.ts";
@@ -68,6 +69,7 @@ export interface ViewOptions {
   /** Probes which addresses other machines have. If absent, nothing is probed. */
   readonly askOwners?: AskOwners;
   readonly askUnits?: AskUnits;
+  readonly isPhysical?: IsPhysical;
 }
 
 /** How many recent decisions `explain` shows. */
@@ -109,6 +111,7 @@ export class NodeView implements ClusterView {
       parts.self,
       options.askOwners,
       options.askUnits,
+      options.isPhysical,
     );
     this.leases = new AppLeases(
       this.proposer,

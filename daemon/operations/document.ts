@@ -38,7 +38,7 @@ import { type PeerUnits, unitsOf } from "../outliving/units.ts";
 import { inSlices } from "../slices.ts";
 import { type AskOwners, describeConflicts, newAddresses } from "./addressconflicts.ts";
 import type { Answers, DocumentWorker, Ports } from "./documentworker.ts";
-import { describeExcused, forcibleIn } from "./forcible.ts";
+import { describeExcused, forcibleIn, type IsPhysical } from "./forcible.ts";
 import { withHiddenValues } from "./hiddenvalues.ts";
 import type { AskUnits } from "./peerunits.ts";
 import { onBehalfOf, type Proposer, proposeAndWait, refusalIn } from "./proposal.ts";
@@ -72,6 +72,7 @@ export class DocumentOperations {
   readonly #self: NodeId;
   readonly #askOwners: AskOwners;
   readonly #askUnits: AskUnits;
+  readonly #isPhysical: IsPhysical | undefined;
   /** Caches the changes of each revision. */
   readonly #changes = new Map<number, readonly string[]>();
 
@@ -95,6 +96,7 @@ export class DocumentOperations {
     self: NodeId,
     askOwners: AskOwners = async () => new Map(),
     askUnits: AskUnits = async () => new Map(),
+    isPhysical?: IsPhysical,
   ) {
     this.#proposer = proposer;
     this.#worker = worker;
@@ -102,6 +104,7 @@ export class DocumentOperations {
     this.#self = self;
     this.#askOwners = askOwners;
     this.#askUnits = askUnits;
+    this.#isPhysical = isPhysical;
   }
 
   /**
@@ -218,7 +221,7 @@ export class DocumentOperations {
     if (fault !== null) return this.#refused([wholeDocument(fault)]);
     const held = await inSlices(stillHeld(this.#ledger, document));
     if (held.length > 0) return this.#refused(held.map(wholeDocument));
-    const forcible = await forcibleIn(this.#ledger, document, this.#askUnits);
+    const forcible = await forcibleIn(this.#ledger, document, this.#askUnits, this.#isPhysical);
     if (forcible.refusals.length > 0 && !options.force)
       return this.#refusedUnforced(forcible.refusals.map(wholeDocument), await check(true));
     const conflicts = await this.#conflicts(document);
@@ -239,7 +242,7 @@ export class DocumentOperations {
   async #refusedUnforced(problems: readonly Problem[], forced: ApplyVerdict): Promise<ApplyReply> {
     // The list would be incomplete, so what needs --force is left for the next try.
     if (!forced.ok) return this.#refused(problemsOf(forced));
-    const { refusals } = await forcibleIn(this.#ledger, forced.document, this.#askUnits);
+    const { refusals } = await forcibleIn(this.#ledger, forced.document, this.#askUnits, this.#isPhysical);
     const further = [...refusals, ...describeExcused(this.#ledger, forced.document)];
     return this.#refused([
       ...problems,

@@ -1,11 +1,18 @@
 /** What `--force` overrules beyond a document's text. It overrules all of it at once, so a refusal names all (X3). */
 
+import type { NodeId } from "../../consensus/core/types.ts";
 import { activeFault } from "../../consensus/ledger/activemembers.ts";
 import { allowedTo, GUESTS } from "../../consensus/ledger/allowances.ts";
 import { weakenedBy } from "../../consensus/ledger/outlets.ts";
 import { groupSpecOf } from "../../consensus/ledger/query.ts";
 import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
-import { describePausable, isPhysicalMachine, UNLESS_NEVER_PAUSED } from "../../fencing/devices/pauses.ts";
+import type { PeerCalls } from "../../consensus/transport/calls.ts";
+import {
+  describePausable,
+  isPhysicalMachine,
+  pausableIn,
+  UNLESS_NEVER_PAUSED,
+} from "../../fencing/devices/pauses.ts";
 import { describeSuppliesApart, withSuppliesApart } from "../../fencing/devices/supplies.ts";
 import { allowedBefore } from "../outliving/unleased.ts";
 import type { AskUnits } from "./peerunits.ts";
@@ -18,11 +25,24 @@ interface Forcible {
   readonly warnings: readonly string[];
 }
 
+const IS_PHYSICAL = "is-physical";
+
+export type IsPhysical = (node: NodeId) => Promise<boolean>;
+
+/** A node that does not answer may be virtual. */
+export function exchangeMachineKinds(calls: PeerCalls, self: NodeId): IsPhysical {
+  calls.serve(IS_PHYSICAL, isPhysicalMachine);
+  return async (node) =>
+    node === self
+      ? isPhysicalMachine()
+      : (await calls.ask(node, IS_PHYSICAL, null).catch(() => false)) === true;
+}
+
 export async function forcibleIn(
   ledger: Ledger,
   next: ClusterDocument,
   askUnits: AskUnits,
-  isPhysical = isPhysicalMachine,
+  isPhysical: IsPhysical = isPhysicalMachine,
 ): Promise<Forcible> {
   const active = ledger.active.flatMap(
     (record) => activeFault({ ...ledger, active: [record] }, next, { force: false }) ?? [],
@@ -35,17 +55,18 @@ export async function forcibleIn(
       `Repeat leasehold fence test ${node} --really after this change`,
   );
   const apart = withSuppliesApart(next, ledger.document).map(describeSuppliesApart);
-  const pausable = [describePausable(next, ledger.document) ?? []].flat();
-  const mayPause = pausable.length > 0 && !(await isPhysical());
+  const pausable = pausableIn(next, ledger.document);
+  const physical = await Promise.all(pausable.map(isPhysical));
+  const pause = describePausable(pausable.filter((_, i) => !physical[i]));
   return {
     refusals: [
       ...new Set(active),
       ...unprobed.map((text) => `${text}, and add --force`),
       ...weakened.map((text) => `${text}, which needs --force`),
       ...apart.map((text) => `${text}. If each alone cuts all its power, add --force`),
-      ...(mayPause ? [`${pausable}. ${UNLESS_NEVER_PAUSED}`] : []),
+      ...(pause ? [`${pause}. ${UNLESS_NEVER_PAUSED}`] : []),
     ],
-    warnings: [...unprobed, ...weakened, ...apart, ...pausable],
+    warnings: [...unprobed, ...weakened, ...apart, ...(pause ? [pause] : [])],
   };
 }
 

@@ -12,7 +12,7 @@ import {
 } from "../../services/agents/delegation/namedcontainers.ts";
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
 import { unitStatesWithMounts } from "../../services/agents/storage/unitmounts.ts";
-import { containerStepsAmong, OR_ANY } from "../../services/agents/unguarded.ts";
+import { containerStepsAmong, OR_ANY, outlineOf } from "../../services/agents/unguarded.ts";
 import { enabledUnitFault } from "./calls.ts";
 import { containerFault, delegationFault, policyOfResource, sharedNameFault } from "./guests.ts";
 import { neededMountOf, optionFault, selfMountFault } from "./mounts.ts";
@@ -195,8 +195,9 @@ export async function withOutlivingChecks(
         null;
       if (fault === null && doubt !== undefined && !force)
         refuse(
-          `${member.name}: it runs "${doubt.step}", and Leasehold cannot keep the engine from starting that at ` +
-            "boot, without a lease. Make sure that it has no restart policy or autostart on any node, and add --force",
+          `${member.name}: it runs "${outlineOf(doubt.step)}", and Leasehold cannot keep the engine from ` +
+            "starting that at boot, without a lease. Make sure that it has no restart policy or autostart on " +
+            "any node, and add --force",
         );
       const isNamed = member.type === "command" && isProvenRun(member.command, member.environment);
       const unended = ofUnit.find((each) => each.unended)?.unended ?? unendedAmong(isNamed ? [] : steps);

@@ -6,7 +6,7 @@
 import { isAbsolute } from "node:path";
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import type { Source } from "../../configuration/yaml.ts";
-import { ANYTHING, allowanceOf, mustProveGuests } from "../../consensus/ledger/allowances.ts";
+import { ANYTHING, allowanceOf, allowsAnything, mustProveGuests } from "../../consensus/ledger/allowances.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { describeLaterGuest, laterGuestIn } from "../../services/agents/delegation/laterguests.ts";
 import { isProvenRun } from "../../services/agents/delegation/namedcontainers.ts";
@@ -26,6 +26,7 @@ import {
   type UnitStates,
   workOf,
 } from "./units.ts";
+import { unleasedWorkOf } from "./unleased.ts";
 
 /** An older member stays as it is, because its revision does not say whether it had `proofs: any`. */
 function guardedIn(
@@ -115,6 +116,48 @@ export function withGuardedMembers(
       : { ...group, guarded: names };
   });
   return { ...verdict, document: { ...verdict.document, groups } };
+}
+
+/** Whether no node would be unfit for the member, or refuse its start, if it were listed. */
+async function isClean(
+  { groups }: ClusterDocument,
+  group: GroupSpec,
+  member: MemberSpec,
+  states: readonly UnitStates[],
+): Promise<boolean> {
+  const units = member.type === "unit" ? states.flatMap((each) => each.get(member.unit) ?? []) : [];
+  if (member.type !== "command" && units.length === 0) return false;
+  const commands = member.type === "command" ? [member.command] : units.flatMap(startsOf);
+  const listed = { ...group, guarded: [member.name] };
+  const all = groups.map((each) => (each === group ? listed : each));
+  if (states.some((each) => faultOfGuarded(all, listed, workOf(member)!, each))) return false;
+  if ((await unleasedWorkOf(group, member, states)).length > 0) return false;
+  if (!mustProveGuests(listed, member.name)) return true;
+  return (
+    !commands.some((each) => mayRunFromDisk(group, each, true)) &&
+    (await laterGuestIn(commands, !reliesOnGuard(group))) === null
+  );
+}
+
+/** Lists the older members that would pass as new. Only `force` makes a revision for that alone. */
+export async function withOlderMembers(
+  verdict: ApplyVerdict,
+  states: readonly UnitStates[],
+  force: boolean,
+): Promise<ApplyVerdict> {
+  if (!verdict.ok || (verdict.changes.length === 0 && !force)) return verdict;
+  const [changes, groups] = [[...verdict.changes], [] as GroupSpec[]];
+  for (const group of verdict.document.groups) {
+    const { guarded = [] } = group;
+    const added: string[] = [];
+    for (const member of allowsAnything(group) ? [] : group.members)
+      if (!guarded.includes(member.name) && (await isClean(verdict.document, group, member, states)))
+        added.push(member.name);
+    if (added.length > 0 && verdict.changes.length === 0)
+      changes.push(`~ group ${group.name} must keep the work of ${added.join(", ")} within its guard`);
+    groups.push(added.length === 0 ? group : { ...group, guarded: [...guarded, ...added] });
+  }
+  return { ...verdict, changes, document: { ...verdict.document, groups } };
 }
 
 /** Why `apply` would refuse such a unit now, or null. */

@@ -9,6 +9,7 @@ import {
   containerOf,
   containerStepsAmong,
   describeGuest,
+  outlineOf,
   RESTART_POLICY,
 } from "../../services/agents/unguarded.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
@@ -26,7 +27,7 @@ export function hiddenWorkFault({ delegations = [] }: UnitState): string | null 
   const step = delegations.find((each) => containerOf(each) === null && !comesBack(each));
   if (step === undefined) return null;
   return (
-    `a job or stop command of it runs "${step.trim()}", where no guard ends that with the lease; ` +
+    `a job or stop command of it runs "${outlineOf(step)}", where no guard ends that with the lease; ` +
     (step.includes("systemd-run") ? "add --scope" : "spell the unit's name out")
   );
 }

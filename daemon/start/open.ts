@@ -39,6 +39,7 @@ import { noSweeper, type Sweeper, startSweeper } from "../machine/sweeper.ts";
 import { MachineThread } from "../machine/thread/handle.ts";
 import type { AskOwners } from "../operations/addressconflicts.ts";
 import type { Deferred } from "../operations/deferred.ts";
+import { exchangeMachineKinds } from "../operations/forcible.ts";
 import { exchangeUnits } from "../operations/peerunits.ts";
 import type { NodeParts } from "../parts.ts";
 import { Callers } from "../peers.ts";
@@ -280,8 +281,9 @@ export async function openApi(
   const askOwners: AskOwners = (ips) =>
     machine.thread.call("ownersOf", ips, neighboursOf(replica.ledger, self));
   const askUnits = exchangeUnits(calls, (units) => machine.thread.call("unitStates", units));
+  const isPhysical = exchangeMachineKinds(calls, parts.self);
   const view = new NodeView(
-    { loop, proposer, parts, ports, warnings, ask, askOwners, askUnits },
+    { loop, proposer, parts, ports, warnings, ask, askOwners, askUnits, isPhysical },
     parts.store.contents.entries,
   );
   const daemon: EngineObjects["daemon"] = {

@@ -1,12 +1,14 @@
 /** sbd and a watchdog stand still with a paused machine, which counts as off and then goes on (R8). */
+
 import { execFile } from "node:child_process";
+import type { NodeId } from "../../consensus/core/types.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 
 const ASK_MS = 5000;
 const NO_VIRTUALIZATION = 1;
 
 /** The nodes that one of their proofs trusts to reset themselves. Pure. */
-function selfResettingIn({ nodes, devices = [] }: ClusterDocument): string[] {
+function selfResettingIn({ nodes, devices = [] }: ClusterDocument): NodeId[] {
   // By its option, because the agent may be a link or a copy. The stock agents that share it are refused.
   const isSbd = (name: string): boolean =>
     devices.some((each) => each.name === name && each.type !== "lab" && each.options?.devices !== undefined);
@@ -19,10 +21,13 @@ function selfResettingIn({ nodes, devices = [] }: ClusterDocument): string[] {
     .map(({ name }) => name);
 }
 
-/** Null if `next` gives no further node such a proof. Pure. */
-export function describePausable(next: ClusterDocument, current: ClusterDocument | null): string | null {
+/** The nodes to which `next` gives such a proof. Pure. */
+export function pausableIn(next: ClusterDocument, current: ClusterDocument | null): NodeId[] {
   const before = current === null ? [] : selfResettingIn(current);
-  const added = selfResettingIn(next).filter((node) => !before.includes(node));
+  return selfResettingIn(next).filter((node) => !before.includes(node));
+}
+
+export function describePausable(added: readonly NodeId[]): string | null {
   if (added.length === 0) return null;
   return (
     `sbd and watchdogs cannot reset a virtual machine that is paused, so a pause of ${added.join(" or ")} could ` +

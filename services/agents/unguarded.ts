@@ -62,6 +62,15 @@ const wordsOf = (text: string): string[] =>
     .split(/[\s(){}"'`=]+/)
     .map((word) => word.slice(word.lastIndexOf("/") + 1));
 
+const TELLING = new Set([...Object.entries(DELEGATING).flat(2), "compose", "kube"]);
+
+/** A step for a message, without its arguments: they may hold a secret, and any key can read `status`. */
+export const outlineOf = (step: string): string =>
+  wordsOf(step)
+    .filter((word) => TELLING.has(word))
+    .join(" ") ||
+  (step.split(/\s/).find((word) => /^[^=]+$/.test(word)) ?? "");
+
 /** `call` runs from one `podman` to the next. The option may also be in a variable, or with an earlier `create`. */
 function staysInside(call: readonly string[], all: readonly string[]): boolean {
   const at = call.findIndex((word) => RUNS.includes(word));

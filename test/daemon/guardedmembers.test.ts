@@ -11,7 +11,7 @@ import { levelNeeded } from "../../consensus/ledger/levels.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { commandsWithGuests, commandsWithUnits } from "../../daemon/machine/unguarded.ts";
 import { UnitChanges } from "../../daemon/machine/unitchanges.ts";
-import { forcedIn, withGuardedMembers } from "../../daemon/outliving/guardedmembers.ts";
+import { forcedIn, withGuardedMembers, withOlderMembers } from "../../daemon/outliving/guardedmembers.ts";
 import { withAllowedWork } from "../../daemon/outliving/unleased.ts";
 import { documentOf, verdictOf, yamlWith } from "../services/resources/documents.ts";
 
@@ -34,6 +34,28 @@ test("G8: a new member stays guarded until its group writes proofs: any, and an 
   assert.deepEqual(applied(both, "", allowed.document).guarded, ["old", "new"]);
 });
 
+test("G8: the next revision lists an older member that would pass as new", async () => {
+  const listed = async (members: string, changes = ["+ node"], force = false, proofs = "") => {
+    const verdict = applied(members, proofs, documentOf(yamlWith(members)));
+    const next = await withOlderMembers({ ...verdict, changes }, [], force);
+    assert.ok(next.ok);
+    return next.changes.length > 0 && next.document.groups[0]!.guarded !== undefined;
+  };
+  const plain = "{command: [sleep, infinity]}";
+  assert.deepEqual(
+    [await listed(plain), await listed(plain, []), await listed(plain, [], true)],
+    [true, false, true],
+  );
+  assert.equal(await listed(plain, [], true, "proofs: any"), false);
+  for (const doubtful of [
+    "{command: [docker, run, db]}",
+    "{command: [systemd-run, server]}",
+    "{filesystem: /dev/sdb, at: /srv/d}, {command: [/srv/d/run]}",
+    "{unit: unread.service}",
+  ])
+    assert.equal(await listed(doubtful), false, doubtful);
+});
+
 test("G8: a node is unfit once the script of such a member runs a container", async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "leasehold-guarded-"));
   t.after(() => rmSync(folder, { recursive: true }));
@@ -48,7 +70,10 @@ test("G8: a node is unfit once the script of such a member runs a container", as
   const [found] = await foundWith("docker run db");
   assert.match(found!.text, /docker runs its container.*proofs: any/);
   assert.equal(found!.advice, undefined);
-  assert.match((await foundWith("docker exec db work", "proofs: hard"))[0]!.text, /cannot prove.*--force/);
+  assert.match(
+    (await foundWith("docker exec -e KEY=secret db work", "proofs: hard"))[0]!.text,
+    /"docker exec", .*cannot prove.*--force/,
+  );
   const yaml = yamlWith(`{command: [${folder}/app]}, {unit: plain.service}`, "proofs: hard");
   const [verdict, source] = [verdictOf(yaml), parseYaml("c.yaml", yaml)];
   assert.ok(verdict.ok);

@@ -18,17 +18,16 @@ for (const [proof, field, more] of [
     SBD.replace("fence_sbd", "/opt/fence_disk"),
   ],
 ])
-  test(`R8: a new ${proof} needs --force on a virtual machine, and gets a warning elsewhere`, async () => {
+  test(`R8: a new ${proof} needs --force if its node is virtual, whatever the others are`, async () => {
     const next = documentOf(PLAIN.replace("alpha,", `alpha, ${field},`) + more);
     const said = (isPhysical: boolean, document = documentOf(PLAIN)) =>
       forcibleIn(
         { ...createLedger(), document },
         next,
         async () => new Map(),
-        async () => isPhysical,
+        async (node) => node !== "alpha" || isPhysical,
       );
     assert.match((await said(false)).refusals.join(), /a pause of alpha.*--force/);
-    assert.deepEqual((await said(true)).refusals, []);
-    assert.match((await said(true)).warnings.join(), /a pause of alpha/);
+    assert.deepEqual(await said(true), { refusals: [], warnings: [] });
     assert.deepEqual(await said(false, next), { refusals: [], warnings: [] });
   });

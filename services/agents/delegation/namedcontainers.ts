@@ -2,8 +2,9 @@
  * The containers that a member's command lines name (G14). The node knows these before they begin, so their end is
  * proven. It learns of any other only by watching calls, which can fail. Pure.
  */
+
 import { basename, dirname } from "node:path";
-import { containerOf, containerStepsAmong } from "../unguarded.ts";
+import { containerOf, containerStepsAmong, outlineOf } from "../unguarded.ts";
 
 type Command = readonly string[];
 
@@ -78,7 +79,7 @@ export const unendedAmong = (steps: readonly string[]): string | undefined =>
   });
 
 export const describeUnended = (step: string): string =>
-  `it runs "${step.trim()}", and Leasehold cannot prove that this ends with the member. ` +
+  `it runs "${outlineOf(step)}", and Leasehold cannot prove that this ends with the member. ` +
   (/docker|nerdctl/.test(step) && !/\w\s+exec\s/.test(step)
     ? 'Write "docker run --name NAME --rm ..." as the command or ExecStart= itself, ' +
       "without a shell and for the default engine. Or make"
