@@ -18,6 +18,7 @@ import { unitStates } from "../services/agents/unit.ts";
 import { missingChecks, missingPrograms, missingUnits, withLacks } from "./machine/programs.ts";
 import type { Answer, Answers, Job } from "./operations/documentworker.ts";
 import { withOutlivingChecks } from "./outliving/check.ts";
+import { allChanges } from "./outliving/guardchanges.ts";
 import { forcedIn, withGuardedMembers, withOlderMembers } from "./outliving/guardedmembers.ts";
 import { unitsOf } from "./outliving/units.ts";
 import { withAllowedWork } from "./outliving/unleased.ts";
@@ -75,7 +76,12 @@ async function check(job: Extract<Job, { type: "check" }>): Promise<ApplyVerdict
   const forced = force
     ? { states, withGuests: await forcedIn(checked.document, states, failing), restored }
     : null;
-  return withOlderMembers(await withAllowedWork(guarded, current, forced), states, force === true);
+  const allowed = await withAllowedWork(guarded, current, forced);
+  if (!allowed.ok) return allowed;
+  // The same document again makes no revision.
+  if (!force && allChanges(allowed.changes, current, allowed.document).length === 0) return allowed;
+  const listed = await withOlderMembers(allowed.document, states);
+  return { ...allowed, document: listed, changes: allChanges(allowed.changes, current, listed) };
 }
 
 function pack(verdict: ApplyVerdict): Answers["check"] {
@@ -91,7 +97,7 @@ function doJob(job: Job): Answers[Job["type"]] | Promise<ApplyVerdict> {
     case "render":
       return render(job.document);
     case "diff":
-      return diff(job.before, job.after);
+      return allChanges(diff(job.before, job.after), job.before, job.after);
   }
 }
 

@@ -139,25 +139,21 @@ async function isClean(
   );
 }
 
-/** Lists the older members that would pass as new. Only `force` makes a revision for that alone. */
+/** Lists the older members that would pass as new. */
 export async function withOlderMembers(
-  verdict: ApplyVerdict,
+  document: ClusterDocument,
   states: readonly UnitStates[],
-  force: boolean,
-): Promise<ApplyVerdict> {
-  if (!verdict.ok || (verdict.changes.length === 0 && !force)) return verdict;
-  const [changes, groups] = [[...verdict.changes], [] as GroupSpec[]];
-  for (const group of verdict.document.groups) {
+): Promise<ClusterDocument> {
+  const groups: GroupSpec[] = [];
+  for (const group of document.groups) {
     const { guarded = [] } = group;
     const added: string[] = [];
     for (const member of allowsAnything(group) ? [] : group.members)
-      if (!guarded.includes(member.name) && (await isClean(verdict.document, group, member, states)))
+      if (!guarded.includes(member.name) && (await isClean(document, group, member, states)))
         added.push(member.name);
-    if (added.length > 0 && verdict.changes.length === 0)
-      changes.push(`~ group ${group.name} must keep the work of ${added.join(", ")} within its guard`);
     groups.push(added.length === 0 ? group : { ...group, guarded: [...guarded, ...added] });
   }
-  return { ...verdict, changes, document: { ...verdict.document, groups } };
+  return { ...document, groups };
 }
 
 /** Why `apply` would refuse such a unit now, or null. */

@@ -4,13 +4,7 @@
  */
 
 import type { ApplyVerdict } from "../../configuration/apply.ts";
-import {
-  ANYTHING,
-  allowanceOf,
-  allowedTo,
-  allowsAnything,
-  GUESTS,
-} from "../../consensus/ledger/allowances.ts";
+import { ANYTHING, allowanceOf, allowedTo, GUESTS } from "../../consensus/ledger/allowances.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
 import {
@@ -104,13 +98,9 @@ export async function withAllowedWork(
 ): Promise<ApplyVerdict> {
   if (!verdict.ok) return verdict;
   const [before, restored] = [byName(current), byName(forced?.restored)];
-  const [changes, groups] = [[...verdict.changes], [] as GroupSpec[]];
+  const groups: GroupSpec[] = [];
   for (const group of verdict.document.groups) {
     const [was, allowed] = [before.get(group.name), [...(group.allowed ?? [])]];
-    if (was !== undefined && allowsAnything(was) !== allowsAnything(group))
-      changes.push(
-        `~ group ${group.name} may ${allowsAnything(was) ? "no longer " : ""}have work outside its guard`,
-      );
     for (const member of group.members) {
       const kept = allowedBefore(was, member);
       const all = new Set([...kept, ...allowedBefore(restored.get(group.name), member)]);
@@ -121,13 +111,9 @@ export async function withAllowedWork(
       all.delete(ANYTHING);
       // A takeover by the guard does not wait for a busy disk.
       if (reliesOnGuard(group)) all.delete(GUESTS);
-      for (const work of all) {
-        allowed.push(allowanceOf(work, member.name));
-        if (!kept.includes(work))
-          changes.push(`~ group ${group.name} may have work outside its guard: ${allowed.at(-1)}`);
-      }
+      for (const work of all) allowed.push(allowanceOf(work, member.name));
     }
     groups.push(allowed.length === 0 ? group : { ...group, allowed });
   }
-  return { ...verdict, changes, document: { ...verdict.document, groups } };
+  return { ...verdict, document: { ...verdict.document, groups } };
 }

@@ -178,3 +178,23 @@ test("a rollback to a proofs: any from before level 4 asks for --force, and take
   );
   assert.ok((await applying.rollback({ ...back, force: true })).ok);
 });
+
+test("G8: the same document again lists its older members only with --force, and history shows that", async () => {
+  const { ledger, commit, ask, applying } = cluster();
+  commit([{ type: "raise-level", to: 4, by: "root" }]);
+  assert.deepEqual((await ask(CLUSTER, false)).changes, []);
+  const request = {
+    yaml: CLUSTER,
+    file: "c.yaml",
+    dryRun: false,
+    baseRevision: 0,
+    by: "root",
+    note: "",
+    force: true,
+  };
+  const { changes } = await applying.apply(request);
+  assert.match(changes.join(), /web must keep the work of .* within its guard/);
+  assert.deepEqual((await applying.history()).revisions.at(-1)?.changes, changes);
+  await applying.apply(request);
+  assert.equal(ledger.revision, 2);
+});

@@ -35,18 +35,12 @@ test("G8: a new member stays guarded until its group writes proofs: any, and an 
 });
 
 test("G8: the next revision lists an older member that would pass as new", async () => {
-  const listed = async (members: string, changes = ["+ node"], force = false, proofs = "") => {
-    const verdict = applied(members, proofs, documentOf(yamlWith(members)));
-    const next = await withOlderMembers({ ...verdict, changes }, [], force);
-    assert.ok(next.ok);
-    return next.changes.length > 0 && next.document.groups[0]!.guarded !== undefined;
+  const listed = async (members: string, proofs = "") => {
+    const { document } = applied(members, proofs, documentOf(yamlWith(members)));
+    return (await withOlderMembers(document, [])).groups[0]!.guarded !== undefined;
   };
   const plain = "{command: [sleep, infinity]}";
-  assert.deepEqual(
-    [await listed(plain), await listed(plain, []), await listed(plain, [], true)],
-    [true, false, true],
-  );
-  assert.equal(await listed(plain, [], true, "proofs: any"), false);
+  assert.deepEqual([await listed(plain), await listed(plain, "proofs: any")], [true, false]);
   for (const doubtful of [
     "{command: [docker, run, db]}",
     "{command: [systemd-run, server]}",

@@ -7,6 +7,7 @@ import { parseYaml } from "../../configuration/yaml.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { unleasedWorkIn } from "../../daemon/machine/unguarded.ts";
 import { mayHaveFaultElsewhere, withOutlivingChecks } from "../../daemon/outliving/check.ts";
+import { allChanges } from "../../daemon/outliving/guardchanges.ts";
 import { faultOfGuarded, withGuardedMembers } from "../../daemon/outliving/guardedmembers.ts";
 import { stopCommandFault, type UnitStates } from "../../daemon/outliving/units.ts";
 import { withAllowedWork } from "../../daemon/outliving/unleased.ts";
@@ -46,7 +47,7 @@ async function apply(
     force ? { states: [ofPeer] } : null,
   );
   if (!verdict.ok) throw new Error(verdict.problems[0]?.text);
-  return verdict;
+  return { ...verdict, changes: allChanges([], current, verdict.document) };
 }
 
 const unfitFor = async (document: ClusterDocument, states: UnitStates): Promise<string> =>
