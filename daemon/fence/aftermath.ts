@@ -115,8 +115,8 @@ export async function recallForOrphans(parts: NodeParts, dueAt: Map<LogIndex, Mi
       state === "orphaned" && holder ? holder.node : [],
     );
     // An "on" would spoil the reading that proves a holder off.
-    const isInTheWay =
-      !lost.includes(node) && lost.some((each) => awayAndUntested(ledger, each).includes(node));
+    const mayBeProven = lost.includes(node) && awayAndUntested(ledger, node).length === 0;
+    const isInTheWay = !mayBeProven && lost.some((each) => awayAndUntested(ledger, each).includes(node));
     if (due !== undefined && isInTheWay) await recallByJournal(parts, node);
   }
 }

@@ -94,6 +94,22 @@ export async function firstHeaderOf(
   return header;
 }
 
+/**
+ * An sbd with two of three disks runs on with one, which may lack the message. It has no reader for a lost disk
+ * either, so then its `steps` decide. `unread` are the disks for which no reader was seen.
+ */
+export async function lacksDisk(
+  unread: readonly string[],
+  steps: readonly string[],
+  dump = (disk: string) => askSbd(disk, "dump"),
+): Promise<boolean> {
+  if (unread.length === 0) return false;
+  const named = new Set(steps.join(" ").match(/\/dev\/(?!watchdog|null|std)\S+/g));
+  return (
+    named.size < 3 || (await Promise.all(unread.map((disk) => dump(disk).catch(() => "")))).some(Boolean)
+  );
+}
+
 /** sbd restarts its readers, and commands such as `sbd list` come and go. */
 async function mainAmong(pids: readonly string[]): Promise<string | undefined> {
   for (const pid of pids) if ((await procFile(pid, "cmdline")).startsWith("sbd: inquisitor")) return pid;
@@ -110,7 +126,8 @@ export function thisSbd(): Sbd {
   let pids: readonly string[] = [];
   let disksOfSbd: readonly string[] = [];
   /** Read once for a process, because an edit has no effect on an sbd that runs. */
-  let start: { pid: string | undefined; steps: string[]; dump: string } | undefined;
+  let start: { pid: string | undefined; steps: string[]; dump: string; hasAllDisks?: boolean } | undefined;
+  let unread: readonly string[] = [];
   const slotOf = slotReader();
   const unit = async (): Promise<string | undefined> =>
     hasSystemd()
@@ -121,8 +138,12 @@ export function thisSbd(): Sbd {
       disksOfSbd = await Promise.all(disks.map((disk) => realpath(disk).catch(() => disk)));
       const look = async (pid: string): Promise<SbdProcess> =>
         (await isSbd(pid)) ? { files: await openFilesOf(pid), slot: await slotOf(pid) } : { files: [] };
-      const watches = async () => readsSlots(await Promise.all(pids.map(look)), disksOfSbd, slots);
-      if (await watches()) return true;
+      const watches = async () => {
+        const all = await Promise.all(pids.map(look));
+        unread = disksOfSbd.filter((disk) => !all.some(({ slot, files }) => slot && files.includes(disk)));
+        return readsSlots(all, disksOfSbd, slots);
+      };
+      if ((await watches()) && unread.length === 0) return true;
       const found: string[] = [];
       for (const pid of await readdir("/proc")) if (/^\d+$/.test(pid) && (await isSbd(pid))) found.push(pid);
       pids = found;
@@ -137,7 +158,12 @@ export function thisSbd(): Sbd {
       const run = `${pid} ${processOf(Number(pid))?.startedAt}`;
       for (const disk of disksOfSbd)
         start.dump ||= await firstHeaderOf(run, () => askSbd(disk, "dump").catch(() => ""));
-      return optionFault(start.steps, start.dump, settle, await armedSecondsOf(pid));
+      const fault = optionFault(start.steps, start.dump, settle, await armedSecondsOf(pid));
+      if (fault !== null || disksOfSbd.length < 3) return fault;
+      start.hasAllDisks ||= !(await lacksDisk(unread, start.steps));
+      return start.hasAllDisks
+        ? null
+        : `sbd does not read ${unread.join(" ")}; restart it with all three disks`;
     },
     async isSbdDue() {
       const name = await unit();

@@ -11,6 +11,7 @@ import {
   calledTasks,
   handOvers,
   MAY_RUN_TWICE,
+  queuedJobs,
   supervisedWork,
   type Unleased,
   unleasedCallsOf,
@@ -43,7 +44,7 @@ async function ofProgram(member: MemberSpec): Promise<Unleased[]> {
   const calls = await startCallsOf(member, undefined).catch(() => []);
   const found = [...(await calledTasks(calls)), ...untaggedLogins(calls)];
   // A resource's start is tried out.
-  if (member.type === "resource") return found;
+  if (member.type === "resource") return [...found, ...queuedJobs(calls)];
   return [
     ...found,
     ...handOvers(calls, "that call never runs"),

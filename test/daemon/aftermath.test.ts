@@ -322,7 +322,8 @@ test("F9: an interrupted reboot is completed if its target bars the shot at a lo
   for (const [lost, staysOff, isOn] of [
     [["gamma"], false, true],
     [["gamma"], true, false],
-    [["gamma", alpha], false, false],
+    [["gamma", alpha], false, true],
+    [[alpha], false, false],
     [[], false, false],
   ] as const) {
     const { state, ledger, boot } = await rack(t);

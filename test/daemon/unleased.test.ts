@@ -13,7 +13,8 @@ import { stopCommandFault, type UnitStates } from "../../daemon/outliving/units.
 import { withAllowedWork } from "../../daemon/outliving/unleased.ts";
 import { groupCodec } from "../../proto/document.ts";
 import { launcherAskedBy } from "../../services/agents/delegation/launchers.ts";
-import { handOvers } from "../../services/agents/delegation/unleased.ts";
+import { stepsOf } from "../../services/agents/delegation/texts.ts";
+import { handOvers, unleasedCallsOf } from "../../services/agents/delegation/unleased.ts";
 import { stateOf, type UnitState } from "../../services/agents/unitstate.ts";
 import { documentOf, verdictOf, yamlWith } from "../services/resources/documents.ts";
 
@@ -149,4 +150,22 @@ test("a refusal for an enabled part says how to do without it", () => {
 
 test("a report of such a call leaves its arguments out", () => {
   assert.doesNotMatch(handOvers(["systemd-run dump --password=sesame"])[0]!.fault, /sesame/);
+});
+
+test("G14: at and batch count as calls, and not as words", () => {
+  const count = (text: string) => handOvers(stepsOf(text)).length;
+  for (const text of ['MSG="Started at $(date)"', "(( batch > 0 ))", "case $1 in\n a) :;;\n batch) :;; esac"])
+    assert.equal(count(text), 0, text);
+  for (const text of ["JOBS=2 at -f job 12:00", "TZ=UTC at $when", "case $1 in a) echo job | batch;; esac"])
+    assert.equal(count(text), 1, text);
+});
+
+test("G14: a stop command does not excuse a job of atd", async () => {
+  const found = await unleasedCallsOf(
+    stateWith({ endsBy: "ExecStop", starts: [["at", "-f", "job", "now"]] }),
+  );
+  assert.deepEqual(
+    found.map(({ name }) => name),
+    ["at"],
+  );
 });

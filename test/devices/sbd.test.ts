@@ -6,7 +6,14 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { test } from "node:test";
-import { firstHeaderOf, isSbd, optionFault, readsSlots, slotReader } from "../../daemon/machine/sbd.ts";
+import {
+  firstHeaderOf,
+  isSbd,
+  lacksDisk,
+  optionFault,
+  readsSlots,
+  slotReader,
+} from "../../daemon/machine/sbd.ts";
 import { stepsOf } from "../../services/agents/delegation/texts.ts";
 import { until } from "../lab/shell.ts";
 import { LONG_MS } from "./fixture.ts";
@@ -80,4 +87,15 @@ test("R8: settle must cover the times with which sbd began, also for the next da
   assert.equal(await faultWith("2", DUMP), "");
   assert.match(await faultWith("2", DUMP, 30), /by 35s/);
   assert.match(await faultWith("3", "", 30), /by 33s/, "also without a header");
+});
+
+test("R8: an sbd needs all three disks, but may have lost one", async () => {
+  const [two, lost] = ["sbd watch -w /dev/watchdog -d /dev/a -d /dev/b", async () => ""];
+  assert.equal(await lacksDisk(["/dev/c"], [two], lost), true);
+  assert.equal(await lacksDisk(["/dev/c"], [`${two} -d /dev/c`], lost), false);
+  assert.equal(
+    await lacksDisk(["/dev/c"], [`${two} -d /dev/c`], async () => "header"),
+    true,
+    "edited, not restarted",
+  );
 });

@@ -489,7 +489,9 @@ test("R8: fence_sbd: settle must cover the disks' msgwait, and most disks must h
   if (disks.some((disk) => spawnSync("mknod", [disk, "b", "0", "0"]).status !== 0))
     return t.diagnostic("only root can make a block device");
   const header = fileWith("Timeout (msgwait) : 1\n");
-  const sbd = fileWith(`#!/bin/sh\n[ $3 = dump ] && exec cat ${header}\ncat $2.slots\n`);
+  const sbd = fileWith(
+    `#!/bin/sh\ngrep -q hangs $2.slots && exec sleep 60\n[ $3 = dump ] && exec cat ${header}\ncat $2.slots\n`,
+  );
   const read = (settle: string, ...messages: string[]) => {
     for (const [i, disk] of disks.entries()) writeFileSync(`${disk}.slots`, `0 left ${messages[i]}\n`);
     const options = `{devices: "${disks}", sbd_path: ${sbd}}`;
@@ -501,6 +503,8 @@ test("R8: fence_sbd: settle must cover the disks' msgwait, and most disks must h
   assert.match(await read("10", "off", "off", "off"), /settle is 10 ms.*msgwait.* is 1s/);
   assert.equal(await read("1s", "clear", "clear", "off"), "on");
   assert.equal(await read("1s", "off", "off", "clear"), "off");
+  assert.equal(await read("1s", "hangs", "off", "off"), "off");
+  assert.equal(await read("1s", "hangs", "clear", "off"), "on");
   rmSync(disks[2]!);
   assert.equal(await read("1s", "off", "off", ""), "off", "one of three may be lost");
   writeFileSync(header, "Timeout (watchdog) : 90\nTimeout (loop)     : 1\nTimeout (msgwait)  : 10\n");

@@ -10,6 +10,7 @@ import os
 import re
 import subprocess
 import sys
+import time
 import types
 
 
@@ -282,16 +283,44 @@ def pve(agent):
     agent.send_cmd = checked
 
 
+def answering_disks(program, disks, grace=1, patience=8):
+    """Those that show their header, if they are most. Otherwise all, so that the agent names the fault."""
+    # A reader that hangs cannot be killed, and must not keep this process's pipes open.
+    quiet = dict.fromkeys(["stdin", "stdout", "stderr"], subprocess.DEVNULL)
+    reads = {disk: subprocess.Popen([program, "-d", disk, "dump"], **quiet) for disk in disks if os.path.exists(disk)}
+    began = time.monotonic()
+    while True:
+        waiting = [disk for disk, read in reads.items() if read.poll() is None]
+        sound = [disk for disk, read in reads.items() if read.returncode == 0]
+        waited = time.monotonic() - began
+        if 2 * len(sound) > len(disks) and (not waiting or waited > grace):
+            return sound
+        if not waiting:
+            return disks
+        if waited > patience:
+            refuse("no answer from %s, and sbd needs most of its disks; check the paths to them" % ", ".join(waiting))
+        time.sleep(0.02)
+
+
 def sbd(agent):
     """The agent reads the message on the last disk, and as soon as it is written."""
 
     def ask(options, disk, command):
         return subprocess.run([options["--sbd-path"], "-d", disk, command], stdout=subprocess.PIPE).stdout.decode()
 
+    all_disks, sound = agent.parse_sbd_devices, []
+
+    def usable(options):
+        """The agent gives up or hangs at the first broken disk, though a majority is enough."""
+        disks = all_disks(options)
+        if not sound:
+            sound.extend(answering_disks(options["--sbd-path"], disks) if len(disks) > 2 else disks)
+        return sound
+
     def status(_, options):
-        disks = agent.parse_sbd_devices(options)
+        disks = all_disks(options)
         states = []
-        for disk in disks:
+        for disk in usable(options):
             times = {name: int(s) for name, s in re.findall(r"\((\w+)\)\s*:\s*(\d+)", ask(options, disk, "dump"))}
             if "msgwait" not in times:
                 continue
@@ -310,16 +339,7 @@ def sbd(agent):
         # sbd keeps a machine running while it reads a majority of the disks.
         return "off" if 2 * sum(state in ("off", "reset") for state in states) > len(disks) else "on"
 
-    def check(options, disk, check_one=agent.check_sbd_device):
-        """The agent gives up at the first broken disk, though a majority is enough."""
-        result = check_one(options, disk)
-        if result == agent.DEVICE_INIT:
-            return result
-        disks = agent.parse_sbd_devices(options)
-        sound = sum(each != disk and check_one(options, each) == agent.DEVICE_INIT for each in disks)
-        return agent.DEVICE_INIT if 2 * sound > len(disks) else result
-
-    agent.get_power_status, agent.check_sbd_device = status, check
+    agent.get_power_status, agent.parse_sbd_devices = status, usable
 
 
 def vmware(agent):

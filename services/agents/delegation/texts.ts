@@ -29,6 +29,9 @@ export const stepsOf = (text: string): string[] =>
     // What a script prints is no step of it.
     .replace(/\b(echo|printf|logger|log\w*_msg|die)( +-\w+)* +("[^"\n]*"|'[^'\n]*')/g, "echo")
     .replace(/["']/g, "")
+    // Nor is arithmetic, or the label of a branch.
+    .replace(/\(\([\w $<>=!+*%,-]*\)\)/g, "()")
+    .replace(/(\bcase +\S+ +in\s|;;)\s*[\w|* -]+\)/g, "$1;")
     .split(/[\n;&|()]/);
 
 const READER = `-f $ARGV[0] && open(F, "<", $ARGV[0]) && read(F, $_, ${SCRIPT_MAX}) && print`;

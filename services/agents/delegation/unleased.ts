@@ -47,18 +47,21 @@ export function untaggedLogins(calls: readonly string[], caller?: UnitState): Un
   return isRealTime && logsIn ? [{ name: "a login", fault, unless: "that session leaves no process" }] : [];
 }
 
-const KEYWORD = String.raw`(if|then|elif|else|do|while|until|[!{]|\w+=\S*)`;
+/** A step has lost its quotes, so what follows another variable may be the rest of its value. */
+const SETTING = String.raw`(TZ|LANG|LC_\w+|SHELL|PATH)=\S*|\w+=\S*(?=.*\sat\s+(-f|now)\b)`;
+const KEYWORD = `(if|then|elif|else|do|while|until|[!{]|${SETTING})`;
 /** With its options, and the values of those. */
 const WRAPPER = String.raw`(\S*/)?(sudo|runuser|setpriv|env|nice|timeout|nohup|exec)(\s+(-u\s+[a-z]\S*|[-\d]\S*))*`;
 /** What precedes a word that is run, for names that are also plain English. */
 const AS_PROGRAM = String.raw`(^\s*((${KEYWORD}|${WRAPPER})\s+)*|\s-\w*c\s+|bin/|\x60)`;
-const AT_ARGUMENT = String.raw`(-[fmqtuvb]|[\d$<+]|now|noon|midnight|teatime|tomorrow|next|\w+day|\w{3} \d)`;
+const AT_ARGUMENT = String.raw`(-[fmqtuvb]|[\d$<+]|now|noon|midnight|teatime|tomorrow|next|NOW|\w+day|\w{3} \d)`;
 
 /** What these start is no unit that a node could reserve, and may begin at any later time. */
 const HANDS_OVER = {
   "systemd-run": /(^|[\s/])systemd-run\s(?!.*--(scope|help|version))/,
   "systemctl --user": /(^|[\s/])systemctl\s(?=.*--user)(.*\s)?(start|(reload-or-)?restart|enable)\s/,
-  at: new RegExp(String.raw`${AS_PROGRAM}(at\s+${AT_ARGUMENT}|batch\s*($|\d?[<>]))`, "i"),
+  at: new RegExp(String.raw`${AS_PROGRAM}at\s+${AT_ARGUMENT}`),
+  batch: new RegExp(String.raw`${AS_PROGRAM}batch\s*($|\d?[<>])`),
 };
 
 const ONLY_NAMES =
@@ -75,6 +78,10 @@ export const handOvers = (
     const fault = `it calls "${name}", whose work needs no lease. Run that work directly`;
     return { name, fault, unless };
   });
+
+/** For a member that answers by its own stop (X1). No stop takes back a job of atd, and no trial waits for it. */
+export const queuedJobs = (calls: readonly string[]): Unleased[] =>
+  handOvers(calls, "that job may run on two nodes").filter(({ name }) => name === "at" || name === "batch");
 
 /** Any mention counts, because a variable or a function may supply the verb. The short names are also other words. */
 const NAMES_SUPERVISOR =
@@ -107,6 +114,7 @@ export async function unleasedCallsOf(state: UnitState): Promise<Unleased[]> {
     found.push(...(await calledTasks(calls, state)), ...untaggedLogins(calls, each));
     // A unit without a process answers by its stop command (G8).
     if (endsBy === undefined) found.push(...handOvers(calls), ...supervisedWork(await shellStepsIn(starts)));
+    else found.push(...queuedJobs(calls));
   }
   return found;
 }
