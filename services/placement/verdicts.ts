@@ -139,6 +139,8 @@ export function probeObjection(
   for (const { name } of ledger.document?.nodes ?? []) {
     if (name === node) continue;
     const record = currentSession(ledger, name);
+    // Only a successor shoots a lost holder. That proof ends its records, and the grant asks again.
+    if (record === null && lease?.state === "orphaned" && lease.holder?.node === name) continue;
     const reported = reportAgainst(ledger, spec, name);
     if (reported !== null) return `must wait, because ${reported}`;
     if (!isWitness(ledger, name) && awaitsProbeOf(name, record))

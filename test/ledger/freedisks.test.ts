@@ -247,3 +247,21 @@ test("X11: a witness may see a new disk too", () => {
   world.expire(c);
   assert.match(objection() ?? "", /may have been in use on gamma/);
 });
+
+test("X11: a holder that is lost before its first mount gets a successor, whose proof ends that doubt", () => {
+  const { world, ledger, objection } = newDisk();
+  world.give(c);
+  world.expire(c);
+  assert.deepEqual([world.lease().state, ledger.active.length, objection()], ["orphaned", 1, null]);
+  const { node, incarnation } = c;
+  world.done({
+    type: "prove-stop",
+    node,
+    incarnation,
+    kind: "fenced",
+    by: alpha,
+    evidence: "",
+    attempts: [],
+  });
+  assert.deepEqual([world.lease().state, ledger.active], ["vacant", []]);
+});
