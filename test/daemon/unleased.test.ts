@@ -160,6 +160,29 @@ test("G14: at and batch count as calls, and not as words", () => {
     assert.equal(count(text), 1, text);
 });
 
+test("G14: at counts with each of its options and times, and behind any wrapper", () => {
+  const count = (text: string) => handOvers(stepsOf(text)).length;
+  const calls = [
+    "at -M now + 1 minute",
+    "at -- 12:00",
+    "at Noon",
+    "at `date +%H%M`",
+    'sudo -u "$USER" at 3am',
+    "ionice -c3 at tomorrow",
+    "chronic at now",
+    "sudo -iu app batch < job",
+  ];
+  for (const text of calls) assert.equal(count(text), 1, text);
+  for (const text of ["at -l", "at -r $job", "cat <<E\nat least 2 nodes\nAt 5 it ends\nE", "sudo cat now"])
+    assert.equal(count(text), 0, text);
+});
+
+test("G14: a number sign in quotes hides no later step, and a comment does", () => {
+  const count = (text: string) => handOvers(stepsOf(text)).length;
+  assert.equal(count('echo "job #1" | at now'), 1);
+  assert.equal(count("true # don't run 'systemd-run worker'"), 0);
+});
+
 test("G14: a stop command does not excuse a job of atd", async () => {
   const found = await unleasedCallsOf(
     stateWith({ endsBy: "ExecStop", starts: [["at", "-f", "job", "now"]] }),

@@ -15,16 +15,15 @@ const READ_MS: Millis = 5000;
 export const textWithin = (read: Promise<string>): Promise<string> =>
   Promise.race([read.catch(() => ""), wait(READ_MS, "", { ref: false })]);
 
-const COMMENTS = /(^|\s)#.*/g;
+/** A number sign in quotes begins no comment. */
+const withoutComments = (text: string): string => text.replace(/("[^"\n]*"|'[^'\n]*')|(?:^|\s)#.*/g, "$1");
 const BRANCH = /\b(if|case|while|until|for|function|exit)\b|&&|\|\||\(\s*\)|<</;
 
 /** The steps before the first branch. Only a run shows whether a later one is taken. */
-export const certainStepsOf = (text: string): string[] =>
-  stepsOf(text.replace(COMMENTS, "").split(BRANCH, 1)[0]!);
+export const certainStepsOf = (text: string): string[] => stepsOf(withoutComments(text).split(BRANCH, 1)[0]!);
 
 export const stepsOf = (text: string): string[] =>
-  text
-    .replace(COMMENTS, "")
+  withoutComments(text)
     .replaceAll("\\\n", " ")
     // What a script prints is no step of it.
     .replace(/\b(echo|printf|logger|log\w*_msg|die)( +-\w+)* +("[^"\n]*"|'[^'\n]*')/g, "echo")
@@ -111,7 +110,7 @@ const OF_STARTS = /start|reload|graceful$/;
 
 /** Leaves out the branches that only a start takes, and the functions that only those call. Pure. */
 export function withoutStart(script: string, ofStart: readonly string[], ofStop: readonly string[]): string {
-  let text = script.replace(COMMENTS, "").replace(CASE_BRANCH, (branch, written: string) => {
+  let text = withoutComments(script).replace(CASE_BRANCH, (branch, written: string) => {
     const labels = written.match(/[\w-]+/g) ?? [];
     const isOfStart =
       labels.every((label) => OF_STARTS.test(label)) || labels.some((l) => ofStart.includes(l));

@@ -48,20 +48,39 @@ export function untaggedLogins(calls: readonly string[], caller?: UnitState): Un
 }
 
 /** A step has lost its quotes, so what follows another variable may be the rest of its value. */
-const SETTING = String.raw`(TZ|LANG|LC_\w+|SHELL|PATH)=\S*|\w+=\S*(?=.*\sat\s+(-f|now)\b)`;
-const KEYWORD = `(if|then|elif|else|do|while|until|[!{]|${SETTING})`;
-/** With its options, and the values of those. */
-const WRAPPER = String.raw`(\S*/)?(sudo|runuser|setpriv|env|nice|timeout|nohup|exec)(\s+(-u\s+[a-z]\S*|[-\d]\S*))*`;
+const KEYWORD = String.raw`(if|then|elif|else|do|while|until|[!{]|(TZ|LANG|LC_\w+|SHELL|PATH)=\S*|\w+=[\d/]\S*)`;
+const WRAPPER =
+  "(sudo|doas|runuser|setpriv|env|nice|ionice|time|timeout|nohup|setsid|flock|exec|eval|command)";
+/** An option and the name that may be its value, a number, a variable, a setting, or a file to lock. */
+const OF_WRAPPER = String.raw`(-\S+(\s+[a-z_][\w.-]*)?|[\d$]\S*|[A-Z_]+=\S*|/\S*lock\S*)`;
 /** What precedes a word that is run, for names that are also plain English. */
-const AS_PROGRAM = String.raw`(^\s*((${KEYWORD}|${WRAPPER})\s+)*|\s-\w*c\s+|bin/|\x60)`;
-const AT_ARGUMENT = String.raw`(-[fmqtuvb]|[\d$<+]|now|noon|midnight|teatime|tomorrow|next|NOW|\w+day|\w{3} \d)`;
+const BEFORE_PROGRAM = new RegExp(
+  String.raw`(^\s*(${KEYWORD}\s+)*((\S*/)?${WRAPPER}(\s+${OF_WRAPPER})*\s+)*|\s-\w*c\s+|bin/|\x60)$`,
+);
+/** No sentence has this after "at": an option that does not list or remove jobs, or "now". */
+const ONLY_OF_AT = /^(-(?![lcdrVh]\b)[a-zA-Z-]|now\b|NOW\b)/;
+/** All that the grammar of at lets a time begin with, and what a shell computes. */
+const TIME_OF_AT =
+  /^([\d$<+`]|now|noon|midnight|teatime|tomorrow|next|\w+day|(sun|mon|tue|wed|thu|fri|sat)\b|(jan|feb|ma[ry]|apr|ju[nl]|aug|sep|oct|nov|dec)\w* \d)/i;
+
+/** Each place at which the step has that word: whether a program stands there, and what follows. */
+const usesOf = (word: string, step: string) =>
+  [...step.matchAll(new RegExp(String.raw`(?<=^|[\s/\x60])${word}(\s+|$)`, "g"))].map((use) => ({
+    isProgram: BEFORE_PROGRAM.test(step.slice(0, use.index)),
+    rest: step.slice(use.index + use[0].length),
+  }));
 
 /** What these start is no unit that a node could reserve, and may begin at any later time. */
-const HANDS_OVER = {
-  "systemd-run": /(^|[\s/])systemd-run\s(?!.*--(scope|help|version))/,
-  "systemctl --user": /(^|[\s/])systemctl\s(?=.*--user)(.*\s)?(start|(reload-or-)?restart|enable)\s/,
-  at: new RegExp(String.raw`${AS_PROGRAM}at\s+${AT_ARGUMENT}`),
-  batch: new RegExp(String.raw`${AS_PROGRAM}batch\s*($|\d?[<>])`),
+const HANDS_OVER: Readonly<Record<string, (step: string) => boolean>> = {
+  "systemd-run": (step) => /(^|[\s/])systemd-run\s(?!.*--(scope|help|version))/.test(step),
+  "systemctl --user": (step) =>
+    /(^|[\s/])systemctl\s(?=.*--user)(.*\s)?(start|(reload-or-)?restart|enable)\s/.test(step),
+  at: (step) =>
+    usesOf("at", step).some(
+      ({ isProgram, rest }) => ONLY_OF_AT.test(rest) || (isProgram && TIME_OF_AT.test(rest)),
+    ),
+  batch: (step) =>
+    usesOf("batch", step).some(({ isProgram, rest }) => isProgram && /^($|\d?[<>]|-[fmM]\b)/.test(rest)),
 };
 
 const ONLY_NAMES =
@@ -72,8 +91,8 @@ export const handOvers = (
   calls: readonly string[],
   unless = "that call is no part of its start, and its work may run on two nodes",
 ): Unleased[] =>
-  Object.entries(HANDS_OVER).flatMap(([name, pattern]) => {
-    if (!calls.some((each) => !ONLY_NAMES.test(each) && pattern.test(each))) return [];
+  Object.entries(HANDS_OVER).flatMap(([name, isCall]) => {
+    if (!calls.some((each) => !ONLY_NAMES.test(each) && isCall(each))) return [];
     // The line itself may hold a secret, and this goes to the log.
     const fault = `it calls "${name}", whose work needs no lease. Run that work directly`;
     return { name, fault, unless };
