@@ -67,6 +67,7 @@ export async function findForeign(document: ClusterDocument, sources: ForeignSou
     ...(hasSystemd() ? await commandsWithUnits(document, unitStates) : []),
     ...(await restartingCommands(document)),
     ...(await unleasedWorkIn(document, "command")),
+    ...(await unleasedWorkIn(document, "resource")),
     ...(sources.lacking?.(document) ?? []),
   ];
 }

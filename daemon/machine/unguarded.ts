@@ -69,7 +69,7 @@ export async function commandsWithGuests({ groups }: ClusterDocument): Promise<F
 /** An upgrade or an edit may add what `--force` has not allowed. An older unit gets only advice (G8). */
 export async function unleasedWorkIn(
   { groups }: ClusterDocument,
-  type: "command" | "unit",
+  type: "command" | "unit" | "resource",
   states: UnitStates = new Map(),
 ): Promise<Foreign[]> {
   const found: Foreign[] = [];

@@ -15,7 +15,7 @@ import {
 import { readablePidFile, strayNoteOf } from "../../services/agents/pidfiles.ts";
 import { listMounts, mountsToward } from "../../services/agents/storage/mounts.ts";
 import { hasSystemd, lastReload } from "../../services/agents/systemctl.ts";
-import { startsOf } from "../outliving/guardedmembers.ts";
+import { startsOf } from "../outliving/calls.ts";
 import type { UnitStates } from "../outliving/units.ts";
 
 function writtenAt(file: string): number {
@@ -53,10 +53,7 @@ export class UnitChanges {
     const guarded = groups.flatMap(({ members, guarded }) =>
       guarded ? members.filter(({ name }) => guarded.includes(name)) : [],
     );
-    const commands = guarded.flatMap((member) => {
-      const state = member.type === "unit" ? this.#states.get(member.unit) : undefined;
-      return member.type === "command" ? [member.command] : state ? startsOf(state) : [];
-    });
+    const commands = guarded.flatMap((member) => startsOf(member, [this.#states]));
     const scripts = new Map<string, string>();
     const follow = async (key: string, read: () => Promise<string>): Promise<void> => {
       if (scripts.has(key)) return;

@@ -2,17 +2,27 @@ import type { MemberSpec } from "../../consensus/ledger/types.ts";
 import { unitsStartedBy } from "../../services/agents/delegation/askedunits.ts";
 import { enabledAmong } from "../../services/agents/delegation/startedunits.ts";
 import { callsOfStart } from "../../services/agents/delegation/wrappedunits.ts";
-import { mayWrapUnits, programOf } from "../../services/agents/resources/kinds.ts";
+import { isScript, programOf } from "../../services/agents/resources/kinds.ts";
 import { packageUnitsOf } from "../../services/agents/resources/packageunit.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
+import type { UnitStates } from "./units.ts";
 
 export const IF_ONLY_NEEDED = "If it only needs that unit, remove the call, or write try-restart";
 
-export function startCallsOf(member: MemberSpec, state: UnitState | undefined): Promise<string[]> {
-  if (member.type === "command") return callsOfStart([member.command]);
-  if (member.type === "resource" && mayWrapUnits(member)) return callsOfStart([[programOf(member), "start"]]);
-  return callsOfStart(state?.starts ?? [], state?.names[0]);
+/** Its text can differ from node to node, and change after `apply` (G8). */
+export const hasOwnText = (member: MemberSpec): boolean =>
+  member.type === "resource" ? isScript(member) : member.type !== "address";
+
+/** The command lines of a member's start. Those of a unit and its parts are taken from each of `states`. */
+export function startsOf(member: MemberSpec, states: readonly UnitStates[]): (readonly string[])[] {
+  if (member.type === "command") return [member.command];
+  if (member.type === "resource") return isScript(member) ? [[programOf(member), "start"]] : [];
+  const units = member.type === "unit" ? states.flatMap((each) => each.get(member.unit) ?? []) : [];
+  return units.flatMap((unit) => [unit, ...unit.parts.values()]).flatMap(({ starts = [] }) => starts);
 }
+
+export const startCallsOf = (member: MemberSpec, state: UnitState | undefined): Promise<string[]> =>
+  callsOfStart(state?.starts ?? startsOf(member, []), state?.names[0]);
 
 /** No text shows whether a stop ends that unit, so each start counts. Without an answer, the holder reports it. */
 export async function enabledUnitFault(member: MemberSpec, state?: UnitState): Promise<string | null> {

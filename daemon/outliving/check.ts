@@ -106,12 +106,13 @@ export async function withOutlivingChecks(
   const everywhere = [states, ...peers.values()];
   const anywhere = (fault: Fault, group: GroupSpec, member: MemberSpec): string | null =>
     fault(group, member, states) ?? faultElsewhere(fault, group, member, peers);
-  const written = writtenGroups(source);
-  const before = judgedGroupsOf(current, source);
+  const written = writtenGroups(source, groups);
+  const before = judgedGroupsOf(current, written);
   const problems: Problem[] = [];
   const warnings = [...verdict.warnings];
   for (const group of groups) {
-    const { at = 0, saysAny = false } = written.get(group.name) ?? {};
+    const { at, saysAny, undecided } = written.get(group.name)!;
+    const earlier = problems.length;
     const was = before.get(group.name);
     const refuse = (text: string) =>
       problems.push({ line: source.lineOf(["groups", at]), field: fieldName(["groups", at]), text });
@@ -209,13 +210,17 @@ export async function withOutlivingChecks(
         warnings.push(`group ${group.name}: ${text}`);
       else refuse(text);
     }
+    if (problems.length > earlier && undecided.length > 0)
+      refuse(`groups that share an address need proofs: any in each, and ${undecided.join(", ")} has none`);
   }
   return problems.length > 0 ? { ok: false, problems: inOrder(problems) } : { ...verdict, warnings };
 }
 
 /** The groups in force. A member that loses its `proofs: any` has never been judged, so it counts as new. */
-export function judgedGroupsOf(current: ClusterDocument | null, source: Source): Map<string, GroupSpec> {
-  const written = writtenGroups(source);
+export function judgedGroupsOf(
+  current: ClusterDocument | null,
+  written: ReadonlyMap<string, Written>,
+): Map<string, GroupSpec> {
   return new Map(
     current?.groups.map((group) => {
       const isJudged = ({ name }: MemberSpec) =>
@@ -228,12 +233,28 @@ export function judgedGroupsOf(current: ClusterDocument | null, source: Source):
   );
 }
 
-/** Reading a file drops its `proofs: any`, which is the default. */
-export function writtenGroups({ value }: Source): Map<unknown, { at: number; saysAny: boolean }> {
-  const groups = value instanceof Map ? value.get("groups") : null;
-  return new Map(
-    (Array.isArray(groups) ? groups : []).flatMap((group, at) =>
+interface Written {
+  readonly at: number;
+  readonly saysAny: boolean;
+  /** Of groups that share an address, those without the `proofs: any` that another has. */
+  readonly undecided: readonly string[];
+}
+
+/** Reading a file drops its `proofs: any`, which is the default. Joined groups say it only if each of them does. */
+export function writtenGroups({ value }: Source, groups: readonly GroupSpec[]): Map<string, Written> {
+  const listed = value instanceof Map ? value.get("groups") : null;
+  const written = new Map<unknown, { at: number; saysAny: boolean }>(
+    (Array.isArray(listed) ? listed : []).flatMap((group, at) =>
       group instanceof Map ? [[group.get("name"), { at, saysAny: group.get("proofs") === "any" }]] : [],
     ),
+  );
+  return new Map(
+    groups.map(({ name, includes = [] }) => {
+      const parts = [name, ...includes].filter((each) => written.has(each));
+      const silent = parts.filter((each) => !written.get(each)!.saysAny);
+      const isSaid = silent.length < parts.length;
+      const at = written.get(name)?.at ?? 0;
+      return [name, { at, saysAny: isSaid && silent.length === 0, undecided: isSaid ? silent : [] }];
+    }),
   );
 }

@@ -3,7 +3,8 @@
  * change later, and a node cannot otherwise tell that from work that an operator has allowed.
  */
 
-import { isAbsolute } from "node:path";
+import { existsSync } from "node:fs";
+import { isAbsolute, resolve } from "node:path";
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import type { Source } from "../../configuration/yaml.ts";
 import { ANYTHING, allowanceOf, allowsAnything, mustProveGuests } from "../../consensus/ledger/allowances.ts";
@@ -11,11 +12,11 @@ import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/led
 import { describeLaterGuest, laterGuestIn } from "../../services/agents/delegation/laterguests.ts";
 import { isProvenRun } from "../../services/agents/delegation/namedcontainers.ts";
 import { pathsNamedBy } from "../../services/agents/delegation/texts.ts";
-import { destinationOf } from "../../services/agents/storage/localfiles.ts";
+import { destinationOf, needsServer } from "../../services/agents/storage/localfiles.ts";
 import { isWithin } from "../../services/agents/storage/mounts.ts";
 import { OR_ANY } from "../../services/agents/unguarded.ts";
-import type { UnitState } from "../../services/agents/unit.ts";
 import { mountOf } from "../../services/disknames.ts";
+import { hasOwnText, startsOf } from "./calls.ts";
 import { hardens, judgedGroupsOf, writtenGroups } from "./check.ts";
 import { delegationFault, hiddenWorkFault } from "./guests.ts";
 import {
@@ -48,27 +49,28 @@ function guardedIn(
         ),
     );
   return group.members
-    .filter(({ type }) => type === "command" || type === "unit")
+    .filter(hasOwnText)
     .filter((member) => !spared.some((old) => workOf(old) === workOf(member)));
 }
 
-export const startsOf = (state: UnitState) =>
-  [state, ...state.parts.values()].flatMap(({ starts = [] }) => starts);
-
 const RUNS_ARGUMENT =
   /(^|\/)((ba|da|k|z)?sh|env|su|sudo|runuser|setpriv|flock|timeout|(io)?nice|chrt|taskset|stdbuf|systemd-cat|nohup)$/;
+
+/** The program, and the arguments that may be scripts. */
+function filesRunBy(command: readonly string[], byAnyPath = false): string[] {
+  const [program = ""] = command;
+  const scripts = pathsNamedBy(command).filter(
+    (path) => byAnyPath || RUNS_ARGUMENT.test(program) || path.endsWith(".sh"),
+  );
+  return [program, ...scripts].filter(isAbsolute);
+}
 
 /** Only the holder can read a script there, also by a link. */
 function mayRunFromDisk({ members }: GroupSpec, command: readonly string[], byAnyPath: boolean): boolean {
   const places = members.flatMap((each) => (each.type === "resource" ? (mountOf(each)?.at ?? []) : []));
   if (places.length === 0 || isProvenRun(command)) return false;
-  const [program = ""] = command;
-  const scripts = pathsNamedBy(command).filter(
-    (path) => byAnyPath || RUNS_ARGUMENT.test(program) || path.endsWith(".sh"),
-  );
   return (
-    [program, ...scripts]
-      .filter(isAbsolute)
+    filesRunBy(command, byAnyPath)
       .map(destinationOf)
       // A standby may lack the mount point.
       .some((real) => places.some((at) => isWithin(real, destinationOf(at))))
@@ -86,9 +88,9 @@ export async function forcedIn(
 ): Promise<MemberSpec[]> {
   const forced: MemberSpec[] = [];
   for (const group of groups.filter((each) => !reliesOnGuard(each)))
-    for (const member of group.members) {
+    for (const member of group.members.filter(({ type }) => type !== "resource")) {
       const units = member.type === "unit" ? states.flatMap((each) => each.get(member.unit) ?? []) : [];
-      const commands = member.type === "command" ? [member.command] : units.flatMap(startsOf);
+      const commands = startsOf(member, states);
       const hasGuest =
         member.type === "command" ? await laterGuestIn(commands, true) : units.some((each) => each.unended);
       if (hasGuest || commands.some((each) => mayRunFromDisk(group, each, failing.includes(group.name))))
@@ -104,8 +106,8 @@ export function withGuardedMembers(
   states: readonly UnitStates[] = [],
 ): ApplyVerdict {
   if (!verdict.ok) return verdict;
-  const written = writtenGroups(source);
-  const before = judgedGroupsOf(current, source);
+  const written = writtenGroups(source, verdict.document.groups);
+  const before = judgedGroupsOf(current, written);
   const groups = verdict.document.groups.map((group) => {
     const was = before.get(group.name);
     const { saysAny } = written.get(group.name) ?? {};
@@ -118,6 +120,14 @@ export function withGuardedMembers(
   return { ...verdict, document: { ...verdict.document, groups } };
 }
 
+/** A missing script reads as an empty one, which has no fault. */
+function isOnThisMachine(command: readonly string[]): boolean {
+  const [program = ""] = command;
+  const isHere = (file: string): boolean => !needsServer(file) && existsSync(file);
+  const folders = (process.env.PATH ?? "").split(":");
+  return filesRunBy(command).every(isHere) && folders.some((folder) => isHere(resolve(folder, program)));
+}
+
 /** Whether no node would be unfit for the member, or refuse its start, if it were listed. */
 async function isClean(
   { groups }: ClusterDocument,
@@ -126,8 +136,9 @@ async function isClean(
   states: readonly UnitStates[],
 ): Promise<boolean> {
   const units = member.type === "unit" ? states.flatMap((each) => each.get(member.unit) ?? []) : [];
-  if (member.type !== "command" && units.length === 0) return false;
-  const commands = member.type === "command" ? [member.command] : units.flatMap(startsOf);
+  if (!hasOwnText(member) || (member.type === "unit" && !units.some(({ loaded }) => loaded))) return false;
+  const commands = startsOf(member, states);
+  if (!commands.every(isOnThisMachine)) return false;
   const listed = { ...group, guarded: [member.name] };
   const all = groups.map((each) => (each === group ? listed : each));
   if (states.some((each) => faultOfGuarded(all, listed, workOf(member)!, each))) return false;
@@ -139,7 +150,7 @@ async function isClean(
   );
 }
 
-/** Lists the older members that would pass as new. */
+/** Lists the older members that would pass as new, by the texts that this machine has. */
 export async function withOlderMembers(
   document: ClusterDocument,
   states: readonly UnitStates[],

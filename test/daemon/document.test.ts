@@ -19,12 +19,12 @@ after(() => {
 });
 
 /** A cluster that has run since the first release. */
-function cluster(askOwners?: AskOwners) {
+function cluster(askOwners?: AskOwners, first = CLUSTER) {
   const ledger = createLedger();
   let index = 0;
   const commit = (commands: readonly Command[]) =>
     apply(ledger, logIndex(++index), term(1), { at: 0, commands: [...commands] });
-  commit([{ type: "configure", baseRevision: 0, document: read(CLUSTER).document, by: "", note: "" }]);
+  commit([{ type: "configure", baseRevision: 0, document: read(first).document, by: "", note: "" }]);
   const applying = new DocumentOperations(
     {
       ledger: () => ledger,
@@ -180,11 +180,12 @@ test("a rollback to a proofs: any from before level 4 asks for --force, and take
 });
 
 test("G8: the same document again lists its older members only with --force, and history shows that", async () => {
-  const { ledger, commit, ask, applying } = cluster();
+  const yaml = CLUSTER.replace("/usr/bin/web", process.execPath);
+  const { ledger, commit, ask, applying } = cluster(undefined, yaml);
   commit([{ type: "raise-level", to: 4, by: "root" }]);
-  assert.deepEqual((await ask(CLUSTER, false)).changes, []);
+  assert.deepEqual((await ask(yaml, false)).changes, []);
   const request = {
-    yaml: CLUSTER,
+    yaml,
     file: "c.yaml",
     dryRun: false,
     baseRevision: 0,

@@ -9,8 +9,9 @@ import { setTimeout as wait } from "node:timers/promises";
 import { parseYaml } from "../../configuration/yaml.ts";
 import { levelNeeded } from "../../consensus/ledger/levels.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
-import { commandsWithGuests, commandsWithUnits } from "../../daemon/machine/unguarded.ts";
+import { commandsWithGuests, commandsWithUnits, unleasedWorkIn } from "../../daemon/machine/unguarded.ts";
 import { UnitChanges } from "../../daemon/machine/unitchanges.ts";
+import { withOutlivingChecks } from "../../daemon/outliving/check.ts";
 import { forcedIn, withGuardedMembers, withOlderMembers } from "../../daemon/outliving/guardedmembers.ts";
 import { withAllowedWork } from "../../daemon/outliving/unleased.ts";
 import { documentOf, verdictOf, yamlWith } from "../services/resources/documents.ts";
@@ -46,6 +47,9 @@ test("G8: the next revision lists an older member that would pass as new", async
     "{command: [systemd-run, server]}",
     "{filesystem: /dev/sdb, at: /srv/d}, {command: [/srv/d/run]}",
     "{unit: unread.service}",
+    "{command: [/srv/only-on-others/start]}",
+    "{command: [sh, /srv/only-on-others/start]}",
+    "{lsb: only-on-others}",
   ])
     assert.equal(await listed(doubtful), false, doubtful);
 });
@@ -130,4 +134,32 @@ test("G8: an edit of a guarded member's script calls for another look", async (t
     writeFileSync(`${folder}/app`, `#!/bin/sh\n${text}`);
     for (let tries = 0; changes.version(document) === before; await wait(20)) assert.ok(++tries < 1000, text);
   }
+});
+
+test("G8: each node judges its own copy of an init script, also without systemd", async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "leasehold-guarded-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const member = `{lsb: ${folder}/app}`;
+  const [listed, allowed] = [applied(member, "", null), applied(member, "proofs: any", null)];
+  writeFileSync(`${folder}/app`, "#!/bin/sh\nsystemctl stop other\necho work | at now + 1 minute\n");
+  assert.match((await unleasedWorkIn(listed.document, "resource"))[0]!.text, /calls "at".*--force/);
+  assert.deepEqual(await unleasedWorkIn(allowed.document, "resource"), []);
+  const forced = await withAllowedWork(listed, null, { states: [] });
+  assert.deepEqual(forced.ok && (await unleasedWorkIn(forced.document, "resource")), []);
+  const yaml = yamlWith(member);
+  assert.equal((await withOutlivingChecks(verdictOf(yaml), parseYaml("c.yaml", yaml), null)).ok, false);
+});
+
+test("G8: proofs: any covers groups that share an address only if each of them writes it", async () => {
+  const problemsOf = async (ofWeb: string, ofMail: string): Promise<string> => {
+    const address = "{address: 10.0.0.100/24}";
+    const yaml =
+      yamlWith(`${address}, {command: [sleep, infinity]}`, ofWeb) +
+      `  - {name: mail, members: [${address}, {command: [docker, run, mail]}], ${ofMail}}\n`;
+    const verdict = await withOutlivingChecks(verdictOf(yaml), parseYaml("c.yaml", yaml), null);
+    return verdict.ok ? "" : verdict.problems.map(({ text }) => text).join("\n");
+  };
+  assert.match(await problemsOf("proofs: any", ""), /docker runs its container.*\n.*and mail has none/);
+  assert.match(await problemsOf("", "proofs: any"), /and web has none/);
+  assert.equal(await problemsOf("proofs: any", "proofs: any"), "");
 });

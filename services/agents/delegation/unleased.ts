@@ -59,9 +59,9 @@ const BEFORE_PROGRAM = new RegExp(
 );
 /** No sentence has this after "at": an option that does not list or remove jobs, or "now". */
 const ONLY_OF_AT = /^(-(?![lcdrVh]\b)[a-zA-Z-]|now\b|NOW\b)/;
+const DAY = String.raw`\w+day|(sun|mon|tue|wed|thu|fri|sat)\b|(jan|feb|ma[ry]|apr|ju[nl]|aug|sep|oct|nov|dec)\w* \d`;
 /** All that the grammar of at lets a time begin with, and what a shell computes. */
-const TIME_OF_AT =
-  /^([\d$<+`]|now|noon|midnight|teatime|tomorrow|next|\w+day|(sun|mon|tue|wed|thu|fri|sat)\b|(jan|feb|ma[ry]|apr|ju[nl]|aug|sep|oct|nov|dec)\w* \d)/i;
+const TIME_OF_AT = new RegExp(String.raw`^([\d$<+\x60]|now|noon|midnight|teatime|tomorrow|next|${DAY})`, "i");
 
 /** Each place at which the step has that word: whether a program stands there, and what follows. */
 const usesOf = (word: string, step: string) =>

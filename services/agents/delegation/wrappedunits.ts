@@ -2,7 +2,7 @@
 
 import { basename } from "node:path";
 import { hasOwnGuard } from "../reserved.ts";
-import { systemctl } from "../systemctl.ts";
+import { hasSystemd, systemctl } from "../systemctl.ts";
 import { plainStates } from "../unit.ts";
 import { isOfBoot, listProperty, paragraphsIn, property, type UnitState } from "../unitstate.ts";
 import { needsOf, unitsStartedBy } from "./askedunits.ts";
@@ -126,7 +126,7 @@ export async function callsOfStart(starts: Commands, unit?: string): Promise<str
   // What the start pulls in counts as called, if the same text stops it.
   const started = unitsStartedBy(calls);
   const stopped = unitsStartedBy(calls.map(asStart)).filter((each) => !started.includes(each));
-  if (stopped.length === 0) return calls;
+  if (stopped.length === 0 || !hasSystemd()) return calls;
   const { services } = await needsOf(["systemctl", "start", ...started], 0);
   return [...calls, ...stopped.flatMap((each) => (services.includes(each) ? `systemctl start ${each}` : []))];
 }

@@ -32,9 +32,12 @@ const AGENTS: Readonly<Record<Resource["kind"], (resource: Resource) => Resource
 export const programOf = ({ kind, subject }: Resource): string =>
   kind === "ocf" ? ocfProgram(subject) : lsbProgram(subject);
 
-/** The units of stock agents are known, and those of storage serve the whole machine. */
-export const mayWrapUnits = ({ kind, subject }: Resource): boolean =>
-  hasSystemd() && (kind === "lsb" || (kind === "ocf" && !subject.startsWith("heartbeat:")));
+/** An init script or a site's agent. What a stock agent does is known. */
+export const isScript = ({ kind, subject }: Resource): boolean =>
+  kind === "lsb" || (kind === "ocf" && !subject.startsWith("heartbeat:"));
+
+/** The units of storage serve the whole machine. */
+export const mayWrapUnits = (resource: Resource): boolean => hasSystemd() && isScript(resource);
 
 /** Its own `status` may read only a lock file (X3). Throws if systemd does not answer. */
 export async function whyWrappedRuns(resource: Resource, runtimeDirectory: string): Promise<string | null> {
