@@ -68,6 +68,8 @@ const ROOMS: readonly {
     pure: true,
     may: ["core", "ledger"],
   },
+  // They also ask whether their machine can be paused.
+  { name: "pauses", files: /^fencing\/devices\/pauses\.ts$/, pure: false, may: ["core", "ledger"] },
   {
     name: "edges",
     files: /^fencing\/(edges|devices)\//,
@@ -135,7 +137,17 @@ const ROOMS: readonly {
     name: "cli",
     files: /^cli\//,
     pure: false,
-    may: ["api", "client", "configuration", "identity", "sightings", "guarding", "outliving", "agents"],
+    may: [
+      "api",
+      "client",
+      "configuration",
+      "identity",
+      "sightings",
+      "guarding",
+      "outliving",
+      "agents",
+      "pauses",
+    ],
   },
   { name: "examples", files: /^examples\//, pure: false, may: ["client"] },
   { name: "daemon", files: /^daemon\//, pure: false, may: ["*"] },

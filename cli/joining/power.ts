@@ -5,6 +5,7 @@ import { basename, join } from "node:path";
 import { decodeText } from "../../configuration/text.ts";
 import { LeaseholdError, messageOf } from "../../errors.ts";
 import { refusalOf } from "../../fencing/devices/agent/known.ts";
+import { describePausable, isPhysicalMachine, OF_SBD } from "../../fencing/devices/pauses.ts";
 import { print } from "../output.ts";
 import type { Ask } from "./questions.ts";
 
@@ -36,6 +37,7 @@ export async function readPower(
   flag: string | undefined,
   peer: Power["fields"],
   ask: Ask,
+  isPhysical = isPhysicalMachine,
 ): Promise<Power> {
   const { "password-file": file, ...fields } = flag === undefined ? {} : parseFields(flag);
   fields.type ??= await ask({
@@ -46,6 +48,11 @@ export async function readPower(
   });
   const refusal = refusalOf(basename(fields.agent ?? ""));
   if (refusal !== null) throw invalid(`${fields.agent} ${refusal}`);
+  if (`options.${OF_SBD}` in fields && !(await isPhysical()))
+    throw invalid(
+      `${describePausable([node])}. If nothing ever pauses it, create the pair with --no-power, ` +
+        "write its power into the document, and apply that with --force",
+    );
   const needs = NEEDS.get(fields.type) ?? [];
   if (needs.length > 0 && fields.type !== "wti" && !existsSync("/usr/share/fence"))
     print("Warning: this device needs a fence agent on both machines: apt install fence-agents");

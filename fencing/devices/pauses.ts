@@ -6,12 +6,13 @@ import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 
 const ASK_MS = 5000;
 const NO_VIRTUALIZATION = 1;
+/** Tells sbd, whose agent may be a link or a copy. The stock agents that share this option are refused. */
+export const OF_SBD = "devices";
 
 /** The nodes that one of their proofs trusts to reset themselves. Pure. */
 function selfResettingIn({ nodes, devices = [] }: ClusterDocument): NodeId[] {
-  // By its option, because the agent may be a link or a copy. The stock agents that share it are refused.
   const isSbd = (name: string): boolean =>
-    devices.some((each) => each.name === name && each.type !== "lab" && each.options?.devices !== undefined);
+    devices.some((each) => each.name === name && each.type !== "lab" && each.options?.[OF_SBD] !== undefined);
   return nodes
     .filter(({ role }) => role !== "witness")
     .filter(
@@ -27,7 +28,7 @@ export function pausableIn(next: ClusterDocument, current: ClusterDocument | nul
   return selfResettingIn(next).filter((node) => !before.includes(node));
 }
 
-export function describePausable(added: readonly NodeId[]): string | null {
+export function describePausable(added: readonly string[]): string | null {
   if (added.length === 0) return null;
   return (
     `sbd and watchdogs cannot reset a virtual machine that is paused, so a pause of ${added.join(" or ")} could ` +

@@ -222,3 +222,17 @@ test("a document with an agent's parameters is not shown at the new machine's pr
   write.mock.restore();
   assert.equal(shown.trim(), "Wrote cluster.yaml.");
 });
+
+test("R8: --power takes sbd only on a physical machine", async () => {
+  const sbd = "type=agent,agent=fence_sbd,options.devices=/dev/sdb,settle=10s,outlet=left";
+  const read = (isPhysical: boolean) =>
+    readPower(
+      "left",
+      sbd,
+      {},
+      async () => "",
+      async () => isPhysical,
+    );
+  assert.equal((await read(true)).fields.agent, "fence_sbd");
+  await assert.rejects(read(false), /a pause of left could leave a disk mounted twice.*--no-power/);
+});
