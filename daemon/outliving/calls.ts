@@ -5,18 +5,21 @@ import { callsOfStart } from "../../services/agents/delegation/wrappedunits.ts";
 import { isScript, programOf } from "../../services/agents/resources/kinds.ts";
 import { packageUnitsOf } from "../../services/agents/resources/packageunit.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
-import type { UnitStates } from "./units.ts";
+import { programOfAnything, type UnitStates } from "./units.ts";
 
 export const IF_ONLY_NEEDED = "If it only needs that unit, remove the call, or write try-restart";
 
 /** Its text can differ from node to node, and change after `apply` (G8). */
 export const hasOwnText = (member: MemberSpec): boolean =>
-  member.type === "resource" ? isScript(member) : member.type !== "address";
+  member.type === "unit" || startsOf(member, []).length > 0;
 
 /** The command lines of a member's start. Those of a unit and its parts are taken from each of `states`. */
 export function startsOf(member: MemberSpec, states: readonly UnitStates[]): (readonly string[])[] {
   if (member.type === "command") return [member.command];
-  if (member.type === "resource") return isScript(member) ? [[programOf(member), "start"]] : [];
+  if (member.type === "resource") {
+    const start = isScript(member) ? [programOf(member), "start"] : programOfAnything(member);
+    return start === null ? [] : [start];
+  }
   const units = member.type === "unit" ? states.flatMap((each) => each.get(member.unit) ?? []) : [];
   return units.flatMap((unit) => [unit, ...unit.parts.values()]).flatMap(({ starts = [] }) => starts);
 }

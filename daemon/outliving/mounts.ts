@@ -6,7 +6,7 @@ import type { GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
 import { unitsStartedBy } from "../../services/agents/delegation/askedunits.ts";
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
-import { lsbProgram } from "../../services/agents/resources/lsb.ts";
+import { isScript } from "../../services/agents/resources/kinds.ts";
 import { mountStepOf } from "../../services/agents/storage/selfmounts.ts";
 import { neededMountStepOf } from "../../services/agents/storage/unitmounts.ts";
 import { hasSystemd } from "../../services/agents/systemctl.ts";
@@ -14,6 +14,7 @@ import type { UnitState } from "../../services/agents/unit.ts";
 import { startsAtBoot } from "../../services/agents/unitstate.ts";
 import { mountOf } from "../../services/disknames.ts";
 import { upperFolderOf } from "../../services/nestedmounts.ts";
+import { startsOf } from "./calls.ts";
 import type { AskUnits, UnitStates } from "./units.ts";
 
 export const describeMountStep = (step: string): string =>
@@ -34,11 +35,9 @@ type Commands = readonly (readonly string[])[];
 
 /** A script with hard proofs answers for its storage as an agent does (X1). */
 function commandsOf(group: GroupSpec, member: MemberSpec): Commands {
-  if (member.type === "command") return [member.command];
-  if (member.type !== "resource") return [];
-  if (member.subject === "heartbeat:anything")
-    return [[member.parameters.binfile ?? "", member.parameters.cmdline_options ?? ""]];
-  return member.kind === "lsb" && group.proofs !== "hard" ? [[lsbProgram(member.subject)]] : [];
+  const isExempt =
+    member.type === "resource" && isScript(member) && (member.kind !== "lsb" || group.proofs === "hard");
+  return isExempt ? [] : startsOf(member, []);
 }
 
 /** A task ends, but the disk that it has mounted or needed stays. */

@@ -166,7 +166,16 @@ export function stopFaultOf(group: GroupSpec, member: MemberSpec, states: UnitSt
 export const unitsOf = ({ groups }: Pick<ClusterDocument, "groups">): string[] =>
   groups.flatMap(({ members }) => members.flatMap((each) => (each.type === "unit" ? each.unit : [])));
 
+/** The command line of a stock agent that runs a program of the site. */
+export function programOfAnything({
+  subject,
+  parameters,
+}: Extract<MemberSpec, { type: "resource" }>): string[] | null {
+  const { binfile = "", cmdline_options: options = "" } = parameters;
+  return subject === "heartbeat:anything" ? [binfile, ...options.split(" ")] : null;
+}
+
 export function workOf(member: MemberSpec): string | null {
-  if (member.type === "resource") return member.subject;
+  if (member.type === "resource") return programOfAnything(member)?.join(" ") ?? member.subject;
   return member.type === "unit" ? member.unit : member.type === "command" ? member.command.join(" ") : null;
 }

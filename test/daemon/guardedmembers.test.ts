@@ -146,8 +146,12 @@ test("G8: each node judges its own copy of an init script, also without systemd"
   assert.deepEqual(await unleasedWorkIn(allowed.document, "resource"), []);
   const forced = await withAllowedWork(listed, null, { states: [] });
   assert.deepEqual(forced.ok && (await unleasedWorkIn(forced.document, "resource")), []);
-  const yaml = yamlWith(member);
-  assert.equal((await withOutlivingChecks(verdictOf(yaml), parseYaml("c.yaml", yaml), null)).ok, false);
+  const before = documentOf(yamlWith("{ocf: anything, params: {binfile: /bin/true}}"));
+  for (const each of [member, `{ocf: anything, params: {binfile: ${folder}/app}}`]) {
+    const yaml = yamlWith(each);
+    const verdict = await withOutlivingChecks(verdictOf(yaml), parseYaml("c.yaml", yaml), before);
+    assert.match(JSON.stringify(!verdict.ok && verdict.problems), /whose work needs no lease/, each);
+  }
 });
 
 test("G8: proofs: any covers groups that share an address only if each of them writes it", async () => {
