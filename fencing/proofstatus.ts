@@ -56,7 +56,9 @@ function hindranceOf(ledger: Ledger, node: NodeId, wallClock: number): string | 
   if (recentProofs(ledger, node, wallClock).length >= SHOT_LIMITS.shots)
     return "it was switched off three times in ten minutes, and is not shot again";
   const untested = awayAndUntested(ledger, node);
-  if (untested.length > 0) return describeUntested(node, untested);
+  const shot = untested.find((name) => ledger.shots.has(name));
+  const remedy = shot === undefined ? "" : `. To bring ${shot} back, run leasehold fence ${shot} --on`;
+  if (untested.length > 0) return describeUntested(node, untested) + remedy;
   const silent = (ledger.shots.get(node)?.bystanders ?? []).filter(
     (name) => nodeSpecOf(ledger, name) !== null && currentSession(ledger, name) === null,
   );

@@ -29,7 +29,8 @@ export const founded: Goal = (status) => {
   if (unready !== undefined)
     return `${unready.name} is not ready${unready.reason ? `: ${unready.reason}` : " yet"}`;
   const idle = status.groups.find(({ state }) => state !== "running");
-  return idle === undefined ? null : `${idle.name} does not run: ${idle.trouble || idle.reason}`;
+  if (idle === undefined) return null;
+  return `${idle.name} does not run: ${idle.trouble || idle.reason || `leasehold explain ${idle.name} says why`}`;
 };
 
 export const joined =

@@ -80,7 +80,9 @@ export async function recallByJournal(parts: NodeParts, only?: NodeId): Promise<
   const { replica, fencing } = parts;
   const { document } = replica.ledger;
   if (!switchesOn(document) || document?.arbitration?.switchOn === false) return true;
-  const shot = await leftOff(fencing.journal, parts.wallClock() - RECALL_MS);
+  // The ledger's record of a single node lasts until that is back, or an operator wants it off.
+  const since = only === undefined ? parts.wallClock() - RECALL_MS : Number.NEGATIVE_INFINITY;
+  const shot = await leftOff(fencing.journal, since);
   const pending = await yetToGoOff(fencing.journal, parts.wallClock() - LANDING_MS);
   let isDone = pending.size === 0;
   for (const { name: node, voter, power = [] } of document?.nodes ?? []) {

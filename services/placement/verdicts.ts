@@ -117,6 +117,10 @@ export function describeRound(ledger: Ledger, name: GroupName): string[] {
   });
 }
 
+/** Of any group, because two such nodes could otherwise each keep the other's group from its successor. */
+const isLostHolder = ({ leases }: Ledger, node: NodeId): boolean =>
+  [...leases.values()].some(({ state, holder }) => state === "orphaned" && holder?.node === node);
+
 /** Why `node` must wait for another node's probe (X3), as a phrase after its name; or null. */
 export function probeObjection(
   ledger: Ledger,
@@ -139,9 +143,10 @@ export function probeObjection(
   for (const { name } of ledger.document?.nodes ?? []) {
     if (name === node) continue;
     const record = currentSession(ledger, name);
-    // Only a successor shoots a lost holder. That proof ends its records, and the grant asks again.
-    if (record === null && lease?.state === "orphaned" && lease.holder?.node === name) continue;
     const reported = reportAgainst(ledger, spec, name);
+    // Only a successor shoots a lost holder. That proof ends its records, and the grant asks again.
+    if (reported !== null && record === null && lease?.state === "orphaned" && isLostHolder(ledger, name))
+      continue;
     if (reported !== null) return `must wait, because ${reported}`;
     if (!isWitness(ledger, name) && awaitsProbeOf(name, record))
       return `waits until ${name} has probed the resources`;

@@ -318,7 +318,7 @@ test("F9: a node without a majority completes the reboot that a lost node had an
   }
 });
 
-test("F9: an interrupted reboot is completed if its target bars the shot at a lost holder", async (t) => {
+test("F9: an old interrupted reboot is completed if its target bars the shot at a lost holder", async (t) => {
   for (const [lost, staysOff, isOn] of [
     [["gamma"], false, true],
     [["gamma"], true, false],
@@ -336,6 +336,7 @@ test("F9: an interrupted reboot is completed if its target bars the shot at a lo
     ledger.shots.set(alpha, { by: beta, id: "1", lasts: 40_000, staysOff, index: logIndex(20) });
     for (const node of lost)
       ledger.leases.set(node as never, { state: "orphaned", holder: { node } } as never);
+    state.wallClock += 3_600_000;
     const [parts, dueAt, seen] = [boot(), new Map(), [] as boolean[]];
     for (const now of [0, 39_000, 40_000]) {
       await recallForOrphans({ ...parts, now: () => now }, dueAt);

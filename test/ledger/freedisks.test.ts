@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { logIndex } from "../../consensus/core/types.ts";
 import { activeFault, freeRecordOf } from "../../consensus/ledger/activemembers.ts";
 import { nodeForFreeDisks } from "../../consensus/ledger/freedisks.ts";
-import { incarnation, type SessionId, type Unfit } from "../../consensus/ledger/types.ts";
+import { groupName, incarnation, type SessionId, type Unfit } from "../../consensus/ledger/types.ts";
 import { FreeDisks } from "../../daemon/resources/freedisks.ts";
 import { decodeLedger, encodeLedger } from "../../proto/codec.ts";
 import { probeObjection } from "../../services/placement/verdicts.ts";
@@ -264,4 +264,34 @@ test("X11: a holder that is lost before its first mount gets a successor, whose 
     attempts: [],
   });
   assert.deepEqual([world.lease().state, ledger.active], ["vacant", []]);
+});
+
+test("X11: two such holders do not keep each other's group from its successor, only from its grant", () => {
+  const { world, ledger, objection } = newDisk();
+  const other = { ...groupWith("{filesystem: /dev/sdc, at: /srv/mail}"), name: groupName("mail") };
+  world.configure(document({ groups: [spec, other] }));
+  for (const session of [a, b, c]) {
+    const disks = [spec, other].map(({ name }, i) => ({
+      group: name,
+      name: `/dev/sd${"bc"[i]}`,
+      fileSystem: "",
+      medium: "",
+    }));
+    world.done({ type: "ready", session, revision: ledger.revision, guard: true, reason: "", disks });
+  }
+  world.give(c);
+  world.give(b, other.name);
+  for (const each of [b, c]) world.expire(each);
+  assert.deepEqual([objection(), probeObjection(ledger, other, alpha, () => true)], [null, null]);
+  const { node, incarnation } = c;
+  world.done({
+    type: "prove-stop",
+    node,
+    incarnation,
+    kind: "fenced",
+    by: alpha,
+    evidence: "",
+    attempts: [],
+  });
+  assert.match(objection() ?? "", /may have been in use on beta/);
 });
