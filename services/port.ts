@@ -21,6 +21,8 @@ export type ServiceSpec =
       readonly isHard?: true;
       /** `apply` would have refused it with a guest, so its start does (G8). */
       readonly isGuarded?: true;
+      /** The same for a job of atd (G14). */
+      readonly mayNotQueue?: true;
     }
   /** The unit's cgroup is what its guard process kills at the deadline. */
   | {
@@ -31,6 +33,7 @@ export type ServiceSpec =
       readonly hasStorage?: true;
       readonly isHard?: true;
       readonly isGuarded?: true;
+      readonly mayNotQueue?: true;
     }
   | ResourceSpec;
 
@@ -48,6 +51,7 @@ export interface ResourceSpec extends Resource {
   readonly onlyProcesses: boolean;
   /** Its group may move on the proof `guard`, so its service must stay in its cgroup (G14). */
   readonly reliesOnGuard?: boolean;
+  readonly mayNotQueue?: true;
   /** The disk that the round before this start has looked for; null if none was found. Absent without a round (X10). */
   readonly clearedDisk?: DiskIdentity | null;
   readonly startTimeout: Millis;

@@ -19,5 +19,12 @@ export const allowedTo = (group: Pick<GroupSpec, "allowed"> | undefined, member:
 export const mustProveGuests = (group: GroupSpec, member: string): boolean =>
   group.guarded?.includes(member) === true && !allowedTo(group, member).includes(GUESTS);
 
+/** The clients of atd. */
+const QUEUERS = ["at", "batch"];
+
+export const mayNotQueue = (group: GroupSpec, member: string): boolean =>
+  group.guarded?.includes(member) === true &&
+  !allowedTo(group, member).some((work) => QUEUERS.includes(work));
+
 export const allowsAnything = ({ allowed = [] }: GroupSpec): boolean =>
   allowed.some((entry) => entry.startsWith(ANYTHING + FOR));

@@ -29,6 +29,7 @@ import {
   unitsStartedBy,
   waitsForItsUnit,
 } from "./askedunits.ts";
+import { queuesJob } from "./atjobs.ts";
 import {
   type BegunUnit,
   isTrigger,
@@ -45,7 +46,7 @@ import { engineOf, pathOf } from "./engines.ts";
 import { guestServerAskedBy } from "./guests.ts";
 import { laterGuestIn } from "./laterguests.ts";
 import { type Asked, LAUNCH_MS, refuseLaunched } from "./launchedwork.ts";
-import { launcherAskedBy, launcherOfUnread, objectionTo, ownServerTest } from "./launchers.ts";
+import { AT, launcherAskedBy, launcherOfUnread, objectionTo, ownServerTest } from "./launchers.ts";
 import type { LeftWork } from "./leftwork.ts";
 import { CLIENT_FOLDERS, containerNamedBy } from "./namedcontainers.ts";
 import { watchOtherCallers } from "./othercallers.ts";
@@ -315,7 +316,10 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     if (spec.type !== "command" && !isOfStart && !isSpelt) return;
     if (OF_PODMAN.test(text) || isForOwnServer(text)) return;
     const program = basename(call[0] ?? "");
-    const launcher = launcherAskedBy(text) ?? (isOfStart ? launcherOfUnread(text) : undefined);
+    const hasQueued = isOfStart && spec.mayNotQueue === true && queuesJob(call);
+    const launcher = hasQueued
+      ? AT
+      : (launcherAskedBy(text) ?? (isOfStart ? launcherOfUnread(text) : undefined));
     // Any other resource relies on its guard only by the operator's word.
     const isOfGuests =
       GUEST_PROGRAMS.includes(program) && isOfStart && (spec.type !== "resource" || spec.onlyProcesses);
@@ -337,6 +341,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
         since: earlier?.since ?? (isEarly ? watchedFrom : bootNow() - LAUNCH_MS),
         services: [...new Set([...(earlier?.services ?? []), ...servicesOrderedBy(call)])],
         isUnread: call.length === 1 || earlier?.isUnread === true,
+        hasQueued: hasQueued || earlier?.hasQueued === true,
       });
       news.abort();
     }

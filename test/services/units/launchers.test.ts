@@ -36,6 +36,25 @@ test("G14: a command that names run0 or at is refused before it runs", async () 
     assert.match(String((await driver.ask("start", command(line))).value), /it has (run0|at) run .*write/);
 });
 
+test("G14: a job that a start queues by a hidden call is set aside, and a stranger's stays", async () => {
+  const queue = (time: string, wrapper = "") => `echo true | ${wrapper} $(echo a)t ${time}`;
+  const queued = async () => (await machine.run(["atq"])).split("\n").filter(Boolean).length;
+  for (const wrapper of ["", "env -i"]) {
+    const driver = newDriver();
+    const { spec } = command(`${queue("now + 1 hour", wrapper)}; sleep 1000`);
+    await driver.ask("start", { spec: { ...spec, mayNotQueue: true } });
+    if (wrapper === "") await machine.run(["sh", "-c", queue("now + 2 hours")]);
+    await until("the refusal", () => driver.exits.length > 0);
+    assert.match(driver.exits[0]!.why, /it has at run a program.*set aside as \S+held-\w+; /);
+    assert.equal(await queued(), 1);
+    await driver.ask("stop");
+  }
+  const driver = newDriver();
+  await driver.ask("start", command(`${queue("now + 1 hour")}; sleep 1000`));
+  await until("an allowed job", async () => (await queued()) === 2);
+  assert.deepEqual([(await driver.ask("stop")).value, await queued()], [null, 2]);
+});
+
 test("G14: a command may use only its own tmux server, and does not stop while another has its work", async (t) => {
   if ((await machine.tryRun(["tmux", "-V"])).status !== 0) return t.skip("no tmux");
   await machine.run(["systemd-run", "-p", "Type=forking", "tmux", "new", "-d", "sleep 3489"]);
