@@ -391,14 +391,19 @@ function run(local: LocalGroup, member: LocalService, context: GroupContext): Ho
 function serviceSpecOf(local: LocalGroup, { spec }: LocalService): ServiceSpec {
   const name = `${local.name}.${spec.name}`;
   const { startTimeout } = spec;
+  const guarded = local.spec && mustProveGuests(local.spec, spec.name) && { isGuarded: true as const };
   const jobs = local.spec && mayNotQueue(local.spec, spec.name) && { mayNotQueue: true as const };
   if (spec.type === "resource") {
     const position = local.members.findIndex((member) => member.name === spec.name);
-    return { ...resourceSpecOf(local.spec!, spec, position), ...clearedDiskOf(local, spec), ...jobs };
+    return {
+      ...resourceSpecOf(local.spec!, spec, position),
+      ...clearedDiskOf(local, spec),
+      ...guarded,
+      ...jobs,
+    };
   }
   const storage = local.spec?.members.some(impliesHardProofs) && { hasStorage: true as const };
   const proofs = local.spec?.accepts.includes("guard") === false && { isHard: true as const };
-  const guarded = local.spec && mustProveGuests(local.spec, spec.name) && { isGuarded: true as const };
   const common = { name, startTimeout, ...storage, ...proofs, ...guarded, ...jobs };
   return spec.type === "unit"
     ? { type: "unit", unit: spec.unit, ...common }

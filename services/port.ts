@@ -51,6 +51,7 @@ export interface ResourceSpec extends Resource {
   readonly onlyProcesses: boolean;
   /** Its group may move on the proof `guard`, so its service must stay in its cgroup (G14). */
   readonly reliesOnGuard?: boolean;
+  readonly isGuarded?: true;
   readonly mayNotQueue?: true;
   /** The disk that the round before this start has looked for; null if none was found. Absent without a round (X10). */
   readonly clearedDisk?: DiskIdentity | null;

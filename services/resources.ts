@@ -1,13 +1,13 @@
 /** What the holder and the runner of resources say to each other. Pure. */
 import { isProbed } from "../consensus/ledger/activemembers.ts";
 import { type Cause, PHRASES } from "../consensus/ledger/causes.ts";
-import { footprintOf } from "../consensus/ledger/footprints.ts";
+import { footprintOf, isStockAgent } from "../consensus/ledger/footprints.ts";
 import { shapeOf } from "../consensus/ledger/resources.ts";
 import type { ResourceMember } from "../consensus/ledger/spec.ts";
 import type { ClusterDocument, GroupName, GroupSpec } from "../consensus/ledger/types.ts";
 import type { ResourceSpec } from "./port.ts";
 
-export { type Cause, footprintOf, PHRASES };
+export { type Cause, footprintOf, isStockAgent, PHRASES };
 
 export const NOT_ADOPTED = "it did not outlast the previous daemon";
 

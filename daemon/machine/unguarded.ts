@@ -19,6 +19,7 @@ import {
   shellStepsIn,
   textsOfCommands,
 } from "../../services/agents/delegation/texts.ts";
+import { describeLaterUnleased } from "../../services/agents/delegation/unleased.ts";
 import {
   comesBack,
   containerStepsAmong,
@@ -28,7 +29,7 @@ import {
 import type { Runner } from "../../services/runner.ts";
 import type { Finding } from "../../services/types.ts";
 import { type AskUnits, type UnitStates, unitsOf } from "../outliving/units.ts";
-import { describeLaterUnleased, unleasedWorkOf } from "../outliving/unleased.ts";
+import { unleasedWorkOf } from "../outliving/unleased.ts";
 import type { Foreign } from "./foreign.ts";
 
 const SEE =

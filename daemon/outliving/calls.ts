@@ -2,10 +2,10 @@ import type { MemberSpec } from "../../consensus/ledger/types.ts";
 import { unitsStartedBy } from "../../services/agents/delegation/askedunits.ts";
 import { enabledAmong } from "../../services/agents/delegation/startedunits.ts";
 import { callsOfStart } from "../../services/agents/delegation/wrappedunits.ts";
-import { isScript, programOf } from "../../services/agents/resources/kinds.ts";
+import { ownStartOf } from "../../services/agents/resources/kinds.ts";
 import { packageUnitsOf } from "../../services/agents/resources/packageunit.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
-import { programOfAnything, type UnitStates } from "./units.ts";
+import type { UnitStates } from "./units.ts";
 
 export const IF_ONLY_NEEDED = "If it only needs that unit, remove the call, or write try-restart";
 
@@ -17,7 +17,7 @@ export const hasOwnText = (member: MemberSpec): boolean =>
 export function startsOf(member: MemberSpec, states: readonly UnitStates[]): (readonly string[])[] {
   if (member.type === "command") return [member.command];
   if (member.type === "resource") {
-    const start = isScript(member) ? [programOf(member), "start"] : programOfAnything(member);
+    const start = ownStartOf(member);
     return start === null ? [] : [start];
   }
   const units = member.type === "unit" ? states.flatMap((each) => each.get(member.unit) ?? []) : [];

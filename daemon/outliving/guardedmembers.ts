@@ -88,7 +88,7 @@ export async function forcedIn(
 ): Promise<MemberSpec[]> {
   const forced: MemberSpec[] = [];
   for (const group of groups.filter((each) => !reliesOnGuard(each)))
-    for (const member of group.members.filter(({ type }) => type !== "resource")) {
+    for (const member of group.members) {
       const units = member.type === "unit" ? states.flatMap((each) => each.get(member.unit) ?? []) : [];
       const commands = startsOf(member, states);
       const hasGuest =

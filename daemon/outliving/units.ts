@@ -3,6 +3,7 @@ import { DEFAULTS } from "../../configuration/members.ts";
 import type { UnitMember } from "../../consensus/ledger/spec.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { hasOwnGuard } from "../../services/agents/reserved.ts";
+import { isScript, ownStartOf } from "../../services/agents/resources/kinds.ts";
 import { lsbProgram } from "../../services/agents/resources/lsb.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
 import { CONNECTION } from "../../services/agents/unitstate.ts";
@@ -166,16 +167,8 @@ export function stopFaultOf(group: GroupSpec, member: MemberSpec, states: UnitSt
 export const unitsOf = ({ groups }: Pick<ClusterDocument, "groups">): string[] =>
   groups.flatMap(({ members }) => members.flatMap((each) => (each.type === "unit" ? each.unit : [])));
 
-/** The command line of a stock agent that runs a program of the site. */
-export function programOfAnything({
-  subject,
-  parameters,
-}: Extract<MemberSpec, { type: "resource" }>): string[] | null {
-  const { binfile = "", cmdline_options: options = "" } = parameters;
-  return subject === "heartbeat:anything" ? [binfile, ...options.split(" ")] : null;
-}
-
 export function workOf(member: MemberSpec): string | null {
-  if (member.type === "resource") return programOfAnything(member)?.join(" ") ?? member.subject;
+  if (member.type === "resource")
+    return (isScript(member) ? null : ownStartOf(member))?.join(" ") ?? member.subject;
   return member.type === "unit" ? member.unit : member.type === "command" ? member.command.join(" ") : null;
 }

@@ -77,9 +77,6 @@ export async function unleasedWorkOf(
 export const describeUnleased = ({ fault, unless }: Unleased): string =>
   `${fault}, or add --force if ${unless}`;
 
-export const describeLaterUnleased = ({ fault, unless }: Unleased): string =>
-  `${fault}, or apply the document with --force on this node if ${unless}`;
-
 export interface Forced {
   /** Of each node. */
   readonly states: readonly UnitStates[];

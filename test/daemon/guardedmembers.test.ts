@@ -167,3 +167,8 @@ test("G8: proofs: any covers groups that share an address only if each of them w
   assert.match(await problemsOf("", "proofs: any"), /and web has none/);
   assert.equal(await problemsOf("proofs: any", "proofs: any"), "");
 });
+
+test("G8: an agent of the site is listed also in the folder of the stock agents", () => {
+  const members = "{ocf: pgsql}, {ocf: IPsrcaddr}, {ocf: myapp}, {ocf: 'acme:pgsql', name: own}";
+  assert.deepEqual(applied(members, "", null).guarded, ["myapp", "own"]);
+});

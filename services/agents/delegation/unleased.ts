@@ -16,6 +16,9 @@ export interface Unleased {
   readonly unless: string;
 }
 
+export const describeLaterUnleased = ({ fault, unless }: Unleased): string =>
+  `${fault}, or apply the document with --force on this node if ${unless}`;
+
 export const MAY_RUN_TWICE = "it may run on two nodes";
 
 /** Only a part is reserved before it runs. Without an answer, the holder still ends the task as an aid. */

@@ -1,6 +1,7 @@
 import { basename } from "node:path";
 import { isStorage } from "../../disknames.ts";
 import type { ServiceSpec } from "../../port.ts";
+import { wrongHere } from "../../resources.ts";
 import { killAll } from "../cgroup.ts";
 import { unitsStartedBy } from "../delegation/askedunits.ts";
 import { type DelegationWatch, watchDelegation } from "../delegation/command.ts";
@@ -10,11 +11,13 @@ import { laterGuestIn } from "../delegation/laterguests.ts";
 import { SessionWatch } from "../delegation/sessions.ts";
 import { noteStartedUnits } from "../delegation/startedunits.ts";
 import { type Callers, TaskWatch } from "../delegation/taskwatch.ts";
+import { shellStepsIn } from "../delegation/texts.ts";
+import { describeLaterUnleased, queuedJobs } from "../delegation/unleased.ts";
 import { callsOfStart } from "../delegation/wrappedunits.ts";
 import type { EscapeWatch } from "../escapewatch.ts";
 import { recallMain } from "../exec.ts";
 import { groupOf } from "../files.ts";
-import { mayWrapUnits, programOf } from "../resources/kinds.ts";
+import { mayWrapUnits, ownStartOf, programOf } from "../resources/kinds.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { tagOf } from "../tags.ts";
 import { type UnitState, unitState } from "../unit.ts";
@@ -82,6 +85,15 @@ export class ServiceWatches {
       warn: (text) => this.#options.onTrouble(spec.name, text),
     });
     return service.delegation;
+  }
+
+  /** Throws if the text queues a job. No other node has read a script on the group's disk, or a fresh edit (G8). */
+  async text(spec: ServiceSpec, service: RunningService, isAdopted: boolean): Promise<void> {
+    if (isAdopted || !spec.isGuarded || !spec.mayNotQueue) return;
+    const own = spec.type === "command" ? spec.command : spec.type === "resource" ? ownStartOf(spec) : null;
+    const starts = own === null ? service.callers.flatMap(({ starts = [] }) => starts) : [own];
+    const [job] = queuedJobs(await shellStepsIn(starts));
+    if (job !== undefined) throw wrongHere(describeLaterUnleased(job));
   }
 
   async tasks(spec: ServiceSpec, service: RunningService, isAdopted: boolean): Promise<void> {

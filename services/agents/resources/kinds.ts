@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { messageOf } from "../../../errors.ts";
 import type { Resource } from "../../port.ts";
+import { isStockAgent } from "../../resources.ts";
 import { straysAmong } from "../delegation/startedunits.ts";
 import { describeStarters, startersOf, unitsOfScript } from "../delegation/wrappedunits.ts";
 import { findProgram } from "../exec.ts";
@@ -34,7 +35,14 @@ export const programOf = ({ kind, subject }: Resource): string =>
 
 /** An init script or a site's agent. What a stock agent does is known. */
 export const isScript = ({ kind, subject }: Resource): boolean =>
-  kind === "lsb" || (kind === "ocf" && !subject.startsWith("heartbeat:"));
+  kind === "lsb" || (kind === "ocf" && !isStockAgent(subject));
+
+/** The command line by which a resource starts a program of the site, or null. */
+export function ownStartOf(resource: Resource): string[] | null {
+  if (isScript(resource)) return [programOf(resource), "start"];
+  const { binfile = "", cmdline_options: options = "" } = resource.parameters;
+  return resource.subject === "heartbeat:anything" ? [binfile, ...options.split(" ")] : null;
+}
 
 /** The units of storage serve the whole machine. */
 export const mayWrapUnits = (resource: Resource): boolean => hasSystemd() && isScript(resource);

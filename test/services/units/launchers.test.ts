@@ -55,6 +55,23 @@ test("G14: a job that a start queues by a hidden call is set aside, and a strang
   assert.deepEqual([(await driver.ask("stop")).value, await queued()], [null, 2]);
 });
 
+test("G8: a start looks for at in the text of a listed member, also with hard proofs", async () => {
+  const [start, ...rest] = MARKING;
+  const call = "[ -e /run/never ] && echo true | at now + 1 hour";
+  for (const { spec } of [
+    command(`${call}; sleep 1000`),
+    await script(`${call}; ${start}`, ...rest, "hard"),
+  ]) {
+    const driver = newDriver();
+    const answerTo = async (more: object) =>
+      (await driver.ask("start", { spec: { ...spec, ...more } })).value;
+    assert.match(String(await answerTo({ isGuarded: true, mayNotQueue: true })), /calls "at".*--force/);
+    await driver.ask("stop");
+    assert.equal(await answerTo({ mayNotQueue: true }), null, "--force has allowed it unseen");
+    await driver.ask("stop");
+  }
+});
+
 test("G14: a command may use only its own tmux server, and does not stop while another has its work", async (t) => {
   if ((await machine.tryRun(["tmux", "-V"])).status !== 0) return t.skip("no tmux");
   await machine.run(["systemd-run", "-p", "Type=forking", "tmux", "new", "-d", "sleep 3489"]);
