@@ -93,7 +93,9 @@ export class ServiceWatches {
     const own = spec.type === "command" ? spec.command : spec.type === "resource" ? ownStartOf(spec) : null;
     const starts = own === null ? service.callers.flatMap(({ starts = [] }) => starts) : [own];
     const [job] = queuedJobs(await shellStepsIn(starts));
-    if (job !== undefined) throw wrongHere(describeLaterUnleased(job));
+    if (job === undefined) return;
+    // The watcher still refuses a call that it sees (G14).
+    throw wrongHere(describeLaterUnleased({ ...job, unless: "that call is no part of its start" }));
   }
 
   async tasks(spec: ServiceSpec, service: RunningService, isAdopted: boolean): Promise<void> {
