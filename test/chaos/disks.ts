@@ -18,6 +18,8 @@ export interface DisksResult {
 const GROUP = "data";
 /** Longer than two takeovers, and within the manual's timeout. */
 const BMC_MS = 2500;
+/** An order whose daemon is switched off logs no result. */
+const SHOT_MAX_MS = 15_000;
 const SAMPLE_MS = 20;
 /** A recall takes 30 s, and a machine's record the time of a shot after that. */
 const RECOVERY_MS = 120_000;
@@ -241,8 +243,12 @@ export async function runDisks(options: {
 
 /** Resolves with the holder once every machine answers and names it, and no shot has been on its way meanwhile. */
 async function untilServed(cluster: Cluster, hasMounted: (node: string) => boolean): Promise<string> {
-  const isFiring = (node: string): boolean =>
-    cluster.log(node, Date.now() - 2 * BMC_MS).some(({ msg }) => /^power off of \S+ is asked/.test(msg));
+  const isFiring = (node: string): boolean => {
+    const lines = cluster.log(node, Date.now() - SHOT_MAX_MS);
+    const last = lines.findLast(({ msg }) => /^power off of \S+ (is|was) asked/.test(msg));
+    // On a busy machine, the agent alone takes seconds.
+    return last !== undefined && (last.msg.includes(" is asked") || last.time > Date.now() - BMC_MS);
+  };
   return until("the file system to be served", RECOVERY_MS, 500, async () => {
     if (!cluster.names.every((node) => cluster.lab.isOn(node)) || cluster.names.some(isFiring)) return null;
     const seen = await Promise.all(cluster.names.map((node) => cluster.status(node)));
