@@ -68,6 +68,7 @@ export async function findForeign(document: ClusterDocument, sources: ForeignSou
     ...(await restartingCommands(document)),
     ...(await unleasedWorkIn(document, "command")),
     ...(await unleasedWorkIn(document, "resource")),
+    ...(await unleasedWorkIn(document, "address")),
     ...(sources.lacking?.(document) ?? []),
   ];
 }

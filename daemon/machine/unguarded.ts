@@ -70,7 +70,7 @@ export async function commandsWithGuests({ groups }: ClusterDocument): Promise<F
 /** An upgrade or an edit may add what `--force` has not allowed. An older unit gets only advice (G8). */
 export async function unleasedWorkIn(
   { groups }: ClusterDocument,
-  type: "command" | "unit" | "resource",
+  type: MemberSpec["type"],
   states: UnitStates = new Map(),
 ): Promise<Foreign[]> {
   const found: Foreign[] = [];

@@ -15,7 +15,7 @@ import {
 import { readablePidFile, strayNoteOf } from "../../services/agents/pidfiles.ts";
 import { listMounts, mountsToward } from "../../services/agents/storage/mounts.ts";
 import { hasSystemd, lastReload } from "../../services/agents/systemctl.ts";
-import { startsOf } from "../outliving/calls.ts";
+import { checkCommandOf, startsOf } from "../outliving/calls.ts";
 import type { UnitStates } from "../outliving/units.ts";
 
 function writtenAt(file: string): number {
@@ -53,7 +53,9 @@ export class UnitChanges {
     const guarded = groups.flatMap(({ members, guarded }) =>
       guarded ? members.filter(({ name }) => guarded.includes(name)) : [],
     );
-    const commands = guarded.flatMap((member) => startsOf(member, [this.#states]));
+    const commands = guarded
+      .flatMap((member) => [...startsOf(member, [this.#states]), checkCommandOf(member) ?? []])
+      .filter(({ length }) => length > 0);
     const scripts = new Map<string, string>();
     const follow = async (key: string, read: () => Promise<string>): Promise<void> => {
       if (scripts.has(key)) return;

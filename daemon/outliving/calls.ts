@@ -9,9 +9,13 @@ import type { UnitStates } from "./units.ts";
 
 export const IF_ONLY_NEEDED = "If it only needs that unit, remove the call, or write try-restart";
 
+export function checkCommandOf({ check }: MemberSpec): readonly string[] | null {
+  return check?.question.type === "command" ? check.question.command : null;
+}
+
 /** Its text can differ from node to node, and change after `apply` (G8). */
 export const hasOwnText = (member: MemberSpec): boolean =>
-  member.type === "unit" || startsOf(member, []).length > 0;
+  member.type === "unit" || startsOf(member, []).length > 0 || checkCommandOf(member) !== null;
 
 /** The command lines of a member's start. Those of a unit and its parts are taken from each of `states`. */
 export function startsOf(member: MemberSpec, states: readonly UnitStates[]): (readonly string[])[] {

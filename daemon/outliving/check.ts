@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import { fieldName, inOrder, type Problem, type Source } from "../../configuration/yaml.ts";
 import { ANYTHING, allowedTo } from "../../consensus/ledger/allowances.ts";
@@ -13,7 +14,7 @@ import {
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
 import { unitStatesWithMounts } from "../../services/agents/storage/unitmounts.ts";
 import { containerStepsAmong, OR_ANY, outlineOf } from "../../services/agents/unguarded.ts";
-import { enabledUnitFault } from "./calls.ts";
+import { checkCommandOf, enabledUnitFault } from "./calls.ts";
 import { containerFault, delegationFault, policyOfResource, sharedNameFault } from "./guests.ts";
 import { neededMountOf, optionFault, selfMountFault } from "./mounts.ts";
 import {
@@ -171,7 +172,10 @@ export async function withOutlivingChecks(
       const enabled = isJudged ? null : await enabledUnitFault(member, state);
       if (enabled !== null) refuse(`${member.name}: ${enabled}`);
       const old = was?.members.find((each) => workOf(each) === workOf(member));
-      if (!isChecked || was?.guarded?.includes(old!.name)) {
+      const check = checkCommandOf(member);
+      const hasNewCheck =
+        check !== null && !was?.members.some((each) => isDeepStrictEqual(checkCommandOf(each), check));
+      if (!isChecked || hasNewCheck || was?.guarded?.includes(old!.name)) {
         const found = await unleasedWorkOf(group, member, everywhere, allowedBefore(was, member));
         const known = isChecked && found.length > 0 ? await unleasedWorkOf(was!, old!, everywhere) : [];
         for (const work of found) {

@@ -16,7 +16,7 @@ import { destinationOf, needsServer } from "../../services/agents/storage/localf
 import { isWithin } from "../../services/agents/storage/mounts.ts";
 import { OR_ANY } from "../../services/agents/unguarded.ts";
 import { mountOf } from "../../services/disknames.ts";
-import { hasOwnText, startsOf } from "./calls.ts";
+import { checkCommandOf, hasOwnText, startsOf } from "./calls.ts";
 import { hardens, judgedGroupsOf, writtenGroups } from "./check.ts";
 import { delegationFault, hiddenWorkFault } from "./guests.ts";
 import {
@@ -138,7 +138,8 @@ async function isClean(
   const units = member.type === "unit" ? states.flatMap((each) => each.get(member.unit) ?? []) : [];
   if (!hasOwnText(member) || (member.type === "unit" && !units.some(({ loaded }) => loaded))) return false;
   const commands = startsOf(member, states);
-  if (!commands.every(isOnThisMachine)) return false;
+  const check = checkCommandOf(member);
+  if (!commands.every(isOnThisMachine) || (check !== null && !isOnThisMachine(check))) return false;
   const listed = { ...group, guarded: [member.name] };
   const all = groups.map((each) => (each === group ? listed : each));
   if (states.some((each) => faultOfGuarded(all, listed, workOf(member)!, each))) return false;

@@ -15,11 +15,12 @@ import {
   supervisedWork,
   type Unleased,
   unleasedCallsOf,
+  unleasedCallsOfCheck,
   untaggedLogins,
 } from "../../services/agents/delegation/unleased.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
-import { startCallsOf } from "./calls.ts";
-import { reliesOnGuard, type UnitStates, workOf } from "./units.ts";
+import { checkCommandOf, startCallsOf } from "./calls.ts";
+import { reliesOnGuard, type UnitStates, unitsOf, workOf } from "./units.ts";
 
 async function ofUnit({ proofs }: GroupSpec, unit: string, state: UnitState): Promise<Unleased[]> {
   const left = (state.leftUnits ?? []).map((name) => ({
@@ -66,6 +67,8 @@ export async function unleasedWorkOf(
   allowed: readonly string[] = allowedTo(group, member.name),
 ): Promise<Unleased[]> {
   const found = await ofProgram(member);
+  const check = checkCommandOf(member);
+  if (check !== null) found.push(...(await unleasedCallsOfCheck(check, unitsOf({ groups: [group] }))));
   if (member.type === "unit")
     for (const state of states.flatMap((each) => each.get(member.unit) ?? []))
       found.push(...(await ofUnit(group, member.unit, state)));

@@ -7,10 +7,13 @@ import { keepDescriptorsFromChildren } from "../../network/kernel/syscalls.ts";
 import type { CheckAnswer, CheckRequest, CheckRunner } from "../port.ts";
 import { cgroupMount } from "./cgroup.ts";
 import type { Order, Report } from "./checks/main.ts";
+import { refusingPathOfCheck } from "./delegation/command.ts";
 import { inherited } from "./exec.ts";
+import { attempt } from "./tags.ts";
 
 export interface CheckRunnerOptions {
   readonly node: string;
+  readonly runtimeDirectory: string;
   /** Reports a problem of the check process itself, in one sentence. */
   readonly onTrouble: (text: string) => void;
 }
@@ -57,7 +60,12 @@ class ProcessCheckRunner implements CheckRunner {
     const timeoutMs = request.check.timeout + MARGIN_MS;
     const timer = setTimeout(() => this.#lost(child, `did not answer for ${timeoutMs / 1000} s`), timeoutMs);
     this.#waiting.set(id, { answered, timer: timer.unref() });
-    const environment = { ...request.environment, LEASEHOLD_NODE: this.#options.node };
+    const { node, runtimeDirectory } = this.#options;
+    const isCommand = request.check.question.type === "command";
+    const path = isCommand
+      ? attempt(() => refusingPathOfCheck(runtimeDirectory, request.environment.PATH), {})
+      : {};
+    const environment = { ...request.environment, ...path, LEASEHOLD_NODE: node };
     this.#send(child, { id, ...request, environment });
   }
 

@@ -15,6 +15,8 @@ import { hasSystemd } from "./systemctl.ts";
 const DEFAULT_SLACK_NS = 50_000;
 /** Tags are odd, because a program that sets its own slack takes a round number. */
 const TAGS = 25_000;
+/** They reach up to a millisecond. Two checks with one tag would kill each other's sessions. */
+const CHECK_TAGS = 450_000;
 /** A session's processes have one origin, so a few stand for all. Any other scope belongs to its first process. */
 const SAMPLE = 16;
 /** Holds a link from each tag to its member. A tag is never given to another member. */
@@ -106,6 +108,18 @@ export function taggedScopes(runtimeDirectory: string): { readonly name: string;
 
 export const scopesOf = (runtimeDirectory: string, name: string): string[] =>
   taggedScopes(runtimeDirectory).flatMap((each) => (each.name === name ? each.scope : []));
+
+/** For a check. It lies above those of members, because it must not count as one of their processes. */
+export const tagOfCheck = (name: string): number =>
+  DEFAULT_SLACK_NS +
+  1 +
+  2 * (TAGS + (createHash("sha256").update(name).digest().readUInt32BE() % CHECK_TAGS));
+
+/** The processes with that tag in login sessions and in containers of Podman. */
+export const movedWith = (tag: number): number[] =>
+  (hasSystemd() ? [...allScopes(), ...scopesOfPodman()] : [])
+    .flatMap((scope) => attempt(() => processesIn(scope), []))
+    .filter((pid) => slackOf(pid) === tag);
 
 /** As `emptyCgroup`, with the member's scopes. A process may move to a new one until it is dead. */
 export async function emptyMember(

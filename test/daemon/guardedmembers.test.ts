@@ -172,3 +172,18 @@ test("G8: an agent of the site is listed also in the folder of the stock agents"
   const members = "{ocf: pgsql}, {ocf: IPsrcaddr}, {ocf: myapp}, {ocf: 'acme:pgsql', name: own}";
   assert.deepEqual(applied(members, "", null).guarded, ["myapp", "own"]);
 });
+
+test("G14: a new check that hands work over needs --force, also on an older member", async () => {
+  const withCheck = (line: string) => `{address: 10.0.0.100/24, check: {command: [sh, -c, "${line}"]}}`;
+  const isTaken = async (line: string, before: string): Promise<boolean> => {
+    const yaml = yamlWith(withCheck(line));
+    const current = documentOf(yamlWith(before));
+    return (await withOutlivingChecks(verdictOf(yaml), parseYaml("c.yaml", yaml), current)).ok;
+  };
+  const heals = "pgrep worker || systemd-run worker";
+  assert.equal(await isTaken(heals, "{address: 10.0.0.100/24}"), false);
+  assert.equal(await isTaken(heals, withCheck(heals)), true, "it is in force");
+  assert.equal(await isTaken("systemd-run --wait -p User=app probe", "{address: 10.0.0.100/24}"), true);
+  const { document } = applied(withCheck(heals), "", null);
+  assert.match((await unleasedWorkIn(document, "address"))[0]!.text, /in its check, it calls "systemd-run"/);
+});

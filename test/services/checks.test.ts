@@ -22,7 +22,11 @@ import type { CheckAnswer } from "../../services/port.ts";
 const NODE = `lhch-${process.pid}`;
 const folder = mkdtempSync(join(tmpdir(), "lhch-"));
 const troubles: string[] = [];
-const asker = createCheckRunner({ node: NODE, onTrouble: (text) => troubles.push(text) });
+const asker = createCheckRunner({
+  node: NODE,
+  runtimeDirectory: folder,
+  onTrouble: (text) => troubles.push(text),
+});
 const servers: (Server | TcpServer)[] = [];
 after(() => {
   asker.close();
@@ -388,7 +392,7 @@ test("a process for the checks that cannot be started fails no member and ends n
     const script = `
       import { closeSync, openSync } from "node:fs";
       import { createCheckRunner } from "${new URL("../../services/agents/checkrunner.js", import.meta.url)}";
-      const asker = createCheckRunner({ node: "${NODE}", onTrouble: console.log });
+      const asker = createCheckRunner({ node: "${NODE}", runtimeDirectory: "${folder}", onTrouble: console.log });
       console.log("asking");
       let last;
       ${obstacle}

@@ -55,7 +55,11 @@ function open(
   const provisionals = new ProvisionalAddresses();
   const order = keepAddressOrder(cards, recorded, (work) => machine.inOrder(work));
   const announcer = createAnnouncer();
-  const checkRunner = createCheckRunner({ node, onTrouble: (text) => log("warn", text) });
+  const checkRunner = createCheckRunner({
+    node,
+    runtimeDirectory: runtime,
+    onTrouble: (text) => log("warn", text),
+  });
   const runner = createRunner({
     node,
     runtimeDirectory: runtime,

@@ -8,14 +8,17 @@ import { openPipe } from "../../../network/kernel/syscalls.ts";
 import type { CheckAnswer, CheckMethod } from "../../port.ts";
 import { createCgroup, killAll, removeCgroup, waitEmpty } from "../cgroup.ts";
 import { endOf, findProgram } from "../exec.ts";
+import { movedWith, tagOfCheck } from "../tags.ts";
 import { ANSWER_BYTES_MAX, isIn, lastLine, plain } from "./answers.ts";
 
-/** The shell enters the cgroup before it executes the command. */
-const ENTER = 'echo 0 > "$1/cgroup.procs" || exit 126; shift; exec "$@"';
+/** The shell enters the cgroup and takes its tag before it executes the command. */
+const ENTER =
+  'echo 0 > "$1/cgroup.procs" || exit 126; { echo "$2" > /proc/self/timerslack_ns; } 2> /dev/null; shift 2; exec "$@"';
 const DEFAULT_CODES = [{ from: 0, to: 0 }];
 const UNKILLABLE = "a process of the check does not die when killed: is it waiting for a disk or a network?";
 /** How long the kernel may take to end killed processes before the next check finds them there. */
 const KILL_MS = 5_000;
+const LOOK_MS = 10;
 /** How long to wait for the command's last output after its exit. */
 const LAST_OUTPUT_MS = 100;
 
@@ -39,7 +42,15 @@ export async function checkByCommand(
   } catch (error) {
     return { ok: false, summary: plain(error instanceof Error ? error.message : String(error)) };
   }
-  const args = ["-c", ENTER, "leasehold-check", cgroup, program, ...command.slice(1)];
+  const args = [
+    "-c",
+    ENTER,
+    "leasehold-check",
+    cgroup,
+    String(tagOfCheck(cgroup)),
+    program,
+    ...command.slice(1),
+  ];
   const { child, pipe } = startShell(args, env);
   const said = tailOf(pipe);
   const closed = new Promise((resolve) => pipe.once("close", resolve));
@@ -118,12 +129,17 @@ function killQuietly(pid: number): void {
   }
 }
 
-/** Kills the cgroup's processes and removes it. Returns false if a process survives. */
+/** Kills the check's processes, and removes its cgroup. Returns false if a process survives. */
 async function clear(cgroup: string): Promise<boolean> {
   killAll(cgroup);
   if (!(await waitEmpty(cgroup, KILL_MS, () => killAll(cgroup)))) return false;
   removeCgroup(cgroup);
-  return true;
+  for (const end = performance.now() + KILL_MS; performance.now() < end; await wait(LOOK_MS)) {
+    const moved = movedWith(tagOfCheck(cgroup));
+    if (moved.length === 0) return true;
+    for (const pid of moved) killQuietly(pid);
+  }
+  return false;
 }
 
 /** Collects the end of the stream's output. */

@@ -1,46 +1,90 @@
-/** Takes back the jobs that a member has queued with atd, which would run them after a move or a boot too (G14). */
+/** Sets aside the jobs that a member's start queues, because atd would run them after a move or a boot too (G14). */
 
+import { existsSync, watch } from "node:fs";
 import { readdir, rename, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
+import { messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
+import { type Call, watchCalls } from "./calls.ts";
 import { headOf } from "./texts.ts";
 
 /** Of Debian, Red Hat and SUSE. */
 const SPOOLS = ["/var/spool/cron/atjobs", "/var/spool/at", "/var/spool/atjobs"];
 /** The queue, the number and the time. */
 const JOB = /^[a-zA-Z][\da-f]{13}$/;
-/** The dates of files lag by this much. */
-const TICK_MS: Millis = 10;
+/** The dates of files and processes lag by this much. */
+const TICK_MS: Millis = 20;
+/** How long after its start a call may write its job. */
+const CALL_MS: Millis = 2000;
 
-/** Pure. */
-export const queuesJob = ([program = "", ...words]: readonly string[]): boolean =>
+interface Starting {
+  readonly name: string;
+  readonly cgroups: readonly string[];
+  readonly tag: number;
+  readonly lasts: Millis;
+  warn(text: string): void;
+}
+
+const queuesJob = ([program = "", ...words]: readonly string[]): boolean =>
   /(^|\/)at$/.test(program) && words.length > 0 && !words.some((word) => /^-[lcdrVh]$/.test(word));
 
-/**
- * Renames the member's jobs since that time of the boot-time clock, so that atd passes them over, and returns their
- * new paths. A job has its caller's variables. If `sudo` has dropped those, only its date tells, so none is deleted.
- */
-export async function holdJobsOf(member: string, since: Millis, spools = SPOOLS): Promise<string[]> {
-  const from = Date.now() - (bootNow() - since) - TICK_MS;
-  const jobs: { spool: string; name: string; owner: string | undefined }[] = [];
-  for (const spool of spools)
-    for (const name of (await readdir(spool).catch(() => [])).filter((each) => JOB.test(each))) {
-      const file = join(spool, name);
-      // One that has gone has begun, and counts as a process.
-      if (((await stat(file).catch(() => null))?.mtimeMs ?? 0) < from) continue;
-      const text = await headOf(file).catch(() => "");
-      jobs.push({ spool, name, owner: /^LEASEHOLD_MEMBER=([^;]*);/m.exec(text)?.[1]?.replaceAll("\\", "") });
-    }
-  const sought = jobs.some(({ owner }) => owner === member) ? member : undefined;
-  const held = jobs
-    .filter(({ owner }) => owner === sought)
-    .map(({ spool, name }) => {
-      const to = join(spool, `.held-${name}`);
-      return rename(join(spool, name), to).then(
-        () => to,
-        () => [],
+/** A job has its caller's variables. Null if it has gone. `writtenAt` is by the boot-time clock. */
+async function jobAt(file: string): Promise<{ owner: string | undefined; writtenAt: Millis } | null> {
+  try {
+    const writtenAt = bootNow() - (Date.now() - (await stat(file)).mtimeMs) + TICK_MS;
+    return {
+      owner: /^LEASEHOLD_MEMBER=([^;]*);/m.exec(await headOf(file))?.[1]?.replaceAll("\\", ""),
+      writtenAt,
+    };
+  } catch {
+    return null;
+  }
+}
+
+/** If `sudo` has dropped the variables, only the time of a seen call tells whose a job is. So none is deleted. */
+export async function watchJobs(member: Starting, stopped: AbortSignal): Promise<void> {
+  const spools = SPOOLS.filter((spool) => existsSync(spool));
+  if (spools.length === 0) return;
+  const over = new AbortController();
+  const timer = setTimeout(() => over.abort(), member.lasts).unref();
+  const [beganAt, calledAt] = [bootNow(), [] as Millis[]];
+  async function look(spool: string): Promise<void> {
+    for (const name of (await readdir(spool)).filter((each) => JOB.test(each))) {
+      const job = await jobAt(join(spool, name));
+      if (job === null || job.writtenAt < beganAt) continue;
+      const followsCall = calledAt.some((at) => job.writtenAt >= at && job.writtenAt < at + CALL_MS);
+      if (job.owner === undefined ? !followsCall : job.owner !== member.name) continue;
+      const aside = join(spool, `.held-${name}`);
+      await rename(join(spool, name), aside);
+      member.warn(
+        `its job of at would need no lease, and is set aside as ${aside}. Run that work directly, or write ` +
+          "the call in the member's own script and apply with --force",
       );
-    });
-  return (await Promise.all(held)).flat();
+    }
+  }
+  const failed = (error: unknown): void =>
+    member.warn(`a job of at may escape its guard: ${messageOf(error)}`);
+  let looking = Promise.resolve();
+  const lookAgain = (): void => {
+    for (const spool of spools) looking = looking.then(() => look(spool)).catch(failed);
+  };
+  stopped.addEventListener("abort", () => {
+    clearTimeout(timer);
+    if (!over.signal.aborted) lookAgain();
+    over.abort();
+  });
+  try {
+    for (const spool of spools)
+      watch(spool, { persistent: false, signal: over.signal }, lookAgain).on("error", failed);
+  } catch (error) {
+    failed(error);
+  }
+  const listener = ({ words, begunAt }: Call): void => {
+    if (!queuesJob(words)) return;
+    calledAt.push(begunAt);
+    lookAgain();
+  };
+  const calls = { tag: member.tag, youth: 0, until: beganAt + member.lasts, listener };
+  await Promise.all(member.cgroups.map((cgroup) => watchCalls(cgroup, calls, over.signal)));
 }

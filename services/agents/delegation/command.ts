@@ -29,7 +29,6 @@ import {
   unitsStartedBy,
   waitsForItsUnit,
 } from "./askedunits.ts";
-import { queuesJob } from "./atjobs.ts";
 import {
   type BegunUnit,
   isTrigger,
@@ -46,7 +45,7 @@ import { engineOf, pathOf } from "./engines.ts";
 import { guestServerAskedBy } from "./guests.ts";
 import { laterGuestIn } from "./laterguests.ts";
 import { type Asked, LAUNCH_MS, refuseLaunched } from "./launchedwork.ts";
-import { AT, launcherAskedBy, launcherOfUnread, objectionTo, ownServerTest } from "./launchers.ts";
+import { launcherAskedBy, launcherOfUnread, objectionTo, ownServerTest } from "./launchers.ts";
 import type { LeftWork } from "./leftwork.ts";
 import { CLIENT_FOLDERS, containerNamedBy } from "./namedcontainers.ts";
 import { watchOtherCallers } from "./othercallers.ts";
@@ -72,6 +71,12 @@ export function refusingPath(runtimeDirectory: string, path = ownPath()): { PATH
   if (!hasSystemd()) return {};
   const folder = standIns(runtimeDirectory, "@commands", SYSTEMCTL, ["systemctl", "systemd-run"]);
   return { PATH: `${folder}:${suFolder(runtimeDirectory)}:${path}` };
+}
+
+/** A check may have `systemd-run` wait for its question, and may need a login session. */
+export function refusingPathOfCheck(runtimeDirectory: string, path = ownPath()): { PATH?: string } {
+  if (!hasSystemd()) return {};
+  return { PATH: `${standIns(runtimeDirectory, "@checks/@commands", SYSTEMCTL, ["systemctl"])}:${path}` };
 }
 
 /** The steps of a command line or shell script that start something. Pure. */
@@ -316,10 +321,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     if (spec.type !== "command" && !isOfStart && !isSpelt) return;
     if (OF_PODMAN.test(text) || isForOwnServer(text)) return;
     const program = basename(call[0] ?? "");
-    const hasQueued = isOfStart && spec.mayNotQueue === true && queuesJob(call);
-    const launcher = hasQueued
-      ? AT
-      : (launcherAskedBy(text) ?? (isOfStart ? launcherOfUnread(text) : undefined));
+    const launcher = launcherAskedBy(text) ?? (isOfStart ? launcherOfUnread(text) : undefined);
     // Any other resource relies on its guard only by the operator's word.
     const isOfGuests =
       GUEST_PROGRAMS.includes(program) && isOfStart && (spec.type !== "resource" || spec.onlyProcesses);
@@ -341,7 +343,6 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
         since: earlier?.since ?? (isEarly ? watchedFrom : bootNow() - LAUNCH_MS),
         services: [...new Set([...(earlier?.services ?? []), ...servicesOrderedBy(call)])],
         isUnread: call.length === 1 || earlier?.isUnread === true,
-        hasQueued: hasQueued || earlier?.hasQueued === true,
       });
       news.abort();
     }

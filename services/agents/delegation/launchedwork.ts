@@ -5,7 +5,6 @@ import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import { filesOf } from "../files.ts";
 import { systemctl } from "../systemctl.ts";
-import { holdJobsOf } from "./atjobs.ts";
 import { workOfGuests } from "./guests.ts";
 import {
   allProcesses,
@@ -44,8 +43,6 @@ interface Request {
   readonly services?: readonly string[];
   /** The call may have been a stranger's, or only a query. */
   readonly isUnread?: boolean;
-  /** The member may queue no job, and was seen to. */
-  readonly hasQueued?: boolean;
 }
 
 /** By the launcher, or the request for a guest. */
@@ -90,7 +87,7 @@ async function workOf(
 export async function refuseLaunched(asked: Asked, watched: Watched): Promise<string | null> {
   const { spec, runtimeDirectory } = watched;
   const found = await Promise.all(
-    [...asked].map(async ([server, { since, services = [], isUnread, hasQueued }]): Promise<Work[]> => {
+    [...asked].map(async ([server, { since, services = [], isUnread }]): Promise<Work[]> => {
       asked.delete(server);
       if (typeof server === "string")
         return workOfGuests(server, spec.name, runtimeDirectory, since, () =>
@@ -99,11 +96,8 @@ export async function refuseLaunched(asked: Asked, watched: Watched): Promise<st
       const atOnce = await workOf(server, watched, since);
       const order = { launcher: server, services, member: spec.name, runtimeDirectory, since };
       const ordered = await workOfOrder(order, atOnce.length > 0 ? 1 : RETRY_LOOKS);
-      const held = hasQueued ? await holdJobsOf(spec.name, since) : [];
-      const remark =
-        held.length > 0 ? `. Its job is set aside as ${held.join(", ")}` : isUnread ? UNREAD : "";
-      const refusal = refusalOf(server, "a program") + remark;
-      if (atOnce.length + held.length > 0) return [{ ...ordered, refusal, processes: atOnce }];
+      const refusal = refusalOf(server, "a program") + (isUnread ? UNREAD : "");
+      if (atOnce.length > 0) return [{ ...ordered, refusal, processes: atOnce }];
       return ordered === null ? [] : [{ ...ordered, refusal }];
     }),
   );

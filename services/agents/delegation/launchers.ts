@@ -47,12 +47,6 @@ const TMUX: Launcher = {
   hasMade: (cgroup) => cgroup.includes("/tmux-spawn-"),
   instead: `tmux -L NAME with a name of its own, or ${ITSELF},`,
 };
-export const AT: Launcher = {
-  name: "at",
-  request: /^\s*(\S*\/)?at(\s+-\S+(\s+[^-\s]\S*)?)*\s+now\b(?!\s*\+)/,
-  server: /^atd$/,
-  instead: ITSELF,
-};
 /** Each client with the program of its server. */
 const SUPERVISORS = {
   supervisorctl: /^supervisord$/,
@@ -114,7 +108,12 @@ export const LAUNCHERS: readonly Launcher[] = [
     server: /^screen$/i,
     instead: `screen -DmS NAME PROGRAM, or ${ITSELF},`,
   },
-  AT,
+  {
+    name: "at",
+    request: /^\s*(\S*\/)?at(\s+-\S+(\s+[^-\s]\S*)?)*\s+now\b(?!\s*\+)/,
+    server: /^atd$/,
+    instead: ITSELF,
+  },
   {
     name: "run0",
     request: /^\s*(exec\s+)?(\S*\/)?run0\s/,

@@ -158,7 +158,7 @@ export class CgroupRunner implements ServiceRunner {
     service.containers = this.#watches.containers(spec, service, state, left !== null);
     await Promise.all([
       service.containers.cover(cgroups),
-      this.#watches.text(spec, service, left !== null),
+      this.#watches.jobs(spec, service, left !== null),
       this.#watches.tasks(spec, service, left !== null),
       this.#watches.enabling(spec, service, left !== null),
     ]).catch(async (error: unknown) => {

@@ -4,6 +4,7 @@ import type { ServiceSpec } from "../../port.ts";
 import { wrongHere } from "../../resources.ts";
 import { killAll } from "../cgroup.ts";
 import { unitsStartedBy } from "../delegation/askedunits.ts";
+import { watchJobs } from "../delegation/atjobs.ts";
 import { type DelegationWatch, watchDelegation } from "../delegation/command.ts";
 import { ContainerWatch, containersNamedBy } from "../delegation/containerwatch.ts";
 import { watchEnabling } from "../delegation/enabledunits.ts";
@@ -88,14 +89,20 @@ export class ServiceWatches {
   }
 
   /** Throws if the text queues a job. No other node has read a script on the group's disk, or a fresh edit (G8). */
-  async text(spec: ServiceSpec, service: RunningService, isAdopted: boolean): Promise<void> {
-    if (isAdopted || !spec.isGuarded || !spec.mayNotQueue) return;
+  async jobs(spec: ServiceSpec, service: RunningService, isAdopted: boolean): Promise<void> {
+    if (isAdopted || !spec.mayNotQueue) return;
+    const { name, startTimeout: lasts } = spec;
     const own = spec.type === "command" ? spec.command : spec.type === "resource" ? ownStartOf(spec) : null;
     const starts = own === null ? service.callers.flatMap(({ starts = [] }) => starts) : [own];
-    const [job] = queuedJobs(await shellStepsIn(starts));
-    if (job === undefined) return;
-    // The watcher still refuses a call that it sees (G14).
-    throw wrongHere(describeLaterUnleased({ ...job, unless: "that call is no part of its start" }));
+    const [job] = spec.isGuarded ? queuedJobs(await shellStepsIn(starts)) : [];
+    if (job !== undefined)
+      throw wrongHere(describeLaterUnleased({ ...job, unless: "that call is no part of its start" }));
+    if (service.over) return;
+    const over = new AbortController();
+    service.unwatch.push(() => over.abort());
+    const tag = tagOf(this.#options.runtimeDirectory, name);
+    const warn = (text: string): void => this.#options.onTrouble(name, text);
+    await watchJobs({ name, cgroups: service.cgroups, tag, lasts, warn }, over.signal);
   }
 
   async tasks(spec: ServiceSpec, service: RunningService, isAdopted: boolean): Promise<void> {

@@ -37,20 +37,24 @@ test("G14: a command that names run0 or at is refused before it runs", async () 
 });
 
 test("G14: a job that a start queues by a hidden call is set aside, and a stranger's stays", async () => {
-  const queue = (time: string, wrapper = "") => `echo true | ${wrapper} $(echo a)t ${time}`;
+  const QUEUE = "echo true | $(echo a)t now + 1 hour";
   const queued = async () => (await machine.run(["atq"])).split("\n").filter(Boolean).length;
-  for (const wrapper of ["", "env -i"]) {
+  await machine.run(["sh", "-c", QUEUE]);
+  const [start, ...rest] = MARKING;
+  for (const { spec } of [
+    command(`${QUEUE}; sleep 1000`),
+    // The pause lets the watcher see the call on a busy machine too.
+    command("{ sleep 0.5; /bin/systemctl --version; } | env -i $(echo a)t now + 1 hour; sleep 1000"),
+    await script(`${QUEUE}; ${start}`, ...rest, "hard"),
+  ]) {
     const driver = newDriver();
-    const { spec } = command(`${queue("now + 1 hour", wrapper)}; sleep 1000`);
-    await driver.ask("start", { spec: { ...spec, mayNotQueue: true } });
-    if (wrapper === "") await machine.run(["sh", "-c", queue("now + 2 hours")]);
-    await until("the refusal", () => driver.exits.length > 0);
-    assert.match(driver.exits[0]!.why, /it has at run a program.*set aside as \S+held-\w+; /);
-    assert.equal(await queued(), 1);
+    assert.equal((await driver.ask("start", { spec: { ...spec, mayNotQueue: true } })).value, null);
+    await until("the warning", () => driver.troubles.some((text) => /set aside as \S+held-\w+/.test(text)));
+    assert.deepEqual([await queued(), driver.exits], [1, []]);
     await driver.ask("stop");
   }
   const driver = newDriver();
-  await driver.ask("start", command(`${queue("now + 1 hour")}; sleep 1000`));
+  await driver.ask("start", command(`${QUEUE}; sleep 1000`));
   await until("an allowed job", async () => (await queued()) === 2);
   assert.deepEqual([(await driver.ask("stop")).value, await queued()], [null, 2]);
 });
