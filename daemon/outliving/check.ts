@@ -3,6 +3,7 @@ import type { ApplyVerdict } from "../../configuration/apply.ts";
 import { fieldName, inOrder, type Problem, type Source } from "../../configuration/yaml.ts";
 import { ANYTHING, allowedTo } from "../../consensus/ledger/allowances.ts";
 import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
+import { shapeOf } from "../../consensus/ledger/resources.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { bootDoubtOf } from "../../services/agents/delegation/bootguests.ts";
 import {
@@ -185,7 +186,10 @@ export async function withOutlivingChecks(
           else refuse(`${member.name}: ${describeUnleased(work)}`);
         }
       }
-      const ofResource = isChecked ? {} : await policyOfResource(member);
+      const isEdited =
+        member.type === "resource" &&
+        !was?.members.some((each) => each.type === "resource" && shapeOf(each) === shapeOf(member));
+      const ofResource = isChecked && !isEdited ? {} : await policyOfResource(member);
       const ofUnit = (isChecked || member.type !== "unit" ? [] : everywhere).flatMap(
         (each) => each.get(workOf(member)!) ?? [],
       );

@@ -187,3 +187,12 @@ test("G14: a new check that hands work over needs --force, also on an older memb
   const { document } = applied(withCheck(heals), "", null);
   assert.match((await unleasedWorkIn(document, "address"))[0]!.text, /in its check, it calls "systemd-run"/);
 });
+
+test("G14: a restart policy is refused also as an edit of an agent's parameters", async () => {
+  const withOptions = (options: string) =>
+    yamlWith(`{ocf: docker, params: {image: db, run_opts: "${options}"}}`);
+  const [yaml, current] = [withOptions("--restart=always"), documentOf(withOptions("--init"))];
+  const isTakenAfter = async (before: ClusterDocument) =>
+    (await withOutlivingChecks(verdictOf(yaml), parseYaml("c.yaml", yaml), before)).ok;
+  assert.deepEqual([await isTakenAfter(current), await isTakenAfter(documentOf(yaml))], [false, true]);
+});
