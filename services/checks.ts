@@ -5,6 +5,7 @@
  */
 
 import type { Millis } from "../consensus/core/types.ts";
+import { allowedTo, mustProveGuests } from "../consensus/ledger/allowances.ts";
 import { type Cause, hasCause, PHRASES } from "../consensus/ledger/causes.ts";
 import { type Check, type MemberSpec, servicesOf } from "../consensus/ledger/types.ts";
 import { type CheckHistory, isSameCheck } from "./checkstate.ts";
@@ -115,9 +116,12 @@ export function examine(local: LocalGroup, member: LocalMember, context: GroupCo
   const mayWait = check.good && check.graceUntil === null && check.unwell === null;
   const units = mayWait ? unitsBehind(local, member).map(({ unit }) => unit) : [];
   const restart = units.length === 0 ? {} : { restartOf: { units, within: now - check.goodAt } };
+  const isListed =
+    asked.question.type === "command" && local.spec && mustProveGuests(local.spec, member.name);
+  const work = isListed && { allowed: allowedTo(local.spec!, member.name) };
   return [
     ...actions,
-    { type: "check", id, group, member: member.name, check: asked, environment, token, ...restart },
+    { type: "check", id, group, member: member.name, check: asked, environment, token, ...restart, ...work },
   ];
 }
 

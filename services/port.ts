@@ -96,6 +96,8 @@ export interface CheckRequest {
   /** For a command. */
   readonly environment: Readonly<Record<string, string>>;
   readonly restartOf?: RestartQuestion;
+  /** If present, a command does not run while its text has other work without a lease (G14). */
+  readonly allowed?: readonly string[];
 }
 
 /** After a failed check, systemd is asked if one of the units restarted `within` this time before it. */
@@ -106,6 +108,8 @@ export interface RestartQuestion {
 
 export interface CheckAnswer {
   readonly ok: boolean;
+  /** A command has passed, and a process that it left in a login session was killed. */
+  readonly hasLeft?: true;
   /** One printable line; "late" if the check could not run. */
   readonly summary: string;
   /** The answer to `restartOf`; absent: no. */

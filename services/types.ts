@@ -265,6 +265,7 @@ export type HolderAction =
       readonly member: string;
       readonly check: Check;
       readonly restartOf?: RestartQuestion;
+      readonly allowed?: readonly string[];
       readonly environment: Readonly<Record<string, string>>;
       readonly token: Token;
     }

@@ -35,7 +35,8 @@ const OTHERS = names(`aliyun-vpc-move-ip aoetarget audiblealarm aws-vpc-move-ip 
 /** A site may put an agent of its own beside these, because a name without a provider leads there. */
 export function isStockAgent(subject: string): boolean {
   const name = /^heartbeat:(.*)/.exec(subject)?.[1]?.toLowerCase() ?? "";
-  return PROCESSES.has(name) || OTHERS.has(name);
+  // Debian lacks that one, so sites bring their own.
+  return name !== "haproxy" && (PROCESSES.has(name) || OTHERS.has(name));
 }
 
 export function footprintOf({ kind, subject }: Pick<Resource, "kind" | "subject">): Footprint {

@@ -107,11 +107,13 @@ export class Machine {
         this.finish(action.id, runner.kill(serviceName(action)));
         return;
       case "check": {
-        const { id, group, check, token, restartOf } = action;
+        const { id, group, check, token, restartOf, allowed } = action;
         const own = { LEASEHOLD_GROUP: group, LEASEHOLD_TOKEN: token.toString() };
         const request = { name: serviceName(action), check, environment: { ...action.environment, ...own } };
-        checkRunner.ask(id, { ...request, ...(restartOf && { restartOf }) }, ({ summary, ...answer }) =>
-          feed({ type: "done", action: id, ...answer, detail: summary }),
+        checkRunner.ask(
+          id,
+          { ...request, ...(restartOf && { restartOf }), ...(allowed && { allowed }) },
+          ({ summary, ...answer }) => feed({ type: "done", action: id, ...answer, detail: summary }),
         );
         return;
       }

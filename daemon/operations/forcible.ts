@@ -86,5 +86,5 @@ export const describeExcused = (ledger: Ledger, forced: ClusterDocument): string
 const describeWord = (work: string, member: string): string =>
   work === GUESTS
     ? `--force is also your word that any container or virtual machine of ${member} keeps a disk of the group ` +
-      "busy, and that it queues no job with at"
+      "busy, and that neither a job of at nor its check leaves other work"
     : `--force is also your word that ${member} may have ${work} without a lease`;

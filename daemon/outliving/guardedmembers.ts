@@ -93,7 +93,8 @@ export async function forcedIn(
       const commands = startsOf(member, states);
       const hasGuest =
         member.type === "command" ? await laterGuestIn(commands, true) : units.some((each) => each.unended);
-      if (hasGuest || commands.some((each) => mayRunFromDisk(group, each, failing.includes(group.name))))
+      const texts = [...commands, checkCommandOf(member) ?? []];
+      if (hasGuest || texts.some((each) => mayRunFromDisk(group, each, failing.includes(group.name))))
         forced.push(member);
     }
   return forced;

@@ -6,6 +6,7 @@
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import { ANYTHING, allowanceOf, allowedTo, GUESTS } from "../../consensus/ledger/allowances.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
+import { unleasedCallsOfCheck } from "../../services/agents/checks/unleased.ts";
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
 import {
   calledTasks,
@@ -15,7 +16,6 @@ import {
   supervisedWork,
   type Unleased,
   unleasedCallsOf,
-  unleasedCallsOfCheck,
   untaggedLogins,
 } from "../../services/agents/delegation/unleased.ts";
 import type { UnitState } from "../../services/agents/unit.ts";

@@ -1,11 +1,13 @@
 /** Runs health checks in a child process (`checks/main.ts`), which starts on demand and ends when idle. */
 import { type ChildProcess, fork } from "node:child_process";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Millis } from "../../consensus/core/types.ts";
 import { keepDescriptorsFromChildren } from "../../network/kernel/syscalls.ts";
 import type { CheckAnswer, CheckRequest, CheckRunner } from "../port.ts";
 import { cgroupMount } from "./cgroup.ts";
+import { killChecksIn, killEarlierChecks } from "./checks/command.ts";
 import type { Order, Report } from "./checks/main.ts";
 import { refusingPathOfCheck } from "./delegation/command.ts";
 import { inherited } from "./exec.ts";
@@ -29,6 +31,7 @@ const IDLE_MS: Millis = 120_000;
 const NOT_RUN: CheckAnswer = { ok: false, summary: "late" };
 
 interface Waiting {
+  readonly name: string;
   readonly answered: (answer: CheckAnswer) => void;
   readonly timer: NodeJS.Timeout;
 }
@@ -40,6 +43,7 @@ export function createCheckRunner(options: CheckRunnerOptions): CheckRunner {
 class ProcessCheckRunner implements CheckRunner {
   readonly #options: CheckRunnerOptions;
   readonly #waiting = new Map<number, Waiting>();
+  readonly #warnedOf = new Set<string>();
   #child: ChildProcess | null = null;
   #startedAt = Number.NEGATIVE_INFINITY;
   #pause = PAUSE_MS;
@@ -48,6 +52,12 @@ class ProcessCheckRunner implements CheckRunner {
 
   constructor(options: CheckRunnerOptions) {
     this.#options = options;
+    // A crash may have ended a check process with its daemon. In a restart in place, the last one still works.
+    attempt(() => killEarlierChecks(this.#home(), (pid) => existsSync(`/proc/${pid}`)), undefined);
+  }
+
+  #home(): string {
+    return join(cgroupMount(), "leasehold", `${this.#options.node}@checks`);
   }
 
   ask(id: number, request: CheckRequest, answered: (answer: CheckAnswer) => void): void {
@@ -59,7 +69,7 @@ class ProcessCheckRunner implements CheckRunner {
     if (this.#idle !== null) clearTimeout(this.#idle);
     const timeoutMs = request.check.timeout + MARGIN_MS;
     const timer = setTimeout(() => this.#lost(child, `did not answer for ${timeoutMs / 1000} s`), timeoutMs);
-    this.#waiting.set(id, { answered, timer: timer.unref() });
+    this.#waiting.set(id, { name: request.name, answered, timer: timer.unref() });
     const { node, runtimeDirectory } = this.#options;
     const isCommand = request.check.question.type === "command";
     const path = isCommand
@@ -104,10 +114,9 @@ class ProcessCheckRunner implements CheckRunner {
 
   /** Node.js throws some spawn errors (ENOMEM). It emits others, on a child without a channel (EMFILE). */
   #start(): ChildProcess | null {
-    const home = join(cgroupMount(), "leasehold", `${this.#options.node}@checks`);
     const script = fileURLToPath(new URL("./checks/main.js", import.meta.url));
     keepDescriptorsFromChildren();
-    const child = fork(script, [home], {
+    const child = fork(script, [this.#home()], {
       cwd: "/",
       env: inherited(),
       execArgv: [],
@@ -132,13 +141,20 @@ class ProcessCheckRunner implements CheckRunner {
     });
   }
 
-  #receive({ id, ...answer }: Report): void {
+  #receive({ id, hasLeft, ...answer }: Report): void {
     this.#pause = PAUSE_MS;
     const waiting = this.#waiting.get(id);
     if (waiting === undefined) return;
     this.#waiting.delete(id);
     clearTimeout(waiting.timer);
     if (this.#waiting.size === 0) this.#idle = setTimeout(() => this.#dismiss(), IDLE_MS).unref();
+    if (hasLeft && !this.#warnedOf.has(waiting.name)) {
+      this.#warnedOf.add(waiting.name);
+      this.#options.onTrouble(
+        `the check of ${waiting.name} has left a process, which was killed; ` +
+          "let a check fail instead of starting what it misses",
+      );
+    }
     waiting.answered(answer);
   }
 
@@ -146,6 +162,7 @@ class ProcessCheckRunner implements CheckRunner {
     if (child !== this.#child) return;
     this.#forget();
     child.kill("SIGKILL");
+    killChecksIn(join(this.#home(), String(child.pid)));
     this.#options.onTrouble(`the check process ${why}; it is started again`);
   }
 

@@ -169,8 +169,9 @@ test("G8: proofs: any covers groups that share an address only if each of them w
 });
 
 test("G8: an agent of the site is listed also in the folder of the stock agents", () => {
-  const members = "{ocf: pgsql}, {ocf: IPsrcaddr}, {ocf: myapp}, {ocf: 'acme:pgsql', name: own}";
-  assert.deepEqual(applied(members, "", null).guarded, ["myapp", "own"]);
+  const members =
+    "{ocf: pgsql}, {ocf: IPsrcaddr}, {ocf: myapp}, {ocf: haproxy}, {ocf: 'acme:pgsql', name: own}";
+  assert.deepEqual(applied(members, "", null).guarded, ["myapp", "haproxy", "own"]);
 });
 
 test("G14: a new check that hands work over needs --force, also on an older member", async () => {

@@ -2,13 +2,14 @@
 import { spawn } from "node:child_process";
 import { closeSync, readdirSync, readFileSync } from "node:fs";
 import { Socket } from "node:net";
+import { join } from "node:path";
 import type { Readable } from "node:stream";
 import { setTimeout as wait } from "node:timers/promises";
 import { openPipe } from "../../../network/kernel/syscalls.ts";
 import type { CheckAnswer, CheckMethod } from "../../port.ts";
 import { createCgroup, killAll, removeCgroup, waitEmpty } from "../cgroup.ts";
 import { endOf, findProgram } from "../exec.ts";
-import { movedWith, tagOfCheck } from "../tags.ts";
+import { attempt, movedWith, tagOfCheck } from "../tags.ts";
 import { ANSWER_BYTES_MAX, isIn, lastLine, plain } from "./answers.ts";
 
 /** The shell enters the cgroup and takes its tag before it executes the command. */
@@ -19,6 +20,7 @@ const UNKILLABLE = "a process of the check does not die when killed: is it waiti
 /** How long the kernel may take to end killed processes before the next check finds them there. */
 const KILL_MS = 5_000;
 const LOOK_MS = 10;
+const PASSES = 3;
 /** How long to wait for the command's last output after its exit. */
 const LAST_OUTPUT_MS = 100;
 
@@ -75,6 +77,7 @@ export async function checkByCommand(
       });
     });
   });
+  const hasLeft = end.ok && movedWith(tagOfCheck(cgroup)).length > 0;
   const empty = await clear(cgroup);
   await Promise.race([closed, wait(LAST_OUTPUT_MS)]);
   pipe.destroy();
@@ -83,7 +86,10 @@ export async function checkByCommand(
   const last = lastLine(output);
   if (end.ok && !output.includes(text))
     return { ok: false, summary: `did not say ${JSON.stringify(text)}: ${last}` };
-  return { ok: end.ok, summary: last === "" ? end.summary : `${last} (${end.summary})` };
+  const summary = last === "" ? end.summary : `${last} (${end.summary})`;
+  return hasLeft
+    ? { ok: true, summary: `${summary}; what it left running was killed`, hasLeft }
+    : { ok: end.ok, summary };
 }
 
 /** Uses a real pipe. The "pipe" of Node.js is a socket, which a script cannot open as /dev/stdout. */
@@ -140,6 +146,25 @@ async function clear(cgroup: string): Promise<boolean> {
     for (const pid of moved) killQuietly(pid);
   }
   return false;
+}
+
+const foldersIn = (folder: string): string[] =>
+  attempt(() => readdirSync(folder, { withFileTypes: true }), []).flatMap((each) =>
+    each.isDirectory() ? each.name : [],
+  );
+
+/** Kills the checks of one check process without waiting. A further pass finds a process that has just forked. */
+export function killChecksIn(home: string): void {
+  for (const cgroup of foldersIn(home).map((name) => join(home, name))) {
+    attempt(() => killAll(cgroup), undefined);
+    for (let pass = 0; pass < PASSES; pass++)
+      for (const pid of movedWith(tagOfCheck(cgroup))) killQuietly(pid);
+  }
+}
+
+/** `shared` has a folder for each check process, named by its pid. */
+export function killEarlierChecks(shared: string, isSpared = (_pid: string) => false): void {
+  for (const pid of foldersIn(shared)) if (!isSpared(pid)) killChecksIn(join(shared, pid));
 }
 
 /** Collects the end of the stream's output. */

@@ -2,18 +2,20 @@
  * The process that runs the checks, started by `../checkrunner.ts`. It keeps slow, large or CPU-heavy
  * responses from delaying the daemon's heartbeats.
  */
-import { readdirSync, rmdirSync, writeFileSync } from "node:fs";
+import { rmdirSync, writeFileSync } from "node:fs";
 import { setPriority } from "node:os";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import type { CheckAnswer, CheckRequest } from "../../port.ts";
-import { killAll, removeCgroup } from "../cgroup.ts";
+import { removeCgroup } from "../cgroup.ts";
+import { describeLaterUnleased } from "../delegation/unleased.ts";
 import { monotonicNow, pollUnits, type UnitState } from "../unit.ts";
 import { plain } from "./answers.ts";
-import { checkByCommand } from "./command.ts";
+import { checkByCommand, killChecksIn, killEarlierChecks } from "./command.ts";
 import { checkByHttp } from "./http.ts";
 import { checkByTcp } from "./tcp.ts";
+import { unallowedWorkOf } from "./unleased.ts";
 
 export type Order = ({ readonly id: number } & CheckRequest) | { readonly end: number };
 export type Report = { readonly id: number } & CheckAnswer;
@@ -25,7 +27,7 @@ const running = new Map<number, AbortController>();
 
 /** `home` is the parent of the command checks' cgroups. */
 export async function answerTo(
-  { name, check, environment }: CheckRequest,
+  { name, check, environment, allowed }: CheckRequest,
   home: string,
   signal: AbortSignal,
 ): Promise<CheckAnswer> {
@@ -37,8 +39,11 @@ export async function answerTo(
       return checkByTcp(question, signal);
     case "grpc":
       return (await import("./grpc.ts")).checkByGrpc(question, signal);
-    case "command":
+    case "command": {
+      const work = allowed && (await unallowedWorkOf(question.command, allowed));
+      if (work) return { ok: false, summary: `not run: ${describeLaterUnleased(work)}` };
       return checkByCommand(question, environment, join(home, name), signal);
+    }
   }
 }
 
@@ -112,15 +117,6 @@ function handleOrder(order: Order, home: string): void {
   });
 }
 
-/** Kills what is in each cgroup in `folder`, and below. */
-function sweep(folder: string): void {
-  try {
-    for (const name of readdirSync(folder)) killAll(join(folder, name));
-  } catch {
-    // The folder does not exist.
-  }
-}
-
 // Without a listener, Node.js opens a debugger that lets every local user run code in this process.
 process.on("SIGUSR1", () => {});
 
@@ -135,11 +131,11 @@ if (process.send !== undefined && sharedFolder !== undefined) {
     // Checks also work with the inherited settings.
   }
   // Kill an earlier daemon's checks. Each check process has its own folder, since two may overlap.
-  sweep(sharedFolder);
+  killEarlierChecks(sharedFolder);
   const home = join(sharedFolder, String(process.pid));
   process.on("message", (order) => handleOrder(order as Order, home));
   process.on("disconnect", () => {
-    sweep(home);
+    killChecksIn(home);
     removeCgroup(home);
     try {
       rmdirSync(sharedFolder);

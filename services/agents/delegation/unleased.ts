@@ -1,8 +1,7 @@
 /** Finds the work in a member's texts that needs no lease. Only its author knows whether that is harmless (G14). */
 import { hasOwnGuard } from "../reserved.ts";
 import { plainStates, type UnitState } from "../unit.ts";
-import { startsAtBoot } from "../unitstate.ts";
-import { unitsStartedBy, waitsForItsUnit } from "./askedunits.ts";
+import { unitsStartedBy } from "./askedunits.ts";
 import { isOfSystem } from "./command.ts";
 import { launcherAskedBy } from "./launchers.ts";
 import { shellStepsIn } from "./texts.ts";
@@ -127,34 +126,6 @@ export const supervisedWork = (steps: readonly string[]): Unleased[] =>
     fault: `what ${name} starts does not end with the lease; run the program itself`,
     unless: "that supervisor is a part of this group",
   }));
-
-/** Nothing follows what a check has another server start. `members` are the units of its group. */
-export async function unleasedCallsOfCheck(
-  command: readonly string[],
-  members: readonly string[],
-): Promise<Unleased[]> {
-  const calls = await callsOfStart([command]).catch(() => []);
-  const units = unitsStartedBy(calls).filter((unit) => !members.includes(unit) && !hasOwnGuard(unit));
-  const called = units.length === 0 ? [] : await plainStates(units).catch(() => []);
-  const started = [...called]
-    .filter(
-      ([unit, each]) =>
-        each.loaded && !isOfSystem(unit, each) && (each.type === "oneshot" || !startsAtBoot(each)),
-    )
-    .map(([name, { type }]) => ({
-      name,
-      fault: `it starts ${name}, which needs no lease. Let the check only fail`,
-      unless: type === "oneshot" ? MAY_RUN_TWICE : "that call never runs",
-    }));
-  const lasting = calls.filter(
-    (call) => !waitsForItsUnit(/systemd-run .*/.exec(call)?.[0].split(/\s+/) ?? []),
-  );
-  return [
-    ...started,
-    ...handOvers(lasting, MAY_RUN_TWICE),
-    ...supervisedWork(await shellStepsIn([command])),
-  ].map((work) => ({ ...work, name: `${work.name} in its check`, fault: `in its check, ${work.fault}` }));
-}
 
 /** Of a unit and its parts, by this machine's scripts. */
 export async function unleasedCallsOf(state: UnitState): Promise<Unleased[]> {

@@ -143,6 +143,7 @@ export class CgroupRunner implements ServiceRunner {
       guard,
       cgroups,
       unwatch: [],
+      ending: new AbortController(),
       triggers: state?.triggers ?? null,
       callers: state === null ? [] : callersIn(state),
       mainPids: [],

@@ -31,7 +31,10 @@ export interface RunningService {
   guard: ServiceGuard;
   /** What the guard kills. */
   cgroups: readonly string[];
+  /** A unit's are replaced whenever its processes may have changed. */
   readonly unwatch: (() => void)[];
+  /** Aborted with `over`, for the watches that outlast that. */
+  readonly ending: AbortController;
   /** For a unit: the sockets, timers and paths that start it. Null if it was adopted without asking systemd. */
   readonly triggers: readonly string[] | null;
   /** A unit, and the parts that start with it. */
@@ -64,6 +67,7 @@ const triggersOf = async (service: RunningService | undefined, unit: string): Pr
 export function stopWatching(service: RunningService): void {
   service.over = true;
   service.mainPids = [];
+  service.ending.abort();
   for (const unwatch of service.unwatch.splice(0)) unwatch();
 }
 

@@ -98,11 +98,9 @@ export class ServiceWatches {
     if (job !== undefined)
       throw wrongHere(describeLaterUnleased({ ...job, unless: "that call is no part of its start" }));
     if (service.over) return;
-    const over = new AbortController();
-    service.unwatch.push(() => over.abort());
     const tag = tagOf(this.#options.runtimeDirectory, name);
     const warn = (text: string): void => this.#options.onTrouble(name, text);
-    await watchJobs({ name, cgroups: service.cgroups, tag, lasts, warn }, over.signal);
+    await watchJobs({ name, cgroups: service.cgroups, tag, lasts, warn }, service.ending.signal);
   }
 
   async tasks(spec: ServiceSpec, service: RunningService, isAdopted: boolean): Promise<void> {
@@ -123,8 +121,7 @@ export class ServiceWatches {
   async enabling(spec: ServiceSpec, service: RunningService, isAdopted: boolean): Promise<void> {
     const { name, type, startTimeout } = spec;
     if ((spec.type === "resource" && isStorage(spec)) || (isAdopted && type !== "command")) return;
-    const over = new AbortController();
-    service.unwatch.push(() => over.abort());
+    const over = service.ending;
     const note = (calls: readonly string[]): void => {
       if (over.signal.aborted) return;
       noteStartedUnits(this.#options.runtimeDirectory, name, calls);

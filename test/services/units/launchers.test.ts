@@ -40,12 +40,15 @@ test("G14: a job that a start queues by a hidden call is set aside, and a strang
   const QUEUE = "echo true | $(echo a)t now + 1 hour";
   const queued = async () => (await machine.run(["atq"])).split("\n").filter(Boolean).length;
   await machine.run(["sh", "-c", QUEUE]);
+  await machine.write("/opt/late", `sleep 2; ${QUEUE}; sleep 1000`);
+  await machine.write("/etc/systemd/system/late.service", "[Service]\nExecStart=sh /opt/late\n");
   const [start, ...rest] = MARKING;
   for (const { spec } of [
     command(`${QUEUE}; sleep 1000`),
     // The pause lets the watcher see the call on a busy machine too.
     command("{ sleep 0.5; /bin/systemctl --version; } | env -i $(echo a)t now + 1 hour; sleep 1000"),
     await script(`${QUEUE}; ${start}`, ...rest, "hard"),
+    { spec: { type: "unit", name: NAME, unit: "late.service", startTimeout: 30_000 } },
   ]) {
     const driver = newDriver();
     assert.equal((await driver.ask("start", { spec: { ...spec, mayNotQueue: true } })).value, null);

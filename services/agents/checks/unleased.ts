@@ -1,0 +1,85 @@
+/** Finds the work that a check's text hands to another server. No watcher follows a check's calls (G14). */
+import { unitsStartedBy, waitsForItsUnit } from "../delegation/askedunits.ts";
+import { isOfSystem } from "../delegation/command.ts";
+import { launcherAskedBy } from "../delegation/launchers.ts";
+import { shellStepsIn } from "../delegation/texts.ts";
+import { handOvers, MAY_RUN_TWICE, type Unleased } from "../delegation/unleased.ts";
+import { callsOfStart } from "../delegation/wrappedunits.ts";
+import { hasOwnGuard } from "../reserved.ts";
+import { containerOf, containerStepsAmong } from "../unguarded.ts";
+import { plainStates } from "../unit.ts";
+import { startsAtBoot } from "../unitstate.ts";
+
+const startOf = (name: string, unless = MAY_RUN_TWICE): Unleased => ({
+  name,
+  fault: `it starts ${name}, which needs no lease. Let the check only fail`,
+  unless,
+});
+
+async function unitsIn(calls: readonly string[], members: readonly string[]): Promise<Unleased[]> {
+  const units = unitsStartedBy(calls).filter((unit) => !members.includes(unit) && !hasOwnGuard(unit));
+  const called = units.length === 0 ? [] : await plainStates(units).catch(() => []);
+  return [...called].flatMap(([unit, state]) => {
+    if (!state.loaded || isOfSystem(unit, state)) return [];
+    if (state.type === "oneshot") return startOf(unit);
+    // Its `systemctl` refuses a server also after --force.
+    return startsAtBoot(state) ? [] : startOf(unit, "that call never runs");
+  });
+}
+
+/** An `exec`, or a container that the check waits for, only asks a question. */
+const onlyAsks = (step: string): boolean =>
+  /\sexec\s/.test(step.replace(/^\s*exec\s/, "")) ||
+  (/\srun\s.*--rm\b/.test(step) && !/\s(-[it]*d[it]*|--detach)\s/.test(step));
+
+/** Checks ask supervisors in many ways, so only a verb that starts counts. `handOvers` has at and systemd. */
+function serversIn(steps: readonly string[], calls: readonly string[]): Unleased[] {
+  const launchers = calls
+    .flatMap((step) => launcherAskedBy(step)?.name ?? [])
+    .filter((name) => !/^(at|system)/.test(name));
+  const engines = containerStepsAmong(steps).flatMap((step) =>
+    onlyAsks(step) ? [] : (containerOf(step) ?? []),
+  );
+  return [...launchers, ...engines].map((name) => startOf(`work by ${name}`));
+}
+
+/** `members` are the units of its group, which may not be reserved yet. */
+export async function unleasedCallsOfCheck(
+  command: readonly string[],
+  members: readonly string[] = [],
+): Promise<Unleased[]> {
+  const [calls, steps] = await Promise.all([
+    callsOfStart([command]).catch(() => []),
+    shellStepsIn([command]),
+  ]);
+  const lasting = calls.filter(
+    (call) => !waitsForItsUnit(/systemd-run .*/.exec(call)?.[0].split(/\s+/) ?? []),
+  );
+  const found = [
+    ...(await unitsIn(calls, members)),
+    ...handOvers(lasting, MAY_RUN_TWICE),
+    ...serversIn(steps, calls),
+  ];
+  return found.map((work) => ({
+    ...work,
+    name: `${work.name} in its check`,
+    fault: `in its check, ${work.fault}`,
+  }));
+}
+
+const verdicts = new Map<string, Promise<Unleased[]>>();
+const VERDICTS_MAX = 4096;
+
+/** Before each run, because only the holder reads a script on the group's disk. systemd is asked only after an edit. */
+export async function unallowedWorkOf(
+  command: readonly string[],
+  allowed: readonly string[],
+): Promise<Unleased | undefined> {
+  const text = (await shellStepsIn([command])).join("\n");
+  if (verdicts.size >= VERDICTS_MAX) verdicts.clear();
+  if (!verdicts.has(text)) verdicts.set(text, unleasedCallsOfCheck(command));
+  const work = (await verdicts.get(text)!).find(({ name }) => !allowed.includes(name));
+  // Its remedy may be a change to a unit.
+  if (work !== undefined) verdicts.delete(text);
+  return work;
+}
