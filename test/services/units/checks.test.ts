@@ -32,7 +32,7 @@ async function checkBy(
 
 test("G14: what a check leaves in a login session ends with it, and a stranger's session stays", async (t) => {
   if (!(await hasLogind())) return t.skip("no logind");
-  await machine.run(["sh", "-c", `${inSession("sleep 4722")} > /dev/null 2>&1`]);
+  await machine.run(["sh", "-c", `${inSession("sleep 4722")} < /dev/null > /dev/null 2>&1`]);
   const { ok, summary } = await checkBy(`${inSession("sleep 4721")}; pgrep -fx "sleep 4721" || sleep 1`);
   assert.equal(ok, true);
   assert.match(summary, /what it left running was killed/);
@@ -53,14 +53,15 @@ test("G14: a check may ask systemd about a unit, and cannot start it", async () 
 test("G14: a session ends also if its check is cut short by the end of the daemon", async (t) => {
   if (!(await hasLogind())) return t.skip("no logind");
   for (const ended of ["checking.mjs", "checking.mjs|leasehold-checks"]) {
-    const cut = checkBy(`${inSession("sleep 4723")}; sleep 1000`).catch(() => null);
+    await machine.write("/run/checking.mjs", CHECKING);
+    const line = `${inSession("sleep 4723")}; sleep 1000`;
+    await machine.run(["systemd-run", "-pKillMode=process", process.execPath, "/run/checking.mjs", line]);
     await until("the worker", () => isRunning("sleep 4723"));
     await machine.run(["pkill", "-STOP", "-f", ended]);
     await machine.run(["pkill", "-KILL", "-f", ended]);
     // The next daemon, which runs no check.
     if (ended.includes("|")) await checkBy("tmux new worker", "nothing");
     await until("its end", async () => !(await isRunning("sleep 4723")));
-    await cut;
   }
 });
 
