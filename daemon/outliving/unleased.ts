@@ -68,7 +68,8 @@ export async function unleasedWorkOf(
 ): Promise<Unleased[]> {
   const found = await ofProgram(member);
   const check = checkCommandOf(member);
-  if (check !== null) found.push(...(await unleasedCallsOfCheck(check, unitsOf({ groups: [group] }))));
+  if (check !== null)
+    found.push(...(await unleasedCallsOfCheck(check, { members: unitsOf({ groups: [group] }) })));
   if (member.type === "unit")
     for (const state of states.flatMap((each) => each.get(member.unit) ?? []))
       found.push(...(await ofUnit(group, member.unit, state)));

@@ -43,7 +43,7 @@ export function createCheckRunner(options: CheckRunnerOptions): CheckRunner {
 class ProcessCheckRunner implements CheckRunner {
   readonly #options: CheckRunnerOptions;
   readonly #waiting = new Map<number, Waiting>();
-  readonly #warnedOf = new Set<string>();
+  readonly #warnings = new Set<string>();
   #child: ChildProcess | null = null;
   #startedAt = Number.NEGATIVE_INFINITY;
   #pause = PAUSE_MS;
@@ -70,13 +70,32 @@ class ProcessCheckRunner implements CheckRunner {
     const timeoutMs = request.check.timeout + MARGIN_MS;
     const timer = setTimeout(() => this.#lost(child, `did not answer for ${timeoutMs / 1000} s`), timeoutMs);
     this.#waiting.set(id, { name: request.name, answered, timer: timer.unref() });
-    const { node, runtimeDirectory } = this.#options;
-    const isCommand = request.check.question.type === "command";
-    const path = isCommand
-      ? attempt(() => refusingPathOfCheck(runtimeDirectory, request.environment.PATH), {})
-      : {};
-    const environment = { ...request.environment, ...path, LEASEHOLD_NODE: node };
+    const environment = {
+      ...request.environment,
+      ...this.#pathOf(request),
+      LEASEHOLD_NODE: this.#options.node,
+    };
     this.#send(child, { id, ...request, environment });
+  }
+
+  /** A full /run must not fail the checks of every member. */
+  #pathOf({ check, environment }: CheckRequest): { PATH?: string } {
+    if (check.question.type !== "command") return {};
+    const { runtimeDirectory } = this.#options;
+    try {
+      return refusingPathOfCheck(runtimeDirectory, environment.PATH);
+    } catch (error) {
+      const why = (error as Error).message;
+      this.#warnOnce(
+        `checks run without the systemctl that refuses to start a server (${why}); make ${runtimeDirectory} writable`,
+      );
+      return {};
+    }
+  }
+
+  #warnOnce(text: string): void {
+    if (!this.#warnings.has(text)) this.#options.onTrouble(text);
+    this.#warnings.add(text);
   }
 
   end(id: number): void {
@@ -148,13 +167,11 @@ class ProcessCheckRunner implements CheckRunner {
     this.#waiting.delete(id);
     clearTimeout(waiting.timer);
     if (this.#waiting.size === 0) this.#idle = setTimeout(() => this.#dismiss(), IDLE_MS).unref();
-    if (hasLeft && !this.#warnedOf.has(waiting.name)) {
-      this.#warnedOf.add(waiting.name);
-      this.#options.onTrouble(
+    if (hasLeft)
+      this.#warnOnce(
         `the check of ${waiting.name} has left a process, which was killed; ` +
           "let a check fail instead of starting what it misses",
       );
-    }
     waiting.answered(answer);
   }
 

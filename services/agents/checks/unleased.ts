@@ -10,15 +10,22 @@ import { containerOf, containerStepsAmong } from "../unguarded.ts";
 import { plainStates } from "../unit.ts";
 import { startsAtBoot } from "../unitstate.ts";
 
+interface Options {
+  /** The units of its group, which may not be reserved yet. */
+  readonly members?: readonly string[];
+  /** systemd has not answered, so the result may lack units. */
+  onSilence?(): undefined;
+}
+
 const startOf = (name: string, unless = MAY_RUN_TWICE): Unleased => ({
   name,
   fault: `it starts ${name}, which needs no lease. Let the check only fail`,
   unless,
 });
 
-async function unitsIn(calls: readonly string[], members: readonly string[]): Promise<Unleased[]> {
+async function unitsIn(calls: readonly string[], { members = [], onSilence }: Options): Promise<Unleased[]> {
   const units = unitsStartedBy(calls).filter((unit) => !members.includes(unit) && !hasOwnGuard(unit));
-  const called = units.length === 0 ? [] : await plainStates(units).catch(() => []);
+  const called = units.length === 0 ? [] : await plainStates(units).catch(() => onSilence?.() ?? []);
   return [...called].flatMap(([unit, state]) => {
     if (!state.loaded || isOfSystem(unit, state)) return [];
     if (state.type === "oneshot") return startOf(unit);
@@ -43,10 +50,9 @@ function serversIn(steps: readonly string[], calls: readonly string[]): Unleased
   return [...launchers, ...engines].map((name) => startOf(`work by ${name}`));
 }
 
-/** `members` are the units of its group, which may not be reserved yet. */
 export async function unleasedCallsOfCheck(
   command: readonly string[],
-  members: readonly string[] = [],
+  options: Options = {},
 ): Promise<Unleased[]> {
   const [calls, steps] = await Promise.all([
     callsOfStart([command]).catch(() => []),
@@ -56,7 +62,7 @@ export async function unleasedCallsOfCheck(
     (call) => !waitsForItsUnit(/systemd-run .*/.exec(call)?.[0].split(/\s+/) ?? []),
   );
   const found = [
-    ...(await unitsIn(calls, members)),
+    ...(await unitsIn(calls, options)),
     ...handOvers(lasting, MAY_RUN_TWICE),
     ...serversIn(steps, calls),
   ];
@@ -77,7 +83,8 @@ export async function unallowedWorkOf(
 ): Promise<Unleased | undefined> {
   const text = (await shellStepsIn([command])).join("\n");
   if (verdicts.size >= VERDICTS_MAX) verdicts.clear();
-  if (!verdicts.has(text)) verdicts.set(text, unleasedCallsOfCheck(command));
+  const onSilence = () => void verdicts.delete(text);
+  if (!verdicts.has(text)) verdicts.set(text, unleasedCallsOfCheck(command, { onSilence }));
   const work = (await verdicts.get(text)!).find(({ name }) => !allowed.includes(name));
   // Its remedy may be a change to a unit.
   if (work !== undefined) verdicts.delete(text);

@@ -34,14 +34,14 @@ const AGAIN_MS: Millis = 5000;
  */
 const WATCHER = String.raw`
 my ($clock_gettime, $init, $add_watch) = (${SYSTEM_CALLS.clock}, ${SYSTEM_CALLS.inotify}, ${SYSTEM_CALLS.addWatch});
-my ($IN_OPEN, $SEARCH_CS, $mount, $users, @files) = (0x20, 3, @ARGV);
+my ($IN_OPEN, $SEARCH_CS, $AGAIN_CS, $mount, $users, @files) = (0x20, 3, 20, @ARGV);
 $0 = 'call-watcher';
 ${PERL_CLOCK}
 ${PERL_CGROUPS}
 my $inotify = syscall($init, 0);
 $inotify >= 0 && open(my $events, '<&=', $inotify) or exit 1;
 take_precedence();
-my ($input, $until, @cgroups, @searched, %seen, %tagged, %youth, %watched_until) = ('', 0);
+my ($input, $until, $again, $orders, @cgroups, @searched, %seen, %tagged, %youth, %watched_until) = ('', 0);
 sub is_young {
   my ($cgroup) = @_;
   return 0 if !$youth{$cgroup};
@@ -92,6 +92,10 @@ sub search {
     }
   }
 }
+sub begin_search {
+  @searched = grep { clock() < $watched_until{$_} || is_young($_) } @cgroups;
+  $until = clock() + $SEARCH_CS if @searched;
+}
 for (my $is_ready = 0; ; ) {
   my $is_searching = clock() < $until;
   if (!$is_searching) {
@@ -103,7 +107,7 @@ for (my $is_ready = 0; ; ) {
   }
   vec(my $set = '', $inotify, 1) = 1;
   vec($set, $_, 1) = 1 for 0, $execs ? $fanotify : ();
-  next if select($set, undef, undef, $is_searching ? 0.001 : 5) < 0;
+  next if select($set, undef, undef, $is_searching ? 0.001 : $again ? $AGAIN_CS / 200 : 5) < 0;
   if (vec($set, 0, 1)) {
     sysread(STDIN, $input, 65536, length $input) or exit 0;
     while ($input =~ s/^(.)([\d ]*)(.*)\n//) {
@@ -111,15 +115,19 @@ for (my $is_ready = 0; ; ) {
       $tagged{$tag} = $cgroup if $tag;
       ($youth{$cgroup}, $watched_until{$cgroup}) = @times;
       @cgroups = ($sign eq '+' ? $cgroup : (), grep { $_ ne $cgroup } @cgroups);
+      # On a busy machine, the first member's call may be older than this process.
+      $again = clock() if !$orders++;
     }
   }
   if ($execs && vec($set, $fanotify, 1)) { report_brief_call() }
   if (vec($set, $inotify, 1)) {
     sysread($events, my $opened, 65536);
-    @searched = grep { clock() < $watched_until{$_} || is_young($_) } @cgroups;
-    $until = clock() + $SEARCH_CS if @searched;
+    begin_search();
+    # There, an exec can also outlast a search, and a static program opens nothing more.
+    $again = clock() + $AGAIN_CS if @searched;
     report_unheld_calls($opened);
   }
+  if ($again && clock() >= $again) { $again = 0; begin_search() }
   search();
 }
 `;

@@ -8,13 +8,15 @@ const CHECKING = `
 import { createCheckRunner } from "${built}/services/agents/checkrunner.js";
 import { unleasedCallsOfCheck } from "${built}/services/agents/checks/unleased.js";
 const command = ["sh", "-c", process.argv[2]];
-const runner = createCheckRunner({ node: "unit-test", runtimeDirectory: "/run/checking", onTrouble: console.error });
+const warnings = [];
+const onTrouble = (text) => warnings.push(text);
+const runner = createCheckRunner({ node: "unit-test", runtimeDirectory: "/run/checking", onTrouble });
 const check = { timeout: 60000, question: { type: "command", command, codes: [], text: "" } };
-const named = (await unleasedCallsOfCheck(command, [])).map(({ name }) => name);
+const named = (await unleasedCallsOfCheck(command)).map(({ name }) => name);
 const waiting = setInterval(() => {}, 1000);
 const listed = process.argv[3] === undefined ? {} : { allowed: process.argv.slice(3) };
 runner.ask(1, { name: "group.unit", check, environment: {}, ...listed }, (answer) => {
-  console.log(JSON.stringify({ ...answer, named }));
+  console.log(JSON.stringify({ ...answer, named, warnings }));
   runner.close();
   clearInterval(waiting);
 });
@@ -25,7 +27,7 @@ const inSession = (program: string): string => `env -i /bin/su -c "setsid -f ${p
 async function checkBy(
   line: string,
   ...allowed: string[]
-): Promise<{ ok: boolean; summary: string; named: string[] }> {
+): Promise<{ ok: boolean; summary: string; named: string[]; warnings: string[] }> {
   await machine.write("/run/checking.mjs", CHECKING);
   return JSON.parse(await machine.run([process.execPath, "/run/checking.mjs", line, ...allowed]));
 }
@@ -33,9 +35,12 @@ async function checkBy(
 test("G14: what a check leaves in a login session ends with it, and a stranger's session stays", async (t) => {
   if (!(await hasLogind())) return t.skip("no logind");
   await machine.run(["sh", "-c", `${inSession("sleep 4722")} < /dev/null > /dev/null 2>&1`]);
-  const { ok, summary } = await checkBy(`${inSession("sleep 4721")}; pgrep -fx "sleep 4721" || sleep 1`);
+  const { ok, summary, warnings } = await checkBy(
+    `${inSession("sleep 4721")}; pgrep -fx "sleep 4721" || sleep 1`,
+  );
   assert.equal(ok, true);
   assert.match(summary, /what it left running was killed/);
+  assert.match(String(warnings), /^the check of group\.unit has left a process/);
   assert.deepEqual([await isRunning("sleep 4721"), await isRunning("sleep 4722")], [false, true]);
 });
 
@@ -80,4 +85,12 @@ test("G14: a listed member's check does not run while its text hands work over, 
   }
   const asks = "true || docker exec db ready || docker run --rm probe || tmux has -t worker || pm2 jlist";
   assert.equal((await checkBy(asks, "nothing")).ok, true);
+});
+
+test("G14: a check runs with a warning if its systemctl cannot be made", async (t) => {
+  await machine.run(["sh", "-c", "rm -rf /run/checking; touch /run/checking"]);
+  t.after(() => machine.run(["rm", "/run/checking"]));
+  const { ok, warnings } = await checkBy("true");
+  assert.equal(ok, true);
+  assert.match(String(warnings), /^checks run without the systemctl .* make \/run\/checking writable$/);
 });

@@ -1,7 +1,7 @@
 /** Members that have tmux, at or another server run their service (G14). */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { machine, newDriver, property, until } from "./machine.ts";
+import { built, machine, newDriver, property, until } from "./machine.ts";
 import { command, hasLogind, isRunning, MARKING, NAME, script } from "./members.ts";
 
 test("G14: a script that has any other server run its service is refused", async () => {
@@ -168,6 +168,22 @@ test("G14: a container that another program asks for is refused, and the stop fa
   assert.match(String((await driver.ask("kill")).value), /end them yourself: sleep \(pid \d+\)$/);
   await machine.run(["systemctl", "stop", "docker-1.scope"]);
   await until("its stop", async () => (await driver.ask("kill")).ok);
+});
+
+const WATCHING = `
+import { watchCalls } from "${built}/services/agents/delegation/calls.js";
+const listener = ({ words }) => (console.log(words.join(" ")), process.exit());
+await watchCalls(process.argv[2], { tag: 0, youth: 0, until: Infinity, listener }, new AbortController().signal);
+setTimeout(() => {}, 20_000);
+`;
+
+test("G14: a watcher that is slow to start still sees the call that is under way", async (t) => {
+  await machine.write("/run/watching.mjs", WATCHING);
+  const setUp = `cp /bin/sleep /opt/virsh; systemd-run -q -u early -p Type=exec /opt/virsh 999
+    find /sys/fs/cgroup -name early.service | grep -v /systemd/`;
+  const cgroup = (await machine.run(["sh", "-c", setUp])).trim();
+  t.after(() => machine.run(["systemctl", "stop", "early"]));
+  assert.equal((await machine.run([process.execPath, "/run/watching.mjs", cgroup])).trim(), "/opt/virsh 999");
 });
 
 test("G14: a restart policy that only the call shows is refused, also with storage", async () => {
