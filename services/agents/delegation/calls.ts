@@ -77,6 +77,7 @@ sub line_of {
 ${PERL_BRIEF_CALLS}
 sub newest { return get('/proc/loadavg') =~ /(\d+)$/ ? ($1 - 32 .. $1) : () }
 sub search {
+  my ($until) = @_;
   for my $place (@searched, @searched ? $users : ()) {
     for my $pid (reverse($place eq '${ANYWHERE}' ? newest() : processes($place))) {
       return if clock() > $until;
@@ -92,10 +93,7 @@ sub search {
     }
   }
 }
-sub begin_search {
-  @searched = grep { clock() < $watched_until{$_} || is_young($_) } @cgroups;
-  $until = clock() + $SEARCH_CS if @searched;
-}
+sub choose_searched { @searched = grep { clock() < $watched_until{$_} || is_young($_) } @cgroups }
 for (my $is_ready = 0; ; ) {
   my $is_searching = clock() < $until;
   if (!$is_searching) {
@@ -122,13 +120,13 @@ for (my $is_ready = 0; ; ) {
   if ($execs && vec($set, $fanotify, 1)) { report_brief_call() }
   if (vec($set, $inotify, 1)) {
     sysread($events, my $opened, 65536);
-    begin_search();
+    choose_searched();
     # There, an exec can also outlast a search, and a static program opens nothing more.
-    $again = clock() + $AGAIN_CS if @searched;
+    ($until, $again) = (clock() + $SEARCH_CS, clock() + $AGAIN_CS) if @searched;
     report_unheld_calls($opened);
   }
-  if ($again && clock() >= $again) { $again = 0; begin_search() }
-  search();
+  search($until);
+  if ($again && clock() >= $again) { $again = 0; choose_searched(); search(clock() + $AGAIN_CS) }
 }
 `;
 

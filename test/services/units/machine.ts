@@ -59,8 +59,13 @@ class Driver {
     return answer;
   }
 }
+/** Has only cleaned up after the last test. To load a driver's modules costs as much as most tests do. */
+let spare: Driver | undefined;
+
 export function newDriver(): Driver {
-  const driver = new Driver();
+  const driver = spare ?? new Driver();
+  void spare?.ask("anew");
+  spare = undefined;
   drivers.push(driver);
   return driver;
 }
@@ -85,13 +90,18 @@ before(async () => {
   await machine.run(["systemctl", "daemon-reload"]);
 });
 after(async () => {
+  spare?.process.kill("SIGKILL");
   await machine.off();
 });
 afterEach(async () => {
-  for (const driver of drivers.splice(0)) driver.process.kill("SIGKILL");
-  await machine.tryRun(["pkill", "-KILL", "-f", "unitdriver"]);
-  const last = newDriver();
-  await last.ask("kill");
+  // A test that has used no driver leaves the spare one as it was.
+  if (spare === undefined) {
+    for (const driver of drivers.splice(0)) driver.process.kill("SIGKILL");
+    await machine.tryRun(["pkill", "-KILL", "-f", "unitdriver"]);
+    spare = new Driver();
+    await spare.ask("kill");
+    for (const heard of [spare.exits, spare.troubles]) heard.length = 0;
+  }
   await machine.tryRun(["systemctl", "stop", "demo.service"]);
   await machine.tryRun(["systemctl", "disable", "demo.service"]);
 });

@@ -21,18 +21,23 @@ const say = (line: object): void => {
   process.stdout.write(`${JSON.stringify(line)}\n`);
 };
 process.umask(0o077); // as under the daemon's unit
-const runner = createRunner({
-  node: "unit-test",
-  runtimeDirectory: "/run/leasehold-test",
-  onOutput: () => {},
-  onTrouble: (name, text) => say({ type: "trouble", name, text }),
-  now: bootNow,
-});
-runner.onExit((name, why, byGuard) => say({ type: "exit", name, why, byGuard }));
-runner.onReturn(() => say({ type: "return" }));
+function newRunner(): ReturnType<typeof createRunner> {
+  const runner = createRunner({
+    node: "unit-test",
+    runtimeDirectory: "/run/leasehold-test",
+    onOutput: () => {},
+    onTrouble: (name, text) => say({ type: "trouble", name, text }),
+    now: bootNow,
+  });
+  runner.onExit((name, why, byGuard) => say({ type: "exit", name, why, byGuard }));
+  runner.onReturn(() => say({ type: "return" }));
+  return runner;
+}
+let runner = newRunner();
 interface Order {
   readonly id: number;
   readonly op:
+    | "anew"
     | "start"
     | "stop"
     | "kill"
@@ -89,6 +94,9 @@ async function obey(order: Order): Promise<unknown> {
       while (!existsSync(stallsUntil));
     });
   switch (order.op) {
+    case "anew":
+      runner = newRunner();
+      return null;
     case "start":
       return runner.start(
         order.spec ?? { type: "unit", name, unit: order.unit ?? "", startTimeout: 20_000 },
