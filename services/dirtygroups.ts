@@ -160,6 +160,8 @@ export function noteDue({ dirty, proposals, basis }: Holder, local: LocalGroup, 
   else dirty.unwell.add(local);
   const passes = PASSING_TTLS * basis.ttl;
   if (now - local.since < passes) due = Math.min(due, local.since + passes);
+  else if (local.phase === "starting" && now - local.whySince < passes)
+    due = Math.min(due, local.whySince + passes);
   due = Math.min(
     due,
     againAt(proposals, `report/${local.name}`, now),

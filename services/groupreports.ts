@@ -249,9 +249,12 @@ export function reportState(context: ReportContext, localGroups: readonly LocalG
     const state = stateOf(local);
     const failing = local.failing && state === "running" && basis.view.level >= FAILING_FROM;
     const mine = isOurs(basis, lease) && mayServe(basis, local, context.now) && local.token === lease.token;
+    // A long start reports each step that lasts, or `status` would name a wait that is over.
+    const isStepLong = state === "starting" && context.now - local.whySince >= PASSING_TTLS * basis.ttl;
     const outdated = failing
       ? hasNewCause(local, lease, basis.view.level)
-      : (state === "stopping" && local.isDelayed && lease?.of.report?.reason !== local.why) ||
+      : ((isStepLong || (state === "stopping" && local.isDelayed)) &&
+          lease?.of.report?.reason !== local.why) ||
         (local.cause === "unguarded" && lease?.of.report?.cause === "other");
     if (!mine || state === null || (lease.reported === state && lease.failing === failing && !outdated)) {
       settled(proposals, key);

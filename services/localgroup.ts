@@ -132,6 +132,8 @@ export interface LocalGroup {
   phase: GroupPhase;
   /** When the phase began, and why. */
   since: Millis;
+  /** When `enter` last changed the reason. */
+  whySince: Millis;
   why: string;
   cause: Cause;
   /** The grant under which the members were started. */
@@ -186,6 +188,7 @@ export function newLocalGroup(name: GroupName, order: number, now: Millis): Loca
     order,
     phase: "idle",
     since: now,
+    whySince: now,
     why: "",
     cause: "other",
     token: NO_TOKEN,
@@ -242,6 +245,7 @@ export function enter(
   if (local.phase !== phase) local.since = now;
   local.phase = phase;
   local.why = why;
+  local.whySince = now;
 }
 
 export const note = (local: LocalGroup, level: "info" | "warn", text: string): HolderAction => ({

@@ -259,6 +259,18 @@ test("X9: a start waits for a probe of each live node that began after the holde
   assert.equal(round(), undefined);
 });
 
+test("a long start reports the step at which it stands, not the wait for the probes", () => {
+  const { world, answer } = withRounds("{ocf: my:disk}");
+  const reasonLater = () => {
+    world.pass(5000);
+    return world.lease().report?.reason ?? "";
+  };
+  assert.match(reasonLater(), /^waiting until every live node/);
+  world.ending = ({ type }) => (type === "start-service" ? "never" : { ok: true, detail: "" });
+  answer();
+  assert.equal(reasonLater(), "starting disk");
+});
+
 test("X9: so does the first start of a group that has only a unit", () => {
   assert.equal(withRounds("{unit: app.service}", "proofs: hard").answer(), "start app");
 });
