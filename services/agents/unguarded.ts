@@ -92,7 +92,7 @@ const WRAPS = new RegExp(
 );
 /** The subcommands that have verbs of their own. */
 const NOUNS = /^(compose|containers?|kube|pod|service|stack|tasks?|guest)$/;
-const RUNS_NOTHING = new RegExp(
+export const RUNS_NOTHING = new RegExp(
   "^(attach|build|config|cp|create|down|events|images?|info|inspect|kill|load|log(in|out|s)|ls|list|network|pause|" +
     "port|prune|ps|pull|push|rename|rmi?|save|stat(s|us)|stop|system|tag|top|version|volume|wait|exists|healthcheck|" +
     "dom(state|info)|dumpxml|export|commit|event|shutdown|destroy|suspend|show|poweroff|terminate)$",

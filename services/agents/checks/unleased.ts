@@ -6,9 +6,9 @@ import { shellStepsIn } from "../delegation/texts.ts";
 import { handOvers, MAY_RUN_TWICE, type Unleased } from "../delegation/unleased.ts";
 import { callsOfStart } from "../delegation/wrappedunits.ts";
 import { hasOwnGuard } from "../reserved.ts";
-import { containerOf, containerStepsAmong } from "../unguarded.ts";
 import { plainStates } from "../unit.ts";
 import { startsAtBoot } from "../unitstate.ts";
+import { enginesOrderedBy, launchersOrderedBy } from "./questions.ts";
 
 interface Options {
   /** The units of its group, which may not be reserved yet. */
@@ -34,20 +34,18 @@ async function unitsIn(calls: readonly string[], { members = [], onSilence }: Op
   });
 }
 
-/** An `exec`, or a container that the check waits for, only asks a question. */
-const onlyAsks = (step: string): boolean =>
-  /\sexec\s/.test(step.replace(/^\s*exec\s/, "")) ||
-  (/\srun\s.*--rm\b/.test(step) && !/\s(-[it]*d[it]*|--detach)\s/.test(step));
-
-/** Checks ask supervisors in many ways, so only a verb that starts counts. `handOvers` has at and systemd. */
+/** `handOvers` has at and systemd. */
 function serversIn(steps: readonly string[], calls: readonly string[]): Unleased[] {
   const launchers = calls
     .flatMap((step) => launcherAskedBy(step)?.name ?? [])
     .filter((name) => !/^(at|system)/.test(name));
-  const engines = containerStepsAmong(steps).flatMap((step) =>
-    onlyAsks(step) ? [] : (containerOf(step) ?? []),
+  return [...new Set([...launchers, ...launchersOrderedBy(calls), ...enginesOrderedBy(steps)])].map(
+    (name) => ({
+      name: `work by ${name}`,
+      fault: `its call of ${name} may start work that needs no lease. Let the check only ask, and fail`,
+      unless: "that call starts nothing that lasts",
+    }),
   );
-  return [...launchers, ...engines].map((name) => startOf(`work by ${name}`));
 }
 
 export async function unleasedCallsOfCheck(

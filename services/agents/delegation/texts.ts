@@ -63,10 +63,30 @@ async function readHere(path: string): Promise<string> {
 
 export const isShellProgram = (program: string): boolean => /^(ba|da)?sh$/.test(basename(program));
 
+/** The file that a shell runs with these arguments, or nothing. */
+function scriptAmong(words: readonly string[]): string {
+  const at = words.findIndex((word, i) => !/^[-+]/.test(word) && !/^[-+]\w*[oO]$/.test(words[i - 1] ?? ""));
+  return at < 0 || words.slice(0, at).some((word) => /^-\w*c/.test(word)) ? "" : words[at]!;
+}
+
+/** A shell also runs a file that has no `#!`, as in `timeout 5 bash -e FILE`, `. FILE` or `su -c FILE`. */
+const BEFORE_SCRIPT = [
+  /(^|[\s/])(ba|da|k|z)?sh( +([-+]\w*[oO] +\w+|[-+]\S+))* +["']?$/,
+  /([;&|\n]|(^|[\s/])((ba|da)?sh|su|runuser|flock)( +(?!-\w*c )\S+)* +-\w*c) *["']?((\.|source|exec) +)?$/,
+];
+const isGivenToShell = (path: string, lines: readonly string[]): boolean =>
+  path.endsWith(".sh") ||
+  lines.some((line) =>
+    line
+      .split(path)
+      .slice(0, -1)
+      .some((before) => BEFORE_SCRIPT.some((form) => form.test(before))),
+  );
+
 /** The text of the script that the command runs, or nothing. */
-export async function scriptOf([program = "", first = ""]: readonly string[], path: string): Promise<string> {
+export async function scriptOf([program = "", ...words]: readonly string[], path: string): Promise<string> {
   const script = isShellProgram(program)
-    ? first
+    ? scriptAmong(words)
     : program.includes("/")
       ? program
       : findProgram(program, path);
@@ -83,10 +103,10 @@ export async function textsOfCommands(commands: readonly (readonly string[])[], 
   const inner = Promise.all(paths.map((each) => textWithin(headOf(each))));
   const scripts = Promise.all(commands.map((each) => textWithin(scriptOf(each, path))));
   const lines = commands.map((each) => each.join(" ").replace(/^\S*sh -\w*c /, ""));
-  return {
-    run: [...lines, ...(await scripts)],
-    named: (await inner).filter((text) => /^#!.*sh\b/.test(text)),
-  };
+  const whole = commands.map((each) => each.join(" "));
+  const isScript = (text: string, i: number): boolean =>
+    text.startsWith("#!") ? isShell(text) : text !== "" && isGivenToShell(paths[i]!, whole);
+  return { run: [...lines, ...(await scripts)], named: (await inner).filter(isScript) };
 }
 
 export const isShell = (text: string): boolean => !/^#!(?!.*sh\b)/.test(text);

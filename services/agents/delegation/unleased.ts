@@ -53,7 +53,7 @@ export function untaggedLogins(calls: readonly string[], caller?: UnitState): Un
 /** A step has lost its quotes, so what follows another variable may be the rest of its value. */
 const KEYWORD = String.raw`(if|then|elif|else|do|while|until|[!{]|(TZ|LANG|LC_\w+|SHELL|PATH)=\S*|\w+=[\d/]\S*)`;
 const WRAPPER =
-  "(sudo|doas|runuser|setpriv|env|nice|ionice|time|timeout|nohup|setsid|flock|exec|eval|command)";
+  "(sudo|doas|runuser|setpriv|env|nice|ionice|time|timeout|nohup|setsid|flock|exec|eval|command|npx)";
 /** An option and the name that may be its value, a number, a variable, a setting, or a file to lock. */
 const OF_WRAPPER = String.raw`(-\S+(\s+[a-z_][\w.-]*)?|[\d$]\S*|[A-Z_]+=\S*|/\S*lock\S*)`;
 /** What precedes a word that is run, for names that are also plain English. */
@@ -70,6 +70,7 @@ const TIME_OF_AT = new RegExp(String.raw`^([\d$<+\x60]|now|noon|midnight|teatime
 const usesOf = (word: string, step: string) =>
   [...step.matchAll(new RegExp(String.raw`(?<=^|[\s/\x60])${word}(\s+|$)`, "g"))].map((use) => ({
     isProgram: BEFORE_PROGRAM.test(step.slice(0, use.index)),
+    before: step.slice(0, use.index),
     rest: step.slice(use.index + use[0].length),
   }));
 
@@ -88,6 +89,14 @@ const HANDS_OVER: Readonly<Record<string, (step: string) => boolean>> = {
 
 const ONLY_NAMES =
   /^\s*((if|elif|then|else|!)\s+)*(echo|printf|command +-[vV]|which|type|hash|test|\[\[?|pgrep|pidof)\s/;
+
+const ASSIGNS = /^\s*((export|readonly|local)\s+)?\w+=\S*$/;
+
+/** What follows the program's name, for each call of it in the step. */
+export const callsOf = (program: string, step: string): string[] =>
+  usesOf(program, step).flatMap(({ isProgram, before, rest }) =>
+    isProgram && !ONLY_NAMES.test(step) && !ASSIGNS.test(before) ? rest : [],
+  );
 
 /** The node refuses such a call whenever it counts, also after `--force`. */
 export const handOvers = (

@@ -34,6 +34,7 @@ export const describeStarters = (starters: readonly string[]): string =>
   `systemctl disable --now ${starters.join(" ")}`;
 
 const SETTING = /^\s*(?:\w+ +)?(\w+)(?:=| in )([\w@.:/ -]+|\$1)$/;
+const LOOKS_UP = /^\s*(?:which|command +-v|type +-[pP]) +([\w.-]+)/;
 const SOURCED = /(?:^|\s)(?:\.|source) +(\/etc\/[\w./-]+)\s*$/;
 
 /** Fills in the variables that the steps set to plain words, also by a loop or in a file of settings. */
@@ -53,6 +54,9 @@ async function spelt(steps: readonly string[]): Promise<string[]> {
       // The words of an array are a step of their own.
       const array = /(\w+)=$/.exec(step)?.[1];
       if (array !== undefined) values.set(`${array}[@]`, steps[i + 1] ?? "");
+      const [, found] = /(\w+)=\$$/.exec(step) ?? [];
+      const [, program] = LOOKS_UP.exec(steps[i + 1] ?? "") ?? [];
+      if (found !== undefined && program !== undefined) values.set(found, program);
       return fill(step);
     });
   // A function may stand before the settings that it uses.

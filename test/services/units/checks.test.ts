@@ -83,7 +83,7 @@ test("G14: a listed member's check does not run while its text hands work over, 
     assert.equal(await has("/run/ran"), false);
     assert.equal((await checkBy(`true || ${call}`, ...named)).ok, true);
   }
-  const asks = "true || docker exec db ready || docker run --rm probe || tmux has -t worker || pm2 jlist";
+  const asks = "true || docker exec db ready || tmux has -t worker || pm2 jlist";
   assert.equal((await checkBy(asks, "nothing")).ok, true);
 });
 
