@@ -167,6 +167,7 @@ export function openMachine(
       node: self,
       runtime: file.runtime,
       data: file.data,
+      secrets: file.secrets,
       diskNotes: diskNotesOf(file),
       bootId,
       cards,

@@ -84,3 +84,14 @@ test("X6: a node is unfit for a member once its link leads into the mount of ano
   await stop(inner);
   runner.retune([]);
 });
+
+test("X6: a node is unfit for a mount that would hide its own files, also through a link", async () => {
+  await sh("ln -s run over");
+  for (const at of [folder, `${folder}/over`]) {
+    const member = resource("hiding.data", "filesystem", "none", { at, type: "tmpfs" });
+    await assert.rejects(start(member), /would hide .*\/run, which this node's daemon uses/);
+    await stop(member);
+  }
+  const linked = resource("hiding.data", "filesystem", "none", { at: `${folder}/over`, type: "tmpfs" });
+  assert.match((await runner.probe(linked))?.why ?? "", /would hide/);
+});

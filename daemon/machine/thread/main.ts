@@ -44,7 +44,7 @@ const log = (level: "info" | "warn", text: string, fields: Record<string, string
   post({ type: "log", level, fields, text });
 
 function open(
-  { node, runtime, data, diskNotes, bootId, cards, macTakeover = [], urgent }: MachineSettings,
+  { node, runtime, data, secrets, diskNotes, bootId, cards, macTakeover = [], urgent }: MachineSettings,
   signals: Signals,
 ) {
   if (urgent) rankBelowEngine();
@@ -64,6 +64,7 @@ function open(
     node,
     runtimeDirectory: runtime,
     dataDirectory: data,
+    secretsDirectory: secrets,
     diskNotes,
     onOutput: (service, output) => log("info", `${service}: ${output}`, { service, output }),
     onTrouble(service, text) {

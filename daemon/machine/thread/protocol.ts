@@ -13,6 +13,7 @@ export interface MachineSettings {
   readonly node: string;
   readonly runtime: string;
   readonly data?: string;
+  readonly secrets?: string;
   readonly diskNotes?: readonly string[];
   readonly bootId: string;
   readonly cards: readonly NetworkInterface[];

@@ -37,6 +37,7 @@ export interface RunnerOptions {
   readonly runtimeDirectory: string;
   /** For what must outlast a boot. */
   readonly dataDirectory?: string | undefined;
+  readonly secretsDirectory?: string | undefined;
   readonly diskNotes?: readonly string[] | undefined;
   /** A line a service wrote. */
   readonly onOutput: (service: string, line: string) => void;

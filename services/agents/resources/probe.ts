@@ -36,7 +36,7 @@ const requestFor = ({ node }: StepDeps, { name, monitor }: ResourceSpec, cancel:
   ({ name, action: "probe", timeout: monitor.timeout, marks: { LEASEHOLD_NODE: node }, cancel }) as const;
 
 const settingAgainst = async (deps: StepDeps, spec: ResourceSpec, operation: StartOperation) =>
-  (await agentOf(spec).objection?.(operation)) ?? deps.mountPoints.whyNested(spec, operation.run);
+  (await agentOf(spec).objection?.(operation)) ?? deps.mountPoints.whyMisplaced(spec, operation.run);
 
 /** The holder is the node that will boot after a takeover (X5). Its monitor reports what makes this look fail. */
 export async function objectionTo(

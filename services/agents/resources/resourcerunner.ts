@@ -84,6 +84,7 @@ export class ResourceRunner implements ServiceRunner {
     deps: OperationDeps & {
       readonly node: string;
       readonly dataDirectory?: string | undefined;
+      readonly secretsDirectory?: string | undefined;
       readonly diskNotes?: readonly string[] | undefined;
       readonly now: () => Millis;
       /** Whether a command or unit of the group runs, or has a stop to come. */
@@ -96,7 +97,11 @@ export class ResourceRunner implements ServiceRunner {
       ...deps,
       records: this.#records,
       unstopped: new UnstoppedResources(deps.dataDirectory),
-      mountPoints: new MountPoints(),
+      mountPoints: new MountPoints(
+        [deps.runtimeDirectory, deps.dataDirectory, deps.secretsDirectory].filter(
+          (each) => each !== undefined,
+        ),
+      ),
       freeDisks: (group) => this.disks.follow(group),
     };
     this.isInUse = (group) =>

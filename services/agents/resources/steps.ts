@@ -93,8 +93,8 @@ export async function startResource(
   const cgroup = join(deps.home, name);
   const start = () =>
     operate(deps, { name, action: "start", timeout, marks, cancel }, async (operation) => {
-      const nested = await deps.mountPoints.whyNested(spec, operation.run);
-      if (nested !== null) throw wrongHere(nested);
+      const misplaced = await deps.mountPoints.whyMisplaced(spec, operation.run);
+      if (misplaced !== null) throw wrongHere(misplaced);
       await agentOf(spec).start({
         ...operation,
         // A start that is refused before its first change leaves nothing to stop.
