@@ -1,6 +1,6 @@
 /** Chaos with a file system on a shared disk, slow BMCs and a careless operator. */
-import { mkdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, mkdirSync } from "node:fs";
+import { basename, join } from "node:path";
 import { Cluster } from "../lab/cluster.ts";
 import { attachLoop, type Loop } from "../lab/loops.ts";
 import { revise } from "../lab/macmoves.ts";
@@ -183,16 +183,12 @@ export async function runDisks(options: {
     });
     const hasMounted = (node: string): boolean => {
       const { usual, second } = devices.get(node)!;
-      try {
-        const table = lab.isOn(node) ? readFileSync(`/proc/${lab.machine(node).init}/mounts`, "utf8") : "";
-        return table.split("\n").some((line) => [usual, second].includes(line.split(" ")[0]!));
-      } catch {
-        return false; // The machine has just lost its power.
-      }
+      // A table of mounts would lack a lazy unmount, and a copy in another namespace (X6).
+      return lab.isOn(node) && [usual, second].some((each) => existsSync(`/sys/fs/ext4/${basename(each)}`));
     };
     watch = setInterval(() => {
       samples++;
-      // The tables are read one after the other, so the first is read again.
+      // The nodes are read one after the other, so the first is read again.
       const mounted = names.filter(hasMounted);
       if (mounted.length > 1 && mounted.every(hasMounted))
         violations.add(`mounted on ${mounted.join(" and ")}`);
