@@ -17,8 +17,10 @@ import { findProgram } from "../../services/agents/exec.ts";
 import { NO_PERL } from "../../services/agents/guard.ts";
 import { belongsToSystem, missingAgent } from "../../services/agents/resources/kinds.ts";
 import { needsServer } from "../../services/agents/storage/localfiles.ts";
+import { isWithin } from "../../services/agents/storage/mounts.ts";
 import { hasSystemd } from "../../services/agents/systemctl.ts";
 import { missingUnit, type UnitState } from "../../services/agents/unit.ts";
+import { mountOf } from "../../services/disknames.ts";
 import type { Foreign } from "./foreign.ts";
 
 /** `text` says what is missing and how to fix it. */
@@ -120,7 +122,12 @@ function caOf(member: MemberSpec | undefined): string | undefined {
 
 function checkFault(member: MemberSpec): string | null {
   const question = member.check?.question;
-  if (question?.type === "command") return programFault(question.command, pathOf(member));
+  if (question?.type === "command") {
+    const at = member.type === "resource" ? mountOf(member)?.at : undefined;
+    // A mount's own check runs after the mount.
+    const isOnMount = at !== undefined && isWithin(question.command[0] ?? "", at);
+    return isOnMount ? null : programFault(question.command, pathOf(member));
+  }
   const ca = caOf(member);
   return ca === undefined ? null : caFault(ca);
 }

@@ -151,6 +151,20 @@ test("a missing check program is reported, because it would restart a healthy se
   assert.equal(found?.advice, true, "the service may well run here");
 });
 
+test("a mount's own check may be on its disk", () => {
+  const mounting = (program: string): string =>
+    `${WEB.slice(0, WEB.indexOf("groups:"))}groups:
+  - name: web
+    members: [{filesystem: none, type: tmpfs, at: /srv/d1, check: {command: [${program}]}}]`;
+  assert.deepEqual(problems(mounting("/srv/d1/check"), "alpha"), []);
+  assert.match(
+    problems(mounting("/srv/d2/check"), "alpha")
+      .concat(warnings(mounting("/srv/d2/check"), "alpha"))
+      .join(),
+    /is not there/,
+  );
+});
+
 test("a check's missing ca is reported like a missing program", () => {
   const trusting = (ca: string): string =>
     WEB.replace("slepe", "sleep").replace(
