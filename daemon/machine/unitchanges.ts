@@ -6,16 +6,16 @@ import { lstatSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import {
-  headOf,
+  filesNamedBy,
   isShellProgram,
-  pathsNamedBy,
   scriptOf,
+  shellTextOf,
   textWithin,
 } from "../../services/agents/delegation/texts.ts";
 import { readablePidFile, strayNoteOf } from "../../services/agents/pidfiles.ts";
 import { listMounts, mountsToward } from "../../services/agents/storage/mounts.ts";
 import { hasSystemd, lastReload } from "../../services/agents/systemctl.ts";
-import { checkCommandOf, startsOf } from "../outliving/calls.ts";
+import { checkCommandOf, pathOf, startsOf } from "../outliving/calls.ts";
 import type { UnitStates } from "../outliving/units.ts";
 
 function writtenAt(file: string): number {
@@ -53,24 +53,24 @@ export class UnitChanges {
     const guarded = groups.flatMap(({ members, guarded }) =>
       guarded ? members.filter(({ name }) => guarded.includes(name)) : [],
     );
-    const commands = guarded
-      .flatMap((member) => [...startsOf(member, [this.#states]), checkCommandOf(member) ?? []])
-      .filter(({ length }) => length > 0);
+    const texts = guarded
+      .map((member) => [...startsOf(member, [this.#states]), checkCommandOf(member) ?? [], ...pathOf(member)])
+      .map((lines) => lines.filter(({ length }) => length > 0));
     const scripts = new Map<string, string>();
     const follow = async (key: string, read: () => Promise<string>): Promise<void> => {
       if (scripts.has(key)) return;
       scripts.set(key, await textWithin(read()));
       if (scripts.get(key) !== (this.#scripts.get(key) ?? "")) this.#writes++;
     };
-    const mounts = commands.length === 0 ? [] : listMounts();
+    const mounts = texts.length === 0 ? [] : listMounts();
     // A regular look would keep it mounted on each standby.
     const isAutomatic = (file: string) => mountsToward(file, mounts).some(({ type }) => type === "autofs");
-    for (const command of commands) {
+    for (const command of texts.flat()) {
       const run = command.slice(0, isShellProgram(command[0] ?? "") ? 2 : 1);
       if (!run.some(isAutomatic)) await follow(`run ${run}`, () => scriptOf(run, process.env.PATH ?? ""));
-      for (const file of pathsNamedBy(command).filter((each) => !isAutomatic(each)))
-        await follow(file, async () => /^#!.*sh\b[\s\S]*/.exec(await headOf(file))?.[0] ?? "");
     }
+    for (const named of texts.flatMap((lines) => filesNamedBy(lines, process.env.PATH ?? "")))
+      if (!isAutomatic(named.file)) await follow(`${named.isRun} ${named.file}`, () => shellTextOf(named));
     this.#scripts = scripts;
     await sleep(this.#pause, undefined, { ref: false });
   }

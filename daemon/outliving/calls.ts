@@ -1,6 +1,7 @@
 import type { MemberSpec } from "../../consensus/ledger/types.ts";
 import { unitsStartedBy } from "../../services/agents/delegation/askedunits.ts";
 import { enabledAmong } from "../../services/agents/delegation/startedunits.ts";
+import { pathAsCommands } from "../../services/agents/delegation/texts.ts";
 import { callsOfStart } from "../../services/agents/delegation/wrappedunits.ts";
 import { ownStartOf } from "../../services/agents/resources/kinds.ts";
 import { packageUnitsOf } from "../../services/agents/resources/packageunit.ts";
@@ -12,6 +13,10 @@ export const IF_ONLY_NEEDED = "If it only needs that unit, remove the call, or w
 export function checkCommandOf({ check }: MemberSpec): readonly string[] | null {
   return check?.question.type === "command" ? check.question.command : null;
 }
+
+/** The PATH of a command and its check, as a further command line. */
+export const pathOf = (member: MemberSpec): string[][] =>
+  member.type === "command" ? pathAsCommands(member.environment) : [];
 
 /** Its text can differ from node to node, and change after `apply` (G8). */
 export const hasOwnText = (member: MemberSpec): boolean =>
@@ -29,7 +34,7 @@ export function startsOf(member: MemberSpec, states: readonly UnitStates[]): (re
 }
 
 export const startCallsOf = (member: MemberSpec, state: UnitState | undefined): Promise<string[]> =>
-  callsOfStart(state?.starts ?? startsOf(member, []), state?.names[0]);
+  callsOfStart(state?.starts ?? [...startsOf(member, []), ...pathOf(member)], state?.names[0]);
 
 /** No text shows whether a stop ends that unit, so each start counts. Without an answer, the holder reports it. */
 export async function enabledUnitFault(member: MemberSpec, state?: UnitState): Promise<string | null> {

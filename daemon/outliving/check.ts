@@ -15,7 +15,7 @@ import {
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
 import { unitStatesWithMounts } from "../../services/agents/storage/unitmounts.ts";
 import { containerStepsAmong, OR_ANY, outlineOf } from "../../services/agents/unguarded.ts";
-import { checkCommandOf, enabledUnitFault } from "./calls.ts";
+import { checkCommandOf, enabledUnitFault, pathOf } from "./calls.ts";
 import { containerFault, delegationFault, policyOfResource, sharedNameFault } from "./guests.ts";
 import { neededMountOf, optionFault, selfMountFault } from "./mounts.ts";
 import {
@@ -168,7 +168,10 @@ export async function withOutlivingChecks(
       if (!force && losesProofsOfPair(was, group) && member.type === "resource" && member.kind === "lsb")
         refuse(`${member.name}: ${NEEDS_CHOICE}`);
       const isChecked = isInForce && !hardens(was!, group);
-      const steps = member.type === "command" && !isChecked ? await shellStepsIn([member.command]) : [];
+      const steps =
+        member.type === "command" && !isChecked
+          ? await shellStepsIn([member.command, ...pathOf(member)])
+          : [];
       const isJudged = force || isInForce || state?.bootStarters?.length;
       const enabled = isJudged ? null : await enabledUnitFault(member, state);
       if (enabled !== null) refuse(`${member.name}: ${enabled}`);

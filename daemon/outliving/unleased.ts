@@ -19,7 +19,7 @@ import {
   untaggedLogins,
 } from "../../services/agents/delegation/unleased.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
-import { checkCommandOf, startCallsOf } from "./calls.ts";
+import { checkCommandOf, pathOf, startCallsOf } from "./calls.ts";
 import { reliesOnGuard, type UnitStates, unitsOf, workOf } from "./units.ts";
 
 async function ofUnit({ proofs }: GroupSpec, unit: string, state: UnitState): Promise<Unleased[]> {
@@ -49,7 +49,7 @@ async function ofProgram(member: MemberSpec): Promise<Unleased[]> {
   return [
     ...found,
     ...handOvers(calls, "that call never runs"),
-    ...supervisedWork(await shellStepsIn([member.command])),
+    ...supervisedWork(await shellStepsIn([member.command, ...pathOf(member)])),
   ];
 }
 
@@ -69,7 +69,9 @@ export async function unleasedWorkOf(
   const found = await ofProgram(member);
   const check = checkCommandOf(member);
   if (check !== null)
-    found.push(...(await unleasedCallsOfCheck(check, { members: unitsOf({ groups: [group] }) })));
+    found.push(
+      ...(await unleasedCallsOfCheck([check, ...pathOf(member)], { members: unitsOf({ groups: [group] }) })),
+    );
   if (member.type === "unit")
     for (const state of states.flatMap((each) => each.get(member.unit) ?? []))
       found.push(...(await ofUnit(group, member.unit, state)));

@@ -72,10 +72,10 @@ class ProcessCheckRunner implements CheckRunner {
     this.#waiting.set(id, { name: request.name, answered, timer: timer.unref() });
     const environment = {
       ...request.environment,
-      ...this.#pathOf(request),
+
       LEASEHOLD_NODE: this.#options.node,
     };
-    this.#send(child, { id, ...request, environment });
+    this.#send(child, { id, ...request, environment, standIns: this.#pathOf(request) });
   }
 
   /** A full /run must not fail the checks of every member. */

@@ -5,12 +5,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { unleasedCallsOfCheck } from "../../services/agents/checks/unleased.ts";
+import { pathAsCommands } from "../../services/agents/delegation/texts.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "checks-"));
 after(() => rmSync(folder, { recursive: true }));
 
 const workOf = async (...command: string[]): Promise<string> =>
-  (await unleasedCallsOfCheck(command))
+  (await unleasedCallsOfCheck([command]))
     .map(({ name }) => name.replace(/^work by | in its check$/g, ""))
     .join();
 
@@ -75,4 +76,24 @@ test("G14: a script without #! is read however a shell gets it, and a file of se
   assert.equal(await workOf("grep", "-q", "ready", file), "");
   assert.equal(await workOf("redis-cli", "--config", file), "");
   assert.equal(await workOf("sh", "-c", `nginx -t -c ${file} && cp . ${file}`), "");
+});
+
+test("G14: a script is read that PATH finds behind a wrapper, or that is named after a cd", async () => {
+  writeFileSync(join(folder, "appcheck"), "#!/bin/sh\necho worker | at now\n", { mode: 0o755 });
+  for (const command of [
+    ["appcheck"],
+    ["timeout", "4", "appcheck"],
+    ["sh", "-c", "true && nice -n 5 appcheck -q"],
+  ])
+    assert.equal(
+      (await unleasedCallsOfCheck([command, ...pathAsCommands({ PATH: `/bin:${folder}` })])).length,
+      1,
+    );
+  for (const line of [
+    `cd ${folder} && ./appcheck`,
+    `cd ${folder}; bash -e ./appcheck`,
+    `PATH=${folder}:$PATH appcheck`,
+  ])
+    assert.equal(await workOf("sh", "-c", line), "at", line);
+  assert.equal(await workOf("sh", "-c", `PATH=${folder}; pgrep appcheck`), "");
 });

@@ -7,7 +7,7 @@ import type { Readable } from "node:stream";
 import { setTimeout as wait } from "node:timers/promises";
 import { openPipe } from "../../../network/kernel/syscalls.ts";
 import type { CheckAnswer, CheckMethod } from "../../port.ts";
-import { createCgroup, killAll, removeCgroup, waitEmpty } from "../cgroup.ts";
+import { createCgroup, killAll, processesIn, removeCgroup, waitEmpty } from "../cgroup.ts";
 import { endOf, findProgram } from "../exec.ts";
 import { attempt, movedWith, tagOfCheck } from "../tags.ts";
 import { ANSWER_BYTES_MAX, isIn, lastLine, plain } from "./answers.ts";
@@ -77,7 +77,7 @@ export async function checkByCommand(
       });
     });
   });
-  const hasLeft = end.ok && movedWith(tagOfCheck(cgroup)).length > 0;
+  const hasLeft = end.ok && (await leavesProcess(cgroup));
   const empty = await clear(cgroup);
   await Promise.race([closed, wait(LAST_OUTPUT_MS)]);
   pipe.destroy();
@@ -133,6 +133,12 @@ function killQuietly(pid: number): void {
   } catch {
     // It has ended.
   }
+}
+
+/** A process of a pipeline, or a login's helper, may end a moment after the command. */
+async function leavesProcess(cgroup: string): Promise<boolean> {
+  const hasAny = () => processesIn(cgroup).length + movedWith(tagOfCheck(cgroup)).length > 0;
+  return hasAny() && wait(LAST_OUTPUT_MS).then(hasAny);
 }
 
 /** Kills the check's processes, and removes its cgroup. Returns false if a process survives. */

@@ -9,6 +9,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import type { CheckAnswer, CheckRequest } from "../../port.ts";
 import { removeCgroup } from "../cgroup.ts";
+import { pathAsCommands } from "../delegation/texts.ts";
 import { describeLaterUnleased } from "../delegation/unleased.ts";
 import { monotonicNow, pollUnits, type UnitState } from "../unit.ts";
 import { plain } from "./answers.ts";
@@ -17,7 +18,9 @@ import { checkByHttp } from "./http.ts";
 import { checkByTcp } from "./tcp.ts";
 import { unallowedWorkOf } from "./unleased.ts";
 
-export type Order = ({ readonly id: number } & CheckRequest) | { readonly end: number };
+/** `standIns` has the PATH with which the command runs. The scripts that it adds are no part of the check's text. */
+type Asked = CheckRequest & { readonly standIns?: { readonly PATH?: string } };
+export type Order = ({ readonly id: number } & Asked) | { readonly end: number };
 export type Report = { readonly id: number } & CheckAnswer;
 
 /** The time allowed for killing a check. Shorter than `MARGIN_MS` in `../checkrunner.ts`. */
@@ -27,7 +30,7 @@ const running = new Map<number, AbortController>();
 
 /** `home` is the parent of the command checks' cgroups. */
 export async function answerTo(
-  { name, check, environment, allowed }: CheckRequest,
+  { name, check, environment, allowed, standIns }: Asked,
   home: string,
   signal: AbortSignal,
 ): Promise<CheckAnswer> {
@@ -40,19 +43,16 @@ export async function answerTo(
     case "grpc":
       return (await import("./grpc.ts")).checkByGrpc(question, signal);
     case "command": {
-      const work = allowed && (await unallowedWorkOf(question.command, allowed));
+      const work =
+        allowed && (await unallowedWorkOf([question.command, ...pathAsCommands(environment)], allowed));
       if (work) return { ok: false, summary: `not run: ${describeLaterUnleased(work)}` };
-      return checkByCommand(question, environment, join(home, name), signal);
+      return checkByCommand(question, { ...environment, ...standIns }, join(home, name), signal);
     }
   }
 }
 
 /** Runs a check, which fails if it has no result within its timeout. */
-export async function ask(
-  request: CheckRequest,
-  home: string,
-  control: AbortController,
-): Promise<CheckAnswer> {
+export async function ask(request: Asked, home: string, control: AbortController): Promise<CheckAnswer> {
   const { timeout, question } = request.check;
   const isCommand = question.type === "command";
   const killed = isCommand ? ", and was killed" : "";

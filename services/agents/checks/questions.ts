@@ -2,7 +2,7 @@
  * Tells a check's questions to a server from its orders (G14). A call is a question only if its verb is known to be
  * one, because servers have many ways to start something. Pure.
  */
-import { callsOf } from "../delegation/unleased.ts";
+import { callsOf } from "../delegation/programs.ts";
 import { containerOf, containerStepsAmong, RUNS_NOTHING } from "../unguarded.ts";
 
 /** For each client, the verbs that start nothing. */

@@ -2,7 +2,7 @@
 import { unitsStartedBy, waitsForItsUnit } from "../delegation/askedunits.ts";
 import { isOfSystem } from "../delegation/command.ts";
 import { launcherAskedBy } from "../delegation/launchers.ts";
-import { shellStepsIn } from "../delegation/texts.ts";
+import { type Commands, shellStepsIn } from "../delegation/texts.ts";
 import { handOvers, MAY_RUN_TWICE, type Unleased } from "../delegation/unleased.ts";
 import { callsOfStart } from "../delegation/wrappedunits.ts";
 import { hasOwnGuard } from "../reserved.ts";
@@ -48,14 +48,9 @@ function serversIn(steps: readonly string[], calls: readonly string[]): Unleased
   );
 }
 
-export async function unleasedCallsOfCheck(
-  command: readonly string[],
-  options: Options = {},
-): Promise<Unleased[]> {
-  const [calls, steps] = await Promise.all([
-    callsOfStart([command]).catch(() => []),
-    shellStepsIn([command]),
-  ]);
+/** `commands` are its command line, and its PATH if it has one of its own. */
+export async function unleasedCallsOfCheck(commands: Commands, options: Options = {}): Promise<Unleased[]> {
+  const [calls, steps] = await Promise.all([callsOfStart(commands).catch(() => []), shellStepsIn(commands)]);
   const lasting = calls.filter(
     (call) => !waitsForItsUnit(/systemd-run .*/.exec(call)?.[0].split(/\s+/) ?? []),
   );
@@ -76,13 +71,13 @@ const VERDICTS_MAX = 4096;
 
 /** Before each run, because only the holder reads a script on the group's disk. systemd is asked only after an edit. */
 export async function unallowedWorkOf(
-  command: readonly string[],
+  commands: Commands,
   allowed: readonly string[],
 ): Promise<Unleased | undefined> {
-  const text = (await shellStepsIn([command])).join("\n");
+  const text = (await shellStepsIn(commands)).join("\n");
   if (verdicts.size >= VERDICTS_MAX) verdicts.clear();
   const onSilence = () => void verdicts.delete(text);
-  if (!verdicts.has(text)) verdicts.set(text, unleasedCallsOfCheck(command, { onSilence }));
+  if (!verdicts.has(text)) verdicts.set(text, unleasedCallsOfCheck(commands, { onSilence }));
   const work = (await verdicts.get(text)!).find(({ name }) => !allowed.includes(name));
   // Its remedy may be a change to a unit.
   if (work !== undefined) verdicts.delete(text);

@@ -1,12 +1,15 @@
 /** Reads what a member's command lines and scripts say (G14). */
 import { execFile } from "node:child_process";
 import { open, stat } from "node:fs/promises";
-import { basename } from "node:path";
+import { basename, join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { promisify } from "node:util";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { findProgram } from "../exec.ts";
 import { leavesSystem } from "../storage/localfiles.ts";
+import { relativeProgramsIn } from "./programs.ts";
+
+export type Commands = readonly (readonly string[])[];
 
 const SCRIPT_MAX = 1 << 16;
 const READ_MS: Millis = 5000;
@@ -97,21 +100,62 @@ export async function scriptOf([program = "", ...words]: readonly string[], path
 export const pathsNamedBy = ([, ...words]: readonly string[]): string[] =>
   words.join(" ").match(/(?<=^|[\s"'])\/[^\s"';&|]+/g) ?? [];
 
+/** Its scripts are a package's, and mostly those of a client that the steps show already. */
+const OF_PACKAGES = /^(\/usr)?\/s?bin\/?$/;
+/** A long command line has more words that look like programs. */
+const RELATIVE_MAX = 16;
+
+/** A member's own PATH as a command line, where the search for its scripts finds it. */
+export const pathAsCommands = ({ PATH }: Readonly<Record<string, string>>): string[][] =>
+  PATH === undefined ? [] : [[`PATH=${PATH}`]];
+
+export interface NamedFile {
+  readonly file: string;
+  /** It is a script also without `#!`. */
+  readonly isRun: boolean;
+}
+
+/** What the command lines name by a path, or run from the site's folders of PATH or after a `cd`. Pure. */
+export function filesNamedBy(commands: Commands, path: string): NamedFile[] {
+  const lines = commands.map((each) => each.join(" "));
+  const steps = lines.flatMap(stepsOf);
+  const settings = (form: RegExp) => steps.flatMap((step) => form.exec(step)?.[1]?.split(":") ?? []);
+  const own = settings(/(?:^|\s)PATH=(\S+)/);
+  const sites = [...own, ...path.split(":")].filter(
+    (folder) => folder.startsWith("/") && !OF_PACKAGES.test(folder),
+  );
+  const homes = ["/", ...settings(/(?:^|\s)cd +(\/\S*)/)];
+  const relative = [...new Set(steps.flatMap(relativeProgramsIn))]
+    // `scriptOf` finds a command's own program in the usual PATH.
+    .filter((word) => own.length > 0 || word.includes("/") || !commands.some(([first]) => first === word))
+    .slice(0, RELATIVE_MAX)
+    .flatMap((word) =>
+      [...(word.includes("/") ? [] : sites), ...(/[./]/.test(word) ? homes : [])].map((each) =>
+        join(each, word),
+      ),
+    );
+  return [
+    ...commands.flatMap(pathsNamedBy).map((file) => ({ file, isRun: isGivenToShell(file, lines) })),
+    ...[...new Set(relative)].map((file) => ({ file, isRun: true })),
+  ];
+}
+
+/** Nothing if it is no shell script. */
+export async function shellTextOf({ file, isRun }: NamedFile): Promise<string> {
+  const text = await headOf(file);
+  return (text.startsWith("#!") ? isShell(text) : isRun) ? text : "";
+}
+
 /** The command lines, and the scripts that they run. They may also run the scripts that they name. */
-export async function textsOfCommands(commands: readonly (readonly string[])[], path: string) {
-  const paths = commands.flatMap(pathsNamedBy);
-  const inner = Promise.all(paths.map((each) => textWithin(headOf(each))));
-  const scripts = Promise.all(commands.map((each) => textWithin(scriptOf(each, path))));
+export async function textsOfCommands(commands: Commands, path: string) {
+  const inner = Promise.all(filesNamedBy(commands, path).map((each) => textWithin(shellTextOf(each))));
+  const scripts = await Promise.all(commands.map((each) => textWithin(scriptOf(each, path))));
   const lines = commands.map((each) => each.join(" ").replace(/^\S*sh -\w*c /, ""));
-  const whole = commands.map((each) => each.join(" "));
-  const isScript = (text: string, i: number): boolean =>
-    text.startsWith("#!") ? isShell(text) : text !== "" && isGivenToShell(paths[i]!, whole);
-  return { run: [...lines, ...(await scripts)], named: (await inner).filter(isScript) };
+  const named = (await inner).filter((text) => text !== "" && !scripts.includes(text));
+  return { run: [...lines, ...scripts], named };
 }
 
 export const isShell = (text: string): boolean => !/^#!(?!.*sh\b)/.test(text);
-
-type Commands = readonly (readonly string[])[];
 
 async function shellTextsIn(commands: Commands): Promise<string[]> {
   const { run, named } = await textsOfCommands(commands, process.env.PATH ?? "");

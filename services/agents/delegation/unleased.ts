@@ -4,6 +4,7 @@ import { plainStates, type UnitState } from "../unit.ts";
 import { unitsStartedBy } from "./askedunits.ts";
 import { isOfSystem } from "./command.ts";
 import { launcherAskedBy } from "./launchers.ts";
+import { ONLY_NAMES, usesOf } from "./programs.ts";
 import { shellStepsIn } from "./texts.ts";
 import { callsOfStart } from "./wrappedunits.ts";
 
@@ -50,29 +51,11 @@ export function untaggedLogins(calls: readonly string[], caller?: UnitState): Un
   return isRealTime && logsIn ? [{ name: "a login", fault, unless: "that session leaves no process" }] : [];
 }
 
-/** A step has lost its quotes, so what follows another variable may be the rest of its value. */
-const KEYWORD = String.raw`(if|then|elif|else|do|while|until|[!{]|(TZ|LANG|LC_\w+|SHELL|PATH)=\S*|\w+=[\d/]\S*)`;
-const WRAPPER =
-  "(sudo|doas|runuser|setpriv|env|nice|ionice|time|timeout|nohup|setsid|flock|exec|eval|command|npx)";
-/** An option and the name that may be its value, a number, a variable, a setting, or a file to lock. */
-const OF_WRAPPER = String.raw`(-\S+(\s+[a-z_][\w.-]*)?|[\d$]\S*|[A-Z_]+=\S*|/\S*lock\S*)`;
-/** What precedes a word that is run, for names that are also plain English. */
-const BEFORE_PROGRAM = new RegExp(
-  String.raw`(^\s*(${KEYWORD}\s+)*((\S*/)?${WRAPPER}(\s+${OF_WRAPPER})*\s+)*|\s-\w*c\s+|bin/|\x60)$`,
-);
 /** No sentence has this after "at": an option that does not list or remove jobs, or "now". */
 const ONLY_OF_AT = /^(-(?![lcdrVh]\b)[a-zA-Z-]|now\b|NOW\b)/;
 const DAY = String.raw`\w+day|(sun|mon|tue|wed|thu|fri|sat)\b|(jan|feb|ma[ry]|apr|ju[nl]|aug|sep|oct|nov|dec)\w* \d`;
 /** All that the grammar of at lets a time begin with, and what a shell computes. */
 const TIME_OF_AT = new RegExp(String.raw`^([\d$<+\x60]|now|noon|midnight|teatime|tomorrow|next|${DAY})`, "i");
-
-/** Each place at which the step has that word: whether a program stands there, and what follows. */
-const usesOf = (word: string, step: string) =>
-  [...step.matchAll(new RegExp(String.raw`(?<=^|[\s/\x60])${word}(\s+|$)`, "g"))].map((use) => ({
-    isProgram: BEFORE_PROGRAM.test(step.slice(0, use.index)),
-    before: step.slice(0, use.index),
-    rest: step.slice(use.index + use[0].length),
-  }));
 
 /** What these start is no unit that a node could reserve, and may begin at any later time. */
 const HANDS_OVER: Readonly<Record<string, (step: string) => boolean>> = {
@@ -86,17 +69,6 @@ const HANDS_OVER: Readonly<Record<string, (step: string) => boolean>> = {
   batch: (step) =>
     usesOf("batch", step).some(({ isProgram, rest }) => isProgram && /^($|\d?[<>]|-[fmM]\b)/.test(rest)),
 };
-
-const ONLY_NAMES =
-  /^\s*((if|elif|then|else|!)\s+)*(echo|printf|command +-[vV]|which|type|hash|test|\[\[?|pgrep|pidof)\s/;
-
-const ASSIGNS = /^\s*((export|readonly|local)\s+)?\w+=\S*$/;
-
-/** What follows the program's name, for each call of it in the step. */
-export const callsOf = (program: string, step: string): string[] =>
-  usesOf(program, step).flatMap(({ isProgram, before, rest }) =>
-    isProgram && !ONLY_NAMES.test(step) && !ASSIGNS.test(before) ? rest : [],
-  );
 
 /** The node refuses such a call whenever it counts, also after `--force`. */
 export const handOvers = (

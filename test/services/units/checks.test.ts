@@ -12,7 +12,7 @@ const warnings = [];
 const onTrouble = (text) => warnings.push(text);
 const runner = createCheckRunner({ node: "unit-test", runtimeDirectory: "/run/checking", onTrouble });
 const check = { timeout: 60000, question: { type: "command", command, codes: [], text: "" } };
-const named = (await unleasedCallsOfCheck(command)).map(({ name }) => name);
+const named = (await unleasedCallsOfCheck([command])).map(({ name }) => name);
 const waiting = setInterval(() => {}, 1000);
 const listed = process.argv[3] === undefined ? {} : { allowed: process.argv.slice(3) };
 runner.ask(1, { name: "group.unit", check, environment: {}, ...listed }, (answer) => {
@@ -42,6 +42,15 @@ test("G14: what a check leaves in a login session ends with it, and a stranger's
   assert.match(summary, /what it left running was killed/);
   assert.match(String(warnings), /^the check of group\.unit has left a process/);
   assert.deepEqual([await isRunning("sleep 4721"), await isRunning("sleep 4722")], [false, true]);
+});
+
+test("G14: the node also says that it has killed a check's plain background process", async () => {
+  const { summary, warnings } = await checkBy("sleep 4724 &");
+  assert.match(
+    `${summary} ${warnings}`,
+    /what it left running was killed the check of .* has left a process/,
+  );
+  assert.deepEqual((await checkBy("true | true")).warnings, []);
 });
 
 test("G14: a check may ask systemd about a unit, and cannot start it", async () => {
