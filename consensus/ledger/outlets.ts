@@ -8,7 +8,8 @@ import type { ClusterDocument, Ledger, LedgerEvent, Outlet } from "./types.ts";
 /**
  * off: it read as off while the node ran. on: it has read as on since, which only ends that record.
  * wrong: the node ran on when it was switched off. proven: the node went off and came back with it.
- * failed: a test could not switch it off. That ends a pass, and is no doubt. obeyed: a later shot could.
+ * failed: a test could not switch it off. That ends a pass, and is no doubt. obeyed: a later shot could, or a test
+ * whose pass a revision has ended.
  * unheeded: the node itself says that it would outlast the device's "off". heeded: that has ended.
  */
 export type Finding = "off" | "on" | "wrong" | "proven" | "failed" | "obeyed" | "unheeded" | "heeded";
@@ -220,6 +221,33 @@ export function isYetToHeed(
   return !records.some((each) => each.finding === "heeded" && isSameOutlet(each, asked));
 }
 
+const hasPassedOnce = ({ finding }: OutletRecord): boolean => finding === "proven" || finding === "obeyed";
+
+const isInDocument = (document: ClusterDocument | null, record: OutletRecord): boolean =>
+  outletsOf(document, record.node).some((outlet) => isSameOutlet(record, outlet));
+
+/** Whether the record shows that this outlet has switched another node off, which has lost it since. */
+const isOfFormerOwner = (
+  record: OutletRecord,
+  document: ClusterDocument | null,
+  asked: OutletRecord,
+): boolean =>
+  record.node !== asked.node &&
+  hasPassedOnce(record) &&
+  addressOf(record) === addressOf(asked) &&
+  optionsOf(record) === optionsOf(asked) &&
+  plainOutlet(record.outlet) === plainOutlet(asked.outlet) &&
+  !isInDocument(document, record);
+
+/** It is not recorded, so it ends if a revision gives the outlet back. */
+const feedsAnother = (
+  records: readonly OutletRecord[],
+  document: ClusterDocument | null,
+  asked: OutletRecord,
+) =>
+  !records.some((each) => hasPassedOnce(each) && isSameOutlet(each, asked)) &&
+  records.some((each) => isOfFormerOwner(each, document, asked));
+
 /** What counts for the outlet. */
 export function findingOf(
   records: readonly OutletRecord[],
@@ -230,6 +258,7 @@ export function findingOf(
   if (records.length === 0) return null;
   const on = (outlet: string) =>
     verdictOn(records, document, recordOf(document, node, { device, outlet }, "on"));
+  if (feedsAnother(records, document, recordOf(document, node, { device, outlet }, "on"))) return "wrong";
   const own = on(outlet);
   return isDoubt(own) ? own : (on(WHOLE_DEVICE) ?? own);
 }
@@ -264,7 +293,10 @@ export function withFinding(
   const hadFailed = before === "wrong" || terms?.hadFailed === true;
   const test =
     found.test === undefined ? terms : { ...found.test, hadFailed: hadFailed || found.test.hadFailed };
-  return withRecord(records, document, { ...found, ...(test && { test }) });
+  const isOutdated = (each: OutletRecord) =>
+    found.finding === "proven" && isOfFormerOwner(each, document, found);
+  const others = records.map((each): OutletRecord => (isOutdated(each) ? { ...each, finding: "on" } : each));
+  return withRecord(others, document, { ...found, ...(test && { test }) });
 }
 
 /** The record takes the place of all that have counted for its outlet. */
@@ -339,6 +371,11 @@ export function carriedInto(
   before: ClusterDocument | null = null,
 ): readonly OutletRecord[] {
   if (records.length === 0) return records;
+  // The revision may follow a change of the cables.
+  const standing = records.map(
+    (each): OutletRecord =>
+      each.finding === "proven" && !isInDocument(next, each) ? { ...each, finding: "obeyed" } : each,
+  );
   return next.nodes
     .flatMap(({ name }) => outletsOf(next, name))
     .reduce(
@@ -356,7 +393,7 @@ export function carriedInto(
           ...(test && { test }),
         });
       },
-      withoutRemoved(records, next, before),
+      withoutRemoved(standing, next, before),
     );
 }
 

@@ -113,7 +113,10 @@ function shedsDoubt(records: readonly OutletRecord[], document: ClusterDocument,
   const lastPassOf = (node: NodeId): number =>
     records.findLastIndex(
       (each) =>
-        each.node === node && each.device === device && each.test && /^(proven|on)$/.test(each.finding),
+        each.node === node &&
+        each.device === device &&
+        each.test &&
+        /^(proven|obeyed|on)$/.test(each.finding),
     );
   return document.nodes.some(
     ({ name, power = [] }) =>

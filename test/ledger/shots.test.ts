@@ -165,7 +165,52 @@ test("F10: doubt also follows a new name, and then a new address", () => {
   revise("pdu", "192.0.2.10");
   assert.equal(known(), null);
   revise("pdu", "pdu.example");
-  assert.equal(known(), "proven");
+  assert.equal(known(), null, "the cables may have changed meanwhile");
+});
+
+/** Two nodes with a BMC each, whose addresses a revision can exchange. */
+function withBmcs() {
+  const { ledger } = cluster(2);
+  const bmcOf = (node: NodeId): Outlet => ({ device: `bmc-${node}`, outlet: "1" });
+  const revise = (...addresses: string[]): void => {
+    const before = ledger.document!;
+    ledger.document = {
+      ...before,
+      nodes: before.nodes.map((node) => ({ ...node, power: [[bmcOf(node.name)]] })),
+      devices: [a, b].map((node, i) => ({ name: `bmc-${node}`, type: "ipmi", address: addresses[i] })),
+    } as unknown as ClusterDocument;
+    ledger.outlets = [...carriedInto(ledger.outlets, ledger.document, before)];
+  };
+  const pass = (...nodes: NodeId[]): void => {
+    for (const proof of nodes.flatMap((node) => proofsOf(ledger.document, node, [bmcOf(node)])))
+      recordOutlet(ledger, { type: "outlet", ...proof });
+  };
+  const known = () => [a, b].map((node) => findingOf(ledger.outlets, ledger.document, node, bmcOf(node)));
+  revise("192.0.2.1", "192.0.2.2");
+  return { revise, pass, known };
+}
+
+test("F10: a rollback revives no pass, and an outlet that has since stopped another node is wrong", () => {
+  for (const first of [[a, b], []]) {
+    const { revise, pass, known } = withBmcs();
+    pass(...first);
+    revise("192.0.2.2", "192.0.2.1");
+    pass(a, b);
+    assert.deepEqual(known(), ["proven", "proven"]);
+    revise("192.0.2.1", "192.0.2.2");
+    assert.deepEqual(known(), ["wrong", "wrong"]);
+    pass(a);
+    assert.deepEqual(known(), ["proven", "wrong"]);
+  }
+});
+
+test("F10: tested outlets that a typing error exchanges are not used, until it is corrected", () => {
+  const { revise, pass, known } = withBmcs();
+  pass(a, b);
+  revise("192.0.2.2", "192.0.2.1");
+  assert.deepEqual(known(), ["wrong", "wrong"]);
+  revise("192.0.2.1", "192.0.2.2");
+  assert.deepEqual(known(), [null, null]);
 });
 
 test("F10: what is known against an outlet stays when its machine and its device get other names", () => {
