@@ -21,6 +21,7 @@ const ORDERS = {
     "docker run --rm -dp 8080:80 app",
     "docker run --rm app pg_isready",
     "docker --debug run wait",
+    "docker $VERB app",
     "docker compose -f /x/c.yml run -d app bundle exec sidekiq",
     "docker exec -u app -d db worker",
     "docker inspect `docker run -d app`",
@@ -45,6 +46,10 @@ const QUESTIONS = [
   "docker compose -f /x/c.yml exec -T db psql -d shop -c 'select 1'",
   "docker inspect -f '{{.State.Running}}' start",
   "exec docker exec -u postgres db /bin/run",
+  'FILES="-f /opt/a.yml -f /opt/b.yml"; docker compose $FILES exec -T db pg_isready',
+  "sudo -g docker docker exec db pg_isready",
+  "ps ax | grep -v grep | grep -c pm2",
+  "pkill -0 -f /usr/bin/monit && wc -c tmux",
   "pm2 jlist | grep -q online",
   "pm2 describe app > /dev/null && pm2 ping",
   "SC=/usr/bin/supervisorctl; $SC -c /etc/s.conf status app",
@@ -73,6 +78,8 @@ test("G14: a script without #! is read however a shell gets it, and a file of se
     ["su", "-", "app", "-c", file],
   ])
     assert.equal(await workOf(...command), "at", command.join(" "));
+  assert.equal(await workOf("sh", "-c", `cd ${folder} && exec supervisord -n -c check -c ./check`), "");
+  assert.equal(await workOf("sh", "-c", `cd ${folder}; su app -c 'exec gunicorn -c ./check'`), "");
   assert.equal(await workOf("grep", "-q", "ready", file), "");
   assert.equal(await workOf("redis-cli", "--config", file), "");
   assert.equal(await workOf("sh", "-c", `nginx -t -c ${file} && cp . ${file}`), "");

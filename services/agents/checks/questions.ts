@@ -2,6 +2,7 @@
  * Tells a check's questions to a server from its orders (G14). A call is a question only if its verb is known to be
  * one, because servers have many ways to start something. Pure.
  */
+import { basename } from "node:path";
 import { callsOf } from "../delegation/programs.ts";
 import { containerOf, containerStepsAmong, RUNS_NOTHING } from "../unguarded.ts";
 
@@ -17,10 +18,10 @@ const QUESTIONS: Readonly<Record<string, RegExp>> = {
 /** Words between a client and its verb. */
 const NOUN = /^(compose|containers?|pod|service|stack|tasks?|guest)$/;
 
-/** The words from the verb on, if that is a question. A word after an option may be the option's value. */
+/** The words from the verb on, if that is a question. A variable, or a word after an option, may be no verb. */
 function questionIn(words: readonly string[], isQuestion: (word: string) => boolean): string[] | null {
   const isVerb = (word: string, i: number): boolean =>
-    !word.startsWith("-") && !NOUN.test(word) && !/^-[^=]+$/.test(words[i - 1] ?? "");
+    !/^[-$]/.test(word) && !NOUN.test(word) && !/^-[^=]+$/.test(words[i - 1] ?? "");
   const at = words.findIndex((word, i) => isQuestion(word) || isVerb(word, i));
   return at >= 0 && isQuestion(words[at]!) ? words.slice(at) : null;
 }
@@ -30,14 +31,13 @@ const wordsOf = (text: string): string[] => text.split(/[\s`]+/).filter(Boolean)
 /** Any `run` is an order: when a check is killed, its container goes on. */
 function asksEngine(step: string, engine: string): boolean {
   const words = wordsOf(step);
-  const at = words.findIndex((word) => word === engine || word.endsWith(`/${engine}`));
+  const at = words.findIndex((word, i) => basename(word) === engine && !/^-[gu]$/.test(words[i - 1] ?? ""));
   const options = words.slice(at + 1);
   const question = questionIn(options, (word) => word === "exec" || RUNS_NOTHING.test(word));
   if (at < 0 || question === null) return false;
   // The word that was taken for an option's value may be the verb, as in `docker --debug run wait`.
   const before = options.slice(0, -question.length);
-  if (containerOf([engine, ...before].join(" ")) !== null && !before.some((word) => word.includes("$")))
-    return false;
+  if (containerOf([engine, ...before.filter((word) => !word.includes("$"))].join(" ")) !== null) return false;
   const [verb, ...rest] = question;
   if (verb !== "exec") return containerOf(rest.join(" ")) === null;
   const guest = rest.findIndex(

@@ -6,9 +6,11 @@ const WRAPPER =
   "(sudo|doas|runuser|setpriv|env|nice|ionice|time|timeout|nohup|setsid|flock|exec|eval|command|npx)";
 /** An option and the name that may be its value, a number, a variable, a setting, or a file to lock. */
 const OF_WRAPPER = String.raw`(-\S+(\s+[a-z_][\w.-]*)?|[\d$]\S*|[A-Z_]+=\S*|/\S*lock\S*)`;
+/** After any other program, -c names a file of settings or asks for a count. */
+const SHELL_LINE = String.raw`(^|[\s/])((ba|da|k|z)?sh|su|sg|runuser|flock|script)\s+((?!-\w*c\s|--\s)\S+\s+)*-\w*c\s+`;
 /** What precedes a word that is run, for names that are also plain English. */
 const BEFORE_PROGRAM = new RegExp(
-  String.raw`((^\s*|\s-\w*c\s+)(${KEYWORD}\s+)*((\S*/)?${WRAPPER}(\s+${OF_WRAPPER})*\s+)*|bin/|\x60)$`,
+  String.raw`((^\s*|${SHELL_LINE})(${KEYWORD}\s+)*((\S*/)?${WRAPPER}(\s+${OF_WRAPPER})*\s+)*|bin/|\x60)$`,
 );
 
 /** Each place at which the step has that word: whether a program stands there, and what follows. */
@@ -20,7 +22,7 @@ export const usesOf = (word: string, step: string) =>
   }));
 
 export const ONLY_NAMES =
-  /^\s*((if|elif|then|else|!)\s+)*(echo|printf|command +-[vV]|which|type|hash|test|\[\[?|pgrep|pidof)\s/;
+  /^\s*((if|elif|then|else|!)\s+)*(echo|printf|command +-[vV]|which|type|hash|test|\[\[?|pgrep|pkill|pidof|killall|[ef]?grep|ps|ls|stat)\s/;
 
 const ASSIGNS = /^\s*((export|readonly|local)\s+)?\w+=\S*$/;
 
