@@ -37,6 +37,8 @@ export async function watchBystanders(
     if (await (isLikely ? read : Promise.race([read, sleep(FIRST_READ_MS, false)]))) return async () => [];
   }
   const { applied } = replica.ledger;
+  // Nobody else can tell of the target's own orders. One that is older than this shot is no result of it.
+  const shotByTarget = bystanders.filter((name) => replica.ledger.shots.get(name)?.by === node);
   const isExcused = (name: NodeId): boolean => {
     const shot = replica.ledger.shots.get(node);
     // The record drops a node that shuts down in order, if the outlets are known.
@@ -49,6 +51,7 @@ export async function watchBystanders(
     const orders = await allOrders(parts);
     const isOrderedOff = (name: NodeId) =>
       replica.ledger.shots.get(name)?.wasUp ||
+      (shotByTarget.includes(name) && !isHeard(parts, node)) ||
       (!isTest && replica.ledger.shots.has(name) && !mayBeSwapped(replica.ledger, node, name)) ||
       orders.some((each) => each.node === name && (each.isRequested || hasObeyed(parts, each, heardSince)));
     const silent = () => bystanders.filter((name) => !isExcused(name) && !isOrderedOff(name));

@@ -502,3 +502,18 @@ test("F3: with known outlets, the cluster's proof about a bystander excuses it",
   ledger.stops.push({ node: alpha, kind: "fenced", index: ledger.applied + 1 } as never);
   assert.deepEqual(await silenced(0), []);
 });
+
+test("F3: an earlier order excuses a bystander also if the target has given it", async (t) => {
+  const { ledger, boot } = await rack(t);
+  const parts = boot();
+  const hitAfterOrderBy = async (by: NodeId) => {
+    ledger.shots.set(alpha, { by } as never);
+    hear(parts, () => true);
+    const silenced = await watchBystanders({ parts, node: gamma, isTest: true } as Switching, [], [alpha]);
+    hear(parts, () => false);
+    ledger.stops.push({ node: alpha, kind: "fenced", index: ledger.applied + 1 } as never);
+    return silenced(0);
+  };
+  assert.deepEqual(await hitAfterOrderBy(beta), [alpha]);
+  await assert.rejects(hitAfterOrderBy(gamma), /alpha was switched off too/);
+});
