@@ -196,7 +196,7 @@ test("G14: so does a command whose text names no unit, also long after its start
   for (const [call, why] of Object.entries(calls)) {
     // A busy machine may hide one call from the watcher.
     await machine.write("/run/tool", `sleep 0.2; for i in 1 2 3; do ${call}; sleep 5; done`);
-    await driver.ask("start", { spec: { ...command(". /run/tool").spec, startTimeout: 150 } });
+    await driver.ask("start", { spec: { ...command('T=tool; . "/run/$T"').spec, startTimeout: 150 } });
     await until(call, () => driver.exits.length > 0);
     assert.match(driver.exits.pop()!.why, why, call);
     await driver.ask("kill");
@@ -370,7 +370,7 @@ test("a command may ask about a unit that an operator starts beside it, and rest
   await machine.run(["systemctl", "enable", "demo"]);
   const tool = `until ${SYSTEMCTL} is-active demo; do sleep 0.05; done; ${SYSTEMCTL} restart demo; exit 9`;
   await machine.write("/run/tool", tool);
-  await driver.ask("start", command(". /run/tool"));
+  await driver.ask("start", command('T=tool; . "/run/$T"'));
   await machine.run(["systemctl", "start", "demo"]);
   await until("its end", () => driver.exits.length > 0);
   assert.match(driver.exits[0]!.why, /status 9/);

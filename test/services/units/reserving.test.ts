@@ -33,10 +33,10 @@ const ASKING = {
 test("a unit starts though systemd needs longer to read its units than a lease lasts, and only once", async () => {
   const slow = "/etc/systemd/system-generators/slow";
   await machine.run(["mkdir", "-p", dirname(slow)]);
-  await machine.write(slow, "#!/bin/sh\nsleep 2\necho once >> /run/reloads\n");
+  await machine.write(slow, "#!/bin/sh\nsleep 4\necho once >> /run/reloads\n");
   await machine.run(["chmod", "755", slow]);
   const driver = newDriver();
-  const lease = { unit: "demo.service", deadline: 1500, renewed: true };
+  const lease = { unit: "demo.service", deadline: 3000, renewed: true };
   assert.deepEqual((await driver.ask("start", lease)).value, null);
   await driver.ask("reserve", { ...lease, renewed: true });
   const reloads = await machine.run(["cat", "/run/reloads"]);
