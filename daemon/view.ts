@@ -31,6 +31,7 @@ import { heardByMajority } from "../consensus/sessions/suspicion.ts";
 import { LeaseholdError } from "../errors.ts";
 import { explain } from "../services/placement/explain.ts";
 import { watchAftermath } from "./fence/aftermath.ts";
+import { isHeard } from "./fence/outlets.ts";
 import { FenceRequests } from "./fence/requests.ts";
 import { KeyRegister } from "./keys/register.ts";
 import type { EventLoop } from "./loop.ts";
@@ -193,7 +194,10 @@ export class NodeView implements ClusterView {
       levels: () => replica.levelState(now()),
       tryAddresses: (node: NodeId, addresses: readonly string[]) =>
         tryAddresses(this.options.parts, node, addresses),
-      generationOf: (node: NodeId) => heardOf(replica.liveness, node)?.newest.store?.generation ?? null,
+      // An old heartbeat names the former disk.
+      generationOf: (node: NodeId) =>
+        (isHeard(this.options.parts, node) ? heardOf(replica.liveness, node) : null)?.newest.store
+          ?.generation ?? null,
     };
     return changeNodes(context, request, report);
   }

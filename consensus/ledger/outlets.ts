@@ -9,7 +9,7 @@ import type { ClusterDocument, Ledger, LedgerEvent, Outlet } from "./types.ts";
  * off: it read as off while the node ran. on: it has read as on since, which only ends that record.
  * wrong: the node ran on when it was switched off. proven: the node went off and came back with it.
  * failed: a test could not switch it off. That ends a pass, and is no doubt. obeyed: a later shot could, or a test
- * whose pass a revision has ended.
+ * whose pass has ended.
  * unheeded: the node itself says that it would outlast the device's "off". heeded: that has ended.
  */
 export type Finding = "off" | "on" | "wrong" | "proven" | "failed" | "obeyed" | "unheeded" | "heeded";
@@ -239,14 +239,15 @@ const isOfFormerOwner = (
   plainOutlet(record.outlet) === plainOutlet(asked.outlet) &&
   !isInDocument(document, record);
 
-/** It is not recorded, so it ends if a revision gives the outlet back. */
-const feedsAnother = (
+/** The other node whose test the outlet has passed last. That doubt is not recorded, so a correction ends it. */
+export function formerOwnerOf(
   records: readonly OutletRecord[],
   document: ClusterDocument | null,
   asked: OutletRecord,
-) =>
-  !records.some((each) => hasPassedOnce(each) && isSameOutlet(each, asked)) &&
-  records.some((each) => isOfFormerOwner(each, document, asked));
+): NodeId | null {
+  if (records.some((each) => hasPassedOnce(each) && isSameOutlet(each, asked))) return null;
+  return records.find((each) => isOfFormerOwner(each, document, asked))?.node ?? null;
+}
 
 /** What counts for the outlet. */
 export function findingOf(
@@ -258,7 +259,8 @@ export function findingOf(
   if (records.length === 0) return null;
   const on = (outlet: string) =>
     verdictOn(records, document, recordOf(document, node, { device, outlet }, "on"));
-  if (feedsAnother(records, document, recordOf(document, node, { device, outlet }, "on"))) return "wrong";
+  if (formerOwnerOf(records, document, recordOf(document, node, { device, outlet }, "on")) !== null)
+    return "wrong";
   const own = on(outlet);
   return isDoubt(own) ? own : (on(WHOLE_DEVICE) ?? own);
 }
@@ -364,6 +366,12 @@ export function withoutRemoved(
     }, records.filter(isPresent));
 }
 
+export const withoutPasses = (
+  records: readonly OutletRecord[],
+  isEnded: (record: OutletRecord) => boolean,
+): OutletRecord[] =>
+  records.map((each) => (each.finding === "proven" && isEnded(each) ? { ...each, finding: "obeyed" } : each));
+
 /** Writes doubts and the terms of tests for the settings of a new revision, so that they follow the next one too. */
 export function carriedInto(
   records: readonly OutletRecord[],
@@ -372,10 +380,7 @@ export function carriedInto(
 ): readonly OutletRecord[] {
   if (records.length === 0) return records;
   // The revision may follow a change of the cables.
-  const standing = records.map(
-    (each): OutletRecord =>
-      each.finding === "proven" && !isInDocument(next, each) ? { ...each, finding: "obeyed" } : each,
-  );
+  const standing = withoutPasses(records, (each) => !isInDocument(next, each));
   return next.nodes
     .flatMap(({ name }) => outletsOf(next, name))
     .reduce(

@@ -1,5 +1,6 @@
 /** The ledger records each node's store, in order to refuse a different disk or an old copy (R13.5). */
 import type { NodeId } from "../core/types.ts";
+import { withoutPasses } from "./outlets.ts";
 import { nodeSpecOf, sessionsOf } from "./query.ts";
 import { type CommandOf, type EntryPosition, nameOf, refuse } from "./refuse.ts";
 import { type Incarnation, type Ledger, type LedgerEvent, type StoreFact, startOf } from "./types.ts";
@@ -96,5 +97,7 @@ export function readmit(ledger: Ledger, at: EntryPosition, command: CommandOf<"r
     return refuse(command, "node-alive", detail);
   }
   ledger.stores.set(node, { generation, incarnation: 0 as Incarnation, index: at.index });
+  // Another store may be in another machine (F10).
+  ledger.outlets = withoutPasses(ledger.outlets, (each) => each.node === node);
   return [{ type: "readmitted", node, generation, by }];
 }

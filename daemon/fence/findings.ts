@@ -322,7 +322,7 @@ const describeDoubt = (node: NodeId, doubt: Doubt): string =>
     wrong:
       `${node} has kept running when this outlet was off, or a shot by it was late, only pressed the power ` +
       "button, or hit another machine, such as the one that fired, or its agent has read a lost device as off, " +
-      "or the nodes reach different devices by its address. " +
+      "or the nodes reach different devices by its address, or it has passed its last test for another node. " +
       "Correct the document, the cabling or the agent, and prove that: " +
       `leasehold fence test ${node} --really`,
     unheeded:

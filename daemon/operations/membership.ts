@@ -91,7 +91,7 @@ async function perform(
       return work.readdress(node, request.addresses);
     case "readmit":
       await work.readmit(node);
-      return `${node} may use its new disk: it votes once the leader has certified the disk`;
+      return `${node} may use its new disk: it votes once the leader has certified the disk${work.adviceOnPower(node)}`;
     case "replace": {
       const other = nodeId(request.other);
       await work.add(other, request.addresses, true);
@@ -232,6 +232,13 @@ class MembershipChange {
     const refused = refusalIn(verdict.events);
     if (refused !== null && refused.code !== "duplicate") throw new Refusal(refused.detail);
     this.#say("wanted", `disk ${generation.slice(0, 12)} is admitted for ${node}`);
+  }
+
+  adviceOnPower(node: NodeId): string {
+    return this.#spec(node)?.power?.length
+      ? `. If this is another machine, correct its power in the document. ` +
+          `Then run: leasehold fence test ${node} --really`
+      : "";
   }
 
   async remove(node: NodeId): Promise<void> {

@@ -8,7 +8,14 @@ import { fieldName, type Problem, type Source } from "../../configuration/yaml.t
 import type { NodeId } from "../../consensus/core/types.ts";
 import { whyCopied } from "../../consensus/ledger/copiedoutlets.ts";
 import { type FenceDeviceSpec, ONLY_OUTLET, type RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
-import { findingOf, type OutletRecord, recordOf, testOf } from "../../consensus/ledger/outlets.ts";
+import {
+  findingOf,
+  formerOwnerOf,
+  type OutletRecord,
+  outletsOf,
+  recordOf,
+  testOf,
+} from "../../consensus/ledger/outlets.ts";
 import type { ClusterDocument, Outlet } from "../../consensus/ledger/types.ts";
 import { messageOf } from "../../errors.ts";
 import { describeAgent, refusalOf } from "./agent/known.ts";
@@ -81,6 +88,7 @@ export async function withDeviceChecks(
       if (doubt !== null) warnings.push(`fence device ${spec.name}: ${doubt}`);
     }
   }
+  warnings.push(...takenOutletWarnings(records, verdict.document));
   if (untested.length > 0)
     warnings.push(
       `a wrong outlet on ${untested.join(", ")} would give a false proof, and only a test can show one. ` +
@@ -88,6 +96,18 @@ export async function withDeviceChecks(
     );
   return problems.length > 0 ? { ok: false, problems } : { ...verdict, warnings };
 }
+
+const takenOutletWarnings = (records: readonly OutletRecord[], document: ClusterDocument): string[] =>
+  document.nodes
+    .flatMap(({ name }) => outletsOf(document, name))
+    .flatMap((outlet) => {
+      const [{ node, device }, former] = [outlet, formerOwnerOf(records, document, outlet)];
+      if (former === null) return [];
+      return (
+        `${node} cannot be fenced by ${device}, because that outlet has switched ${former} off in its last test. ` +
+        `Correct the document or, if it feeds ${node} now, run: leasehold fence test ${node} --really`
+      );
+    });
 
 /** With a `digest`, only a test of that file counts. */
 function isProven(

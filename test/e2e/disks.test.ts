@@ -67,6 +67,9 @@ test("a damaged disk is refused, and a wiped one does not count until an operato
   assert.equal(asked.status, 3);
   assert.match(asked.stderr, /The last daemon here ended by itself at .*mark/);
   rmSync(storeOf(A), { recursive: true });
+  await seen("beta to miss it", B, ({ members }) => members.some(({ name, alive }) => name === A && !alive));
+  const early = await cluster.type(B, ["node", "readmit", A], "");
+  assert.match(`${early.status} ${early.stdout}`, /^1 .*start its daemon first/s);
   await cluster.start(A);
   const status = await diskIs(A, "unknown-disk");
   assert.match(status.warnings.join("\n"), /does not vote.*leasehold node readmit alpha/);

@@ -18,6 +18,7 @@ import {
 } from "../../consensus/ledger/outlets.ts";
 import { applyShot, awayAndUntested, type ShotCommand } from "../../consensus/ledger/shots.ts";
 import { proveStop } from "../../consensus/ledger/stops.ts";
+import { readmit } from "../../consensus/ledger/stores.ts";
 import type { ClusterDocument, Outlet } from "../../consensus/ledger/types.ts";
 import { incarnation } from "../../consensus/ledger/types.ts";
 import { firesByClaim } from "../../consensus/ledger/unproven.ts";
@@ -187,7 +188,7 @@ function withBmcs() {
   };
   const known = () => [a, b].map((node) => findingOf(ledger.outlets, ledger.document, node, bmcOf(node)));
   revise("192.0.2.1", "192.0.2.2");
-  return { revise, pass, known };
+  return { ledger, revise, pass, known };
 }
 
 test("F10: a rollback revives no pass, and an outlet that has since stopped another node is wrong", () => {
@@ -202,6 +203,17 @@ test("F10: a rollback revives no pass, and an outlet that has since stopped anot
     pass(a);
     assert.deepEqual(known(), ["proven", "wrong"]);
   }
+});
+
+test("F10: a pass ends when its node is readmitted, because that may be another machine", () => {
+  const { ledger, pass, known } = withBmcs();
+  pass(a, b);
+  readmit(
+    ledger,
+    { index: logIndex(1), term: term(1), at: 0 },
+    { type: "readmit", node: a, generation: "new", by: "" },
+  );
+  assert.deepEqual(known(), [null, "proven"]);
 });
 
 test("F10: tested outlets that a typing error exchanges are not used, until it is corrected", () => {

@@ -21,8 +21,8 @@ export const usesOf = (word: string, step: string) =>
     rest: step.slice(use.index + use[0].length),
   }));
 
-export const ONLY_NAMES =
-  /^\s*((if|elif|then|else|!)\s+)*(echo|printf|command +-[vV]|which|type|hash|test|\[\[?|pgrep|pkill|pidof|killall|[ef]?grep|ps|ls|stat)\s/;
+const NAMER = String.raw`echo|printf|command +-[vV]|which|type|hash|test|\[\[?|pgrep|pkill|pidof|[ef]?grep`;
+export const ONLY_NAMES = new RegExp(String.raw`^\s*((if|elif|then|else|!)\s+)*(${NAMER})\s`);
 
 const ASSIGNS = /^\s*((export|readonly|local)\s+)?\w+=\S*$/;
 
