@@ -154,8 +154,12 @@ test("X6: a group mounts two subvolumes, and its last stop waits for the whole d
   await stop(b);
   const stopped = stop(a);
   await warning(/the mount at .*pool/);
+  assert.equal(await runner.probe(b), null, "the stop under way answers for the disk");
   await sh("umount pool");
   await stopped;
+  await sh(`mount ${device} pool`);
+  assert.equal((await runner.probe(b))?.type, "active");
+  await sh("umount pool");
 });
 
 test("X8: another group's disk is known under any name, and its clone is another disk", async () => {

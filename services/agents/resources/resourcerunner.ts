@@ -6,7 +6,7 @@
 import { existsSync } from "node:fs";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
-import { mountOf } from "../../disknames.ts";
+import { mountedNameOf, mountOf } from "../../disknames.ts";
 import type { ResourceSpec, ServiceRunner, ServiceSpec } from "../../port.ts";
 import { type Cause, causeOf, NotAdopted } from "../../resources.ts";
 import { isPopulated, watchEvents } from "../cgroup.ts";
@@ -291,11 +291,20 @@ export class ResourceRunner implements ServiceRunner {
       let found = await look();
       if (!control.signal.aborted && (await stopLeftover(this.#deps, spec, found))) found = await look();
       this.#probes.delete(name);
-      if (isOurs()) return null;
+      if (isOurs() || (found?.type === "active" && !wasActive && this.#isDiskInStop(spec))) return null;
       // A probe that was cancelled has not found it stopped.
       if (around !== undefined) control.signal.throwIfAborted();
       return control.signal.aborted ? null : found;
     });
+  }
+
+  /** Whether the group is stopping another subvolume of this member's disk. That stop waits for every user (X6). */
+  #isDiskInStop(member: ResourceSpec): boolean {
+    const { name, kind, subject } = member;
+    const isSibling = ({ spec }: Marked) =>
+      groupOf(spec.name) === groupOf(name) && spec.kind === kind && spec.subject === subject;
+    const stopping = this.#records.all().filter(({ spec }) => !this.#wanted.has(spec.name));
+    return kind === "filesystem" && mountedNameOf(member) !== "" && stopping.some(isSibling);
   }
 
   stop(name: string, timeout: Millis): Promise<void> {
