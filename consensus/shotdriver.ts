@@ -1,6 +1,6 @@
 /** Connects `fencing/succession.ts` to the replica: gathers a successor's facts and performs its acts. */
 import type { ShotFacts } from "../fencing/announcement.ts";
-import type { Bystander } from "../fencing/bystanders.ts";
+import type { Bystander, StrayFinding } from "../fencing/bystanders.ts";
 import { recentProofs } from "../fencing/policy.ts";
 import {
   COMMIT_PATIENCE_MS,
@@ -113,6 +113,10 @@ export class ShotDriver {
     const session = heardOf(liveness, node)?.session;
     if (session === undefined || hasEnded(ledger, session)) return false;
     return heardByMajority(liveness, core.unplacedConfigurations, session, timing().suspectAfter, now);
+  }
+
+  takeStrayFindings(): StrayFinding[] {
+    return this.succession.strayFindings.splice(0);
   }
 
   failedShotsAt(node: NodeId, now: Millis): number {

@@ -16,6 +16,15 @@ export interface Stray {
   readonly revision: number;
   readonly outlets: readonly Outlet[];
   readonly bystanders: readonly Bystander[];
+  /** The outlets had passed their test. This shot ends that pass. */
+  readonly wereProven: boolean;
+}
+
+/** What the ledger is to keep of a stray shot (F10). */
+export interface StrayFinding {
+  readonly node: NodeId;
+  readonly outlets: readonly Outlet[];
+  readonly finding: "failed" | "wrong";
 }
 
 /** Those that have not run throughout: they are not heard with the same incarnation, or not later than `after`. */

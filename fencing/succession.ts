@@ -6,7 +6,14 @@ import type { Millis, NodeId } from "../consensus/core/types.ts";
 import { describeInTheWay, type ShotCommand } from "../consensus/ledger/shots.ts";
 import type { Command, FenceAttempt, Incarnation, Outlet, StopRecord } from "../consensus/ledger/types.ts";
 import { type Announcement, announce, isOnRecord, type ShotFacts } from "./announcement.ts";
-import { type Bystander, describeStray, isAmong, type Stray, unheard } from "./bystanders.ts";
+import {
+  type Bystander,
+  describeStray,
+  isAmong,
+  type Stray,
+  type StrayFinding,
+  unheard,
+} from "./bystanders.ts";
 import { describeOutlets } from "./evidence.ts";
 import {
   BMC_START,
@@ -122,6 +129,8 @@ export interface Succession {
   /** For each missed voter: its record, and when to switch it on; never once the devices have accepted that. */
   readonly recalls: Map<NodeId, { readonly record: number; at: Millis }>;
   readonly strays: Map<NodeId, Stray>;
+  /** Until the daemon takes them. */
+  readonly strayFindings: StrayFinding[];
   /** The incarnations that have had a second shot after a stray one. */
   readonly retried: Map<NodeId, Incarnation>;
 }
@@ -132,6 +141,7 @@ export const createSuccession = (): Succession => ({
   lastId: 0,
   recalls: new Map(),
   strays: new Map(),
+  strayFindings: [],
   retried: new Map(),
 });
 
@@ -215,16 +225,16 @@ function enter(open: Case, step: Step, notBefore: Millis): void {
 }
 
 /** A bystander that is heard from now on may have got its power back by this (F3). */
-function beginSwitchOn({ strays }: Succession, open: Case, facts: SuccessionFacts, now: Millis): void {
+function beginSwitchOn(state: Succession, open: Case, facts: SuccessionFacts, now: Millis): void {
   const { target, switched: outlets } = open;
   const bystanders = unheard(open.bystanders, facts.heard());
-  if (bystanders.length > 0)
-    strays.set(target.node, {
-      incarnation: target.incarnation,
-      revision: facts.revision,
-      outlets,
-      bystanders,
-    });
+  if (bystanders.length > 0) {
+    const { node, incarnation } = target;
+    const wereProven = facts.areProven?.(node, outlets) === true;
+    state.strays.set(node, { incarnation, revision: facts.revision, outlets, bystanders, wereProven });
+    const finding = state.retried.get(node) === incarnation ? "wrong" : "failed";
+    if (open.acceptedAt !== null) state.strayFindings.push({ node, outlets, finding });
+  }
   open.bystanders = [];
   open.switched = withBmcs(target.levels, outlets);
   enter(open, { type: "switch-on", tries: SWITCH_ON_TRIES, until: switchOnUntil(target.levels, now) }, now);
@@ -301,8 +311,7 @@ function strayAt({ strays, retried }: Succession, target: Target, facts: Success
   const counts = stray?.incarnation === target.incarnation && stray.revision === facts.revision;
   if (counts && unheard(stray.bystanders, facts.heard()).length > 0) {
     // After a passed test, chance is likelier than a wrong cable, but not twice.
-    const isChance =
-      retried.get(target.node) !== target.incarnation && facts.areProven?.(target.node, stray.outlets);
+    const isChance = retried.get(target.node) !== target.incarnation && stray.wereProven;
     if (!isChance || !stray.bystanders.every((each) => isAmong(facts.heard(), each))) return stray;
     retried.set(target.node, target.incarnation);
   }

@@ -75,6 +75,12 @@ export async function noteFatalShots({ self, replica, fencing, log, wallClock }:
   }
 }
 
+/** The successor's own doubt ends with the lost incarnation, and an old pass would then count again. */
+export function noteStrayShots({ replica, fencing }: NodeParts): void {
+  for (const { node, outlets, finding } of replica.takeStrayFindings())
+    void fencing.findings.note(node, outlets, finding);
+}
+
 /** Switches on what this node has shot, or noted as shot. Resolves with whether nothing is left to do. */
 export async function recallByJournal(parts: NodeParts, only?: NodeId): Promise<boolean> {
   const { replica, fencing } = parts;
@@ -173,6 +179,7 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
   const tick = (): void => {
     if (replica.ledger.document?.devices === undefined) return;
     reportSpentShots(parts);
+    noteStrayShots(parts);
     void askPeers();
     if (isBusy) return;
     isBusy = true;

@@ -38,7 +38,10 @@ export async function watchBystanders(
   }
   const { applied } = replica.ledger;
   // Nobody else can tell of the target's own orders. One that is older than this shot is no result of it.
-  const shotByTarget = bystanders.filter((name) => replica.ledger.shots.get(name)?.by === node);
+  const isShotByTarget = (name: NodeId): boolean => {
+    const [shot, own] = [replica.ledger.shots.get(name), replica.ledger.shots.get(node)];
+    return shot?.by === node && shot.index <= Math.max(applied, own?.by === parts.self ? own.index : 0);
+  };
   const isExcused = (name: NodeId): boolean => {
     const shot = replica.ledger.shots.get(node);
     // The record drops a node that shuts down in order, if the outlets are known.
@@ -51,7 +54,7 @@ export async function watchBystanders(
     const orders = await allOrders(parts);
     const isOrderedOff = (name: NodeId) =>
       replica.ledger.shots.get(name)?.wasUp ||
-      (shotByTarget.includes(name) && !isHeard(parts, node)) ||
+      (isShotByTarget(name) && !isHeard(parts, node)) ||
       (!isTest && replica.ledger.shots.has(name) && !mayBeSwapped(replica.ledger, node, name)) ||
       orders.some((each) => each.node === name && (each.isRequested || hasObeyed(parts, each, heardSince)));
     const silent = () => bystanders.filter((name) => !isExcused(name) && !isOrderedOff(name));

@@ -88,6 +88,18 @@ function whyNotAlone(switching: Switching): string | null {
   return `${node} may be serving, and ${parts.self} could not take over from it`;
 }
 
+/** If this node went off during its order, nobody could tell of that order, or complete a reboot (F3). */
+async function outliveOwnShot(switching: Switching): Promise<void> {
+  const { replica, self, now } = switching.parts;
+  const shot = replica.ledger.shots.get(self);
+  if (shot === undefined) return;
+  switching.report("wanted", `a shot at ${self} may be on its way; waiting until that is over`);
+  for (const end = now() + shot.lasts + RECORD_MS; replica.ledger.shots.has(self) && now() < end; ) {
+    requireWanted(switching);
+    await sleep(POLL_MS);
+  }
+}
+
 /** Resolves with the latest start of the off order. Throws if the shot could leave a majority off. */
 export async function clearShot(order: Switching, outlets: readonly Outlet[]): Promise<Millis> {
   const isDoubted = needsRecord(order);
@@ -101,6 +113,7 @@ export async function clearShot(order: Switching, outlets: readonly Outlet[]): P
     requireWanted(switching);
     await sleep(Math.min(POLL_MS, turn.at - now()));
   }
+  if (turn === null && !switching.force) await outliveOwnShot(switching);
   const cleared =
     turn === null ? await awaitRecord(switching) : (whyNotAlone(switching) ?? turn.doubt ?? turn.at);
   requireWanted(switching);

@@ -12,6 +12,7 @@ import {
   hasReturned,
   noteFatalShots,
   noteOutlivedShots,
+  noteStrayShots,
   recallByJournal,
   recallForOrphans,
   watchAftermath,
@@ -89,6 +90,18 @@ test("F10: an outlet is wrong once the node that fires has gone down during two 
     found.push(parts.fencing.findings.of(alpha, outlet));
   }
   assert.deepEqual(found, [null, null, null, null, "wrong"]);
+});
+
+test("F10: a shot that silences a bystander ends a pass, and a second is a doubt", async (t) => {
+  const parts = (await rack(t)).boot();
+  await parts.fencing.findings.note(alpha, [outlet], "proven");
+  const after = (finding: string) => {
+    Object.assign(parts.replica, { takeStrayFindings: () => [{ node: alpha, outlets: [outlet], finding }] });
+    noteStrayShots(parts);
+    return parts.fencing.findings.of(alpha, outlet);
+  };
+  assert.deepEqual([after("failed"), after("wrong")], [null, "wrong"]);
+  await parts.fencing.findings.saved;
 });
 
 test("F10: a tested outlet stays proven if the peer has fenced the node that fired", async (t) => {

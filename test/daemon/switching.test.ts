@@ -507,7 +507,7 @@ test("F3: an earlier order excuses a bystander also if the target has given it",
   const { ledger, boot } = await rack(t);
   const parts = boot();
   const hitAfterOrderBy = async (by: NodeId) => {
-    ledger.shots.set(alpha, { by } as never);
+    ledger.shots.set(alpha, { by, index: ledger.applied } as never);
     hear(parts, () => true);
     const silenced = await watchBystanders({ parts, node: gamma, isTest: true } as Switching, [], [alpha]);
     hear(parts, () => false);
@@ -516,4 +516,15 @@ test("F3: an earlier order excuses a bystander also if the target has given it",
   };
   assert.deepEqual(await hitAfterOrderBy(beta), [alpha]);
   await assert.rejects(hitAfterOrderBy(gamma), /alpha was switched off too/);
+});
+
+test("F3: an operator's order waits while a shot at its own node may be on its way", async (t) => {
+  const { ledger, boot } = await rack(t);
+  const parts = boot();
+  Object.assign(parts.replica, { turnAgainst: () => null });
+  ledger.shots.set(parts.self, { by: alpha, lasts: 60_000 } as never);
+  const withdrawal = new AbortController();
+  const report = (_: string, text: string) => withdrawal.abort(new Error(text));
+  const order = { parts, node: gamma, report, withdrawal: withdrawal.signal } as unknown as Switching;
+  await assert.rejects(clearShot(order, [outlet]), /a shot at beta may be on its way/);
 });

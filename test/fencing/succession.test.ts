@@ -327,14 +327,17 @@ test("F3: a shot that can give no proof, because another node has gone too, is f
 
 test("F3: tested outlets get one more shot when the bystander is back, and no third", () => {
   const node = new Successor();
+  const found = () => node.state.strayFindings.map(({ finding }) => finding);
+  node.facts = { ...node.facts, areProven: () => found().length === 0 };
   for (const started of [1, 2]) {
-    assert.equal(node.next(1000, { ...hears(node.now, started), areProven: () => true }), "off");
+    assert.equal(node.next(1000, hears(node.now, started)), "off");
     node.answer(true);
     assert.deepEqual([node.next(1000, { heard: () => [] }), node.next(30_000)], ["nothing", "on"]);
     node.answer(true);
     assert.equal(node.next(1000), "nothing");
   }
   assert.equal(node.next(1000, hears(node.now, 3)), "nothing");
+  assert.deepEqual(found(), ["failed", "wrong"], "F10: the ledger is to keep both");
 });
 
 test("F3: it holds its fire while the shot could hit a machine that is away", () => {
