@@ -33,6 +33,8 @@ export interface NodeParts {
   readonly replayedTo: Position;
   /** No daemon has run on this machine since its boot. */
   readonly isFirstOfBoot?: boolean;
+  /** The store may have last run on another machine, with other outlets. */
+  readonly mayHaveMoved?: boolean;
   /** The longest time between two ticks. */
   readonly tickGapMax: Millis;
   /** The alarm that rings for ticks. */

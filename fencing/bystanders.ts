@@ -25,6 +25,7 @@ export interface StrayFinding {
   readonly node: NodeId;
   readonly outlets: readonly Outlet[];
   readonly finding: "failed" | "wrong";
+  readonly hit: readonly NodeId[];
 }
 
 /** Those that have not run throughout: they are not heard with the same incarnation, or not later than `after`. */

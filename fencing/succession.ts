@@ -233,7 +233,8 @@ function beginSwitchOn(state: Succession, open: Case, facts: SuccessionFacts, no
     const wereProven = facts.areProven?.(node, outlets) === true;
     state.strays.set(node, { incarnation, revision: facts.revision, outlets, bystanders, wereProven });
     const finding = state.retried.get(node) === incarnation ? "wrong" : "failed";
-    if (open.acceptedAt !== null) state.strayFindings.push({ node, outlets, finding });
+    const hit = bystanders.map((each) => each.node);
+    if (open.acceptedAt !== null) state.strayFindings.push({ node, outlets, finding, hit });
   }
   open.bystanders = [];
   open.switched = withBmcs(target.levels, outlets);

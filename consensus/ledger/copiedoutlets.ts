@@ -3,14 +3,9 @@
  * a cluster's first document, which passes no `apply`.
  */
 import { isBmc } from "./devices.ts";
-import { plainOutlet, USUAL_PORT } from "./outlets.ts";
+import { MANNER, plainOutlet, USUAL_PORT } from "./outlets.ts";
 import type { ClusterDocument, Outlet } from "./types.ts";
 
-/** These say how to talk to a device. Any other option may choose a machine behind it. */
-const MANNER = new RegExp(
-  "^(ip|ipaddr|ipport|port_as_ip|login|username|cipher|lanplus|privlvl|auth|ssl\\w*|ssh|snmp_\\w+|method|" +
-    "\\w*timeout|delay|power_wait|retry_on)$",
-);
 const IS_STOCK = /^((\/usr)?\/sbin\/)?fence_\w+$/;
 /** These switch one machine, whatever the outlet. */
 const OF_BMC = /fence_(ipmilan(plus)?|i?drac|ilo\d?(_ssh)?|imm|redfish|amt(_ws)?|rs[ab]|alom)$/;

@@ -22,10 +22,11 @@ export const isDoubt = (verdict: Verdict | null): verdict is Doubt =>
 /** The outlet of what a node says about itself. That record replaces no other. */
 export const WHOLE_DEVICE = "";
 
+const LAST_SHOT = ", last shot";
 /** A shot that fails outside a test has a record of its own, because a passing fault must not end a pass. */
 export const lastShotBy = ({ device, outlet }: Outlet): Outlet => ({
   device,
-  outlet: `${outlet}, last shot`,
+  outlet: outlet + LAST_SHOT,
 });
 
 export interface PlacedOutlet extends Outlet {
@@ -133,6 +134,17 @@ const addressOf = ({ place }: OutletRecord): string | undefined => place.split("
 /** They are the first list within the settings. */
 const optionsOf = ({ place }: OutletRecord): string | undefined => /,(\[\]|\[\[.*?"\]\])/.exec(place)?.[1];
 
+/** These say how to talk to a device. Any other option may choose a machine behind it. */
+export const MANNER = new RegExp(
+  "^(ip|ipaddr|ipport|port_as_ip|login|username|cipher|lanplus|privlvl|auth|ssl\\w*|ssh|snmp_\\w+|method|" +
+    "\\w*timeout|delay|power_wait|retry_on)$",
+);
+
+function choicesOf(record: OutletRecord): string {
+  const options: [string, string][] = JSON.parse(/^.*\n(\[.*\])$/.exec(record.place)?.[1] ?? "[]")[4] ?? [];
+  return JSON.stringify(options.filter(([name]) => !MANNER.test(name)));
+}
+
 /** Many devices take several spellings for one outlet. */
 export const plainOutlet = (outlet: string): string =>
   outlet
@@ -235,8 +247,8 @@ const isOfFormerOwner = (
   record.node !== asked.node &&
   hasPassedOnce(record) &&
   addressOf(record) === addressOf(asked) &&
-  optionsOf(record) === optionsOf(asked) &&
   plainOutlet(record.outlet) === plainOutlet(asked.outlet) &&
+  choicesOf(record) === choicesOf(asked) &&
   !isInDocument(document, record);
 
 /** The other node whose test the outlet has passed last. That doubt is not recorded, so a correction ends it. */
@@ -285,7 +297,10 @@ export function withFinding(
     wrong: before !== "wrong",
     proven: true,
     failed: !isDoubt(before) && !hasFailed(records, found),
-    obeyed: hasFailed(records, found),
+    // For the outlet itself it only ends a pass.
+    obeyed: found.outlet.endsWith(LAST_SHOT)
+      ? hasFailed(records, found)
+      : !isDoubt(before) && records.some((each) => each.finding === "proven" && isSameOutlet(each, found)),
     unheeded: before !== "unheeded",
     heeded: before === "unheeded" || isYetToHeed(records, document, found.node, found.device),
   }[found.finding];

@@ -55,14 +55,24 @@ export async function noteOutlivedShots(parts: NodeParts): Promise<void> {
   }
 }
 
-/** A node that has gone down during two shots in a row is probably on that outlet, and would do so for ever. */
-export async function noteFatalShots({ self, replica, fencing, log, wallClock }: NodeParts): Promise<void> {
+/**
+ * A node that has gone down during two shots in a row is probably on that outlet, and would do so for ever. Resolves
+ * with whether this one has.
+ */
+export async function noteFatalShots({
+  self,
+  replica,
+  fencing,
+  log,
+  wallClock,
+}: NodeParts): Promise<boolean> {
   const since = wallClock() - RECALL_MS;
   const shots = await unfinishedShots(fencing.journal, since);
   // An order to a silent device outlasts a turn, so the peer's shot ends it.
   const wasFenced = replica.ledger.stops.some(
     ({ node, kind, at }) => node === self && kind === "fenced" && at >= since,
   );
+  let wasHit = false;
   for (const { name } of replica.ledger.document?.nodes ?? []) {
     const [before, last = []] = shots.get(name)?.slice(-2) ?? [];
     if (last.length === 0 || !isDeepStrictEqual(before, last)) continue;
@@ -72,13 +82,17 @@ export async function noteFatalShots({ self, replica, fencing, log, wallClock }:
       `this node has gone down during two shots at ${name}, so it may be on that outlet`,
     );
     void fencing.findings.note(name, last, "wrong");
+    wasHit = true;
   }
+  return wasHit;
 }
 
 /** The successor's own doubt ends with the lost incarnation, and an old pass would then count again. */
 export function noteStrayShots({ replica, fencing }: NodeParts): void {
-  for (const { node, outlets, finding } of replica.takeStrayFindings())
+  for (const { node, outlets, finding, hit } of replica.takeStrayFindings()) {
     void fencing.findings.note(node, outlets, finding);
+    for (const name of hit) fencing.findings.endPasses(name);
+  }
 }
 
 /** Switches on what this node has shot, or noted as shot. Resolves with whether nothing is left to do. */
@@ -143,11 +157,12 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
   let isBusy = false;
   const dueAt = new Map<LogIndex, Millis>();
   let isFirst = true;
+  let doubtsOwnPasses = parts.mayHaveMoved === true;
   let openedAt: LogIndex | undefined;
   const look = async (): Promise<void> => {
     if (isFirst) {
       isFirst = false;
-      await noteFatalShots(parts);
+      if (await noteFatalShots(parts)) doubtsOwnPasses = true;
     }
     if (parts.isFirstOfBoot && now() < replica.validUntil) {
       openedAt ??= currentSession(replica.ledger, parts.self)?.openedAt;
@@ -159,6 +174,9 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
     await noteOutlivedShots(parts);
     if (now() < replica.validUntil && replica.leader !== null) {
       parts.fencing.findings.followDocument();
+      // Only now does this node's ledger have all passes.
+      if (doubtsOwnPasses) parts.fencing.findings.endPasses(parts.self);
+      doubtsOwnPasses = false;
       parts.fencing.late.follow(replica.ledger);
       void parts.fencing.findings.record();
       void parts.fencing.readings.record();

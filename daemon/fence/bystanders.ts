@@ -69,6 +69,7 @@ export async function watchBystanders(
       throw new Error(
         `${ordered.join(" and ")} was switched off too, so this test shows nothing; repeat it alone`,
       );
+    for (const name of hit) parts.fencing.findings.endPasses(name);
     return hit;
   };
 }

@@ -173,6 +173,12 @@ export class Findings {
     return this.record().finally(() => this.saved);
   }
 
+  /** Another node's outlet has stopped this one, or it may be in another machine. So its own need a new test. */
+  endPasses(node: NodeId): void {
+    const { power = [] } = this.#deps.document()?.nodes.find(({ name }) => name === node) ?? {};
+    void this.note(node, power.flat(), "obeyed");
+  }
+
   /** A device may answer queries, and refuse to switch. Unless the node `wasUp`, an "off" does not show otherwise. */
   noteShot(
     node: NodeId,

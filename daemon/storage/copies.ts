@@ -81,17 +81,26 @@ export function recordAwaitedCopies(
 /** Kernels and firmware have changed the case and the byte order of one machine's id. */
 const digitsOf = (id: string): string => [...id.toLowerCase()].sort().join("");
 
-/** Throws `refused` if a store that has been certified last ran on another machine. */
-export async function claimForMachine(data: string, isBlank: boolean, source = HARDWARE_ID): Promise<void> {
+/**
+ * Throws `refused` if a store that has been certified last ran on another machine. Resolves with whether it may have,
+ * because the record is missing.
+ */
+export async function claimForMachine(
+  data: string,
+  isBlank: boolean,
+  source = HARDWARE_ID,
+): Promise<boolean> {
   const path = join(data, "machine");
   const [here, before] = [read(source), read(path)];
-  if (here === null || here === before) return;
+  if (here === null || here === before) return false;
   if (before !== null && !isBlank && digitsOf(before) !== digitsOf(here))
     throw new LeaseholdError(
       "refused",
       `the store in ${data} last ran on the machine ${before}, and this is ${here}. A clone would take the ` +
-        `groups of its original while that serves. If that machine is off for good, remove ${path} and start again`,
+        `groups of its original while that serves. If that machine is off for good, remove ${path} and start again. ` +
+        "Then correct this node's power in the document, if it has any",
     );
   // A full disk must not prevent a start. The next one writes the record.
   await save(path, here).catch(() => {});
+  return before === null && !isBlank;
 }

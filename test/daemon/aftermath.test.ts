@@ -96,12 +96,28 @@ test("F10: a shot that silences a bystander ends a pass, and a second is a doubt
   const parts = (await rack(t)).boot();
   await parts.fencing.findings.note(alpha, [outlet], "proven");
   const after = (finding: string) => {
-    Object.assign(parts.replica, { takeStrayFindings: () => [{ node: alpha, outlets: [outlet], finding }] });
+    Object.assign(parts.replica, {
+      takeStrayFindings: () => [{ node: alpha, outlets: [outlet], finding, hit: [] }],
+    });
     noteStrayShots(parts);
     return parts.fencing.findings.of(alpha, outlet);
   };
   assert.deepEqual([after("failed"), after("wrong")], [null, "wrong"]);
   await parts.fencing.findings.saved;
+});
+
+test("F10: the node that a shot at another has stopped loses its pass, and keeps a failure", async (t) => {
+  const parts = (await rack(t)).boot();
+  const { findings } = parts.fencing;
+  Object.assign(parts.replica, {
+    takeStrayFindings: () => [{ node: gamma, outlets: [], finding: "failed", hit: [alpha] }],
+  });
+  await findings.note(alpha, [outlet], "proven");
+  noteStrayShots(parts);
+  assert.equal(findings.of(alpha, outlet), null);
+  await findings.note(alpha, [outlet], "failed");
+  noteStrayShots(parts);
+  assert.equal(findings.failed().length, 1);
 });
 
 test("F10: a tested outlet stays proven if the peer has fenced the node that fired", async (t) => {

@@ -99,12 +99,12 @@ test("R13.6: the record survives, and a failure to write it is said", async () =
 
 test("R13.7: a store starts on another machine only if it is blank, or an operator allows it", async () => {
   const source = join(folder, "product_uuid");
-  const startOn = (id: string, isBlank = false): Promise<void> => {
+  const startOn = (id: string, isBlank = false): Promise<boolean> => {
     writeFileSync(source, id);
     return claimForMachine(folder, isBlank, source);
   };
-  await startOn("12AB-01");
-  await startOn("ab12-01");
+  assert.equal(await startOn("12AB-01"), true, "without a record, it may have moved");
+  assert.equal(await startOn("ab12-01"), false);
   await startOn("");
   await assert.rejects(startOn("ab12-02"), /A clone would take/);
   await startOn("ab12-02", true);

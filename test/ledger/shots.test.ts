@@ -173,12 +173,18 @@ test("F10: doubt also follows a new name, and then a new address", () => {
 function withBmcs() {
   const { ledger } = cluster(2);
   const bmcOf = (node: NodeId): Outlet => ({ device: `bmc-${node}`, outlet: "1" });
-  const revise = (...addresses: string[]): void => {
+  const revise = (first: string, second: string, options = {}): void => {
+    const addresses = [first, second];
     const before = ledger.document!;
     ledger.document = {
       ...before,
       nodes: before.nodes.map((node) => ({ ...node, power: [[bmcOf(node.name)]] })),
-      devices: [a, b].map((node, i) => ({ name: `bmc-${node}`, type: "ipmi", address: addresses[i] })),
+      devices: [a, b].map((node, i) => ({
+        name: `bmc-${node}`,
+        type: "ipmi",
+        address: addresses[i],
+        options,
+      })),
     } as unknown as ClusterDocument;
     ledger.outlets = [...carriedInto(ledger.outlets, ledger.document, before)];
   };
@@ -222,6 +228,10 @@ test("F10: tested outlets that a typing error exchanges are not used, until it i
   revise("192.0.2.2", "192.0.2.1");
   assert.deepEqual(known(), ["wrong", "wrong"]);
   revise("192.0.2.1", "192.0.2.2");
+  assert.deepEqual(known(), [null, null]);
+  revise("192.0.2.2", "192.0.2.1", { cipher: "3" });
+  assert.deepEqual(known(), ["wrong", "wrong"]);
+  revise("192.0.2.2", "192.0.2.1", { systems_uri: "/other" });
   assert.deepEqual(known(), [null, null]);
 });
 
