@@ -1,8 +1,8 @@
-/** In a split, a node reads its own untested outlets before its turn: the peer may have switched them off (R8). */
+/** In a split, a node reads its own outlets before its turn: the peer may have switched them off (R8). */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { switchesOn } from "../../consensus/ledger/fencepolicy.ts";
-import { findingOf } from "../../consensus/ledger/outlets.ts";
+import { findingOf, isDoubt } from "../../consensus/ledger/outlets.ts";
 import { nodeSpecOf } from "../../consensus/ledger/query.ts";
 import { reachOf, SHOTS_FROM } from "../../consensus/ledger/shots.ts";
 import type { Outlet } from "../../consensus/ledger/types.ts";
@@ -21,10 +21,10 @@ async function findOwnLevelOff(parts: NodeParts): Promise<readonly Outlet[] | nu
   if (turn?.mine !== false || turn.at - now() > LAST_SHARE * reachOf(ledger, self)) return null;
   // The peer knows only the ledger, and not what a routine query has found during this split.
   // A device with `settle` reads as off before it acts.
-  const isUntested = (outlet: Outlet): boolean =>
-    findingOf(ledger.outlets, ledger.document, self, outlet) === null &&
+  const isTelling = (outlet: Outlet): boolean =>
+    !isDoubt(findingOf(ledger.outlets, ledger.document, self, outlet)) &&
     !ledger.document?.devices?.some((spec) => spec.name === outlet.device && "settle" in spec && spec.settle);
-  for (const level of nodeSpecOf(ledger, self)?.power?.filter((all) => all.every(isUntested)) ?? []) {
+  for (const level of nodeSpecOf(ledger, self)?.power?.filter((all) => all.every(isTelling)) ?? []) {
     const read = await Promise.all(level.map((outlet) => inspectHere(parts, outlet)));
     if (read.every(({ status }) => status === "off")) return level;
   }

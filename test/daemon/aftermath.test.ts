@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { renderHistory } from "../../cli/fence.ts";
 import { logIndex } from "../../consensus/core/types.ts";
+import { proofsOf } from "../../consensus/ledger/outlets.ts";
 import type { Ledger, StopRecord } from "../../consensus/ledger/types.ts";
 import {
   hasReturned,
@@ -311,6 +312,9 @@ test("R8: a node that runs while its own outlet is off in a split gives up, and 
   parts.fencing = boot().fencing;
   await parts.fencing.findings.note(alpha, [outlet], "off");
   assert.deepEqual(await after(false), [3, "wrong", true], "a routine query has seen it first");
+  parts.fencing = boot().fencing;
+  ledger.outlets = proofsOf(ledger.document, alpha, [outlet]);
+  assert.deepEqual(await after(false), [4, "wrong", true], "the cables may have changed since its test");
 });
 
 test("a record of the journal is read although a power cut has torn the one before", async (t) => {
