@@ -261,6 +261,10 @@ export function formerOwnerOf(
   return records.find((each) => isOfFormerOwner(each, document, asked))?.node ?? null;
 }
 
+export const describeFormerOwner = (node: NodeId, former: NodeId): string =>
+  `that outlet has switched ${former} off in its last test. ` +
+  `Correct the document or, if it feeds ${node} now, run: leasehold fence test ${node} --really`;
+
 /** What counts for the outlet. */
 export function findingOf(
   records: readonly OutletRecord[],

@@ -7,8 +7,10 @@ import {
   afterPass,
   carriedInto,
   type Doubt,
+  describeFormerOwner,
   type Finding,
   findingOf,
+  formerOwnerOf,
   hasFailed,
   isDoubt,
   isSameOutlet,
@@ -194,6 +196,8 @@ export class Findings {
   describe(node: NodeId, outlet: Outlet, doubt: Doubt): string {
     const document = this.#deps.document();
     if (this.#isUntestedSupply(node, outlet)) return describeSuppliesApart(node);
+    const former = formerOwnerOf(this.#all(), document, recordOf(document, node, outlet, "on"));
+    if (former !== null) return describeFormerOwner(node, former);
     const spec = document?.devices?.find(({ name }) => name === outlet.device);
     const lie = doubt === "wrong" ? this.lies.get(untrustedAgentOf(spec) ?? "") : undefined;
     return lie === undefined
@@ -328,7 +332,7 @@ const describeDoubt = (node: NodeId, doubt: Doubt): string =>
     wrong:
       `${node} has kept running when this outlet was off, or a shot by it was late, only pressed the power ` +
       "button, or hit another machine, such as the one that fired, or its agent has read a lost device as off, " +
-      "or the nodes reach different devices by its address, or it has passed its last test for another node. " +
+      "or the nodes reach different devices by its address. " +
       "Correct the document, the cabling or the agent, and prove that: " +
       `leasehold fence test ${node} --really`,
     unheeded:

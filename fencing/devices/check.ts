@@ -9,6 +9,7 @@ import type { NodeId } from "../../consensus/core/types.ts";
 import { whyCopied } from "../../consensus/ledger/copiedoutlets.ts";
 import { type FenceDeviceSpec, ONLY_OUTLET, type RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import {
+  describeFormerOwner,
   findingOf,
   formerOwnerOf,
   type OutletRecord,
@@ -103,10 +104,7 @@ const takenOutletWarnings = (records: readonly OutletRecord[], document: Cluster
     .flatMap((outlet) => {
       const [{ node, device }, former] = [outlet, formerOwnerOf(records, document, outlet)];
       if (former === null) return [];
-      return (
-        `${node} cannot be fenced by ${device}, because that outlet has switched ${former} off in its last test. ` +
-        `Correct the document or, if it feeds ${node} now, run: leasehold fence test ${node} --really`
-      );
+      return `${node} cannot be fenced by ${device}, because ${describeFormerOwner(node, former)}`;
     });
 
 /** With a `digest`, only a test of that file counts. */

@@ -31,6 +31,8 @@ const ORDERS = {
     "pm2 describe w | grep -q online || pm2 startOrRestart /x/eco.config.js",
     "if ! pm2 -s scale w 2; then exit 1; fi",
     "su - app -c 'pm2 startOrReload status'",
+    "$SHELL -c 'pm2 startOrReload w'",
+    "su -- app -c 'pm2 startOrReload w'",
     "sudo -u app npx pm2 gracefulReload all",
     "P=$(which pm2); $P startOrRestart w",
   ],

@@ -6,8 +6,9 @@ const WRAPPER =
   "(sudo|doas|runuser|setpriv|env|nice|ionice|time|timeout|nohup|setsid|flock|exec|eval|command|npx)";
 /** An option and the name that may be its value, a number, a variable, a setting, or a file to lock. */
 const OF_WRAPPER = String.raw`(-\S+(\s+[a-z_][\w.-]*)?|[\d$]\S*|[A-Z_]+=\S*|/\S*lock\S*)`;
+const TAKES_LINE = String.raw`((ba|da|k|z|a)?sh|\$\{?(SHELL|SU)\}?|su( --)?|sg|runuser|flock|script)`;
 /** After any other program, -c names a file of settings or asks for a count. */
-const SHELL_LINE = String.raw`(^|[\s/])((ba|da|k|z)?sh|su|sg|runuser|flock|script)\s+((?!-\w*c\s|--\s)\S+\s+)*-\w*c\s+`;
+const SHELL_LINE = String.raw`(^|[\s/])${TAKES_LINE}\s+((?!-\w*c\s|--\s)\S+\s+)*-\w*c\s+`;
 /** What precedes a word that is run, for names that are also plain English. */
 const BEFORE_PROGRAM = new RegExp(
   String.raw`((^\s*|${SHELL_LINE})(${KEYWORD}\s+)*((\S*/)?${WRAPPER}(\s+${OF_WRAPPER})*\s+)*|bin/|\x60)$`,
