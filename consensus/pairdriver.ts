@@ -164,7 +164,7 @@ export class PairDriver {
   /** Null unless `target` is the peer. */
   beforeShotAt(target: NodeId, now: Millis): BeforeShot | null {
     const facts = this.facts(now);
-    return facts?.peer === target ? beforeShot(facts) : null;
+    return facts?.peer === target ? beforeShot(facts, now) : null;
   }
 
   takeShotAt(target: NodeId, shot: OperatorShot, now: Millis): void {
@@ -267,6 +267,7 @@ export class PairDriver {
     if (peer === null) return;
     switch (act.type) {
       case "probe":
+      case "stray":
         emit(act);
         return;
       case "listen":

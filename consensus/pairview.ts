@@ -252,12 +252,13 @@ export class PairView {
     return (ledger.document?.nodes ?? []).flatMap(({ name: node }) => {
       // No session ends during a split, so the next process finds the same.
       const session = node === self || node === peer ? null : currentSession(ledger, node);
-      if (session === null || !mayBeSwapped(ledger, peer, node)) return [];
+      if (session === null) return [];
       const heard = heardOf(liveness, node);
       return {
         node,
         incarnation: (heard?.newest ?? session.id).incarnation,
         heardAt: heard?.receivedAt ?? 0,
+        isUnlikely: !mayBeSwapped(ledger, peer, node),
       };
     });
   }

@@ -6,7 +6,6 @@
  * What the parts have emitted is returned.
  */
 
-import type { StrayFinding } from "../fencing/bystanders.ts";
 import type { BeforeShot, OperatorShot } from "../fencing/operatorshot.ts";
 import type { PairHandover } from "../fencing/pair-handover.ts";
 import { stopByConfirmation, whyCovered } from "./confirmation.ts";
@@ -144,10 +143,6 @@ export class Replica {
   /** Those as a successor, with three or more voters. */
   failedShotsAt(node: NodeId, now: Millis): number {
     return this.shotDriver.failedShotsAt(node, now);
-  }
-  /** Each is returned once. */
-  takeStrayFindings(): StrayFinding[] {
-    return this.shotDriver.takeStrayFindings();
   }
   /** This node's own outlets have read as off during a split (R8). */
   readsAsOff(): void {

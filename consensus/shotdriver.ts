@@ -1,6 +1,6 @@
 /** Connects `fencing/succession.ts` to the replica: gathers a successor's facts and performs its acts. */
 import type { ShotFacts } from "../fencing/announcement.ts";
-import type { Bystander, StrayFinding } from "../fencing/bystanders.ts";
+import type { Bystander } from "../fencing/bystanders.ts";
 import { recentProofs } from "../fencing/policy.ts";
 import {
   COMMIT_PATIENCE_MS,
@@ -87,14 +87,15 @@ export class ShotDriver {
     }
     if (this.renewed.number !== session.number) this.renewed = { number: session.number, at: now };
     if (this.supportedAt === null || now < this.ownSession.confirmedUntil) this.supportedAt = now;
-    if (this.claimed.length === 0 && this.succession.cases.size === 0 && this.missed(now).length === 0) {
+    const { cases, strayFindings } = this.succession;
+    if (this.claimed.length + cases.size + strayFindings.length === 0 && this.missed(now).length === 0) {
       // The last answer may have closed the case.
       if (this.warnings.length > 0) this.warnings = [];
       return false;
     }
     const facts = this.facts(now);
     for (const act of considerSuccession(this.succession, facts, now)) {
-      if (act.type === "power") emit(act);
+      if (act.type === "power" || act.type === "stray") emit(act);
       else {
         const commands = act.type === "pass-on" ? claimsPassedOn(ledger, session) : [act];
         if (commands.length > 0) this.requests.proposeOwn(commands, now);
@@ -113,10 +114,6 @@ export class ShotDriver {
     const session = heardOf(liveness, node)?.session;
     if (session === undefined || hasEnded(ledger, session)) return false;
     return heardByMajority(liveness, core.unplacedConfigurations, session, timing().suspectAfter, now);
-  }
-
-  takeStrayFindings(): StrayFinding[] {
-    return this.succession.strayFindings.splice(0);
   }
 
   failedShotsAt(node: NodeId, now: Millis): number {

@@ -1,5 +1,6 @@
 /** The events and effects of `replica.ts`, as plain values. The daemon and the simulator both use them. */
 
+import type { StrayFinding } from "../fencing/bystanders.ts";
 import type { IpTraffic } from "../fencing/ipstack.ts";
 import type { PairHandover } from "../fencing/pair-handover.ts";
 import type { PingHistory } from "../fencing/pingrounds.ts";
@@ -382,6 +383,7 @@ export type ReplicaEffect =
       readonly outlets: readonly Outlet[];
       readonly until: Millis;
     }
+  | StrayFinding
   /** Two nodes: the state of the pair has changed. */
   | { readonly type: "arbitration"; readonly state: ArbitrationState }
   /** A message for the log. */

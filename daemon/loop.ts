@@ -362,6 +362,7 @@ export class EventLoop {
       case "probe":
       case "listen":
       case "power":
+      case "stray":
         this.parts.fencing.perform(effect);
         return;
       case "arbitration":

@@ -18,6 +18,7 @@ import type { Condition } from "./machine/condition.ts";
 import type { KeyExchange } from "./paths/keyexchange.ts";
 import type { PeerCounters } from "./status/peercounters.ts";
 import type { AuditLine } from "./storage/audit.ts";
+import type { Move } from "./storage/copies.ts";
 import type { SnapshotEffect } from "./storage/snapshots.ts";
 import type { Fencing } from "./twonodes/fencing.ts";
 
@@ -33,8 +34,7 @@ export interface NodeParts {
   readonly replayedTo: Position;
   /** No daemon has run on this machine since its boot. */
   readonly isFirstOfBoot?: boolean;
-  /** The store may have last run on another machine, with other outlets. */
-  readonly mayHaveMoved?: boolean;
+  readonly move?: Move | null;
   /** The longest time between two ticks. */
   readonly tickGapMax: Millis;
   /** The alarm that rings for ticks. */

@@ -7,6 +7,8 @@ export interface Bystander {
   readonly node: NodeId;
   readonly incarnation: Incarnation;
   readonly heardAt: Millis;
+  /** Of a pair: a test speaks against it being on the peer's outlets. */
+  readonly isUnlikely?: boolean;
 }
 
 /** A shot whose bystanders stayed silent until its outlets were switched on. */
@@ -22,6 +24,7 @@ export interface Stray {
 
 /** What the ledger is to keep of a stray shot (F10). */
 export interface StrayFinding {
+  readonly type: "stray";
   readonly node: NodeId;
   readonly outlets: readonly Outlet[];
   readonly finding: "failed" | "wrong";

@@ -3,6 +3,7 @@ import type { Millis } from "../consensus/core/types.ts";
 import type { FenceAttempt, Incarnation, Outlet } from "../consensus/ledger/types.ts";
 import type { Bystander } from "./bystanders.ts";
 import { describeOutlets } from "./evidence.ts";
+import { expose, exposedAt, likelyBystanders } from "./pairbystanders.ts";
 import type { PairFacts } from "./pairfacts.ts";
 import { type Pair, phaseOf } from "./pairstate.ts";
 import { keyOf } from "./policy.ts";
@@ -11,6 +12,7 @@ import { keyOf } from "./policy.ts";
 export interface BeforeShot {
   readonly incarnation: Incarnation;
   readonly bystanders: readonly Bystander[];
+  readonly exposed: readonly Bystander[];
 }
 
 /** A shot after which a whole device level has read as off, with no outlet in doubt (F10). */
@@ -21,9 +23,10 @@ export interface OperatorShot extends BeforeShot {
   readonly askedAt: Millis;
 }
 
-export const beforeShot = (facts: PairFacts): BeforeShot => ({
+export const beforeShot = (facts: PairFacts, now: Millis): BeforeShot => ({
   incarnation: facts.peerIncarnation,
-  bystanders: facts.bystanders?.() ?? [],
+  bystanders: likelyBystanders(facts),
+  exposed: exposedAt(facts, now),
 });
 
 export function onOperatorShot(pair: Pair, shot: OperatorShot, facts: PairFacts, now: Millis): void {
@@ -34,6 +37,7 @@ export function onOperatorShot(pair: Pair, shot: OperatorShot, facts: PairFacts,
   // Any other proof needs no bystander.
   if (pair.evidence !== null && pair.evidence.kind !== "fenced") return;
   pair.bystanders = shot.bystanders;
+  expose(pair, shot.exposed);
   pair.attempts.push(...shot.attempts);
   pair.shown = { outlets, incarnation };
   pair.evidence = null;

@@ -20,6 +20,7 @@ import {
 import { guardEvidence, judgeRisk } from "./jeopardy.ts";
 import { isSuperseded, nextInquiry } from "./lostproof.ts";
 import { afterQuery } from "./overdue.ts";
+import { likelyBystanders, strayActs } from "./pairbystanders.ts";
 import type { PairAct, PairFacts, PairPhase } from "./pairfacts.ts";
 import { farewellOf, mayHaveWaited, overdueActs, power, shotActs, turnFactsOf } from "./pairshots.ts";
 import { eligibleNow, isMissedBy, judgeNow, type Pair, phaseOf } from "./pairstate.ts";
@@ -284,6 +285,8 @@ function settleApart(pair: Pair, phase: PairPhase): void {
   pair.recheck = null;
   pair.attempts = [];
   pair.bystanders = [];
+  pair.exposed = [];
+  pair.hasStrayed = false;
   if (phase === "together") {
     if (pair.underway === null) pair.fired = [];
     pair.evidence = null;
@@ -357,7 +360,7 @@ function apartActs(pair: Pair, facts: PairFacts, now: Millis): PairAct[] {
   }
   if (pair.evidence !== null) {
     const verdict = judgeNow(pair, facts);
-    if (!verdict.ok) return [];
+    if (!verdict.ok) return strayActs(pair, facts, now);
     const { kind, incarnation, description } = pair.evidence;
     const stop =
       kind === "guard" || kind === "released" ? null : { kind, incarnation, evidence: description };
@@ -378,7 +381,7 @@ function apartActs(pair: Pair, facts: PairFacts, now: Millis): PairAct[] {
   if (pair.underway !== null) return [];
   // The queries below may follow a shot of an earlier split, which can have hit a further node too (F3).
   if ((facts.awayAndUntested?.() ?? []).length > 0) return [];
-  if (pair.bystanders.length === 0) pair.bystanders = facts.bystanders?.() ?? [];
+  if (pair.bystanders.length === 0) pair.bystanders = likelyBystanders(facts);
   if (pair.recheck !== null) {
     const outlets = pair.recheck;
     pair.recheck = null;

@@ -12,7 +12,7 @@ import type {
   Timing,
 } from "../consensus/ledger/types.ts";
 import type { ArbitrationReport } from "../consensus/sessions/types.ts";
-import type { Bystander } from "./bystanders.ts";
+import type { Bystander, StrayFinding } from "./bystanders.ts";
 import type { WatchdogFacts } from "./evidence.ts";
 import type { RiskFacts } from "./jeopardy.ts";
 import type { LeaderView, Question } from "./solo.ts";
@@ -84,7 +84,7 @@ export interface PairFacts {
   readonly restarting: boolean;
   /** Until then, an operator's shot at this node may be on its way (F8). */
   readonly shotDueUntil?: Millis;
-  /** The further nodes that the peer's outlets may feed, as they were last heard (F3). */
+  /** The further nodes that have a session, as they were last heard (F3). */
   readonly bystanders?: () => readonly Bystander[];
   /** What would decide the length of a turn, by each document that is in the log and not applied. */
   readonly unapplied?: () => Partial<
@@ -117,6 +117,7 @@ export type PairAct =
       readonly outlets: readonly Outlet[];
       readonly until: Millis;
     }
+  | StrayFinding
   | { readonly type: "solo"; readonly why: string }
   /** Record the proof in the ledger, once this node leads and has applied its log. */
   | {

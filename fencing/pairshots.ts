@@ -4,6 +4,7 @@ import { describeUntested } from "../consensus/ledger/shots.ts";
 import type { Outlet } from "../consensus/ledger/types.ts";
 import { type Farewell, farewellEvidence } from "./evidence.ts";
 import { isQueryDue, mayRepeat } from "./overdue.ts";
+import { expose, exposedAt, likelyBystanders } from "./pairbystanders.ts";
 import type { PairAct, PairFacts } from "./pairfacts.ts";
 import { eligibleNow, type Pair, takeoverPingQuorum, type Underway } from "./pairstate.ts";
 import {
@@ -67,7 +68,8 @@ export function shotActs(pair: Pair, facts: PairFacts, now: Millis): PairAct[] {
   const step = nextStep(facts.peer, plans, pair.results);
   if (step.type === "run") {
     const outlets = facts.levels.flat().filter((each) => step.devices.includes(keyOf(each)));
-    pair.bystanders = facts.bystanders?.() ?? [];
+    pair.bystanders = likelyBystanders(facts);
+    expose(pair, exposedAt(facts, now));
     pair.fired = [...pair.fired.filter((each) => !includes(outlets, each)), ...outlets];
     return [power(pair, "off", outlets, turn.at)];
   }

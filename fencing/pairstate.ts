@@ -5,12 +5,13 @@
 import type { Millis } from "../consensus/core/types.ts";
 import type { FenceAttempt, Incarnation, Outlet, ProofKind, StopKind } from "../consensus/ledger/types.ts";
 import { EVEN, judgePingQuorum, judgeTakeover, score } from "./arbitration.ts";
-import { type Bystander, describeStray, unheard } from "./bystanders.ts";
+import { type Bystander, describeStray } from "./bystanders.ts";
 import { judgeProof } from "./evidence.ts";
 import type { IpTraffic } from "./ipstack.ts";
 import { judgeRisk, RISK_SENTENCE } from "./jeopardy.ts";
 import type { Inquiry } from "./lostproof.ts";
 import type { Overdue } from "./overdue.ts";
+import { missingBystanders } from "./pairbystanders.ts";
 import type { PairFacts, PairPhase } from "./pairfacts.ts";
 import { historyOf, type PingHistory, pingFindings, pingTargets } from "./pingrounds.ts";
 import type { Shot } from "./policy.ts";
@@ -75,8 +76,12 @@ export interface Pair {
   fired: readonly Outlet[];
   /** By the index of the device level. It outlasts its split, as the shot does. */
   readonly overdue: Map<number, Overdue>;
-  /** The further nodes as they were at the last shot of this split, or else at its start (F3). */
+  /** The further nodes without known outlets, as they were at the last shot of this split or else its start (F3). */
   bystanders: readonly Bystander[];
+  /** The further nodes that were heard at a shot of this split, whatever is known of the outlets. */
+  exposed: readonly Bystander[];
+  /** One of those has been reported as hit. */
+  hasStrayed: boolean;
   /** This node's own outlets have read as off in this split (R8). */
   readsAsOff: boolean;
   /** An operator has said in this split that the peer is off, and may be at work on it (F9). */
@@ -125,6 +130,8 @@ export const createPair = (now: Millis): Pair => ({
   fired: [],
   overdue: new Map(),
   bystanders: [],
+  exposed: [],
+  hasStrayed: false,
   readsAsOff: false,
   staysOff: false,
   underTest: null,
@@ -236,9 +243,7 @@ export function takeoverPingQuorum(pair: Pair, facts: PairFacts): Verdict {
 
 /** Whether this node may go solo now: immediately before the append. */
 export function judgeNow(pair: Pair, facts: PairFacts): Verdict {
-  const { evidence } = pair;
-  const bystanders =
-    evidence?.kind === "fenced" ? unheard(pair.bystanders, facts.bystanders?.() ?? [], evidence.at) : [];
+  const bystanders = missingBystanders(pair, facts);
   if (bystanders.length > 0) {
     const stray = describeStray({ bystanders, outlets: facts.levels.flat() }, facts.peer);
     return {

@@ -78,7 +78,7 @@ export interface Order {
   readonly until: Millis;
 }
 /** `pass-on`: propose this node's Claims for another node, which may reach the devices (F2). */
-export type SuccessionAct = Order | ProveStop | ShotCommand | { readonly type: "pass-on" };
+export type SuccessionAct = Order | ProveStop | ShotCommand | StrayFinding | { readonly type: "pass-on" };
 
 export interface PowerAnswer {
   readonly id: number;
@@ -129,7 +129,7 @@ export interface Succession {
   /** For each missed voter: its record, and when to switch it on; never once the devices have accepted that. */
   readonly recalls: Map<NodeId, { readonly record: number; at: Millis }>;
   readonly strays: Map<NodeId, Stray>;
-  /** Until the daemon takes them. */
+  /** Until they are returned as acts. */
   readonly strayFindings: StrayFinding[];
   /** The incarnations that have had a second shot after a stray one. */
   readonly retried: Map<NodeId, Incarnation>;
@@ -169,7 +169,7 @@ export function considerSuccession(state: Succession, facts: SuccessionFacts, no
     if (!advance(state, open, facts, now)) state.cases.delete(open.target.node);
     else if (now >= open.notBefore) acts.push(...dueActs(state, open, facts, now));
   }
-  return [...acts, ...passOn(state, facts, now)];
+  return [...state.strayFindings.splice(0), ...acts, ...passOn(state, facts, now)];
 }
 
 const caseOf = (target: Target, switched: readonly Outlet[], now: Millis): Case => ({
@@ -234,7 +234,7 @@ function beginSwitchOn(state: Succession, open: Case, facts: SuccessionFacts, no
     state.strays.set(node, { incarnation, revision: facts.revision, outlets, bystanders, wereProven });
     const finding = state.retried.get(node) === incarnation ? "wrong" : "failed";
     const hit = bystanders.map((each) => each.node);
-    if (open.acceptedAt !== null) state.strayFindings.push({ node, outlets, finding, hit });
+    if (open.acceptedAt !== null) state.strayFindings.push({ type: "stray", node, outlets, finding, hit });
   }
   open.bystanders = [];
   open.switched = withBmcs(target.levels, outlets);

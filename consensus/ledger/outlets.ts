@@ -29,6 +29,9 @@ export const lastShotBy = ({ device, outlet }: Outlet): Outlet => ({
   outlet: outlet + LAST_SHOT,
 });
 
+export const endsPass = ({ finding, outlet }: OutletRecord): boolean =>
+  finding === "obeyed" && !outlet.endsWith(LAST_SHOT);
+
 export interface PlacedOutlet extends Outlet {
   readonly node: NodeId;
   /** The device's address, and on a second line its other settings. Its name and its times are left out. */
@@ -140,10 +143,10 @@ export const MANNER = new RegExp(
     "\\w*timeout|delay|power_wait|retry_on)$",
 );
 
-function choicesOf(record: OutletRecord): string {
-  const options: [string, string][] = JSON.parse(/^.*\n(\[.*\])$/.exec(record.place)?.[1] ?? "[]")[4] ?? [];
-  return JSON.stringify(options.filter(([name]) => !MANNER.test(name)));
-}
+const choicesOf = (record: OutletRecord): string =>
+  [...(optionsOf(record) ?? "").matchAll(/\["(.*?)",".*?"\]/g)]
+    .flatMap(([option, name = ""]) => (MANNER.test(name) ? [] : option))
+    .join();
 
 /** Many devices take several spellings for one outlet. */
 export const plainOutlet = (outlet: string): string =>
@@ -301,10 +304,9 @@ export function withFinding(
     wrong: before !== "wrong",
     proven: true,
     failed: !isDoubt(before) && !hasFailed(records, found),
-    // For the outlet itself it only ends a pass.
-    obeyed: found.outlet.endsWith(LAST_SHOT)
-      ? hasFailed(records, found)
-      : !isDoubt(before) && records.some((each) => each.finding === "proven" && isSameOutlet(each, found)),
+    obeyed: endsPass(found)
+      ? !isDoubt(before) && records.some((each) => each.finding === "proven" && isSameOutlet(each, found))
+      : hasFailed(records, found),
     unheeded: before !== "unheeded",
     heeded: before === "unheeded" || isYetToHeed(records, document, found.node, found.device),
   }[found.finding];

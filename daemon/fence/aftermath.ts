@@ -4,12 +4,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { LogIndex, Millis, NodeId } from "../../consensus/core/types.ts";
 import { switchesOn } from "../../consensus/ledger/fencepolicy.ts";
-import { currentSession } from "../../consensus/ledger/query.ts";
+import { currentSession, nodeSpecOf } from "../../consensus/ledger/query.ts";
 import { awayAndUntested } from "../../consensus/ledger/shots.ts";
 import type { Command, FenceAttempt, NodeSpec } from "../../consensus/ledger/types.ts";
 import { newestOf } from "../../consensus/sessions/liveness.ts";
 import { COMMIT_PATIENCE_MS } from "../../fencing/succession.ts";
 import type { NodeParts } from "../parts.ts";
+import type { Move } from "../storage/copies.ts";
 import { LANDING_MS, leftOff, unfinishedShots, yetToGoOff } from "./journal.ts";
 import { watchLeftTies } from "./leftties.ts";
 import { isHeard, keepsRunning } from "./outlets.ts";
@@ -87,12 +88,18 @@ export async function noteFatalShots({
   return wasHit;
 }
 
-/** The successor's own doubt ends with the lost incarnation, and an old pass would then count again. */
-export function noteStrayShots({ replica, fencing }: NodeParts): void {
-  for (const { node, outlets, finding, hit } of replica.takeStrayFindings()) {
-    void fencing.findings.note(node, outlets, finding);
-    for (const name of hit) fencing.findings.endPasses(name);
-  }
+/**
+ * Outlets that are still those of the previous machine would give a false proof. A release that keeps passes also
+ * records the machine, so only an operator can have removed that record beside one.
+ */
+export async function noteMove(
+  { self, replica, fencing: { findings } }: NodeParts,
+  move: Move,
+): Promise<void> {
+  const outlets = nodeSpecOf(replica.ledger, self)?.power?.flat() ?? [];
+  if (move.isCertain || outlets.some((outlet) => findings.of(self, outlet) === "proven"))
+    await findings.note(self, outlets, "wrong");
+  await move.forget();
 }
 
 /** Switches on what this node has shot, or noted as shot. Resolves with whether nothing is left to do. */
@@ -157,7 +164,8 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
   let isBusy = false;
   const dueAt = new Map<LogIndex, Millis>();
   let isFirst = true;
-  let doubtsOwnPasses = parts.mayHaveMoved === true;
+  let doubtsOwnPasses = false;
+  let { move } = parts;
   let openedAt: LogIndex | undefined;
   const look = async (): Promise<void> => {
     if (isFirst) {
@@ -177,6 +185,8 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
       // Only now does this node's ledger have all passes.
       if (doubtsOwnPasses) parts.fencing.findings.endPasses(parts.self);
       doubtsOwnPasses = false;
+      if (move) await noteMove(parts, move);
+      move = null;
       parts.fencing.late.follow(replica.ledger);
       void parts.fencing.findings.record();
       void parts.fencing.readings.record();
@@ -197,7 +207,6 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
   const tick = (): void => {
     if (replica.ledger.document?.devices === undefined) return;
     reportSpentShots(parts);
-    noteStrayShots(parts);
     void askPeers();
     if (isBusy) return;
     isBusy = true;

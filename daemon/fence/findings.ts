@@ -8,6 +8,7 @@ import {
   carriedInto,
   type Doubt,
   describeFormerOwner,
+  endsPass,
   type Finding,
   findingOf,
   formerOwnerOf,
@@ -25,6 +26,7 @@ import {
 } from "../../consensus/ledger/outlets.ts";
 import { SHOTS_FROM } from "../../consensus/ledger/shots.ts";
 import type { ClusterDocument, Command, FenceAttempt, Ledger, Outlet } from "../../consensus/ledger/types.ts";
+import type { StrayFinding } from "../../fencing/bystanders.ts";
 import { describeAgent } from "../../fencing/devices/agent/known.ts";
 import { digestOfAgent, nameOfAgent, untrustedAgentOf } from "../../fencing/devices/agent.ts";
 import { describeSuppliesApart, keysBeside, suppliesBeside } from "../../fencing/devices/supplies.ts";
@@ -45,7 +47,12 @@ function trialsOf(spec: FenceDeviceSpec) {
 const failuresIn = (records: readonly OutletRecord[]): OutletRecord[] =>
   records.filter(({ finding }) => finding === "failed" || finding === "wrong");
 
-/** Gets the failed and wrong outlets that the ledger lacks. */
+const worthSaving = (records: readonly OutletRecord[]): OutletRecord[] => [
+  ...records.filter(endsPass),
+  ...failuresIn(records),
+];
+
+/** Gets the failed and wrong outlets and the ends of passes that the ledger lacks. */
 type Save = (failures: readonly OutletRecord[]) => Promise<void>;
 
 export class Findings {
@@ -173,6 +180,12 @@ export class Findings {
         if (!isOfLiar(outlet) || this.#isUntestedSupply(node, other))
           this.#add(recordOf(asked, node, other, "wrong"));
     return this.record().finally(() => this.saved);
+  }
+
+  /** The shooter's own doubt ends with the lost incarnation, and an old pass would then count again. */
+  noteStray({ node, outlets, finding, hit }: StrayFinding): void {
+    void this.note(node, outlets, finding);
+    for (const name of hit) this.endPasses(name);
   }
 
   /** Another node's outlet has stopped this one, or it may be in another machine. So its own need a new test. */
@@ -308,8 +321,8 @@ export class Findings {
   }
 
   #keep(unrecorded: readonly OutletRecord[]): void {
-    if (!isDeepStrictEqual(failuresIn(unrecorded), failuresIn(this.#unrecorded)))
-      this.saved = this.saved.then(() => this.#save(failuresIn(unrecorded))).catch(() => {});
+    if (!isDeepStrictEqual(worthSaving(unrecorded), worthSaving(this.#unrecorded)))
+      this.saved = this.saved.then(() => this.#save(worthSaving(unrecorded))).catch(() => {});
     this.#unrecorded = unrecorded;
   }
 
@@ -332,7 +345,7 @@ const describeDoubt = (node: NodeId, doubt: Doubt): string =>
     wrong:
       `${node} has kept running when this outlet was off, or a shot by it was late, only pressed the power ` +
       "button, or hit another machine, such as the one that fired, or its agent has read a lost device as off, " +
-      "or the nodes reach different devices by its address. " +
+      "or the nodes reach different devices by its address, or the node has moved to another machine. " +
       "Correct the document, the cabling or the agent, and prove that: " +
       `leasehold fence test ${node} --really`,
     unheeded:

@@ -58,7 +58,7 @@ export function nodeParts(deps: StartDeps, opened: Opened): NodeParts {
     now: bootNow,
     wallClock,
     replayedTo: contents.last,
-    mayHaveMoved: storage.mayHaveMoved,
+    move: storage.move,
     isFirstOfBoot: !deps.hasPredecessor,
     // Longer than a heartbeat, so that a follower wakes only for its leader's heartbeats. Rarer ticks would
     // look like pauses (Raft rule 48).

@@ -95,14 +95,14 @@ export async function openStorage({ file, note }: Pick<StartDeps, "file" | "note
   const owner = { cluster: file.cluster.document.cluster, node: file.node };
   const store = await openStore(join(file.data, "store"), owner);
   const { contents } = store;
-  const mayHaveMoved = await claimForMachine(file.data, contents.identity.blank);
+  const move = await claimForMachine(file.data, contents.identity.blank);
   const stored = await storedStateOf(contents, file.cluster.document);
   if (stored.restored !== null) await restoreActiveMembers(file.data, stored.restored.ledger);
   const incarnation = incarnationOf(countOf(contents.identity) * 2 ** 20 + randomInt(2 ** 20));
   const audit = await openAudit(join(file.data, "audit.jsonl"), (error) =>
     note("warn", `the audit file cannot be written, so decisions are missing from it: ${messageOf(error)}`),
   );
-  return { ...stored, store, contents, incarnation, audit, mayHaveMoved };
+  return { ...stored, store, contents, incarnation, audit, move };
 }
 
 export const coreOptionsOf = (self: NodeId, timing: Timing): CoreOptions => ({

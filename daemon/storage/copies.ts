@@ -1,7 +1,7 @@
 /** Records outside the store, about copies of it or of a peer's that no other node reports (R13.4, R13.6, R13.7). */
 
 import { readFileSync } from "node:fs";
-import { open, rename } from "node:fs/promises";
+import { open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { LogIndex, NodeId } from "../../consensus/core/types.ts";
 import type { AwaitedCopies } from "../../consensus/diskcertification.ts";
@@ -9,6 +9,9 @@ import { LeaseholdError, messageOf } from "../../errors.ts";
 
 /** The firmware's id of this machine. A hypervisor gives a clone another one. */
 const HARDWARE_ID = "/sys/class/dmi/id/product_uuid";
+
+/** In place of the machine to which a store has moved. */
+const PERHAPS = "unknown";
 
 const votersFile = (secrets: string): string => join(secrets, "other-voters");
 const copiesFile = (data: string): string => join(data, "old-copies");
@@ -81,26 +84,37 @@ export function recordAwaitedCopies(
 /** Kernels and firmware have changed the case and the byte order of one machine's id. */
 const digitsOf = (id: string): string => [...id.toLowerCase()].sort().join("");
 
-/**
- * Throws `refused` if a store that has been certified last ran on another machine. Resolves with whether it may have,
- * because the record is missing.
- */
+/** The store's outlets in the document may be those of another machine (F10). */
+export interface Move {
+  /** Otherwise only the record of its machine was missing, as after an upgrade. */
+  readonly isCertain: boolean;
+  /** Until then, every start finds this move. */
+  readonly forget: () => Promise<void>;
+}
+
+/** Throws `refused` if a store that has been certified last ran on another machine. */
 export async function claimForMachine(
   data: string,
   isBlank: boolean,
   source = HARDWARE_ID,
-): Promise<boolean> {
-  const path = join(data, "machine");
+): Promise<Move | null> {
+  const [path, moved] = [join(data, "machine"), join(data, "moved")];
   const [here, before] = [read(source), read(path)];
-  if (here === null || here === before) return false;
-  if (before !== null && !isBlank && digitsOf(before) !== digitsOf(here))
+  if (here === null) return null;
+  // A full disk must not prevent a start. The next one writes the record.
+  const note = (file: string, text: string) => save(file, text).catch(() => {});
+  if (before !== null && !isBlank && digitsOf(before) !== digitsOf(here)) {
+    await note(moved, here);
     throw new LeaseholdError(
       "refused",
       `the store in ${data} last ran on the machine ${before}, and this is ${here}. A clone would take the ` +
         `groups of its original while that serves. If that machine is off for good, remove ${path} and start again. ` +
-        "Then correct this node's power in the document, if it has any",
+        "Then correct this node's power in the document, if it has any, and repeat its fence test --really",
     );
-  // A full disk must not prevent a start. The next one writes the record.
-  await save(path, here).catch(() => {});
-  return before === null && !isBlank;
+  }
+  if (before === null && !isBlank && read(moved) !== here) await note(moved, PERHAPS);
+  if (before !== here) await note(path, here);
+  const to = read(moved) ?? (before === null && !isBlank ? PERHAPS : null);
+  if (to !== here && to !== PERHAPS) return null;
+  return { isCertain: to === here, forget: () => rm(moved, { force: true }) };
 }

@@ -13,7 +13,7 @@ export interface FencingDeps extends PowerDeps {
   readonly reachability: Pick<IpReachability, "listen">;
 }
 
-type Effect = Extract<ReplicaEffect, { type: "probe" | "listen" | "power" | "arbitration" }>;
+type Effect = Extract<ReplicaEffect, { type: "probe" | "listen" | "power" | "stray" | "arbitration" }>;
 
 export interface Fencing extends Power {
   perform(effect: Effect): void;
@@ -56,6 +56,9 @@ export function createFencing(parts: FencingDeps): Fencing {
           void power
             .power(effect)
             .then(({ attempts, askedAt }) => feed({ type: "powered", id: effect.id, attempts, askedAt }));
+          return;
+        case "stray":
+          power.findings.noteStray(effect);
           return;
         case "arbitration":
           logState(effect.state);

@@ -12,8 +12,8 @@ import type { Ledger, StopRecord } from "../../consensus/ledger/types.ts";
 import {
   hasReturned,
   noteFatalShots,
+  noteMove,
   noteOutlivedShots,
-  noteStrayShots,
   recallByJournal,
   recallForOrphans,
   watchAftermath,
@@ -94,31 +94,52 @@ test("F10: an outlet is wrong once the node that fires has gone down during two 
 });
 
 test("F10: a shot that silences a bystander ends a pass, and a second is a doubt", async (t) => {
-  const parts = (await rack(t)).boot();
-  await parts.fencing.findings.note(alpha, [outlet], "proven");
-  const after = (finding: string) => {
-    Object.assign(parts.replica, {
-      takeStrayFindings: () => [{ node: alpha, outlets: [outlet], finding, hit: [] }],
-    });
-    noteStrayShots(parts);
-    return parts.fencing.findings.of(alpha, outlet);
+  const { findings } = (await rack(t)).boot().fencing;
+  await findings.note(alpha, [outlet], "proven");
+  const after = (finding: "failed" | "wrong") => {
+    findings.noteStray({ type: "stray", node: alpha, outlets: [outlet], finding, hit: [] });
+    return findings.of(alpha, outlet);
   };
   assert.deepEqual([after("failed"), after("wrong")], [null, "wrong"]);
-  await parts.fencing.findings.saved;
+  await findings.saved;
 });
 
+const hitsAlpha = { type: "stray", node: gamma, outlets: [], finding: "failed", hit: [alpha] } as const;
+
 test("F10: the node that a shot at another has stopped loses its pass, and keeps a failure", async (t) => {
-  const parts = (await rack(t)).boot();
-  const { findings } = parts.fencing;
-  Object.assign(parts.replica, {
-    takeStrayFindings: () => [{ node: gamma, outlets: [], finding: "failed", hit: [alpha] }],
-  });
+  const { findings } = (await rack(t)).boot().fencing;
   await findings.note(alpha, [outlet], "proven");
-  noteStrayShots(parts);
+  findings.noteStray(hitsAlpha);
   assert.equal(findings.of(alpha, outlet), null);
   await findings.note(alpha, [outlet], "failed");
-  noteStrayShots(parts);
+  findings.noteStray(hitsAlpha);
   assert.equal(findings.failed().length, 1);
+});
+
+test("F10: the end of a pass outlasts a daemon that could not commit it", async (t) => {
+  const { ledger, boot } = await rack(t);
+  ledger.outlets = proofsOf(ledger.document, alpha, [outlet]);
+  const { findings } = boot().fencing;
+  findings.noteStray(hitsAlpha);
+  await findings.saved;
+  const { fencing } = boot();
+  await fencing.power({ ...order, action: "status" });
+  assert.equal(fencing.findings.of(alpha, outlet), null);
+});
+
+test("F10: the outlets of a node that has moved to another machine are wrong until a test passes", async (t) => {
+  for (const [isCertain, isTested, found] of [
+    [true, false, "wrong"],
+    [false, true, "wrong"],
+    [false, false, null],
+  ] as const) {
+    const { ledger, boot } = await rack(t);
+    if (isTested) ledger.outlets = proofsOf(ledger.document, alpha, [outlet]);
+    const parts = { ...boot(), self: alpha };
+    const forget = t.mock.fn(async () => {});
+    await noteMove(parts, { isCertain, forget });
+    assert.deepEqual([parts.fencing.findings.of(alpha, outlet), forget.mock.callCount()], [found, 1]);
+  }
 });
 
 test("F10: a tested outlet stays proven if the peer has fenced the node that fired", async (t) => {

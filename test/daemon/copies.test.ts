@@ -99,16 +99,21 @@ test("R13.6: the record survives, and a failure to write it is said", async () =
 
 test("R13.7: a store starts on another machine only if it is blank, or an operator allows it", async () => {
   const source = join(folder, "product_uuid");
-  const startOn = (id: string, isBlank = false): Promise<boolean> => {
+  const startOn = (id: string, isBlank = false) => {
     writeFileSync(source, id);
     return claimForMachine(folder, isBlank, source);
   };
-  assert.equal(await startOn("12AB-01"), true, "without a record, it may have moved");
-  assert.equal(await startOn("ab12-01"), false);
+  const upgraded = await startOn("12AB-01");
+  assert.equal(upgraded?.isCertain, false, "without a record, it may have moved");
+  await upgraded.forget();
+  assert.equal(await startOn("ab12-01"), null);
   await startOn("");
   await assert.rejects(startOn("ab12-02"), /A clone would take/);
+  assert.equal(await startOn("ab12-01"), null, "back on its own machine");
   await startOn("ab12-02", true);
   await assert.rejects(startOn("ab12-01"), /remove .*machine and start again/);
   rmSync(join(folder, "machine"));
-  await startOn("ab12-01");
+  assert.equal((await startOn("ab12-01"))?.isCertain, true);
+  await (await startOn("ab12-01"))!.forget();
+  assert.equal(await startOn("ab12-01"), null);
 });

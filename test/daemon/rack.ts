@@ -61,7 +61,6 @@ export async function rack(t: TestContext) {
   const replica = {
     ledger,
     outletsWork() {},
-    takeStrayFindings: () => [],
     timing: { suspectAfter: 1 },
     liveness: { peers: { get: recordOf } },
   };

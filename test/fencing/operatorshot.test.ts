@@ -14,7 +14,7 @@ const split = (): Scene => new Scene().set({ maintained: true }).lost();
 
 function afterShot(scene: Scene, meanwhile: (scene: Scene) => unknown = () => {}): PairAct[] {
   const shot = {
-    ...beforeShot(scene.facts),
+    ...beforeShot(scene.facts, scene.now),
     outlets: scene.facts.levels[0]!,
     attempts: [],
     askedAt: scene.now,

@@ -374,6 +374,34 @@ test("F3: a pair's shot proves nothing while a third node that it may have hit i
   assert.equal(types(scene.set(heard(1, scene.now + 1)).consider()), "solo");
 });
 
+test("F3, F10: after a passed test, a pair minds only a third node that it has heard until its shot", () => {
+  const shootsAfter = (silence: number) => {
+    const scene = new Scene().lost();
+    const third = {
+      node: nodeId("c"),
+      incarnation: incarnation(1),
+      heardAt: scene.now - silence,
+      isUnlikely: true,
+    };
+    scene.answer(scene.set({ bystanders: () => [third] }).shoots()!, "off");
+    return scene;
+  };
+  assert.equal(types(shootsAfter(140).consider()), "solo", "it is on the far side of the split");
+  const scene = shootsAfter(-20);
+  scene.set({ bystanders: () => [] });
+  assert.equal(types(scene.consider()), "");
+  scene.now += 2 * scene.facts.timing.ttl;
+  const strays = () =>
+    scene
+      .pinged()
+      .consider()
+      .filter(({ type }) => type === "stray");
+  assert.deepEqual(strays(), [
+    { type: "stray", node: a, outlets: scene.facts.levels[0], finding: "failed", hit: ["c"] },
+  ]);
+  assert.deepEqual(strays(), []);
+});
+
 test("F10: during the test of one level, a pair fires by no other", () => {
   const scene = new Scene().lost();
   scene.pair.underTest = scene.facts.levels[1]!;

@@ -27,6 +27,7 @@ class Successor {
   readonly state = createSuccession();
   now = 0;
   last: SuccessionAct | undefined;
+  readonly found: string[] = [];
   facts: SuccessionFacts = {
     self: beta,
     validUntil: 1e9,
@@ -45,7 +46,9 @@ class Successor {
   next(ms: number, changed: Partial<SuccessionFacts> = {}): string {
     this.now += ms;
     this.facts = { ...this.facts, ...changed };
-    [this.last] = considerSuccession(this.state, this.facts, this.now);
+    const acts = considerSuccession(this.state, this.facts, this.now);
+    this.found.push(...acts.flatMap((act) => (act.type === "stray" ? act.finding : [])));
+    this.last = acts.find(({ type }) => type !== "stray");
     if (this.last === undefined) return "nothing";
     if (this.last.type === "pass-on") return "pass on";
     if (this.last.type === "prove-stop") return `prove ${this.last.incarnation}`;
@@ -327,8 +330,7 @@ test("F3: a shot that can give no proof, because another node has gone too, is f
 
 test("F3: tested outlets get one more shot when the bystander is back, and no third", () => {
   const node = new Successor();
-  const found = () => node.state.strayFindings.map(({ finding }) => finding);
-  node.facts = { ...node.facts, areProven: () => found().length === 0 };
+  node.facts = { ...node.facts, areProven: () => node.found.length === 0 };
   for (const started of [1, 2]) {
     assert.equal(node.next(1000, hears(node.now, started)), "off");
     node.answer(true);
@@ -337,7 +339,7 @@ test("F3: tested outlets get one more shot when the bystander is back, and no th
     assert.equal(node.next(1000), "nothing");
   }
   assert.equal(node.next(1000, hears(node.now, 3)), "nothing");
-  assert.deepEqual(found(), ["failed", "wrong"], "F10: the ledger is to keep both");
+  assert.deepEqual(node.found, ["failed", "wrong"], "F10: the ledger is to keep both");
 });
 
 test("F3: it holds its fire while the shot could hit a machine that is away", () => {
