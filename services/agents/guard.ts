@@ -266,11 +266,13 @@ export interface Guarded {
 
 /**
  * Resolves once the guard holds the deadline. `now` is the boot-time clock. Throws LeaseholdError "service",
- * also if the guard's clock differs from the daemon's.
+ * also if the guard's clock differs from the daemon's. `onSpawn` gets its `extend` at once, because a busy machine
+ * may need longer for the start than the lease has left.
  */
 export async function startGuard(
   { cgroup, parts, spared = [], home, deadline, unit, permit, tag, main = "", containers = "" }: Guarded,
   now: () => Millis,
+  onSpawn?: (extend: ServiceGuard["extend"]) => void,
 ): Promise<ServiceGuard> {
   let sent = guardDeadline(deadline);
   const positionsOf = (cgroups: readonly string[]): string =>
@@ -304,6 +306,14 @@ export async function startGuard(
     },
     cwd: "/",
   });
+  const extend = (later: Millis): void => {
+    const next = guardDeadline(later);
+    // A guard that does not read keeps an earlier deadline; the pipe must not grow meanwhile.
+    if (next <= sent || child.stdin.destroyed || child.stdin.writableLength > 4096) return;
+    sent = next;
+    child.stdin.write(`${next}\n`);
+  };
+  if (child.pid !== undefined) onSpawn?.(extend);
   const guardNow = await ready(child);
   if (!(guardNow >= began - OFF_MS && guardNow <= now() + OFF_MS)) {
     child.kill("SIGKILL");
@@ -330,13 +340,7 @@ export async function startGuard(
     pid: child.pid!,
     isAlive: () => child.exitCode === null && child.signalCode === null,
     isDue: (now) => guardDeadline(now) >= sent,
-    extend(later) {
-      const next = guardDeadline(later);
-      // A guard that does not read keeps an earlier deadline; the pipe must not grow meanwhile.
-      if (next <= sent || child.stdin.destroyed || child.stdin.writableLength > 4096) return;
-      sent = next;
-      child.stdin.write(`${next}\n`);
-    },
+    extend,
     letStop(cgroups) {
       const next = positionsOf(cgroups);
       if (next !== positions && !child.stdin.destroyed) child.stdin.write(`${LET_STOP} ${next}\n`);

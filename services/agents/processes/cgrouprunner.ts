@@ -77,6 +77,8 @@ export class CgroupRunner implements ServiceRunner {
   readonly #returnListeners: ((name: string) => void)[] = [];
   /** Each service's latest deadline, including one that arrives while its guard is starting. */
   readonly #extended = new Map<string, Millis>();
+  /** The guards that no service relies on yet. */
+  readonly #arming = new Map<string, ServiceGuard["extend"]>();
 
   constructor(options: RunnerOptions, places: ServicePlaces, outputs: ServiceOutputs) {
     this.#options = options;
@@ -219,10 +221,12 @@ export class CgroupRunner implements ServiceRunner {
     return await startGuard(
       { cgroup, parts, spared, home, deadline, unit, permit, tag, main, containers: containers + FOR_GUARD },
       this.#options.now,
+      (extend) => this.#arming.set(spec.name, extend),
     );
   }
 
   #relyOnGuard(name: string, service: RunningService, granted: Millis): void {
+    this.#arming.delete(name);
     service.guard.extend(this.#latest(name, granted));
     service.guard.onEnd((why, atDeadline) => this.#guardEnded(name, service, why, atDeadline));
   }
@@ -404,6 +408,7 @@ export class CgroupRunner implements ServiceRunner {
 
   extend(name: string, deadline: Millis): void {
     this.#extended.set(name, this.#latest(name, deadline));
+    this.#arming.get(name)?.(deadline);
     const service = this.#services.get(name);
     if (service !== undefined && !this.#reportLapse(name, service)) service.guard.extend(deadline);
   }
