@@ -98,6 +98,7 @@ export class PairDriver {
     this.pair = createPair(now);
     this.view = new PairView(deps);
     const { handed, incarnation, core } = deps;
+    this.pair.exposure = handed?.exposure ?? null;
     if (handed !== null)
       this.pair.eligibility = { incarnation, configurationIndex: core.configurationIndex, at: handed.at };
   }

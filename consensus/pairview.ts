@@ -3,10 +3,9 @@
  * nothing. It remembers only the last contact, the last peer and the state of the race.
  */
 
-import type { Bystander } from "../fencing/bystanders.ts";
 import { watchdogMargin } from "../fencing/evidence.ts";
 import { lastHeard, type PairHandover } from "../fencing/pair-handover.ts";
-import type { PairFacts } from "../fencing/pairfacts.ts";
+import type { FurtherNode, PairFacts } from "../fencing/pairfacts.ts";
 import { recentProofs } from "../fencing/policy.ts";
 import { raceState } from "../fencing/shotorder.ts";
 import { NEVER_SEEN } from "../fencing/types.ts";
@@ -41,6 +40,7 @@ import {
   lastEchoable,
   newestOf,
   type PeerLiveness,
+  ranAt,
   unprovenOf,
 } from "./sessions/liveness.ts";
 import type { ArbitrationReport } from "./sessions/types.ts";
@@ -247,7 +247,7 @@ export class PairView {
     };
   }
 
-  private bystanders(self: NodeId, peer: NodeId): Bystander[] {
+  private bystanders(self: NodeId, peer: NodeId): FurtherNode[] {
     const { ledger, liveness } = this.deps;
     return (ledger.document?.nodes ?? []).flatMap(({ name: node }) => {
       // No session ends during a split, so the next process finds the same.
@@ -257,6 +257,7 @@ export class PairView {
       return {
         node,
         incarnation: (heard?.newest ?? session.id).incarnation,
+        ranAt: heard === null ? 0 : ranAt(heard, this.deps.timing().suspectAfter),
         heardAt: heard?.receivedAt ?? 0,
         isUnlikely: !mayBeSwapped(ledger, peer, node),
       };

@@ -23,7 +23,7 @@ import { type Ledger, type SessionId, sameSession } from "./ledger/types.ts";
 import { claimsPassedOn, executorOf, firesByClaim, neededShots } from "./ledger/unproven.ts";
 import type { OwnSession } from "./ownsession.ts";
 import type { Requests } from "./requests.ts";
-import { heardOf } from "./sessions/liveness.ts";
+import { heardOf, ranAt } from "./sessions/liveness.ts";
 import { heardByMajority } from "./sessions/suspicion.ts";
 import type { ReplicaState } from "./state.ts";
 import { shotAt } from "./unapplied.ts";
@@ -143,7 +143,7 @@ export class ShotDriver {
       const heard = heardOf(liveness, node);
       if (heard === null || now - heard.receivedAt >= timing().suspectAfter)
         return this.heardByLeader(node, now) ?? [];
-      return [{ node, incarnation: heard.newest.incarnation, heardAt: heard.receivedAt }];
+      return [{ node, incarnation: heard.newest.incarnation, ranAt: ranAt(heard, timing().suspectAfter) }];
     });
   }
 
@@ -153,7 +153,7 @@ export class ShotDriver {
     const record = currentSession(ledger, node);
     if ([node, session.node].some((each) => nodeSpecOf(ledger, each)?.voter !== false)) return null;
     if (record === null || record.suspect !== null || now >= this.ownSession.confirmedUntil) return null;
-    return { node, incarnation: record.id.incarnation, heardAt: now - SUSPICION_MS - 2 * timing().ttl };
+    return { node, incarnation: record.id.incarnation, ranAt: now - SUSPICION_MS - 2 * timing().ttl };
   }
 
   private bystandersOf(target: NodeId, now: Millis): Bystander[] | null {
@@ -166,7 +166,7 @@ export class ShotDriver {
         this.heardByLeader(node, now) ?? {
           node,
           incarnation: heard?.newest.incarnation ?? NEVER_SEEN,
-          heardAt: heard?.receivedAt ?? 0,
+          ranAt: 0,
         }
       );
     });

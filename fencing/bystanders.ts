@@ -6,9 +6,8 @@ import { describeOutlets } from "./evidence.ts";
 export interface Bystander {
   readonly node: NodeId;
   readonly incarnation: Incarnation;
-  readonly heardAt: Millis;
-  /** Of a pair: a test speaks against it being on the peer's outlets. */
-  readonly isUnlikely?: boolean;
+  /** It has run at this time or later. */
+  readonly ranAt: Millis;
 }
 
 /** A shot whose bystanders stayed silent until its outlets were switched on. */
@@ -31,7 +30,7 @@ export interface StrayFinding {
   readonly hit: readonly NodeId[];
 }
 
-/** Those that have not run throughout: they are not heard with the same incarnation, or not later than `after`. */
+/** Those that have not run throughout: they are not heard with the same incarnation, or have not run since `after`. */
 export const unheard = (
   bystanders: readonly Bystander[],
   heard: readonly Bystander[],
@@ -39,7 +38,7 @@ export const unheard = (
 ): Bystander[] =>
   bystanders.filter(
     ({ node, incarnation }) =>
-      !heard.some((each) => each.node === node && each.incarnation === incarnation && each.heardAt > after),
+      !heard.some((each) => each.node === node && each.incarnation === incarnation && each.ranAt > after),
   );
 
 export const isAmong = (bystanders: readonly Bystander[], { node }: Bystander): boolean =>

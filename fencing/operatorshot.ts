@@ -37,7 +37,7 @@ export function onOperatorShot(pair: Pair, shot: OperatorShot, facts: PairFacts,
   // Any other proof needs no bystander.
   if (pair.evidence !== null && pair.evidence.kind !== "fenced") return;
   pair.bystanders = shot.bystanders;
-  expose(pair, shot.exposed);
+  expose(pair, shot.exposed, facts, now);
   pair.attempts.push(...shot.attempts);
   pair.shown = { outlets, incarnation };
   pair.evidence = null;

@@ -5,6 +5,7 @@
 import type { LogIndex, Millis, NodeId } from "../consensus/core/types.ts";
 import type { Incarnation } from "../consensus/ledger/types.ts";
 import type { Heartbeat } from "../consensus/sessions/types.ts";
+import type { Exposure } from "./pairbystanders.ts";
 import type { PairFacts } from "./pairfacts.ts";
 import { eligibleNow, type Pair, phaseOf } from "./pairstate.ts";
 import { FROZEN_MS, isPair } from "./solo.ts";
@@ -29,6 +30,7 @@ export interface PairHandover {
   readonly splitAt: Millis;
   /** Only while a shot of the peer may be on its way: until when, from this split and from an earlier one (R11). */
   readonly splits?: Pick<Splits, "current" | "earlier">;
+  readonly exposure?: Exposure;
 }
 
 /** Null unless this process could go solo, and its peer could not during the gap. */
@@ -45,7 +47,17 @@ export function handOverPair(
   // The peer may go solo on silence alone, and say so while no process listens.
   if (facts.arbitration.acceptNonTransitiveRisk) return null;
   const splitAt = pair.apartSince ?? heard.at + timing.suspectAfter;
-  const handover = { at: now, incarnation, durableIndex, peer, heard, contactAt, splitAt };
+  const { exposure } = pair;
+  const handover = {
+    at: now,
+    incarnation,
+    durableIndex,
+    peer,
+    heard,
+    contactAt,
+    splitAt,
+    ...(exposure && { exposure }),
+  };
   const { current, earlier } = pair.splits;
   return phase === "apart" || now < (earlier ?? now)
     ? { ...handover, splits: { current, earlier } }

@@ -20,7 +20,7 @@ import {
 import { guardEvidence, judgeRisk } from "./jeopardy.ts";
 import { isSuperseded, nextInquiry } from "./lostproof.ts";
 import { afterQuery } from "./overdue.ts";
-import { likelyBystanders, strayActs } from "./pairbystanders.ts";
+import { isOver, likelyBystanders, strayActs } from "./pairbystanders.ts";
 import type { PairAct, PairFacts, PairPhase } from "./pairfacts.ts";
 import { farewellOf, mayHaveWaited, overdueActs, power, shotActs, turnFactsOf } from "./pairshots.ts";
 import { eligibleNow, isMissedBy, judgeNow, type Pair, phaseOf } from "./pairstate.ts";
@@ -235,6 +235,7 @@ export function considerPair(pair: Pair, facts: PairFacts, now: Millis): PairAct
   // The peer reports that it is solo, so this node's log may be behind (R7).
   if (facts.heard?.report?.alone != null) pair.eligibility = null;
   if (phase !== "apart") settleApart(pair, phase);
+  if (phase === "alone" || (phase === "together" && isOver(pair.exposure, facts, now))) pair.exposure = null;
   const acts = phase === "off" ? [] : [...probeAct(pair, facts, phase, now), ...listenAct(pair, facts, now)];
   if (phase !== "together") pair.stackSince = null;
   switch (phase) {
@@ -285,8 +286,6 @@ function settleApart(pair: Pair, phase: PairPhase): void {
   pair.recheck = null;
   pair.attempts = [];
   pair.bystanders = [];
-  pair.exposed = [];
-  pair.hasStrayed = false;
   if (phase === "together") {
     if (pair.underway === null) pair.fired = [];
     pair.evidence = null;

@@ -23,6 +23,12 @@ import type { LeaderView, Question } from "./solo.ts";
  */
 export type PairPhase = "off" | "waiting" | "together" | "apart" | "alone";
 
+export interface FurtherNode extends Bystander {
+  readonly heardAt: Millis;
+  /** A test speaks against it being on the peer's outlets. */
+  readonly isUnlikely?: boolean;
+}
+
 export interface PairFacts {
   readonly self: NodeId;
   readonly peer: NodeId;
@@ -85,7 +91,7 @@ export interface PairFacts {
   /** Until then, an operator's shot at this node may be on its way (F8). */
   readonly shotDueUntil?: Millis;
   /** The further nodes that have a session, as they were last heard (F3). */
-  readonly bystanders?: () => readonly Bystander[];
+  readonly bystanders?: () => readonly FurtherNode[];
   /** What would decide the length of a turn, by each document that is in the log and not applied. */
   readonly unapplied?: () => Partial<
     Pick<PairFacts, "timing" | "arbitration" | "devices" | "levels" | "ownLevels" | "isLevel4">

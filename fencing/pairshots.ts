@@ -69,7 +69,7 @@ export function shotActs(pair: Pair, facts: PairFacts, now: Millis): PairAct[] {
   if (step.type === "run") {
     const outlets = facts.levels.flat().filter((each) => step.devices.includes(keyOf(each)));
     pair.bystanders = likelyBystanders(facts);
-    expose(pair, exposedAt(facts, now));
+    expose(pair, exposedAt(facts, now), facts, now);
     pair.fired = [...pair.fired.filter((each) => !includes(outlets, each)), ...outlets];
     return [power(pair, "off", outlets, turn.at)];
   }

@@ -11,7 +11,7 @@ import type { IpTraffic } from "./ipstack.ts";
 import { judgeRisk, RISK_SENTENCE } from "./jeopardy.ts";
 import type { Inquiry } from "./lostproof.ts";
 import type { Overdue } from "./overdue.ts";
-import { missingBystanders } from "./pairbystanders.ts";
+import { type Exposure, missingBystanders } from "./pairbystanders.ts";
 import type { PairFacts, PairPhase } from "./pairfacts.ts";
 import { historyOf, type PingHistory, pingFindings, pingTargets } from "./pingrounds.ts";
 import type { Shot } from "./policy.ts";
@@ -78,10 +78,7 @@ export interface Pair {
   readonly overdue: Map<number, Overdue>;
   /** The further nodes without known outlets, as they were at the last shot of this split or else its start (F3). */
   bystanders: readonly Bystander[];
-  /** The further nodes that were heard at a shot of this split, whatever is known of the outlets. */
-  exposed: readonly Bystander[];
-  /** One of those has been reported as hit. */
-  hasStrayed: boolean;
+  exposure: Exposure | null;
   /** This node's own outlets have read as off in this split (R8). */
   readsAsOff: boolean;
   /** An operator has said in this split that the peer is off, and may be at work on it (F9). */
@@ -130,8 +127,7 @@ export const createPair = (now: Millis): Pair => ({
   fired: [],
   overdue: new Map(),
   bystanders: [],
-  exposed: [],
-  hasStrayed: false,
+  exposure: null,
   readsAsOff: false,
   staysOff: false,
   underTest: null,

@@ -92,6 +92,8 @@ type Step =
       readonly type: "prove";
       readonly proof: ProveStop;
       readonly askedAt: Millis;
+      /** The outlets may have gone off at any time until then. */
+      readonly answeredAt: Millis;
       readonly outlets: readonly Outlet[];
     }
   | { readonly type: "switch-on"; readonly tries: number; readonly until?: Millis };
@@ -114,7 +116,7 @@ interface Case {
   acceptedAt: Millis | null;
   /** Another node's shot was on record before this one, so a reading may show either of them (F9). */
   hasCrossed: boolean;
-  /** As they were before the newest order, unless they have been heard since its query. */
+  /** As they were before the newest order, unless they have run since the answer to its query. */
   bystanders: readonly Bystander[];
   /** Those of them that are back with a new incarnation, while the outlets are read again. */
   returned: readonly Bystander[];
@@ -283,7 +285,7 @@ function advance(state: Succession, open: Case, facts: SuccessionFacts, now: Mil
         fail(state, open, now);
         return true;
       }
-      open.bystanders = unheard(open.bystanders, facts.heard(), step.askedAt).filter((each) =>
+      open.bystanders = unheard(open.bystanders, facts.heard(), step.answeredAt).filter((each) =>
         isAmong(facts.bystandersOf?.(node) ?? open.bystanders, each),
       );
       if (now - step.askedAt <= COMMIT_PATIENCE_MS) return true;
@@ -432,7 +434,13 @@ export function onAnswer(state: Succession, answer: PowerAnswer, facts: Successi
     if (askedAt !== null)
       enter(
         open,
-        { type: "prove", proof: proofOf(open, underway, facts.self), askedAt, outlets: underway.outlets },
+        {
+          type: "prove",
+          proof: proofOf(open, underway, facts.self),
+          askedAt,
+          answeredAt: now,
+          outlets: underway.outlets,
+        },
         now,
       );
     else if (isMended) enter(open, { type: "fire", level: 0 }, now);
@@ -445,7 +453,7 @@ export function onAnswer(state: Succession, answer: PowerAnswer, facts: Successi
       if (!facts.switchOn || open.switched.length === 0) state.cases.delete(underway.node);
     } else {
       open.bystanders = open.returned;
-      enter(open, { ...step, askedAt: answer.askedAt }, now);
+      enter(open, { ...step, askedAt: answer.askedAt, answeredAt: now }, now);
     }
   } else if (step.type === "switch-on") {
     const refused = answer.attempts.filter(({ accepted }) => !accepted);

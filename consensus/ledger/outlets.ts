@@ -143,9 +143,12 @@ export const MANNER = new RegExp(
     "\\w*timeout|delay|power_wait|retry_on)$",
 );
 
+/** A device without `address` has its own in these. */
+const ADDRESS = /^ip(addr|port)?$/;
+
 const choicesOf = (record: OutletRecord): string =>
   [...(optionsOf(record) ?? "").matchAll(/\["(.*?)",".*?"\]/g)]
-    .flatMap(([option, name = ""]) => (MANNER.test(name) ? [] : option))
+    .flatMap(([option, name = ""]) => (MANNER.test(name) && !ADDRESS.test(name) ? [] : option))
     .join();
 
 /** Many devices take several spellings for one outlet. */

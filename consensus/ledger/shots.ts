@@ -1,6 +1,6 @@
 /** Shots on record: which voters may be without power because of an order of ours (F8). */
 import type { LogIndex, Millis, NodeId } from "../core/types.ts";
-import { findingOf, isDoubt } from "./outlets.ts";
+import { findingOf, isDoubt, withoutPasses } from "./outlets.ts";
 import { currentSession, nodeSpecOf } from "./query.ts";
 import { type EntryPosition, refuse } from "./refuse.ts";
 import type { ClusterDocument, Ledger, LedgerEvent } from "./types.ts";
@@ -153,6 +153,20 @@ export function excuseBystander(ledger: Ledger, node: NodeId): void {
       );
 }
 
+/** Whether the daemon that has the node's session ran before `index` too. */
+function hasRunSince(ledger: Ledger, node: NodeId, index: LogIndex): boolean {
+  const session = currentSession(ledger, node);
+  if (session === null || session.suspect !== null) return false;
+  return session.openedAt < index || ledger.ended.get(node)?.incarnation === session.id.incarnation;
+}
+
+/** A shot that its target has outlived, and a bystander has not, speaks against the passes of both (F10). */
+function endPassesIfAstray(ledger: Ledger, target: NodeId, { bystanders = [], index }: ShotRecord): void {
+  const hit = bystanders.filter((name) => !hasRunSince(ledger, name, index));
+  if (hit.length === 0 || !hasRunSince(ledger, target, index)) return;
+  ledger.outlets = withoutPasses(ledger.outlets, ({ node }) => node === target || hit.includes(node));
+}
+
 export function applyShot(ledger: Ledger, at: EntryPosition, command: ShotCommand): LedgerEvent[] {
   const { node } = command;
   const before = ledger.shots.get(node);
@@ -182,6 +196,7 @@ export function applyShot(ledger: Ledger, at: EntryPosition, command: ShotComman
     }
     case "shot-outlived":
       if (before?.index !== command.index) return refuse(command, "duplicate", "The record has changed.");
+      endPassesIfAstray(ledger, node, before);
       ledger.shots.delete(node);
       return [{ type: "shot-outlived", node }];
     case "may-switch-on": {

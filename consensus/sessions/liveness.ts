@@ -271,6 +271,10 @@ export function hearsUs(heard: Heard, suspectAfter: Millis, now: Millis): boolea
 export const heardUsAt = ({ ofUs, receivedAt }: Heard): Millis | undefined =>
   ofUs === null || ofUs.age >= NEVER_HEARD ? undefined : receivedAt - ofUs.age;
 
+/** The peer has run at this time or later. Its heartbeat may have been on its way, or lain unread, for a while. */
+export const ranAt = ({ ofUs, receivedAt }: Heard, suspectAfter: Millis): Millis =>
+  Math.max(ofUs?.echo?.sentAt ?? Number.NEGATIVE_INFINITY, receivedAt - suspectAfter);
+
 export function heardOf(liveness: PeerLiveness, node: NodeId): Heard | null {
   return liveness.peers.get(node)?.heard ?? null;
 }

@@ -88,17 +88,9 @@ export async function noteFatalShots({
   return wasHit;
 }
 
-/**
- * Outlets that are still those of the previous machine would give a false proof. A release that keeps passes also
- * records the machine, so only an operator can have removed that record beside one.
- */
-export async function noteMove(
-  { self, replica, fencing: { findings } }: NodeParts,
-  move: Move,
-): Promise<void> {
-  const outlets = nodeSpecOf(replica.ledger, self)?.power?.flat() ?? [];
-  if (move.isCertain || outlets.some((outlet) => findings.of(self, outlet) === "proven"))
-    await findings.note(self, outlets, "wrong");
+/** Outlets that are still those of the previous machine would give a false proof. */
+export async function noteMove({ self, replica, fencing }: NodeParts, move: Move): Promise<void> {
+  await fencing.findings.note(self, nodeSpecOf(replica.ledger, self)?.power?.flat() ?? [], "wrong");
   await move.forget();
 }
 

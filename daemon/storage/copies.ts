@@ -1,7 +1,7 @@
 /** Records outside the store, about copies of it or of a peer's that no other node reports (R13.4, R13.6, R13.7). */
 
 import { readFileSync } from "node:fs";
-import { open, rename, rm } from "node:fs/promises";
+import { open, rename } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { LogIndex, NodeId } from "../../consensus/core/types.ts";
 import type { AwaitedCopies } from "../../consensus/diskcertification.ts";
@@ -9,9 +9,6 @@ import { LeaseholdError, messageOf } from "../../errors.ts";
 
 /** The firmware's id of this machine. A hypervisor gives a clone another one. */
 const HARDWARE_ID = "/sys/class/dmi/id/product_uuid";
-
-/** In place of the machine to which a store has moved. */
-const PERHAPS = "unknown";
 
 const votersFile = (secrets: string): string => join(secrets, "other-voters");
 const copiesFile = (data: string): string => join(data, "old-copies");
@@ -84,10 +81,8 @@ export function recordAwaitedCopies(
 /** Kernels and firmware have changed the case and the byte order of one machine's id. */
 const digitsOf = (id: string): string => [...id.toLowerCase()].sort().join("");
 
-/** The store's outlets in the document may be those of another machine (F10). */
+/** The store is in another machine than before, and the document may still have that one's outlets (F10). */
 export interface Move {
-  /** Otherwise only the record of its machine was missing, as after an upgrade. */
-  readonly isCertain: boolean;
   /** Until then, every start finds this move. */
   readonly forget: () => Promise<void>;
 }
@@ -98,23 +93,25 @@ export async function claimForMachine(
   isBlank: boolean,
   source = HARDWARE_ID,
 ): Promise<Move | null> {
-  const [path, moved] = [join(data, "machine"), join(data, "moved")];
-  const [here, before] = [read(source), read(path)];
+  // An operator removes the first, so only the second tells a move from an upgrade.
+  const [path, cabled] = [join(data, "machine"), join(data, "cabled")];
+  const here = read(source);
   if (here === null) return null;
+  const isOther = (id: string | null): boolean => id !== null && !isBlank && digitsOf(id) !== digitsOf(here);
   // A full disk must not prevent a start. The next one writes the record.
-  const note = (file: string, text: string) => save(file, text).catch(() => {});
-  if (before !== null && !isBlank && digitsOf(before) !== digitsOf(here)) {
-    await note(moved, here);
+  const record = async (file: string): Promise<void> => {
+    if (read(file) !== here) await save(file, here).catch(() => {});
+  };
+  const before = read(path);
+  if (isOther(before))
     throw new LeaseholdError(
       "refused",
       `the store in ${data} last ran on the machine ${before}, and this is ${here}. A clone would take the ` +
         `groups of its original while that serves. If that machine is off for good, remove ${path} and start again. ` +
         "Then correct this node's power in the document, if it has any, and repeat its fence test --really",
     );
-  }
-  if (before === null && !isBlank && read(moved) !== here) await note(moved, PERHAPS);
-  if (before !== here) await note(path, here);
-  const to = read(moved) ?? (before === null && !isBlank ? PERHAPS : null);
-  if (to !== here && to !== PERHAPS) return null;
-  return { isCertain: to === here, forget: () => rm(moved, { force: true }) };
+  await record(path);
+  if (isOther(read(cabled))) return { forget: () => record(cabled) };
+  await record(cabled);
+  return null;
 }

@@ -128,18 +128,12 @@ test("F10: the end of a pass outlasts a daemon that could not commit it", async 
 });
 
 test("F10: the outlets of a node that has moved to another machine are wrong until a test passes", async (t) => {
-  for (const [isCertain, isTested, found] of [
-    [true, false, "wrong"],
-    [false, true, "wrong"],
-    [false, false, null],
-  ] as const) {
-    const { ledger, boot } = await rack(t);
-    if (isTested) ledger.outlets = proofsOf(ledger.document, alpha, [outlet]);
-    const parts = { ...boot(), self: alpha };
-    const forget = t.mock.fn(async () => {});
-    await noteMove(parts, { isCertain, forget });
-    assert.deepEqual([parts.fencing.findings.of(alpha, outlet), forget.mock.callCount()], [found, 1]);
-  }
+  const { ledger, boot } = await rack(t);
+  ledger.outlets = proofsOf(ledger.document, alpha, [outlet]);
+  const parts = { ...boot(), self: alpha };
+  const forget = t.mock.fn(async () => {});
+  await noteMove(parts, { forget });
+  assert.deepEqual([parts.fencing.findings.of(alpha, outlet), forget.mock.callCount()], ["wrong", 1]);
 });
 
 test("F10: a tested outlet stays proven if the peer has fenced the node that fired", async (t) => {

@@ -103,9 +103,7 @@ test("R13.7: a store starts on another machine only if it is blank, or an operat
     writeFileSync(source, id);
     return claimForMachine(folder, isBlank, source);
   };
-  const upgraded = await startOn("12AB-01");
-  assert.equal(upgraded?.isCertain, false, "without a record, it may have moved");
-  await upgraded.forget();
+  assert.equal(await startOn("12AB-01"), null, "as after an upgrade");
   assert.equal(await startOn("ab12-01"), null);
   await startOn("");
   await assert.rejects(startOn("ab12-02"), /A clone would take/);
@@ -113,7 +111,7 @@ test("R13.7: a store starts on another machine only if it is blank, or an operat
   await startOn("ab12-02", true);
   await assert.rejects(startOn("ab12-01"), /remove .*machine and start again/);
   rmSync(join(folder, "machine"));
-  assert.equal((await startOn("ab12-01"))?.isCertain, true);
+  assert.notEqual(await startOn("ab12-01"), null, "it has moved");
   await (await startOn("ab12-01"))!.forget();
   assert.equal(await startOn("ab12-01"), null);
 });

@@ -45,7 +45,9 @@ test("F3: after an operator's shot, each bystander must be heard with its incarn
   const scene = split();
   const hear = (run: number) => {
     const heardAt = scene.now;
-    return scene.set({ bystanders: () => [{ node: c, incarnation: incarnation(run), heardAt }] });
+    return scene.set({
+      bystanders: () => [{ node: c, incarnation: incarnation(run), heardAt, ranAt: heardAt }],
+    });
   };
   assert.equal(types(afterShot(hear(1))), "");
   scene.now += 10;

@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { logIndex, nodeId } from "../../consensus/core/types.ts";
 import { incarnation } from "../../consensus/ledger/types.ts";
 import { DEVICE_AT_WORK, onConfirmation, onContact, onPowerReport, onStall } from "../../fencing/pair.ts";
+import { handOverPair } from "../../fencing/pair-handover.ts";
 import { SURRENDERED } from "../../fencing/surrender.ts";
 import { a, b, Scene, TARGETS, types } from "./scene.ts";
 
@@ -366,7 +367,7 @@ test("T5: a confirmation is refused while the peer's silence is only this node's
 test("F3: a pair's shot proves nothing while a third node that it may have hit is silent, or has booted", () => {
   const scene = new Scene().lost();
   const heard = (nth: number, heardAt: number) => ({
-    bystanders: () => [{ node: nodeId("c"), incarnation: incarnation(nth), heardAt }],
+    bystanders: () => [{ node: nodeId("c"), incarnation: incarnation(nth), heardAt, ranAt: heardAt }],
   });
   scene.answer(scene.set(heard(1, scene.facts.heard!.at)).shoots()!, "off");
   assert.equal(types(scene.consider()), "");
@@ -381,6 +382,7 @@ test("F3, F10: after a passed test, a pair minds only a third node that it has h
       node: nodeId("c"),
       incarnation: incarnation(1),
       heardAt: scene.now - silence,
+      ranAt: 0,
       isUnlikely: true,
     };
     scene.answer(scene.set({ bystanders: () => [third] }).shoots()!, "off");
@@ -400,6 +402,26 @@ test("F3, F10: after a passed test, a pair minds only a third node that it has h
     { type: "stray", node: a, outlets: scene.facts.levels[0], finding: "failed", hit: ["c"] },
   ]);
   assert.deepEqual(strays(), []);
+});
+
+test("F3, H6: a third node that a shot may have hit is remembered over a brief contact and a reload", () => {
+  const scene = new Scene().lost();
+  const third = {
+    node: nodeId("c"),
+    incarnation: incarnation(1),
+    heardAt: scene.now + 20,
+    ranAt: 0,
+    isUnlikely: true,
+  };
+  scene.answer(scene.set({ bystanders: () => [third] }).shoots()!, "on");
+  const handed = () => handOverPair(scene.pair, scene.facts, logIndex(1), scene.now)?.exposure?.nodes.length;
+  const meets = (): void => void scene.set({ heard: { ...scene.facts.heard!, at: scene.now } }).consider();
+  assert.equal(handed(), 1);
+  meets();
+  assert.equal(handed(), 1);
+  scene.now += 11 * 60_000;
+  meets();
+  assert.equal(handed(), undefined);
 });
 
 test("F10: during the test of one level, a pair fires by no other", () => {

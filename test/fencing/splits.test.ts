@@ -209,7 +209,7 @@ test("R8: a pair holds its fire while a further node that the shot may hit is aw
 });
 
 test("R8: a reading in a later split is no proof while a further node is silent or away", () => {
-  const silent = { node: "c" as NodeId, incarnation: incarnation(1), heardAt: 0 };
+  const silent = { node: "c" as NodeId, incarnation: incarnation(1), heardAt: 0, ranAt: 0 };
   const goesSolo = (more: Partial<PairFacts>): boolean => {
     const scene = side(a, a);
     scene.set({ levels: scene.facts.levels.slice(0, 1) });

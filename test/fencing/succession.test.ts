@@ -119,8 +119,20 @@ test("F4: a machine is switched on when its shot has brought no proof, and no gr
   assert.equal(node.next(0, { isAwaited: () => false }), "on");
 });
 
-const hears = (heardAt: number, started = 1): Partial<SuccessionFacts> => ({
-  heard: () => [{ node: gamma, incarnation: incarnation(started), heardAt }],
+const hears = (ranAt: number, started = 1): Partial<SuccessionFacts> => ({
+  heard: () => [{ node: gamma, incarnation: incarnation(started), ranAt }],
+});
+
+test("F3: a bystander that is heard while the query is under way may still have been hit", () => {
+  const node = new Successor();
+  assert.equal(node.next(100, hears(90)), "off");
+  assert.ok(node.last?.type === "power");
+  const attempts = [
+    { ...TARGET.levels[0]![0]!, action: "status", duration: 1, accepted: true, status: "off" } as const,
+  ];
+  onAnswer(node.state, { id: node.last.id, attempts, askedAt: 200 }, node.facts, 900);
+  assert.equal(node.next(800, hears(500)), "nothing");
+  assert.match(node.next(100, hears(901)), /^prove/);
 });
 
 test("F3: the proof waits until the bystanders have been heard after the query", () => {

@@ -235,6 +235,27 @@ test("F10: tested outlets that a typing error exchanges are not used, until it i
   assert.deepEqual(known(), [null, null]);
 });
 
+test("F10: devices that have their addresses only in their options are not taken for each other", () => {
+  const { ledger } = cluster(2);
+  const [one, two] = [
+    { device: a, outlet: "" },
+    { device: b, outlet: "" },
+  ];
+  const revised = (more: object) =>
+    ({
+      nodes: [a, b].map((name) => ({ name, power: [[{ device: name, outlet: "" }]] })),
+      devices: [{ ip: "192.0.2.1", ...more }, { ip: "192.0.2.2" }].map((options, i) => ({
+        name: [a, b][i],
+        type: "agent",
+        agent: "fence_ipmilan",
+        options,
+      })),
+    }) as unknown as ClusterDocument;
+  const next = revised({ power_wait: "3" });
+  ledger.outlets = carriedInto(proofsOf(revised({}), a, [one]), next, revised({}));
+  assert.equal(findingOf(ledger.outlets, next, b, two), null);
+});
+
 test("F10: what is known against an outlet stays when its machine and its device get other names", () => {
   const { ledger, find } = cluster(3);
   find("wrong");
@@ -397,4 +418,39 @@ test("F1: beside a pair, successors fire at a node that does not vote, and at no
   const nodes = ledger.document!.nodes.map((node) => ({ ...node, voter: node.name !== c }));
   Object.assign(ledger, { level: 4, document: { ...ledger.document, nodes } });
   assert.deepEqual([firesByClaim(ledger, a), firesByClaim(ledger, c)], [false, true]);
+});
+
+test("F10: a shot that its target outlives, and a bystander does not, ends the passes of both", () => {
+  const passesAfter = (happens: (world: ReturnType<typeof readyWorld>) => void) => {
+    const world = readyWorld();
+    const { ledger } = world;
+    const outletOf = (outlet: string) => ({ device: "pdu", outlet });
+    const nodes = ledger.document!.nodes.map((node) => ({ ...node, power: [[outletOf(node.name)]] }));
+    Object.assign(ledger, { level: 4, document: { ...ledger.document, nodes } });
+    ledger.outlets = nodes.map(({ name }) => recordOf(ledger.document, name, outletOf(name), "proven"));
+    world.done({ type: "shot", node: alpha, by: beta, id: "1", lasts: 1, staysOff: false });
+    happens(world);
+    world.done({ type: "shot-outlived", node: alpha, index: ledger.shots.get(alpha)!.index });
+    return ledger.outlets.flatMap(({ node, finding }) => (finding === "proven" ? node : []));
+  };
+  const reboot = (world: ReturnType<typeof readyWorld>, node: string): void => {
+    world.expire(session(node));
+    world.join(session(node, 2));
+  };
+  assert.deepEqual(
+    passesAfter(() => {}),
+    [alpha, beta, gamma],
+  );
+  assert.deepEqual(
+    passesAfter((world) => world.expire(session("beta"))),
+    [gamma],
+  );
+  assert.deepEqual(
+    passesAfter((world) => reboot(world, "gamma")),
+    [beta],
+  );
+  const bothBoot = passesAfter((world) => {
+    for (const node of ["alpha", "gamma"]) reboot(world, node);
+  });
+  assert.deepEqual(bothBoot, [alpha, beta, gamma], "the target has gone off");
 });

@@ -239,6 +239,9 @@ export function startDaemon(around: DaemonDeps): Daemon {
       case "power":
         (room ?? scene.mains)?.power(asker, effect);
         return;
+      case "stray":
+        scene.mains?.stray(name, effect);
+        return;
       case "arbitration":
         trace?.(`two nodes: ${effect.state.phase}, ${effect.state.doing}`);
         return;

@@ -19,6 +19,7 @@ import {
   type Timing,
 } from "../../consensus/ledger/types.ts";
 import type { Compaction } from "../../consensus/types.ts";
+import type { StrayFinding } from "../../fencing/bystanders.ts";
 import type { NetworkInterface } from "../../network/port.ts";
 import type { Bulk } from "../../services/state.ts";
 import { asNode } from "./judge.ts";
@@ -92,7 +93,7 @@ export interface Scene {
   /** Absent: no pair. */
   readonly pair?: PairScene;
   /** The fence devices of a larger cluster. Absent: none. */
-  readonly mains?: Pick<PairEquipment, "power" | "dark">;
+  readonly mains?: Pick<PairEquipment, "power" | "dark"> & { stray(by: string, found: StrayFinding): void };
 }
 
 /** Every node has two interfaces, in two subnets. */

@@ -1,4 +1,5 @@
 /** One run of a `fenced` seed, and what its parts share. */
+import { recordOf } from "../../../consensus/ledger/outlets.ts";
 import type { Switches } from "../pair/switches.ts";
 import type { World } from "../world.ts";
 
@@ -6,6 +7,8 @@ export interface Run {
   readonly world: World;
   readonly switches: Switches;
   readonly relays: readonly string[];
+  /** The machines that these nodes' outlets feed instead. */
+  readonly cables: Map<string, string>;
   readonly tell: (text: string) => void;
 }
 
@@ -22,4 +25,19 @@ export function isolate({ world, tell }: Run, names: readonly string[]): void {
         world.wires.link(name, other, path).blocked++;
         world.wires.link(other, name, path).blocked++;
       }
+}
+
+export function recordTests(world: World, nodes: readonly string[]): void {
+  const { document } = world.scene;
+  const passed = document.nodes
+    .filter(({ name }) => nodes.includes(name))
+    .flatMap(({ name, power = [] }) =>
+      power.flat().map((outlet) => recordOf(document, name, outlet, "proven")),
+    );
+  if (passed.length === 0) return;
+  world.leader()?.daemon?.propose(
+    passed.map((record) => ({ type: "outlet", ...record })),
+    () => {},
+  );
+  world.run(300);
 }

@@ -21,7 +21,7 @@ export const relayOf = (device: string, outlet: string): string => `${device}/${
 export function drawFencedScene(
   random: Random,
   sabotage: Sabotage,
-  isSlow: boolean,
+  { isSlow, hasWatchdogs }: { readonly isSlow: boolean; readonly hasWatchdogs: boolean },
 ): { scene: Scene; relays: SimulatedDevice[] } {
   const drawn = drawScene(random, {
     timing: PROFILES.fast,
@@ -30,7 +30,7 @@ export function drawFencedScene(
     size: random.pick([3, 3, 5]),
   });
   const layout = random.pick(LAYOUTS);
-  const kind = isSlow ? "power" : random.pick(["power", "power", "watchdog", "both"]);
+  const kind = hasWatchdogs ? random.pick(["power", "power", "watchdog", "both"]) : "power";
   const device = isSlow ? { ...DEVICE, bound: SLOW_MS, timeout: SLOW_MS } : DEVICE;
   const nodes = drawn.document.nodes.map(
     (node): NodeSpec => ({

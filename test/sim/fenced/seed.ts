@@ -1,9 +1,9 @@
 /**
  * Runs one `fenced` seed. First holders are lost while all devices work, and the cluster must recover by itself.
- * Then a storm also breaks the devices, and an operator helps afterwards. Every sixth seed has slow devices.
+ * Then a storm also breaks the devices, and an operator helps afterwards. Every sixth seed has slow devices,
+ * and another sixth has swapped cables.
  */
 
-import { recordOf } from "../../../consensus/ledger/outlets.ts";
 import { currentSession } from "../../../consensus/ledger/query.ts";
 import { type Command, sameSession } from "../../../consensus/ledger/types.ts";
 import { awaitsProof } from "../../../consensus/ledger/unproven.ts";
@@ -18,8 +18,9 @@ import { describeUnserved, unserved } from "../served.ts";
 import { type Climate, startWeather } from "../weather.ts";
 import { createWorld, type World } from "../world.ts";
 import { crossfire } from "./crossfire.ts";
+import { miswire, recordStray } from "./miswiring.ts";
 import { judged } from "./rules.ts";
-import { hardLeases, isolate, type Run } from "./run.ts";
+import { hardLeases, isolate, type Run, recordTests } from "./run.ts";
 import { drawFencedScene, relayOf } from "./scene.ts";
 import { fitWatchdog } from "./watchdogs.ts";
 
@@ -48,14 +49,15 @@ const CHARACTERS = ["right", "right", "right", "slow", "dead", "idle", "deaf", "
 const RECOVERY_MS = 12_000;
 
 const hasSlowDevices = (seed: number): boolean => seed % 6 === 0;
+const isMiswired = (seed: number): boolean => seed % 6 === 3;
 
 export function playFenced(seed: number, options: SeedOptions): SeedResult {
   const run = build(seed, options);
   const { judge, timeline, random } = run.world;
   let healed: number | null = null;
   try {
-    if (hasSlowDevices(seed)) {
-      if (recovers(run, "the start")) crossfire(run);
+    if (hasSlowDevices(seed) || isMiswired(seed)) {
+      if (recovers(run, "the start")) (isMiswired(seed) ? miswire : crossfire)(run);
       healed = judge.violations.length === 0 ? 0 : null;
     } else if (recovers(run, "the start") && losesHolders(run)) {
       random.pick([storm, storm, storm, relapses, deadDevices])(run);
@@ -77,7 +79,11 @@ export function playFenced(seed: number, options: SeedOptions): SeedResult {
 
 function build(seed: number, { sabotage, system, trace }: SeedOptions): Run {
   const random = createRandom(seed);
-  const { scene, relays } = drawFencedScene(random, sabotage, hasSlowDevices(seed));
+  const { scene, relays } = drawFencedScene(random, sabotage, {
+    isSlow: hasSlowDevices(seed),
+    hasWatchdogs: !hasSlowDevices(seed) && !isMiswired(seed),
+  });
+  const cables = new Map<string, string>();
   const named = (event: ReplicaEvent): ReplicaEvent =>
     event.type === "powered"
       ? {
@@ -87,12 +93,16 @@ function build(seed: number, { sabotage, system, trace }: SeedOptions): Run {
       : event;
   const mains: Scene["mains"] = {
     dark: (node) => switches.dark(node),
+    stray: (by, found) => recordStray(world, by, found),
     power: (asker, order) =>
       switches.carryOut(
         { ...asker, handle: (event) => asker.handle(named(event)) },
         {
           ...order,
-          outlets: order.outlets.map(({ device, outlet }) => ({ device: relayOf(device, outlet), outlet })),
+          outlets: order.outlets.map(({ device, outlet }) => ({
+            device: relayOf(device, cables.get(outlet) ?? outlet),
+            outlet,
+          })),
         },
       ),
   };
@@ -119,7 +129,7 @@ function build(seed: number, { sabotage, system, trace }: SeedOptions): Run {
     node.start();
     fitWatchdog(world, node, tell);
   }
-  return { world, switches, relays: relays.map(({ name }) => name), tell };
+  return { world, switches, relays: relays.map(({ name }) => name), cables, tell };
 }
 
 const isServed = (world: World, withinMs: number): boolean =>
@@ -138,6 +148,7 @@ function losesHolders(run: Run): boolean {
     0,
     world.nodes.length >> 1,
   );
+  // Of two untested nodes that are away, neither is shot (F3). The other nodes stay untested for the storm.
   if (lost.length > 1) recordTests(world, lost);
   isolate(run, lost);
   const moved = (): boolean =>
@@ -147,22 +158,6 @@ function losesHolders(run: Run): boolean {
     world.judge.broken("P4", `no node takes over from ${lost.join(" and ")}`);
   world.wires.heal();
   return recovers(run, "the loss of a holder");
-}
-
-/** Of two untested nodes that are away, neither is shot (F3). The other nodes stay untested for the storm. */
-function recordTests(world: World, nodes: readonly string[]): void {
-  const { document } = world.scene;
-  const passed = document.nodes
-    .filter(({ name }) => nodes.includes(name))
-    .flatMap(({ name, power = [] }) =>
-      power.flat().map((outlet) => recordOf(document, name, outlet, "proven")),
-    );
-  if (passed.length === 0) return;
-  world.leader()?.daemon?.propose(
-    passed.map((record) => ({ type: "outlet", ...record })),
-    () => {},
-  );
-  world.run(300);
 }
 
 function storm({ world, switches, relays, tell }: Run): void {

@@ -1,4 +1,4 @@
-/** Mutants of the rules for shots and watchdogs (F1 to F6). The `fenced` profile must kill them. */
+/** Mutants of the rules for shots and watchdogs (F1 to F10). The `fenced` profile must kill them. */
 import { type Edit, edit, type Mutant } from "./mutant.ts";
 
 const mutant = (id: string, ...edits: readonly Edit[]): Mutant => ({
@@ -31,6 +31,19 @@ export const FENCED_MUTANTS: readonly Mutant[] = [
   mutant(
     "F3 a shot proves a stop without a reading",
     edit(SHOTS, "const { askedAt } = answer;", "const askedAt = now;"),
+  ),
+  mutant(
+    "F3 a proof waits for no bystander",
+    edit(SHOTS, "open.bystanders = bystandersNow(open, facts)", "open.bystanders = []"),
+  ),
+  mutant(
+    "F3 a heartbeat from before the answer excuses a bystander",
+    edit(SHOTS, "step.answeredAt", "step.askedAt"),
+    edit(DRIVER, "ranAt(heard, timing().suspectAfter)", "heard.receivedAt"),
+  ),
+  mutant(
+    "F10 a pass outlasts a shot that its target has outlived",
+    edit("consensus/ledger/shots", "hit.length === 0", "true"),
   ),
   mutant("F4 the ledger's shots do not count", edit(SHOTS, "failed + facts.recentProofs(node)", "failed")),
   mutant(

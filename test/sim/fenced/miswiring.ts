@@ -1,0 +1,67 @@
+/** Runs in which two machines have exchanged their cables, perhaps after their tests have passed (F3, F10). */
+
+import { outletsOf, recordOf } from "../../../consensus/ledger/outlets.ts";
+import type { StrayFinding } from "../../../fencing/bystanders.ts";
+import { COMMIT_PATIENCE_MS } from "../../../fencing/succession.ts";
+import { describeUnserved, unserved } from "../served.ts";
+import type { World } from "../world.ts";
+import { hardLeases, isolate, type Run, recordTests } from "./run.ts";
+
+const SETTLE_MS = 4000;
+const RETRY_MS = 250;
+
+/** As `daemon/fence/findings.ts` does it, with a journal that outlasts the daemon. */
+export function recordStray(world: World, by: string, { node, outlets, finding, hit }: StrayFinding): void {
+  const { document } = world.scene;
+  const commands = [
+    ...outlets.map((outlet) => recordOf(document, node, outlet, finding)),
+    ...hit.flatMap((name) =>
+      outletsOf(document, name).map((each) => ({ ...each, finding: "obeyed" as const })),
+    ),
+  ].map((record) => ({ type: "outlet" as const, ...record }));
+  const propose = (): void => {
+    const { daemon } = world.node(by);
+    if (daemon !== null && daemon.now() < daemon.replica.validUntil) daemon.propose(commands, () => {});
+    else world.timeline.after(RETRY_MS, propose);
+  };
+  propose();
+}
+
+/** The judge in `rules.ts` reports each proof about a machine that runs. */
+export function miswire(run: Run): void {
+  const { world, switches, cables, tell } = run;
+  const { random, judge } = world;
+  if (random.chance(0.7)) recordTests(world, world.names());
+  const { group, holder: session } = hardLeases(world)[0]!;
+  const holder = session!.node;
+  const other = random.pick(world.names().filter((name) => name !== holder));
+  tell(`${holder} and ${other} exchange their cables`);
+  cables.set(holder, other).set(other, holder);
+  isolate(run, [holder]);
+  if (!world.run(SETTLE_MS, () => switches.dark(other))) {
+    judge.broken("P4", `no node fires at ${holder}`);
+    return;
+  }
+  judge.seen.wrongOutlets++;
+  world.run(random.pick([random.between(0, 300), random.between(0, 3000), COMMIT_PATIENCE_MS + 3000]));
+  world.wires.heal();
+  if (random.chance(0.5)) switches.byHand(other);
+  world.run(SETTLE_MS);
+  world.leader()?.daemon?.propose([{ type: "move", group, to: holder, requestId: "back" }], () => {});
+  world.run(1000);
+
+  // No shot can show now that it hits the other machine, so only what the first has taught prevents a false proof.
+  tell(`${other} is away`);
+  world.node(other).powerCut();
+  world.run(1000);
+  isolate(run, [holder]);
+  world.run(SETTLE_MS);
+
+  tell("an operator puts the cables right");
+  cables.clear();
+  world.wires.heal();
+  switches.heal();
+  for (const node of world.nodes) node.start();
+  if (!world.run(3 * SETTLE_MS, () => unserved(world) === null))
+    judge.broken("P4", `after the cables are right again, ${describeUnserved(world)}`);
+}
